@@ -33,7 +33,7 @@ var layers = map[string][]string{
 	"core/server":   {"core/service", "core/wire", "core/lock", "core/internal"},
 	"core/service":  {"core/wire", "core/lock", "core/internal"},
 	"core/local":    {"core/service", "core/lock", "core/internal"},
-	"core/replica":  {"core/service", "core/link", "core/wire", "core/lock", "core/internal"},
+	"core/replica":  {"core/replica/internal", "core/service", "core/link", "core/wire", "core/lock", "core/internal"},
 	"core/control":  {"core/replica", "core/internal"},
 	"core/link":     {"core/internal"},
 	"core/config":   {"core/link", "core/loopback", "core/wire"},
@@ -43,6 +43,16 @@ var layers = map[string][]string{
 	"core/lock":     {"core/internal"},
 	"core/internal": {},
 	"core/coretest": {"core"},
+	"internal":      {},
+}
+
+// allowed returns what a package may import under an entry of layers. The root internal/ reads clocks
+// and files, so it is open to all but the pure packages.
+func allowed(p pkg, entry string) []string {
+	if withinAny(p.name(), pure) {
+		return layers[entry]
+	}
+	return append([]string{"internal"}, layers[entry]...)
 }
 
 // onlyIn lists packages that only some parts of the project may import. That keeps libraries
@@ -95,8 +105,8 @@ func checkLayers(p pkg) (found []finding) {
 		return []finding{finding(fmt.Sprintf("%s: no entry in layers; add what it may import", p.ImportPath))}
 	}
 	for _, path := range p.Imports {
-		if within(path, module) && !withinAny(inProject(path), layers[entry]) {
-			found = append(found, finding(fmt.Sprintf("%s: imports %s; %s may only import %v from this project", p.ImportPath, path, entry, layers[entry])))
+		if within(path, module) && !withinAny(inProject(path), allowed(p, entry)) {
+			found = append(found, finding(fmt.Sprintf("%s: imports %s; %s may only import %v from this project", p.ImportPath, path, entry, allowed(p, entry))))
 		}
 	}
 	return found
@@ -115,13 +125,14 @@ func checkOnlyIn(p pkg) (found []finding) {
 }
 
 // checkAlone checks the dependencies of the packages that other projects import. core/wire may only
-// use the standard library without net. The client may use nothing of this project but core/wire.
+// use the standard library without net. The client may use nothing of this project but core/wire
+// and internal.
 func checkAlone(p pkg) (found []finding) {
 	for _, path := range p.Deps {
 		standard := !strings.Contains(strings.Split(path, "/")[0], ".")
 		switch {
 		case within(p.name(), "core/wire") && (!standard && !within(inProject(path), "core/wire") || path == "net"):
-		case within(p.name(), "client") && within(path, module) && !withinAny(inProject(path), layers["client"]):
+		case within(p.name(), "client") && within(path, module) && !withinAny(inProject(path), allowed(p, "client")):
 		default:
 			continue
 		}
@@ -189,8 +200,12 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/node", module + "/core/service", 0},
 		{"core/replica/store", "github.com/hashicorp/raft", 0},
 		{"core/wire", "time", 0},
+		{"client", module + "/internal/bootclock", 0},
+		{"core/replica", module + "/core/replica/internal/shiny", 0},
 
 		{"shiny", "fmt", 1},
+		{"core/lock", module + "/internal/bootclock", 1},
+		{"internal/bootclock", module + "/core/wire", 1},
 		{"core/shiny", "fmt", 1},
 		{"cmd/ticketing", module + "/shiny", 1},
 		{"client", module + "/core/service", 2},
