@@ -31,20 +31,20 @@ build: ## compile the program to bin/ticketing
 	CGO_ENABLED=0 go build -trimpath -o $(BIN) ./cmd/ticketing
 
 dist: ## build a release in build/dist: programs, packages, container image, checksums
-	cd packaging && go run . ../build/dist
+	cd deploy/packaging && go run . ../../build/dist
 
 dist-test: dist build/debian.tar ## install the release on test machines, as root on Debian, for some minutes
-	cd packaging && go test -tags e2e -count=1 -timeout 30m ./...
+	cd deploy/packaging && go test -tags e2e -count=1 -timeout 30m ./...
 
 # The root file system of the test machines, from the package source of this machine.
 build/debian.tar:
 	mmdebstrap --variant=essential --include=systemd,procps,rpm '' $@ - < /etc/apt/sources.list.d/debian.sources
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
-	SIGNING_KEY=$(SIGNING_KEY) appliance/build.sh build/appliance
+	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
 
 appliance-test: build ## boot the appliance's disk image in qemu, for up to an hour
-	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h ./appliance
+	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h ./deploy/appliance
 
 # The tag e2e adds tests that start whole clusters. On a busy machine, they take longer than the default
 # timeout of go test.

@@ -21,7 +21,7 @@ import (
 )
 
 // An update is a tar archive of these files, in this order. The manifest has the version and the hashes of the
-// other files, and its signature comes first. appliance/build.sh writes it.
+// other files, and its signature comes first. deploy/appliance/build.sh writes it.
 const (
 	signatureFile = "manifest.sig"
 	manifestFile  = "manifest"

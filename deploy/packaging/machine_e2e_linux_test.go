@@ -16,7 +16,7 @@ import (
 const timeout = 3 * time.Minute
 
 // debian is the root file system of all machines. "make dist-test" creates it.
-const debian = "../build/debian.tar"
+const debian = "../../build/debian.tar"
 
 // network connects all machines.
 const network = "ticketing"
@@ -112,7 +112,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 // built returns the path of a file that "make dist" has built, by its suffix.
 func built(t *testing.T, suffix string) string {
 	t.Helper()
-	found, err := filepath.Glob("../build/dist/*" + suffix)
+	found, err := filepath.Glob("../../build/dist/*" + suffix)
 	if err != nil || len(found) != 1 {
 		t.Fatalf("want one file *%s, got %v %v: run make dist", suffix, found, err)
 	}

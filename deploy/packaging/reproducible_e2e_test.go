@@ -19,8 +19,8 @@ func TestReleaseIsReproducible(t *testing.T) {
 	}
 	clone := filepath.Join(t.TempDir(), "another directory")
 	tool(t, "git", "clone", "--quiet", source, clone)
-	cmd := exec.Command("go", "run", ".", "../build/dist")
-	cmd.Dir = filepath.Join(clone, "packaging")
+	cmd := exec.Command("go", "run", ".", "../../build/dist")
+	cmd.Dir = filepath.Join(clone, "deploy", "packaging")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // source is the directory of the main module. Make runs this program in its own directory.
-const source = ".."
+const source = "../.."
 
 // architectures are those that a release supports, as Go names them.
 var architectures = []string{"amd64", "arm64"}

@@ -127,7 +127,7 @@ func (r *release) contents(program string) files.Contents {
 		{Source: work("copyright"), Destination: "/usr/share/doc/ticketing/copyright", Packager: "deb"},
 		{Source: "lintian-overrides", Destination: "/usr/share/lintian/overrides/ticketing", Packager: "deb"},
 		{Source: work("changelog.gz"), Destination: "/usr/share/doc/ticketing/changelog.gz", Packager: "deb"},
-		{Source: "../LICENSE", Destination: "/usr/share/licenses/ticketing/LICENSE", Type: files.TypeRPMLicense, Packager: "rpm"},
+		{Source: "../../LICENSE", Destination: "/usr/share/licenses/ticketing/LICENSE", Type: files.TypeRPMLicense, Packager: "rpm"},
 	}
 	for _, file := range list {
 		if file.FileInfo == nil {

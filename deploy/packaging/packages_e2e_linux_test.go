@@ -66,7 +66,7 @@ func TestPackageOnASingleServer(t *testing.T) {
 	} {
 		t.Run(format.name, func(t *testing.T) {
 			m := boot(t, format.name, fmt.Sprintf("10.78.0.%d", 11+i))
-			for _, dir := range []string{old, "../build/dist"} {
+			for _, dir := range []string{old, "../../build/dist"} {
 				found, err := filepath.Glob(dir + "/*[_.]" + map[string]string{"deb": runtime.GOARCH, "rpm": rpmArch[runtime.GOARCH]}[format.name] + "." + format.name)
 				if err != nil || len(found) != 1 {
 					t.Fatalf("packages in %s: %v %v", dir, found, err)

@@ -1,8 +1,8 @@
-module github.com/ticketing-io/ticketing/packaging
+module github.com/ticketing-io/ticketing/deploy/packaging
 
 go 1.26.0
 
-replace github.com/ticketing-io/ticketing => ..
+replace github.com/ticketing-io/ticketing => ../..
 
 require (
 	github.com/google/go-containerregistry v0.22.1

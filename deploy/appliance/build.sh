@@ -12,7 +12,7 @@ out=$(cd "$1" && pwd)
 key=${SIGNING_KEY:+$(realpath "$SIGNING_KEY")}
 cd "$(dirname "$0")"
 
-VERSION=$(cat ../cmd/ticketing/VERSION)
+VERSION=$(cat ../../cmd/ticketing/VERSION)
 BUILD=$(mktemp -d)
 export VERSION BUILD
 trap 'rm -rf "$BUILD"' EXIT
@@ -37,7 +37,7 @@ signing_key() {
 
 # root writes the root file system to root.squashfs, and the kernel and initrd next to it.
 root() {
-  CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -trimpath -ldflags='-s -w' -o "$BUILD/ticketing" ../cmd/ticketing
+  CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -trimpath -ldflags='-s -w' -o "$BUILD/ticketing" ../../cmd/ticketing
   go run ./service "$BUILD"
   mmdebstrap --quiet --variant=essential --include="$(IFS=, && echo "${packages[*]}")" \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
