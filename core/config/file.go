@@ -19,7 +19,9 @@ func (c *checker) loadFile(file string, data []byte) {
 		c.syntaxError(file, err)
 		return
 	}
-	c.loadTable(document, "", file, keyLines(data))
+	lines := keyLines(data)
+	c.renameOldKeys(document, lines)
+	c.loadTable(document, "", file, lines)
 }
 
 // loadTable sets configuration keys from the document, or from a section with a prefix such as "tls.".

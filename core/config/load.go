@@ -46,11 +46,13 @@ func Load(from Sources) (Config, Warnings, error) {
 		c.warnExposed("client_tokens", from.File)
 	}
 	if from.Env != nil {
+		c.loadOldEnv(from.Env)
 		c.loadEnv(from.Env)
 	}
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()
+	c.warnOldNames()
 	sortNotes(c.warnings)
 	return config, c.warnings, c.err()
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // env returns a lookup for pairs of names and values.
@@ -363,12 +365,12 @@ func TestManyFaultsAreTruncated(t *testing.T) {
 	}
 }
 
-// Only the documented variables work without the prefix, and the prefix wins. Others could
+// Only documented and old variables work without the prefix, and the prefix wins. Others could
 // belong to another program.
 func TestVariablesWithoutPrefix(t *testing.T) {
 	var others []string
 	for _, k := range Keys() {
-		if k.shortEnv == "" {
+		if k.shortEnv == "" && !slices.Contains(legacy.Variables, legacy.Alias{Old: strings.TrimPrefix(k.Env, "TICKETING_"), New: k.Env}) {
 			others = append(others, strings.TrimPrefix(k.Env, "TICKETING_"), "1")
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // Ranges of settings. Those of waiters and connections are in package wire.
@@ -47,6 +48,7 @@ type checker struct {
 	keys     []Key // with the fields of Config
 	faults   Faults
 	warnings Warnings
+	oldNames []legacy.Alias // in use
 	// invalid has the keys with an invalid value. Further faults of these keys are not reported,
 	// because they would be about the default.
 	invalid map[string]bool

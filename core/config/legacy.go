@@ -1,0 +1,60 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
+)
+
+// renameOldKeys gives the old keys of a document, and their lines, the current names.
+func (c *checker) renameOldKeys(document map[string]any, lines map[string]int) {
+	for _, a := range legacy.Keys {
+		name, oldKey, _ := strings.Cut(a.Old, ".")
+		_, newKey, _ := strings.Cut(a.New, ".")
+		section, _ := document[name].(map[string]any)
+		value, ok := section[oldKey]
+		if !ok {
+			continue
+		}
+		c.oldNames = append(c.oldNames, a)
+		delete(section, oldKey)
+		if _, ok := section[newKey]; !ok {
+			section[newKey], lines[a.New] = value, lines[a.Old]
+		}
+	}
+}
+
+// loadOldEnv applies the variables without the prefix. Like all variables, they override the file.
+func (c *checker) loadOldEnv(lookup func(string) (string, bool)) {
+	for _, a := range legacy.Variables {
+		value, _ := lookup(a.Old)
+		if value == "" {
+			continue
+		}
+		k := c.keys[slices.IndexFunc(c.keys, func(k Key) bool { return k.Env == a.New })]
+		at := source{place: "environment " + a.Old}
+		if forAnotherProgram(k, value) {
+			c.warnings = append(c.warnings, Note{Key: k.Name, Source: at.String(), Text: "invalid value ignored, because it may be meant for another program; use " + a.New})
+			continue
+		}
+		c.oldNames = append(c.oldNames, a)
+		if newer, _ := lookup(a.New); newer == "" {
+			c.set(k, at, value)
+		}
+	}
+}
+
+// forAnotherProgram reports whether LOG_LEVEL or LOG_FORMAT has a value such as "trace". Many programs
+// read these two, and commit 35354a9 started in spite of them. No other variable is safe to ignore.
+func forAnotherProgram(k Key, value string) bool {
+	_, err := parseLevel(value)
+	return k.Name == "log_level" && err != nil || k.Name == "log_format" && value != LogText && value != LogJSON
+}
+
+// warnOldNames adds one warning for all old names in use.
+func (c *checker) warnOldNames() {
+	if c.oldNames != nil {
+		c.warnings = append(c.warnings, Note{Text: legacy.Warning(c.oldNames)})
+	}
+}

@@ -1,0 +1,61 @@
+// Package legacy has the names that commit 98929e1 used and later releases changed. They keep working
+// as hidden aliases. The packages that accept them do so in a file named legacy.go.
+package legacy
+
+import "strings"
+
+// Alias is an old name with the current one.
+type Alias struct{ Old, New string }
+
+// Keys are the renamed keys of the server's configuration.
+var Keys = []Alias{
+	{"cluster.heartbeat", "cluster.heartbeat_timeout"},
+	{"cluster.election", "cluster.election_timeout"},
+	{"cluster.leader_lease", "cluster.leader_lease_timeout"},
+	{"trace.sample", "trace.sample_ratio"},
+	{"trace.slow", "trace.slow_threshold"},
+}
+
+// Variables are the renamed environment variables. Newer settings have no name without the prefix.
+var Variables = []Alias{
+	{"LISTEN", "TICKETING_LISTEN"},
+	{"ADVERTISE", "TICKETING_ADVERTISE"},
+	{"CLIENT_TOKENS", "TICKETING_CLIENT_TOKENS"},
+	{"CLIENT_TOKENS_FILE", "TICKETING_CLIENT_TOKENS_FILE"},
+	{"INSECURE", "TICKETING_INSECURE"},
+	{"LOG_LEVEL", "TICKETING_LOG_LEVEL"},
+	{"LOG_FORMAT", "TICKETING_LOG_FORMAT"},
+	{"TLS_CERT", "TICKETING_TLS_CERT"},
+	{"TLS_KEY", "TICKETING_TLS_KEY"},
+	{"TLS_CLIENT_CA", "TICKETING_TLS_CLIENT_CA"},
+	{"ADMIN_LISTEN", "TICKETING_ADMIN_LISTEN"},
+	{"ADMIN_CREDENTIALS_FILE", "TICKETING_ADMIN_CREDENTIALS_FILE"},
+	{"ADMIN_ALLOWED_HOSTS", "TICKETING_ADMIN_ALLOWED_HOSTS"},
+	{"ADMIN_AUDIT_FILE", "TICKETING_ADMIN_AUDIT_FILE"},
+	{"ADMIN_CERT", "TICKETING_ADMIN_CERT"},
+	{"ADMIN_KEY", "TICKETING_ADMIN_KEY"},
+	{"CLUSTER_NODE_ID", "TICKETING_CLUSTER_NODE_ID"},
+	{"CLUSTER_DATA_DIR", "TICKETING_CLUSTER_DATA_DIR"},
+	{"CLUSTER_LISTEN", "TICKETING_CLUSTER_LISTEN"},
+	{"CLUSTER_MEMBERS", "TICKETING_CLUSTER_MEMBERS"},
+	{"CLUSTER_CERT", "TICKETING_CLUSTER_CERT"},
+	{"CLUSTER_KEY", "TICKETING_CLUSTER_KEY"},
+	{"CLUSTER_CA", "TICKETING_CLUSTER_CA"},
+	{"CLUSTER_HEARTBEAT", "TICKETING_CLUSTER_HEARTBEAT_TIMEOUT"},
+	{"CLUSTER_ELECTION", "TICKETING_CLUSTER_ELECTION_TIMEOUT"},
+	{"CLUSTER_LEADER_LEASE", "TICKETING_CLUSTER_LEADER_LEASE_TIMEOUT"},
+	{"CLUSTER_SNAPSHOT_INTERVAL", "TICKETING_CLUSTER_SNAPSHOT_INTERVAL"},
+	{"CLUSTER_SNAPSHOT_THRESHOLD", "TICKETING_CLUSTER_SNAPSHOT_THRESHOLD"},
+	{"TRACE_SAMPLE", "TICKETING_TRACE_SAMPLE_RATIO"},
+	{"TRACE_SLOW", "TICKETING_TRACE_SLOW_THRESHOLD"},
+	{"TRACE_HASH_KEYS", "TICKETING_TRACE_HASH_KEYS"},
+}
+
+// Warning returns the one warning about all old names that a command or a configuration uses.
+func Warning(used []Alias) string {
+	var changes []string
+	for _, a := range used {
+		changes = append(changes, a.Old+" with "+a.New)
+	}
+	return "deprecated names: replace " + strings.Join(changes, ", ") + "; if both are set, the new name wins"
+}
