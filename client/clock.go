@@ -3,6 +3,8 @@ package client
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/bootclock"
 )
 
 // clock combines two clocks that never go backwards. Deadlines and timers use Go's monotonic
@@ -20,7 +22,7 @@ type clock struct {
 // newClock returns a clock that starts at one second, so that 0 can mean "not set".
 func newClock() *clock {
 	start := time.Now().Add(-time.Second)
-	return &clock{start: start, readMono: func() time.Duration { return time.Since(start) }, readBoot: bootTime}
+	return &clock{start: start, readMono: func() time.Duration { return time.Since(start) }, readBoot: bootclock.Now}
 }
 
 // instant is one moment on both clocks.

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 // credentialFlags are the flags of all admin credential commands.
@@ -262,22 +263,13 @@ func replaceFile(name string, data []byte) error {
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		name = target
 	}
-	f, err := os.CreateTemp(filepath.Dir(name), ".credentials-*")
-	if err != nil {
+	return durable.Replace(name, func(f *os.File) error {
+		if before, err := os.Stat(name); err == nil {
+			if err := errors.Join(copyOwner(f.Name(), before), f.Chmod(before.Mode().Perm())); err != nil {
+				return err
+			}
+		}
+		_, err := f.Write(data)
 		return err
-	}
-	if before, statErr := os.Stat(name); statErr == nil {
-		err = errors.Join(copyOwner(f.Name(), before), f.Chmod(before.Mode().Perm()))
-	}
-	if err == nil {
-		_, err = f.Write(data)
-	}
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), name)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	})
 }

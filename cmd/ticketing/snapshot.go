@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 func newSnapshot(p *program) *cobra.Command {
@@ -121,32 +122,27 @@ func printSnapshot(ctx context.Context, r *remote, out io.Writer) (snapshotJSON,
 
 // saveSnapshot requests a snapshot and saves it to a file. After an error, an existing file is unchanged.
 func saveSnapshot(ctx context.Context, r *remote, name string) (snapshotJSON, error) {
-	file, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
-	if err != nil {
-		return snapshotJSON{}, fileFault("create a temporary file for "+name, err)
-	}
-	defer os.Remove(file.Name()) // fails if the file was renamed
-	defer file.Close()
-	err = r.snapshot(ctx, func(snapshot io.Reader) error {
-		if err := truncate(file); err != nil {
-			return fileFault("write "+file.Name(), err)
+	var result snapshotJSON
+	var requestErr error
+	step := "create a temporary file for " + name
+	err := durable.Replace(name, func(file *os.File) (err error) {
+		step = "store the snapshot"
+		requestErr = r.snapshot(ctx, func(snapshot io.Reader) error {
+			if err := truncate(file); err != nil {
+				return fileFault("write "+file.Name(), err)
+			}
+			return receive(file, snapshot)
+		})
+		if requestErr != nil {
+			return requestErr
 		}
-		return receive(file, snapshot)
+		result, err = syncAndVerify(file, name)
+		return err
 	})
-	if err != nil {
-		return snapshotJSON{}, err
+	if err != nil && requestErr == nil {
+		err = fileFault(step, err)
 	}
-	result, err := syncAndVerify(file, name)
-	if err == nil {
-		err = os.Rename(file.Name(), name)
-	}
-	if err == nil {
-		err = syncDir(filepath.Dir(name))
-	}
-	if err != nil {
-		return snapshotJSON{}, fileFault("store the snapshot", err)
-	}
-	return result, nil
+	return result, err
 }
 
 // truncate empties a file, so that a second attempt starts from the beginning.
@@ -178,16 +174,6 @@ func describeReceived(name string, data []byte) (snapshotJSON, error) {
 			advice{"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine, and that all nodes and this program have the same version."}}
 	}
 	return result, nil
-}
-
-// syncDir flushes the entries of a directory to disk, so that a renamed file survives a crash.
-func syncDir(name string) error {
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return dir.Sync()
 }
 
 func fileFault(what string, err error) error {

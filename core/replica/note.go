@@ -7,7 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 const (
@@ -94,25 +95,4 @@ func (f noteInDir) Read() ([]byte, error) {
 	return data, nil
 }
 
-func (f noteInDir) Write(data []byte) error { return writeDurably(f.path, data) }
-
-// writeDurably replaces a file atomically and syncs it to disk.
-func writeDurably(path string, data []byte) error {
-	next := path + ".new"
-	file, err := os.OpenFile(next, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(next, path); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
+func (f noteInDir) Write(data []byte) error { return durable.WriteFile(f.path, data) }

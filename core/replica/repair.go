@@ -16,6 +16,8 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 // The format of raft-wal's segment files, from its segment/format.go: a header, then frames that are
@@ -95,7 +97,7 @@ func repairTail(dir string, size uint32, vfs types.VFS, meta types.MetaStore, lo
 	if wiped {
 		logger.Warn("removed an incomplete write from the end of the log", "file", name)
 	}
-	if err := errors.Join(f.Sync(), syncDir(dir)); err != nil {
+	if err := errors.Join(f.Sync(), durable.SyncDir(dir)); err != nil {
 		return fmt.Errorf("sync %s: %w", name, err)
 	}
 	if batches.indexStart == 0 {
@@ -202,12 +204,4 @@ func wipe(f types.WritableFile, from int64) (wiped bool, err error) {
 		}
 		from += int64(n)
 	}
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }

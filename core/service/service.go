@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/due"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/bootclock"
 )
 
 // maxRound bounds how many waiters or keys are processed while the lock is held once. One round
@@ -161,7 +162,7 @@ func newService(p Proposer, c Config) *Service {
 		limits: c.Limits, proposer: p, observer: c.Observer, clustered: c.Clustered, immediate: !c.Clustered,
 		maxGrants:    maxRound,
 		servingState: serving,
-		clock:        newClock(suspended),
+		clock:        newClock(bootclock.Suspended),
 		queues:       make(map[string]*queue),
 		cancelable:   make(map[cancelID]cancelGroup),
 		wakeAt:       never,

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 // attempts is how often the boot loader tries to start an update that was never confirmed.
@@ -65,20 +67,8 @@ func (s *slots) install(from io.Reader, key ed25519.PublicKey) (version string, 
 		return "", err
 	}
 	name := fmt.Sprintf("ticketing-%s+%d.efi", accepted.version, attempts)
-	return accepted.version, writeKernel(filepath.Join(s.kernelDir, name), kernel.Bytes())
-}
-
-// writeKernel writes a kernel image. Until it is complete, its name hides it from the boot loader.
-func writeKernel(name string, data []byte) error {
-	file, err := os.Create(name + ".new")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), name)
+	// The boot loader ignores the temporary file, whose name doesn't end in .efi.
+	return accepted.version, durable.WriteFile(filepath.Join(s.kernelDir, name), kernel.Bytes())
 }
 
 // limited is a writer that fails at a limit.

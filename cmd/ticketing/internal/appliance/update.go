@@ -18,6 +18,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
 // An update is a tar archive of these files, in this order. The manifest has the version and the hashes of the
@@ -172,20 +174,10 @@ func checkNewer(version, current string) error {
 // receive verifies an update and stores it in a directory, where a service of the machine finds it. It rejects
 // versions that are not newer than the current one.
 func receive(from io.Reader, key ed25519.PublicKey, dir, current string) error {
-	file, err := os.CreateTemp(dir, ".update-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name()) // fails if the file was renamed
-	defer file.Close()
-	all := io.TeeReader(io.LimitReader(from, maxUpdate), file)
-	if err := readUpdate(all, key, func(m manifest) error { return checkNewer(m.version, current) }, io.Discard, io.Discard); err != nil {
-		return err
-	}
-	if err := file.Sync(); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), filepath.Join(dir, updateName))
+	return durable.Replace(filepath.Join(dir, updateName), func(file *os.File) error {
+		all := io.TeeReader(io.LimitReader(from, maxUpdate), file)
+		return readUpdate(all, key, func(m manifest) error { return checkNewer(m.version, current) }, io.Discard, io.Discard)
+	})
 }
 
 // Paths on the appliance.

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/internal/bootclock"
 )
 
 // PassedOn are the signals that run passes on to its command.
@@ -302,14 +303,13 @@ func (g *guardProcess) hasEnded() bool {
 // release closes the connection to the guard, which then kills the remaining processes and ends.
 func (g *guardProcess) release() { g.control.Close() }
 
-// bootTime returns the time since the machine started, including the time it was suspended. All processes
-// see the same value.
+// bootTime is bootclock.Now. It panics without that clock, because no deadline would ever pass.
 func bootTime() time.Duration {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		panic(err) // Linux has had it since 2.6.39
+	now := bootclock.Now()
+	if now == 0 {
+		panic("cannot read CLOCK_BOOTTIME") // Linux has had it since 2.6.39
 	}
-	return time.Duration(ts.Nano())
+	return now
 }
 
 // exitStatus returns the exit code that a shell would report.

@@ -1,0 +1,63 @@
+// Package durable replaces files so that readers, and a restart after a power loss, find either the old
+// or the new content. google/renameio doesn't fit: it doesn't sync the directory or support Windows.
+package durable
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+)
+
+// WriteFile replaces a file that has only one writer. Only its owner can read it. The temporary file is
+// always name + ".new", so crashes leave at most one behind.
+func WriteFile(name string, data []byte) error {
+	temp, err := os.OpenFile(name+".new", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = temp.Write(data)
+	return finish(temp, name, err)
+}
+
+// Replace replaces a file with a new temporary file that write fills and leaves open. Only its owner can
+// read it, unless write changes that. If write fails, Replace returns its error and changes nothing.
+// Several writers may replace the same file at once.
+func Replace(name string, write func(*os.File) error) error {
+	temp, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
+	if err != nil {
+		return err
+	}
+	return finish(temp, name, write(temp))
+}
+
+// finish renames temp to name, or removes it if writing it failed with err.
+func finish(temp *os.File, name string, err error) error {
+	if err == nil {
+		err = temp.Sync()
+	}
+	if closeErr := temp.Close(); err == nil {
+		err = closeErr
+	}
+	if err == nil {
+		err = os.Rename(temp.Name(), name)
+	}
+	if err != nil {
+		os.Remove(temp.Name())
+		return err
+	}
+	return SyncDir(filepath.Dir(name))
+}
+
+// SyncDir flushes the entries of a directory, so that new and renamed files survive a power loss. It does
+// nothing on Windows, which rejects that for a directory that os.Open has opened.
+func SyncDir(name string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	dir, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}

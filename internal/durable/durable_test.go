@@ -1,0 +1,49 @@
+package durable
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// wantOnly checks the content of a file, and that nothing else is in its directory.
+func wantOnly(t *testing.T, name, want string) {
+	t.Helper()
+	if got, err := os.ReadFile(name); err != nil || string(got) != want {
+		t.Errorf("content: %q, %v; want %q", got, err, want)
+	}
+	if all, err := os.ReadDir(filepath.Dir(name)); err != nil || len(all) != 1 {
+		t.Errorf("directory: %v, %v; want one file", all, err)
+	}
+}
+
+func TestWriteFileRemovesWhatACrashLeft(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	if err := errors.Join(os.WriteFile(name+".new", []byte("unfinished"), 0o600), WriteFile(name, []byte("new"))); err != nil {
+		t.Fatal(err)
+	}
+	wantOnly(t, name, "new")
+}
+
+func TestReplaceChangesAllOrNothing(t *testing.T) {
+	for want, result := range map[string]error{"new": nil, "old": errors.New("disk full")} {
+		name := filepath.Join(t.TempDir(), "file")
+		if err := WriteFile(name, []byte("old")); err != nil {
+			t.Fatal(err)
+		}
+		err := Replace(name, func(f *os.File) error {
+			if _, err := f.WriteString("new"); err != nil {
+				t.Fatal(err)
+			}
+			if got, _ := os.ReadFile(name); string(got) != "old" {
+				t.Errorf("a reader saw %q before the write was complete", got)
+			}
+			return result
+		})
+		if err != result {
+			t.Errorf("got %v, want %v", err, result)
+		}
+		wantOnly(t, name, want)
+	}
+}
