@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 )
 
 func newAdminLink(p *program) *cobra.Command {
@@ -18,7 +20,7 @@ starts.`,
 		Args:    exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var made linkJSON
-		if err := c.ask(ctx, &request{path: "/session/link", body: []byte{}, timeout: requestTimeout}, decode(&made)); err != nil {
+		if err := c.Ask(ctx, &adminclient.Request{Path: "/session/link", Body: []byte{}, Timeout: adminclient.RequestTimeout}, adminclient.Decode(&made)); err != nil {
 			return err
 		}
 		return c.show(made, printable(made.Link))

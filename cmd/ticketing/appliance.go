@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 )
 
 func newAppliance(p *program) *cobra.Command {
@@ -32,16 +33,16 @@ are healthy. So you can send the update to all nodes of a cluster at once.`,
 	}
 	reason := reasonFlag(cmd)
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
-		if err := c.keepNamedServer(); err != nil {
+		if err := c.KeepNamedServer(); err != nil {
 			return usageFault(cmd, err)
 		}
 		data, err := os.ReadFile(c.args[0])
 		if err != nil {
 			return &fault{exitError, err, advice{"Nothing was updated.", "Check the name of the file."}}
 		}
-		err = c.ask(ctx, &request{
-			path: "/actions/install-update", query: url.Values{"reason": {reason()}}, body: data, kind: "application/octet-stream", change: true, timeout: api.UpdateTime + requestTimeout,
-		}, decode(new(json.RawMessage)))
+		err = c.Ask(ctx, &adminclient.Request{
+			Path: "/actions/install-update", Query: url.Values{"reason": {reason()}}, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.UpdateTime + adminclient.RequestTimeout,
+		}, adminclient.Decode(new(json.RawMessage)))
 		if err != nil {
 			return err
 		}

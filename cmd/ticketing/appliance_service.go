@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/appliance"
 )
 
@@ -103,7 +104,7 @@ func applianceStatus(cmd *cobra.Command, p *program) appliance.Status {
 
 // serverStatus returns the status of the server. If it doesn't answer, the reason is a problem.
 func serverStatus(cmd *cobra.Command, p *program) appliance.Status {
-	ctx, cancel := context.WithTimeout(cmd.Context(), requestTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), adminclient.RequestTimeout)
 	defer cancel()
 	s := appliance.Status{Version: thisVersion().Version, Health: "starting"}
 	s.Name, _ = os.Hostname()
@@ -140,7 +141,7 @@ func serverStatus(cmd *cobra.Command, p *program) appliance.Status {
 	}
 	if !cfg.Clustered() {
 		var made struct{ Code string }
-		if r.ask(ctx, &request{path: "/session/code", body: []byte{}, timeout: requestTimeout}, decode(&made)) == nil {
+		if r.Ask(ctx, &adminclient.Request{Path: "/session/code", Body: []byte{}, Timeout: adminclient.RequestTimeout}, adminclient.Decode(&made)) == nil {
 			s.Code = "in the console with the code " + made.Code
 		}
 	}

@@ -29,7 +29,7 @@ func newConnectionsList(p *program) *cobra.Command {
 		Args:    exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var list api.ConnectionList
-		if err := c.get(ctx, "/connections", nil, &list); err != nil {
+		if err := c.Get(ctx, "/connections", nil, &list); err != nil {
 			return err
 		}
 		return c.show(list, connectionsText(&list))

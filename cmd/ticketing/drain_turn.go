@@ -35,7 +35,7 @@ func (t *restartTurn) await(ctx context.Context, c *call, reason string) error {
 		ID                 string
 		Clustered, Durable bool
 	}
-	if err := c.get(ctx, "/node", nil, &node); err != nil {
+	if err := c.Get(ctx, "/node", nil, &node); err != nil {
 		return err
 	}
 	if !node.Durable {
@@ -73,7 +73,7 @@ func takeTurn(ctx context.Context, c *call, id, reason string) error {
 	if err := othersHealthy(ctx, c, id); err != nil {
 		return err
 	}
-	if err := c.act(ctx, "take-restart-turn", reason, fields{"id": id}); err != nil {
+	if err := c.Act(ctx, "take-restart-turn", reason, fields{"id": id}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, turnCheck)
@@ -84,7 +84,7 @@ func takeTurn(ctx context.Context, c *call, id, reason string) error {
 // othersHealthy returns an error that names a member which is not healthy, from the leader's point of view.
 func othersHealthy(ctx context.Context, c *call, id string) error {
 	var cluster api.Cluster
-	if err := c.get(ctx, "/cluster", nil, &cluster); err != nil {
+	if err := c.Get(ctx, "/cluster", nil, &cluster); err != nil {
 		return err
 	}
 	for _, m := range cluster.Members {

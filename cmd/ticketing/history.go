@@ -76,7 +76,7 @@ restarted.`,
 func timeline(ctx context.Context, r *remote, query url.Values, since time.Duration) (all api.Timeline, err error) {
 	for {
 		var page api.Timeline
-		if err := r.get(ctx, "/timeline", query, &page); err != nil {
+		if err := r.Get(ctx, "/timeline", query, &page); err != nil {
 			return all, err
 		}
 		if all.Events == nil {

@@ -67,7 +67,7 @@ func listKeys(ctx context.Context, r *remote, query url.Values) (api.KeyList, er
 	all := api.KeyList{Rows: []table.Form{}}
 	for {
 		var page api.KeyList
-		if err := r.get(ctx, "/keys", query, &page); err != nil {
+		if err := r.Get(ctx, "/keys", query, &page); err != nil {
 			return all, err
 		}
 		all.Rows = append(all.Rows, page.Rows...)

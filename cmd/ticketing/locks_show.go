@@ -22,7 +22,7 @@ func newLocksShow(p *program) *cobra.Command {
 		Args:    exactArgs("KEY"),
 	}, func(ctx context.Context, c *call) error {
 		var k api.KeyDetails
-		if err := c.get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
+		if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
 			return err
 		}
 		return c.show(k, keyText(&k))

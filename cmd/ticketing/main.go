@@ -6,11 +6,11 @@
 // Each file is named after its command. The commands share these files:
 //
 //   - client_flags.go: flags and connection of the commands that acquire and release locks
-//   - remote.go, remote_*.go: the same for the commands that manage a server or a cluster
+//   - remote_*.go: the same for the commands that manage a server or a cluster
 //   - exit.go, fault.go: exit codes and error messages
 //   - output.go, format.go: output as JSON and as text
 //
-// The larger parts are packages in internal: instance for serve, job for run, and bench.
+// The larger parts are packages in internal: instance for serve, job for run, adminclient, and bench.
 package main
 
 import (

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 )
 
 func newMembersList(p *program) *cobra.Command {
@@ -29,10 +30,10 @@ The exit code is 1 then.`,
 		Args: exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var list membersJSON
-		c.once = true
-		err := c.get(ctx, "/cluster", nil, &list.Cluster)
-		if isNoLeader(err) {
-			list.Nodes = localViews[api.Cluster](ctx, c.remote, "/cluster")
+		c.Once = true
+		err := c.Get(ctx, "/cluster", nil, &list.Cluster)
+		if adminclient.IsNoLeader(err) {
+			list.Nodes = adminclient.LocalViews[api.Cluster](ctx, &c.Client, "/cluster")
 		}
 		if len(list.Nodes) > 0 {
 			list.Cluster = list.Nodes[0]
@@ -68,23 +69,6 @@ func (m *membersJSON) text() string {
 
 // local is the query that asks a node for its own state, instead of the leader's.
 var local = url.Values{"local": {"1"}}
-
-// localViews asks each server for its own view, and returns the answers.
-func localViews[T any](ctx context.Context, r *remote, path string) []T {
-	var views []T
-	answered := map[string]bool{} // by node ID, because a node can have several addresses
-	for _, s := range r.servers {
-		if s.id != "" && answered[s.id] {
-			continue
-		}
-		var v T
-		if r.try(ctx, s, &request{path: path, query: local, timeout: cmp.Or(r.timeout, requestTimeout)}, decode(&v)) == nil {
-			answered[s.id] = true
-			views = append(views, v)
-		}
-	}
-	return views
-}
 
 // printMembers prints a table of members, and the number of failures that the cluster tolerates.
 func printMembers(b *strings.Builder, list []api.Member) {

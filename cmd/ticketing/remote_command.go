@@ -9,8 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
+
+// remote is the server or the cluster that a command's flags select.
+type remote struct {
+	adminclient.Client
+	check string // advice if no server is reachable
+	close func() error
+}
 
 // call is one execution of a command that manages a server or a cluster.
 type call struct {
@@ -73,7 +81,7 @@ func changeCommand(p *program, cmd *cobra.Command, change change) *cobra.Command
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		of, err := change.fields(c.args)
 		if err == nil && change.namedOnly {
-			err = c.keepNamedServer()
+			err = c.KeepNamedServer()
 		}
 		if err != nil {
 			return usageFault(c.cmd, err)
@@ -83,7 +91,7 @@ func changeCommand(p *program, cmd *cobra.Command, change change) *cobra.Command
 				return err
 			}
 		}
-		if err := c.act(ctx, change.action, reason(), of); err != nil {
+		if err := c.Act(ctx, change.action, reason(), of); err != nil {
 			return err
 		}
 		result, text := map[string]any{"done": true}, change.done

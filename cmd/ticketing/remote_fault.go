@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/core/link"
 )
@@ -31,12 +32,12 @@ func (r *remote) fault(ctx context.Context, err error) error {
 			r.unauthenticated(f)
 		}
 	}
-	if e, ok := errors.AsType[*requestError](err); ok {
+	if e, ok := errors.AsType[*adminclient.RequestError](err); ok {
 		f.todo = "Try again."
 		switch {
-		case errors.Is(err, errUnreachable):
+		case errors.Is(err, adminclient.ErrUnreachable):
 			f.todo = r.check
-		case e.mayHaveActed:
+		case e.MayHaveActed:
 			f.exit, f.todo = exitIndeterminate, "Check the current state before you try again."
 		}
 	}
@@ -50,7 +51,7 @@ func (r *remote) fault(ctx context.Context, err error) error {
 		f.means = "The result is unknown: the change may have been made, or may still be made."
 		return f
 	}
-	if r.changes && !strings.HasPrefix(f.todo, "Nothing was ") { // some hints already begin like this
+	if r.Changes && !strings.HasPrefix(f.todo, "Nothing was ") { // some hints already begin like this
 		f.means = "Nothing was changed."
 	}
 	if i, ok := errors.AsType[signals.Interrupted](context.Cause(ctx)); ok {
@@ -62,7 +63,7 @@ func (r *remote) fault(ctx context.Context, err error) error {
 // unauthenticated explains why a server rejected the request's credential.
 func (r *remote) unauthenticated(f *fault) {
 	f.todo = "On the server's machine, run this as the server's user or as root. Elsewhere, set a credential with --credential-file."
-	if r.header.Get("Authorization") != "" {
+	if r.Header.Get("Authorization") != "" {
 		f.err = errors.New("credential not accepted by this server")
 		f.todo = `It may be for another server, expired or removed. On the server, see "ticketing admin credential list".`
 	}

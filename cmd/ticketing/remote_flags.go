@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/loopback"
@@ -158,9 +159,9 @@ func loadConfig(p *program, file string) (config.Config, error) {
 func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
 	addr := net.JoinHostPort("127.0.0.1", port)
 	r := &remote{check: "Check that the server is running. To choose another one, use --config, --admin or --node."}
-	r.servers = []endpoint{newEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
+	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
 		c, err := access.DialLocal(ctx, port)
-		if err == nil || !errors.Is(err, fs.ErrNotExist) && r.header == nil {
+		if err == nil || !errors.Is(err, fs.ErrNotExist) && r.Header == nil {
 			return c, err
 		}
 		var d net.Dialer
@@ -179,10 +180,10 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 	if err := f.authorize(p, r); err != nil {
 		return nil, err
 	}
-	if base.Scheme == "http" && r.header == nil && loopback.Is(base.Hostname()) && base.Port() != "" {
+	if base.Scheme == "http" && r.Header == nil && loopback.Is(base.Hostname()) && base.Port() != "" {
 		return f.connectLocal(p, base.Port())
 	}
-	if base.Scheme == "http" && r.header != nil && !loopback.Is(base.Hostname()) {
+	if base.Scheme == "http" && r.Header != nil && !loopback.Is(base.Hostname()) {
 		return nil, usageFault(cmd, fmt.Errorf("cannot send the credential without TLS: use https://%s", base.Host))
 	}
 	transport := &http.Transport{DisableKeepAlives: true}
@@ -197,7 +198,7 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
-	r.servers = []endpoint{{name: base.Host, url: base.Scheme + "://" + base.Host, http: transport}}
+	r.Servers = []adminclient.Endpoint{{Name: base.Host, URL: base.Scheme + "://" + base.Host, Transport: transport}}
 	return r, nil
 }
 
@@ -217,7 +218,7 @@ func (f *remoteFlags) authorize(p *program, r *remote) error {
 		credential = strings.TrimSpace(string(text))
 	}
 	if credential != "" {
-		r.header = http.Header{"Authorization": {"Bearer " + credential}}
+		r.Header = http.Header{"Authorization": {"Bearer " + credential}}
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 )
@@ -63,7 +64,7 @@ func targetsOf(cfg *config.Config) []target {
 // overLink returns a client that connects to cluster nodes as they connect to each other.
 func overLink(ctx context.Context, p *program, cfg link.Config, nodes []target) (*remote, error) {
 	r := &remote{
-		header: http.Header{"Ticketing-User": {url.QueryEscape(userName(p))}},
+		Client: adminclient.Client{Header: http.Header{"Ticketing-User": {url.QueryEscape(userName(p))}}},
 		check:  "Check the address and that the node is running.",
 	}
 	dial := p.dial
@@ -80,9 +81,9 @@ func overLink(ctx context.Context, p *program, cfg link.Config, nodes []target) 
 		if n.id == "" {
 			name = "the node at " + n.addr
 		}
-		e := newEndpoint(name, "http://"+n.addr, func(ctx context.Context) (net.Conn, error) { return dial(ctx, n.addr, n.id) })
-		e.id = n.id
-		r.servers = append(r.servers, e)
+		e := adminclient.NewEndpoint(name, "http://"+n.addr, func(ctx context.Context) (net.Conn, error) { return dial(ctx, n.addr, n.id) })
+		e.ID = n.id
+		r.Servers = append(r.Servers, e)
 	}
 	return r, nil
 }

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/link"
 )
 
@@ -230,12 +231,12 @@ func TestErrorsOfServers(t *testing.T) {
 	}
 }
 
-// A command waits for an election. If there is still no leader after leaderTimeout, it fails.
+// A command waits for an election. If there is still no leader after adminclient.LeaderTimeout, it fails.
 func TestCommandWaitsForALeader(t *testing.T) {
 	withCluster(t, func(t *testing.T, f *fakeCluster) {
 		n := f.node("a")
 		n.fail(noLeader)
-		time.AfterFunc(leaderTimeout/2, func() { n.fail(nil) })
+		time.AfterFunc(adminclient.LeaderTimeout/2, func() { n.fail(nil) })
 		if r := f.run("members", "promote", "d", "--node", "a.example:5226"); r.code != exitOK {
 			t.Errorf("got %v", r)
 		}
@@ -243,7 +244,7 @@ func TestCommandWaitsForALeader(t *testing.T) {
 		start := time.Now()
 		r := f.run("members", "promote", "d", "--node", "a.example:5226", "--node", "gone.example:5226")
 		golden(t, "cluster/error-no-leader", r.String())
-		if took := time.Since(start); took > leaderTimeout+retryInterval {
+		if took := time.Since(start); took > adminclient.LeaderTimeout+adminclient.RetryInterval {
 			t.Errorf("gave up after %v", took)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -90,7 +91,7 @@ func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
 // snapshot requests a snapshot and passes it to read, which is called again for a second attempt.
 func (r *remote) snapshot(ctx context.Context, read func(io.Reader) error) error {
 	body := []byte(`{"reason":"ticketing snapshot save"}`)
-	return r.ask(ctx, &request{path: "/actions/snapshot", body: body, timeout: transferTimeout}, read)
+	return r.Ask(ctx, &adminclient.Request{Path: "/actions/snapshot", Body: body, Timeout: adminclient.TransferTimeout}, read)
 }
 
 // receive copies a snapshot from a server.
@@ -129,7 +130,7 @@ func saveSnapshot(ctx context.Context, r *remote, name string) (snapshotJSON, er
 		step = "store the snapshot"
 		requestErr = r.snapshot(ctx, func(snapshot io.Reader) error {
 			if err := truncate(file); err != nil {
-				return fileFault("write "+file.Name(), err)
+				return adminclient.LocalError{Err: fileFault("write "+file.Name(), err)}
 			}
 			return receive(file, snapshot)
 		})
@@ -251,9 +252,9 @@ lease.`,
 		if waive {
 			query.Set("without_grace_period", "1")
 		}
-		err = c.ask(ctx, &request{
-			path: "/actions/restore-snapshot", query: query, body: data, kind: "application/octet-stream", change: true, timeout: transferTimeout,
-		}, decode(new(json.RawMessage)))
+		err = c.Ask(ctx, &adminclient.Request{
+			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: adminclient.TransferTimeout,
+		}, adminclient.Decode(new(json.RawMessage)))
 		if err != nil {
 			return err
 		}

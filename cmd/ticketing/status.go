@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 )
 
 func newStatus(p *program) *cobra.Command {
@@ -53,7 +54,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		if err != nil {
 			return err
 		}
-		addLocalNode(o, c.servers[0].id)
+		addLocalNode(o, c.Servers[0].ID)
 		if err := c.show(o, statusText(o)); err != nil {
 			return err
 		}
@@ -64,10 +65,10 @@ a container, because a restart doesn't help a node that waits for the others.`,
 // showAlive fails if the server that the flags name doesn't respond. Any response counts, even that a
 // credential is missing.
 func showAlive(ctx context.Context, c *call) error {
-	if err := c.keepNamedServer(); err != nil {
+	if err := c.KeepNamedServer(); err != nil {
 		return usageFault(c.cmd, err)
 	}
-	err := c.get(ctx, "/overview", url.Values{"local": {"1"}}, new(api.Overview))
+	err := c.Get(ctx, "/overview", url.Values{"local": {"1"}}, new(api.Overview))
 	if err != nil && !errors.As(err, new(*answer.Problem)) {
 		return err
 	}
@@ -88,13 +89,13 @@ func healthExit(state string) error {
 // overview returns the leader's overview. Without a leader, it asks each node for its own state. It then
 // returns the first answer, and adds the problems of the other nodes.
 func overview(ctx context.Context, r *remote) (*api.Overview, error) {
-	r.once = true // show problems at once
+	r.Once = true // show problems at once
 	var o api.Overview
-	err := r.get(ctx, "/overview", nil, &o)
-	if !isNoLeader(err) {
+	err := r.Get(ctx, "/overview", nil, &o)
+	if !adminclient.IsNoLeader(err) {
 		return &o, err
 	}
-	views := localViews[api.Overview](ctx, r, "/overview")
+	views := adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview")
 	if len(views) == 0 {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -74,7 +75,7 @@ func (s *supportSource) machine() string {
 	name, err := os.Hostname()
 	if !s.here {
 		var server *url.URL
-		if server, err = url.Parse(s.server.servers[0].url); err == nil {
+		if server, err = url.Parse(s.server.Servers[0].URL); err == nil {
 			name = server.Hostname()
 		}
 	}
@@ -133,9 +134,9 @@ func (s *supportSource) remote(own bool) (*remote, error) {
 		return nil, s.err
 	}
 	r := *s.server
-	r.once, r.timeout, r.servers = true, supportTimeout, slices.Clone(r.servers)
-	if own && r.keepNamedServer() != nil {
-		r.servers = r.servers[:1]
+	r.Once, r.Timeout, r.Servers = true, supportTimeout, slices.Clone(r.Servers)
+	if own && r.KeepNamedServer() != nil {
+		r.Servers = r.Servers[:1]
 	}
 	return &r, nil
 }
@@ -147,13 +148,13 @@ func (s *supportSource) get(ctx context.Context, path string, query url.Values, 
 	if err != nil {
 		return err
 	}
-	if err = r.get(ctx, path, query, v); isNoLeader(err) {
+	if err = r.Get(ctx, path, query, v); adminclient.IsNoLeader(err) {
 		query = maps.Clone(query)
 		if query == nil {
 			query = url.Values{}
 		}
 		query.Set("local", "1")
-		err = r.get(ctx, path, query, v)
+		err = r.Get(ctx, path, query, v)
 	}
 	return err
 }
@@ -185,7 +186,7 @@ func (s *supportSource) text(path string, query url.Values, timeout time.Duratio
 		if err != nil {
 			return err
 		}
-		return r.ask(ctx, &request{path: path, outside: true, query: query, timeout: timeout}, func(body io.Reader) error {
+		return r.Ask(ctx, &adminclient.Request{Path: path, Outside: true, Query: query, Timeout: timeout}, func(body io.Reader) error {
 			_, err := io.Copy(to, body)
 			return err
 		})
@@ -201,7 +202,7 @@ func (s *supportSource) status(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	addLocalNode(o, r.servers[0].id)
+	addLocalNode(o, r.Servers[0].ID)
 	if err := s.hideKeys(o); err != nil {
 		return err
 	}

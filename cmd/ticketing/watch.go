@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
 
@@ -105,9 +106,9 @@ func follow(ctx context.Context, r *remote, query url.Values, read func(io.Reade
 	timer := time.AfterFunc(watchTimeout, func() { cancel(errNoData) })
 	defer timer.Stop()
 	var ended error
-	err := r.ask(ctx, &request{path: "/events", query: query}, func(stream io.Reader) error {
+	err := r.Ask(ctx, &adminclient.Request{Path: "/events", Query: query}, func(stream io.Reader) error {
 		ended = read(watchedStream{stream, timer})
-		return nil // an error would make ask try the next server at once, without a pause
+		return nil // an error would make Ask try the next server at once, without a pause
 	})
 	if errors.Is(context.Cause(ctx), errNoData) {
 		return errNoData

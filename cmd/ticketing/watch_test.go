@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
 
@@ -20,7 +21,9 @@ type answers func(*http.Request) (*http.Response, error)
 
 func (f answers) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-func (f answers) remote() *remote { return &remote{servers: []endpoint{{url: "http://h", http: f}}} }
+func (f answers) remote() *remote {
+	return &remote{Client: adminclient.Client{Servers: []adminclient.Endpoint{{URL: "http://h", Transport: f}}}}
+}
 
 // watch requests the events of its key and prints them, without the heartbeats. When the stream ends, it
 // reconnects.
