@@ -139,10 +139,10 @@ func TestReplyTIsTimeout(t *testing.T) {
 		r := p.acquire("k")
 		l.sleep(5 * time.Second)
 		p.send(answer(wire.OpTimeout, r))
-		a.wantError("timeout")
+		a.wantError("timeout", "held")
 		now := l.acquire(b, "k", 0)
 		p.send(answer(wire.OpTimeout, p.acquire("k")))
-		now.wantError("timeout")
+		now.wantError("timeout", "held")
 		now.wantTook(0)
 		p.wantClosed(false)
 	})
@@ -174,7 +174,7 @@ func TestDeadlineCancelsAcquireOnServer(t *testing.T) {
 	for _, test := range []struct {
 		answer wire.Op
 		want   string
-	}{{wire.OpTimeout, "timeout"}, {wire.OpBusy, "timeout"}, {wire.OpAcquire, "indeterminate"}} {
+	}{{wire.OpTimeout, "timeout, held"}, {wire.OpBusy, "timeout, busy"}, {wire.OpAcquire, "indeterminate"}} {
 		inLab(t, func(l *lab) {
 			b, _, p := l.open()
 			a := l.acquire(b, "k", 2*time.Second)
@@ -185,7 +185,7 @@ func TestDeadlineCancelsAcquireOnServer(t *testing.T) {
 			a.wantPending()
 			l.sleep(100 * time.Millisecond)
 			p.send(wire.Reply{Op: test.answer, Token: 7 * r.Owner, Owner: r.Owner, Text: "k"})
-			a.wantError(test.want)
+			a.wantError(strings.Split(test.want, ", ")...)
 			a.wantTook(2*time.Second + serverTimeoutGrace + 100*time.Millisecond)
 			if test.answer == wire.OpAcquire {
 				p.send(answer(wire.OpRelease, p.release("k", 7*r.Owner)))

@@ -15,9 +15,6 @@ import (
 // renewalBatchInterval is the time between two batches, for leases of 3 s and more.
 const renewalBatchInterval = 100 * time.Millisecond
 
-// replacePause is the minimum time between two attempts to replace a silent session.
-const replacePause = time.Second
-
 // maxSessions is the maximum number of sessions to one node. Replaced sessions stay open
 // while acquires wait on them.
 const maxSessions = 4
@@ -105,17 +102,21 @@ func (b *Broker) afterHoldRenewal(c *call, now time.Duration) {
 // only the connection is dead, the new session takes over. If the server hangs, s stays in use.
 func (b *Broker) replaceSilent(s *session, c *call, now time.Duration) {
 	k := c.ticket.renewal
-	if k == nil || s != b.serving || s.node.opening() || len(s.node.slots) >= maxSessions {
+	if k == nil || s != b.serving || len(s.node.slots) >= maxSessions {
+		return
+	}
+	if s.node.opening() {
+		b.sweepBy(now + redialInterval) // the attempt may fail
 		return
 	}
 	at := max(c.sentAt.mono, s.lastRead) + k.interval()
-	if at = max(at, s.replacedAt+replacePause); now < at {
+	if at = max(at, s.replacedAt+redialInterval); now < at {
 		b.sweepBy(at)
 		return
 	}
 	s.replacedAt = now
 	b.addSlot(s.node)
-	b.sweepBy(now + replacePause)
+	b.sweepBy(now + redialInterval)
 }
 
 // renewalHeap is a heap of renewals, ordered by time. It implements heap.Interface.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +20,7 @@ const DefaultLease = 30 * time.Second
 // share it. It is safe for concurrent use.
 type Broker struct {
 	cfg         Config
+	servers     any // equal for brokers that are known to share their locks
 	clock       *clock
 	ctx         context.Context // ended by Close; dials use it
 	stop        context.CancelFunc
@@ -95,6 +98,7 @@ func New(cfg Config) (*Broker, error) {
 }
 
 func newBroker(cfg Config) (*Broker, error) {
+	ownDial := cfg.Dial != nil
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -113,6 +117,10 @@ func newBroker(cfg Config) (*Broker, error) {
 		drained:     make(chan struct{}),
 		closeDone:   make(chan struct{}),
 		nextSweep:   never,
+	}
+	b.servers = strings.Join(slices.Sorted(slices.Values(cfg.Addrs)), " ")
+	if ownDial { // an address may lead anywhere
+		b.servers = b
 	}
 	b.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	return b, nil

@@ -154,7 +154,7 @@ func (c *call) error(now time.Duration) error {
 	if c.fault == nil {
 		return nil
 	}
-	return &callError{op: c.opName(), key: c.key, params: c.params(), node: c.nodeAddr(), took: now - c.began, fault: *c.fault}
+	return &callError{op: c.opName(), key: c.key, params: c.params(), node: c.nodeAddr(), took: now - c.began, queued: now - c.sentAt.mono, fault: *c.fault}
 }
 
 // reset prepares c for reuse.

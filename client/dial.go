@@ -50,7 +50,7 @@ const (
 func (b *Broker) open(sl *slot) (*session, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, wire.HandshakeTimeout)
 	defer cancel()
-	raw, err := b.cfg.Dial(ctx, "tcp", sl.node.addr)
+	raw, err := b.dial(ctx, sl.node)
 	if err != nil {
 		return nil, err
 	}

@@ -39,8 +39,8 @@
 //
 // The errors of Acquire say what happened to the lock:
 //
-//	not acquired          ErrTimeout, ErrBusy, ErrCancelled, ErrClosed, ErrAuthFailed,
-//	                      and all errors for invalid arguments
+//	not acquired          ErrHeld, ErrTimeout, ErrBusy, ErrCancelled, ErrClosed,
+//	                      ErrAuthFailed, and all errors for invalid arguments
 //	being released        ErrInsufficientLease, if less than minWork of the lease was left
 //	may stay locked       ErrIndeterminate: don't enter the critical section. The key is
 //	                      free again when the lease expires, at the latest

@@ -15,7 +15,15 @@ var (
 	// ErrTimeout means that the time limit was reached. Acquire and Hold did not acquire the
 	// lock. If the request was never sent, the error also matches ErrClientCapacity,
 	// ErrNotConnected or ErrAuthFailed. Release and Renew did not send their request in time.
+	// A timeout doesn't show that another client has the lock: test for ErrHeld.
 	ErrTimeout = errors.New("timeout")
+	// ErrHeld means that a server answered that the lock was not free within the wait. It is
+	// the only error after which a program may leave its job to another process. It also
+	// matches ErrTimeout.
+	ErrHeld = fmt.Errorf("%w: another client holds the lock", ErrTimeout)
+	// ErrNested means that Hold was called with the context of a holder of the same lock, so
+	// it would wait for its own caller. Nothing was sent.
+	ErrNested = errors.New("the caller already holds this lock")
 	// ErrBusy means that the server rejected the acquire, because a limit is reached or
 	// the server is stopping. The lock was not acquired. Try again later.
 	ErrBusy = errors.New("server busy")
@@ -70,7 +78,7 @@ type fault struct {
 
 // replyFaults maps replies to the errors of their requests. The replies A, R and K are success.
 var replyFaults = map[wire.Op]*fault{
-	wire.OpTimeout:    {kind: ErrTimeout, detail: "another client holds the lock"},
+	wire.OpTimeout:    {kind: ErrHeld},
 	wire.OpBusy:       {kind: ErrBusy, detail: "try again later"},
 	wire.OpNotCurrent: {kind: ErrNotCurrent, detail: "already released, or the lease expired"},
 }
@@ -120,6 +128,7 @@ type callError struct {
 	params string // requested durations; may be empty
 	node   string // address of the node that last handled the call, or empty
 	took   time.Duration
+	queued time.Duration // with ErrHeld: how much of took the request spent on the server
 	fault  fault
 }
 

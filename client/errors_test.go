@@ -24,7 +24,7 @@ func TestEveryReplyHasItsError(t *testing.T) {
 	// All replies to acquires and releases.
 	replies := map[wire.Op]error{
 		wire.OpAcquire: nil, wire.OpRelease: nil,
-		wire.OpTimeout: ErrTimeout, wire.OpBusy: ErrBusy, wire.OpNotCurrent: ErrNotCurrent,
+		wire.OpTimeout: ErrHeld, wire.OpBusy: ErrBusy, wire.OpNotCurrent: ErrNotCurrent,
 	}
 	for op, want := range replies {
 		f := replyFaults[op]

@@ -53,8 +53,10 @@ func ExampleBroker_Acquire_errors() {
 		// The key may stay locked until the lease expires. Don't enter the critical
 		// section. The next attempt may have to wait.
 		fmt.Println("unknown result")
-	case errors.Is(err, client.ErrTimeout):
+	case errors.Is(err, client.ErrHeld):
 		fmt.Println("another client holds the lock")
+	case errors.Is(err, client.ErrTimeout):
+		fmt.Println("no server answered:", err)
 	case errors.Is(err, client.ErrBusy):
 		fmt.Println("the server is busy, try again later")
 	case errors.Is(err, client.ErrCancelled):

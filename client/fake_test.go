@@ -480,6 +480,7 @@ var kinds = map[string]error{
 	"insufficient lease": ErrInsufficientLease, "invalid key": ErrInvalidKey, "authentication refused": ErrAuthFailed,
 	"not connected": ErrNotConnected, "closed": ErrClosed, "not current": ErrNotCurrent, "lost": ErrLost, "protocol violation": ErrProtocol,
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
+	"held": ErrHeld, "nested": ErrNested,
 }
 
 // wantKinds checks that err matches exactly the named errors.

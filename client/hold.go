@@ -22,7 +22,7 @@ type HoldOptions struct {
 	Lease time.Duration
 	// Wait is the maximum time to wait for the locks. 0 means until ctx ends. It is not rounded.
 	Wait time.Duration
-	// Try makes Hold return ErrTimeout at once if a lock is held. If no server is
+	// Try makes Hold return ErrHeld at once if a lock is held. If no server is
 	// available, Hold retries for up to 30 s. Wait is ignored.
 	Try bool
 	// Waiting, if set, is called with the reason after Hold has waited for 5 s, and then
@@ -49,17 +49,26 @@ type HoldOptions struct {
 // context.Cause returns the reason. If work doesn't stop in time, only fencing (package
 // fence) protects the data.
 //
+// Locks are not reentrant. While a lock is held, Hold rejects its key if ctx is derived from the
+// context of work or of the ticket. To queue behind that holder from another goroutine, pass
+// context.WithoutCancel(ctx) itself, or an unrelated context.
+//
 // For leader election, run the leader's tasks in work, and call Hold again after it returns.
 //
 // Hold returns the error of work, or one of these if it could not acquire the locks:
 //
-//	ErrTimeout                 the wait is over, or a lock is held and Try is set
+//	ErrHeld                    another client holds a lock, and the wait is over or Try is set
+//	ErrTimeout                 the wait is over for any reason, such as a full server or none
+//	ErrNested                  ctx belongs to a holder of one of the locks
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed             every server rejects the client token
 //	ErrInvalidKey, ErrUnsupportedDuration, ErrClosed
 func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, work func(ctx context.Context, locks []*Ticket) error) (err error) {
 	h, err := newHolder(b, keys, options)
 	if err != nil {
+		return err
+	}
+	if err := b.checkNested(ctx, keys); err != nil {
 		return err
 	}
 	if err := b.beginHold(); err != nil {
@@ -69,6 +78,9 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	locks, err := h.acquireAll(ctx)
 	if err != nil {
 		return err
+	}
+	for _, t := range locks {
+		ctx = t.mark(ctx)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer func() { // runs after a panic too
@@ -117,7 +129,11 @@ func findLost(ctx context.Context, locks []*Ticket) error {
 	}
 	for _, t := range locks {
 		if s := t.currentState(); s == ticketNotCurrent && !t.mayBeReleased.Load() || s == ticketHeld && t.Remaining() == 0 {
-			return &lostError{key: t.key, cause: leaseExpiredError(t.key)}
+			cause := context.Cause(t.Context())
+			if s != ticketHeld || !errors.Is(cause, ErrNotCurrent) {
+				cause = leaseExpiredError(t.key)
+			}
+			return &lostError{key: t.key, cause: cause}
 		}
 	}
 	return nil

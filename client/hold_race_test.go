@@ -169,7 +169,7 @@ func TestDeadConnectionDoesNotLoseLock(t *testing.T) {
 	}
 }
 
-func TestHangingServerIsDialedOncePerSecondAtMost(t *testing.T) {
+func TestHangingServerIsDialedFourTimesPerSecondAtMost(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, n, p := l.open()
 		h := l.holdKeys(b, HoldOptions{Lease: 9 * time.Second}, "job")
@@ -177,7 +177,7 @@ func TestHangingServerIsDialedOncePerSecondAtMost(t *testing.T) {
 		<-h.started
 		n.set(func(n *fakeNode) { n.refuse = true })
 		<-h.ctx.Done()
-		wantBetween(l, "dials", time.Duration(n.dialCount()), 3, 10)
+		wantBetween(l, "dials", time.Duration(n.dialCount()), 10, 24)
 	})
 }
 

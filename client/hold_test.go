@@ -204,7 +204,7 @@ func TestHoldWaitIsExact(t *testing.T) {
 		}
 		p.cancelled(r)
 		p.send(answer(wire.OpTimeout, r))
-		h.wantError("timeout")
+		h.wantError("timeout", "held")
 		h.wantTook(1300 * time.Millisecond)
 	})
 	inLab(t, func(l *lab) {
@@ -231,7 +231,7 @@ func TestTryRetriesUntilServerAnswers(t *testing.T) {
 			l.Fatalf("wait %d, want 0", r.Wait)
 		}
 		p.send(answer(wire.OpTimeout, r))
-		h.wantError("timeout")
+		h.wantError("timeout", "held")
 	})
 	// A lost attempt of this call may hold the lock. Then no other client has it.
 	inLab(t, func(l *lab) {

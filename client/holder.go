@@ -122,6 +122,7 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 	b, pause := h.b, holdRetryFirst
 	var last error
 	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
+	mayBeOwn := false          // an attempt with an unknown result may hold the lock
 	for {
 		began := b.clock.mono()
 		wait := min(h.deadline-began, wire.MaxWait*time.Second)
@@ -140,8 +141,15 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 			b.unlock()
 			return t, nil
 		}
+		held := errors.Is(err, ErrHeld)
+		mayBeOwn = mayBeOwn || errors.Is(err, ErrIndeterminate)
+		if e, ok := errors.AsType[*callError](err); ok && held && mayBeOwn {
+			// Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
+			if mayBeOwn = e.queued < time.Duration(seconds(h.lease))*time.Second; mayBeOwn {
+				err = &callError{op: e.op, key: key, params: e.params, node: e.node, took: e.took, fault: maybeHeldByLostAttempt}
+			}
+		}
 		last = err
-		held := errors.Is(err, ErrTimeout) && !isUnsent(err)
 		switch {
 		case ctx.Err() != nil || !worthRetrying(err), held && h.options.Try:
 			return nil, err
@@ -159,11 +167,8 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 	}
 }
 
-// isUnsent reports whether a timeout means that no server received the acquire. It is then
-// unknown whether the lock is held.
-func isUnsent(err error) bool {
-	return errors.Is(err, ErrNotConnected) || errors.Is(err, ErrClientCapacity) || errors.Is(err, ErrAuthFailed)
-}
+// maybeHeldByLostAttempt replaces ErrHeld if it is possible that no process does the work.
+var maybeHeldByLostAttempt = fault{kind: ErrTimeout, detail: "the key is locked, possibly by an earlier attempt of this call whose answer was lost"}
 
 // worthRetrying reports whether another attempt may succeed. This includes timeouts that also
 // match ErrAuthFailed, because then only some nodes reject the client token.

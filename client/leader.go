@@ -81,14 +81,7 @@ func (b *Broker) hint(from *session, addr string) {
 			s.namedLeaderAt = b.clock.mono()
 			b.sweepBy(s.namedLeaderAt + silenceTimeout)
 		}
-		for _, sl := range n.slots {
-			if sl.sess == nil && !sl.dialing && !sl.rejected {
-				select {
-				case sl.dialNow <- struct{}{}:
-				default:
-				}
-			}
-		}
+		n.endBackoff()
 		return
 	}
 	if full, err := parseAddress(addr); err == nil && full == addr && len(b.nodes) < maxNodes {

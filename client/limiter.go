@@ -47,6 +47,11 @@ func (b *Broker) dispatch(c *call, now time.Duration) {
 	if c.op == wire.OpAcquire {
 		b.failParked(now)
 	}
+	if c.op == wire.OpRenew && b.serving == nil {
+		for _, n := range b.nodes {
+			n.endBackoff()
+		}
+	}
 }
 
 // unpark dispatches the parked calls whose pause is over.

@@ -49,7 +49,7 @@ func (n *node) opening() bool {
 // dials again when the session has ended.
 type slot struct {
 	node    *node
-	dialNow chan struct{} // capacity 1: skips the rest of the pause, because a hint named the node
+	dialNow chan struct{} // capacity 1: skips the rest of the pause
 
 	// Guarded by the broker's mu.
 	sess     *session // nil if there is none
@@ -95,7 +95,7 @@ func (b *Broker) runSlot(sl *slot) {
 	}
 }
 
-// sleep waits for pause, or less if a hint names the node. It returns false when the broker
+// sleep waits for pause, or less after endBackoff. It returns false when the broker
 // closes.
 func (b *Broker) sleep(sl *slot, pause time.Duration) bool {
 	// Hints can't shorten the pause below backoffFirst.
@@ -126,10 +126,14 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	sl.sess, sl.dialing = nil, false
 	b.noteEnd(sl, s, err, now)
 
-	if ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || now-s.readyAt >= stableTime) {
+	switch {
+	case ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || now-s.readyAt >= stableTime):
 		sl.fails = 0
 		pause = backoff(0)
-	} else {
+	case b.leaseAtRisk(n):
+		sl.fails = max(sl.fails, 1) // quick dials don't count, or the node would soon be forgotten
+		pause = backoff(0)
+	default:
 		pause = backoff(sl.fails)
 		sl.fails++
 	}

@@ -104,6 +104,9 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 		if c.cancelled != nil {
 			f = c.cancelled
 		}
+		if f.kind == ErrHeld && r.Op == wire.OpBusy { // B crossed the cancel at the end of the wait
+			f = &fault{kind: ErrTimeout, cause: ErrBusy}
+		}
 		b.finish(c, f, now.mono)
 	case wire.OpRelease, wire.OpRenew, wire.OpNotCurrent:
 		s.handleTokenReply(r, now)

@@ -141,7 +141,7 @@ func (t *Ticket) Context() context.Context {
 	if t.ctx != nil {
 		return t.ctx
 	}
-	t.ctx, t.cancel = context.WithCancelCause(context.Background())
+	t.ctx, t.cancel = context.WithCancelCause(t.mark(context.Background()))
 	if b.closing || t.currentState() != ticketHeld {
 		t.cancel(b.endCause(t))
 		return t.ctx
@@ -188,6 +188,14 @@ func (b *Broker) expire(t *Ticket, now instant) {
 	cause := leaseExpiredError(t.key)
 	if t.renewal != nil {
 		cause = fmt.Errorf("%w: the lease of %q was not renewed in time", ErrNotCurrent, t.key)
+		if b.serving == nil {
+			// Only as text: to callers, ErrAuthFailed and ErrNotConnected mean that no work was done.
+			why, kind := b.whyNotServingLocked()
+			if kind == ErrAuthFailed {
+				why = "the server no longer accepts the client token: " + why
+			}
+			cause = fmt.Errorf("%w: %s", cause, why)
+		}
 	}
 	if t.left(now) <= 0 {
 		b.untrack(t)

@@ -247,7 +247,7 @@ func TestSpanStatus(t *testing.T) {
 		{"timeout", false, func(l *lab, b *Broker, p *peer) {
 			a := l.acquire(b, "k", 0)
 			p.send(answer(wire.OpTimeout, p.acquire("k")))
-			a.wantError("timeout")
+			a.wantError("timeout", "held")
 		}},
 		{"cancelled", false, func(l *lab, b *Broker, _ *peer) {
 			ctx, cancel := context.WithCancel(context.Background())
@@ -313,6 +313,8 @@ func TestEveryErrorHasAnOutcome(t *testing.T) {
 		switch kind {
 		case ErrConfig, ErrProtocol, context.Canceled, context.DeadlineExceeded:
 			continue // calls never return these alone
+		case ErrHeld, ErrNested:
+			continue // the first is a timeout, and the second has no span
 		}
 		if outcome, _ := outcomeOf(kind, ""); strings.ReplaceAll(outcome, "_", " ") != strings.Replace(name, "authentication", "auth", 1) {
 			t.Errorf("outcome of %s: got %q", name, outcome)
