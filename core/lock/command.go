@@ -5,11 +5,6 @@ import (
 	"time"
 )
 
-// Level is the newest feature level that this version of the program supports. A cluster
-// raises its replicated level only when all members support the new one, and proposes no
-// command that is newer than its level.
-const Level = 1
-
 const (
 	// MaxKey is the longest key in bytes (docs/PROTOCOL.md, section 2).
 	MaxKey = 128
@@ -47,6 +42,16 @@ const (
 	KindMember Kind = 4
 	// KindLevel raises the feature level. It never lowers it.
 	KindLevel Kind = 5
+	// KindRecover skips tokens and starts the grace period, because grants may be lost. It belongs
+	// into an entry that starts an epoch, so that no earlier time counts towards the period.
+	KindRecover Kind = 6
+	// KindStage adds a part of a backup for KindRestore. An entry that starts an epoch discards the
+	// parts after its commands.
+	KindStage Kind = 7
+	// KindRestore adopts the staged backup if the machine is fresh, and then acts like KindRecover.
+	KindRestore Kind = 8
+
+	lastKind = KindRestore
 )
 
 // Command is one operation of an entry.
@@ -59,6 +64,9 @@ type Command struct {
 	Holder Holder        // KindGrant
 	Member *Member       // KindMember
 	Level  uint32        // KindLevel
+
+	Recovery *Recovery // KindRecover, KindRestore
+	Part     string    // KindStage: at most MaxPart bytes
 }
 
 // Entry is a time and the commands that run at this time, in order. It is the unit of
@@ -103,10 +111,11 @@ const (
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
 	// Releases and renewals still work.
 	InGracePeriod
-	// Done: the command for a member or the level was applied.
+	// Done: the command for a member, the level, a restore or a recovery was applied.
 	Done
 	// Refused: the member is invalid, its ID was removed before, or there are already
-	// MaxMembers members.
+	// MaxMembers members. Or the backup is invalid, too large or above the level, or the machine is
+	// not fresh.
 	Refused
 )
 

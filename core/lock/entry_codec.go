@@ -6,16 +6,30 @@ import (
 	"slices"
 )
 
-// entryVersion is the first byte of an encoded entry. First, Epoch and Elapsed follow (8
-// bytes each), then the number of commands (4) and the commands. Each command is its kind
-// (1) and these fields:
+// version returns the format of the entry, which is the highest level that its commands need. So
+// older versions can read it unless it uses a newer feature.
+//
+// The format is the first byte. First, Epoch and Elapsed follow (8 bytes each), then the number of
+// commands (4) and the commands. Each command is its kind (1) and these fields:
 //
 //	grant    key, owner (8), lease (8), holder
 //	release  key, token (8)
 //	renew    key, token (8), lease (8)
 //	member   removed (1), ID, client address, admin address
 //	level    level (4)
-const entryVersion = 1
+//
+// Format 2 adds:
+//
+//	recover  grace (8), jump (8), skipped (8)
+//	stage    length (4), part
+//	restore  as recover
+func (e *Entry) version() byte {
+	level := uint32(firstLevel)
+	for i := range e.Commands {
+		level = max(level, e.Commands[i].Kind.Level())
+	}
+	return byte(level)
+}
 
 // minCommandSize is the size of the smallest command in bytes.
 const minCommandSize = 1 + 4
@@ -23,7 +37,7 @@ const minCommandSize = 1 + 4
 // AppendEntry appends the encoding of the entry to dst. It panics if DecodeEntry would
 // reject the result, for instance because a key is too long or a time is negative.
 func AppendEntry(dst []byte, e *Entry) []byte {
-	dst = append(dst, entryVersion)
+	dst = append(dst, e.version())
 	dst = appendUint64(dst, e.First)
 	dst = appendUint64(dst, e.Epoch)
 	dst = appendTime(dst, e.Elapsed)
@@ -52,18 +66,25 @@ func appendCommand(dst []byte, c *Command) []byte {
 		if c.Level <= Level {
 			return appendUint32(dst, c.Level)
 		}
+	case KindRecover, KindRestore:
+		return appendUint64(appendUint64(appendLease(dst, c.Recovery.Grace), c.Recovery.Jump), c.Recovery.Skipped)
+	case KindStage:
+		if len(c.Part) <= MaxPart {
+			return append(appendUint32(dst, uint32(len(c.Part))), c.Part...)
+		}
 	}
-	panic("lock: an unknown kind or level can't be encoded")
+	panic("lock: an unknown kind or level, or too long a part, can't be encoded")
 }
 
 // DecodeEntry decodes src into e and reuses e.Commands. The entry doesn't refer to src
 // afterwards. Errors match ErrTooNew or ErrCorrupt, and leave e in an undefined state.
 func DecodeEntry(src []byte, e *Entry) error {
 	d := decoder{src: src}
-	switch version := d.byte(); {
-	case version > entryVersion:
+	version := d.byte()
+	switch {
+	case version > Level:
 		return fmt.Errorf("entry: unknown format %d: %w", version, ErrTooNew)
-	case version < entryVersion:
+	case version < firstLevel:
 		return fmt.Errorf("entry: %w", ErrCorrupt)
 	}
 	e.First, e.Epoch, e.Elapsed = d.uint64(), d.uint64(), d.time(math.MaxInt64)
@@ -78,7 +99,7 @@ func DecodeEntry(src []byte, e *Entry) error {
 			return fmt.Errorf("entry: command %d of %d: %w", i+1, count, err)
 		}
 	}
-	if d.bad || len(d.src) > 0 {
+	if d.bad || len(d.src) > 0 || version != e.version() {
 		return fmt.Errorf("entry: %w", ErrCorrupt)
 	}
 	return nil
@@ -98,11 +119,19 @@ func (d *decoder) command(c *Command) error {
 		c.Member = &m
 	case KindLevel:
 		c.Level = d.uint32()
+	case KindRecover, KindRestore:
+		c.Recovery = &Recovery{Grace: d.time(maxLease), Jump: d.uint64(), Skipped: d.uint64()}
+	case KindStage:
+		n := d.uint32()
+		if n > MaxPart {
+			return ErrCorrupt
+		}
+		c.Part = string(d.take(int(n)))
 	}
 	switch {
 	case d.bad || c.Kind == 0:
 		return ErrCorrupt
-	case c.Kind > KindLevel:
+	case c.Kind > lastKind:
 		return fmt.Errorf("unknown command kind %d: %w", c.Kind, ErrTooNew)
 	case c.Level > Level:
 		return fmt.Errorf("unknown feature level %d: %w", c.Level, ErrTooNew)

@@ -55,6 +55,23 @@ func TestEntryFormatIsStable(t *testing.T) {
 	}
 }
 
+var recoveryEntry = Entry{First: 1, Commands: []Command{
+	{Kind: KindRecover, Recovery: &Recovery{Grace: 2, Jump: 3, Skipped: 4}},
+	{Kind: KindStage, Part: "ab"},
+	{Kind: KindRestore, Recovery: &Recovery{Grace: 5, Jump: 6, Skipped: 7}},
+}}
+
+func TestSecondEntryFormatIsStable(t *testing.T) {
+	want := golden(t, "entry_v2.hex")
+	if got := AppendEntry(nil, &recoveryEntry); !bytes.Equal(got, want) {
+		t.Errorf("encoded entry: got\n%x, want\n%x", got, want)
+	}
+	var read Entry
+	if err := DecodeEntry(want, &read); err != nil || !reflect.DeepEqual(read, recoveryEntry) {
+		t.Errorf("decoded entry: got %+v, %v, want %+v", read, err, recoveryEntry)
+	}
+}
+
 func TestDecodedEntrySharesNoMemory(t *testing.T) {
 	full, other := testEntry(), Entry{Epoch: 7, Commands: []Command{{Kind: KindRelease, Key: "b", Token: 1}, {Kind: KindGrant, Key: "c", Lease: 1}}}
 	src := AppendEntry([]byte("before"), &full)[len("before"):]
@@ -87,16 +104,17 @@ func TestDecodeEntryRejectsInvalidData(t *testing.T) {
 	}{
 		"empty":                     {nil, ErrCorrupt},
 		"form 0":                    {[]byte{0}, ErrCorrupt},
-		"a later form":              {[]byte{2}, ErrTooNew},
+		"a later form":              {[]byte{Level + 1}, ErrTooNew},
 		"no commands":               {with(0, ""), nil},
 		"a negative time":           {bytes.Replace(with(0, ""), []byte(zeros+zeros+"\x00"), []byte(zeros+zeros+"\x80"), 1), ErrCorrupt},
 		"missing commands":          {with(1, ""), ErrCorrupt},
 		"trailing data":             {with(0, "x"), ErrCorrupt},
 		"kind 0":                    {with(1, "\x00\x00\x00\x00\x00"), ErrCorrupt},
-		"a later kind":              {with(1, "\x06\x00\x00\x00\x00"), ErrTooNew},
-		"a later kind at the end":   {with(2, "\x05\x00\x00\x00\x01\x06????"), ErrTooNew},
+		"a later kind":              {with(1, "\x7f\x00\x00\x00\x00"), ErrTooNew},
+		"a later kind at the end":   {with(2, "\x05\x00\x00\x00\x01\x7f????"), ErrTooNew},
+		"a kind above its format":   {with(1, "\x06"+zeros+zeros+zeros), ErrCorrupt},
 		"a known level":             {with(1, "\x05\x00\x00\x00\x01"), nil},
-		"a later level":             {with(1, "\x05\x00\x00\x00\x02"), ErrTooNew},
+		"a later level":             {with(1, "\x05\x00\x00\x00\x7f"), ErrTooNew},
 		"a grant":                   {grant("\x01a", zeros, "\x00\x00"), nil},
 		"the longest key":           {grant("\x80"+strings.Repeat("k", MaxKey), zeros, "\x00\x00"), nil},
 		"a longer key":              {grant("\x81"+strings.Repeat("k", MaxKey+1), zeros, "\x00\x00"), ErrCorrupt},
@@ -130,7 +148,7 @@ func TestAppendEntryPanicsOnInvalidEntries(t *testing.T) {
 	for name, e := range map[string]Entry{
 		"negative time":   {Elapsed: -1},
 		"no kind":         {Commands: []Command{{}}},
-		"unknown kind":    {Commands: []Command{{Kind: KindLevel + 1}}},
+		"unknown kind":    {Commands: []Command{{Kind: lastKind + 1}}},
 		"unknown level":   {Commands: []Command{{Kind: KindLevel, Level: Level + 1}}},
 		"long key":        {Commands: []Command{{Kind: KindRelease, Key: strings.Repeat("k", MaxKey+1)}}},
 		"long name":       {Commands: []Command{{Kind: KindGrant, Key: "a", Holder: Holder{Name: strings.Repeat("h", MaxHolderName+1)}}}},
@@ -193,6 +211,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Add(AppendEntry(nil, &full))
 	f.Add(AppendEntry(nil, &Entry{}))
 	f.Add([]byte{2, 0})
+	f.Add(AppendEntry(nil, &recoveryEntry))
 	var e Entry
 	f.Fuzz(func(t *testing.T, src []byte) {
 		err := DecodeEntry(src, &e)

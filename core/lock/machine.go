@@ -25,6 +25,8 @@ type Machine struct {
 	grants  map[string]*grant
 	leases  due.Queue[*grant]
 	ages    ages
+	hasher  hasher
+	staged  []byte // the parts of a backup so far
 }
 
 // grant is a row of the lock table. Snapshots share it with the machine, so it never
@@ -45,9 +47,6 @@ func (g *grant) token() uint64 { return g.Order() }
 
 // New returns an empty machine. It grants nothing until an entry starts the first epoch.
 func New() *Machine {
-	// This is a constant, because replicas of all versions must start with the same state. Level
-	// changes with the version.
-	const firstLevel = 1
 	return &Machine{level: firstLevel, grants: make(map[string]*grant)}
 }
 
@@ -65,6 +64,10 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	m.sweep(out)
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
+	}
+	if e.First != 0 { // its commands may have restored or recovered
+		m.tokens.seed(e.First)
+		m.staged, out.Now = nil, m.clock.now
 	}
 }
 
@@ -98,6 +101,16 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 	case KindLevel:
 		m.level = max(m.level, c.Level)
 		return Result{Status: Done}
+	}
+	m.level = max(m.level, RecoveryLevel)
+	switch c.Kind {
+	case KindRecover:
+		m.recover(c.Recovery)
+		return Result{Status: Done}
+	case KindStage:
+		return Result{Status: m.stage(c.Part)}
+	case KindRestore:
+		return Result{Status: m.restore(c.Recovery)}
 	}
 	panic("lock: unknown kind of command")
 }
@@ -141,8 +154,10 @@ func (m *Machine) renew(c *Command) Result {
 	}
 	m.grants[g.key] = g
 	m.ages.replace(old, g)
+	m.hasher.remove(old)
 	m.leases.Remove(old)
 	m.leases.Add(g, max(old.DueAt(), m.clock.now+c.Lease), old.token())
+	m.hasher.add(g)
 	r := m.result(g, Renewed)
 	r.Left = g.DueAt() - m.clock.now
 	return r
@@ -167,9 +182,11 @@ func (m *Machine) add(g *grant, deadline time.Duration, token uint64) {
 	m.grants[g.key] = g
 	m.ages.add(g)
 	m.leases.Add(g, deadline, token)
+	m.hasher.add(g)
 }
 
 func (m *Machine) remove(g *grant) {
+	m.hasher.remove(g)
 	m.leases.Remove(g)
 	m.ages.remove(g)
 	delete(m.grants, g.key)

@@ -25,6 +25,7 @@ func TestMachineMatchesNaiveModel(t *testing.T) {
 		var out, other Outcome
 		var read Entry
 		var granted uint64 // the highest token
+		digests := map[uint64][32]byte{}
 
 		t.Repeat(map[string]func(*rapid.T){
 			"apply": func(t *rapid.T) {
@@ -76,6 +77,13 @@ func TestMachineMatchesNaiveModel(t *testing.T) {
 				if Digest(machine) != Digest(replica) {
 					t.Fatal("the replica has a different digest")
 				}
+				if want := decoded(t, encoded(t, machine)).Hash(); machine.Hash() != want || replica.Hash() != want {
+					t.Fatal("equal states have different hashes")
+				}
+				if digest, seen := digests[machine.Hash()]; seen && digest != Digest(machine) {
+					t.Fatal("different states have the same hash")
+				}
+				digests[machine.Hash()] = Digest(machine)
 				checkViews(t, machine, model)
 			},
 		})

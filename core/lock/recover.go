@@ -1,11 +1,38 @@
 package lock
 
-import "time"
+import (
+	"bytes"
+	"time"
+)
 
 // TokenJump is how many tokens each restore or recovery skips, because some of them may
 // have been granted and lost. At 100,000 grants a second, they last 22 years. After a
 // hundred skips, tokens no longer fit in 53 bits. After 262,144, none are left.
 const TokenJump = 1 << 46
+
+// TailJump is how many tokens to skip if only the end of the log may be lost. It is more than the
+// grants in a log segment. It is small enough that power cuts don't use up the tokens, and that a
+// backup from before them still restores to higher ones.
+const TailJump = 1 << 24
+
+const (
+	// MaxPart is the largest part of a backup in bytes. Raft sends up to 64 entries in a request,
+	// which must arrive in time on a slow link too.
+	MaxPart = 16 << 10
+	// MaxBackup is the largest backup in bytes.
+	MaxBackup = 64 << 20
+)
+
+// Recovery says how a machine makes up for grants that may be lost.
+type Recovery struct {
+	// Grace is the length of the grace period. 0 ends the current one.
+	Grace time.Duration
+	// Jump is the number of tokens to skip.
+	Jump uint64
+	// Skipped is how many tokens are known to be skipped before. A machine that has lost those
+	// recoveries skips them again.
+	Skipped uint64
+}
 
 // Recover prepares a machine whose latest grants may be lost, because its state comes from
 // a backup or from a cluster without a quorum:
@@ -18,13 +45,16 @@ const TokenJump = 1 << 46
 //
 // If the current grace period ends later, it stays in effect. If grace is 0, there is no
 // grace period, and the current one ends.
-func (m *Machine) Recover(grace time.Duration) {
-	m.tokens.skip()
-	if grace <= 0 {
+func (m *Machine) Recover(grace time.Duration) { m.recover(&Recovery{Grace: grace, Jump: TokenJump}) }
+
+func (m *Machine) recover(r *Recovery) {
+	lost := r.Skipped - min(r.Skipped, m.tokens.skipped)
+	m.tokens.skip(addTokens(lost, r.Jump))
+	if r.Grace <= 0 {
 		m.clock.graceEnd = 0
 		return
 	}
-	m.clock.graceEnd = max(m.clock.graceEnd, m.clock.now+min(grace, maxLease))
+	m.clock.graceEnd = max(m.clock.graceEnd, m.clock.now+min(r.Grace, maxLease))
 }
 
 // Adopt restores a backup into m, the state of a cluster. The grants and the time come from
@@ -39,5 +69,26 @@ func (m *Machine) Adopt(backup *Machine) {
 		m.clock.graceEnd = m.clock.now + grace
 	}
 	m.tokens.adopt(&backup.tokens)
-	m.grants, m.leases, m.ages = backup.grants, backup.leases, backup.ages
+	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
+}
+
+func (m *Machine) stage(part string) Status {
+	if len(m.staged)+len(part) > MaxBackup {
+		return Refused
+	}
+	m.staged = append(m.staged, part...)
+	return Done
+}
+
+// restore adopts the staged backup. It refuses one above the level even if this version can read
+// it, so that all versions decide alike.
+func (m *Machine) restore(r *Recovery) Status {
+	backup, err := read(bytes.NewReader(m.staged))
+	m.staged = nil
+	if err != nil || backup.level > m.level || !m.Fresh() {
+		return Refused
+	}
+	m.Adopt(backup)
+	m.recover(r)
+	return Done
 }

@@ -63,3 +63,57 @@ func TestNoTokenIsGrantedTwice(t *testing.T) {
 		})
 	})
 }
+
+func TestRecoveryMakesUpForLostRecoveries(t *testing.T) {
+	for _, before := range []int{0, 1, 2} {
+		m := New()
+		for range before {
+			m.Recover(0)
+		}
+		r := Recovery{Grace: time.Minute, Jump: TailJump, Skipped: 2 * TokenJump}
+		m.Apply(&Entry{First: 1000, Commands: []Command{{Kind: KindRecover, Recovery: &r}}}, &Outcome{})
+		until, _ := m.GraceUntil()
+		if m.NextToken() != 1000+2*TokenJump+TailJump || until != time.Minute || m.Level() != RecoveryLevel {
+			t.Errorf("%d recoveries left: next token %d, grace period until %v, level %d", before, m.NextToken(), until, m.Level())
+		}
+	}
+}
+
+func TestRestoreIsAllOrNothing(t *testing.T) {
+	grant := func(key string) Entry {
+		return Entry{First: 1, Commands: []Command{{Kind: KindGrant, Key: key, Lease: time.Minute}}}
+	}
+	source := New()
+	source.Apply(new(grant("a")), &Outcome{})
+	file := string(encoded(t, source))
+	head := Entry{Commands: []Command{{Kind: KindStage, Part: file[:50]}}}
+	tail := Entry{Commands: []Command{{Kind: KindStage, Part: file[50:]}}}
+	epoch := Entry{First: 2}
+	restore := Entry{First: 3, Commands: []Command{{Kind: KindRestore, Recovery: &Recovery{Grace: time.Minute, Jump: TokenJump}}}}
+	for name, c := range map[string]struct {
+		log      []Entry
+		restored bool
+	}{
+		"whole":                     {[]Entry{head, tail, restore}, true},
+		"twice":                     {[]Entry{head, tail, restore, head, tail, restore}, true},
+		"interrupted, and repeated": {[]Entry{head, epoch, head, tail, restore}, true},
+		"followed by a late entry":  {[]Entry{epoch, head, tail, restore, {Epoch: 1, Elapsed: time.Hour}}, true},
+		"interrupted":               {[]Entry{head, tail, epoch}, false},
+		"another leader in between": {[]Entry{head, epoch, tail, restore}, false},
+		"a part is missing":         {[]Entry{head, restore}, false},
+		"after a grant":             {[]Entry{grant("b"), head, tail, restore}, false},
+	} {
+		m := New()
+		for _, e := range c.log {
+			m.Apply(&e, &Outcome{})
+			if m.Hash() != decoded(t, encoded(t, m)).Hash() {
+				t.Errorf("%s: a snapshot has another hash", name)
+			}
+		}
+		_, held := m.Current("a")
+		_, grace := m.GraceUntil()
+		if held != c.restored || grace != c.restored || (m.Skipped() == TokenJump) != c.restored || m.Restoring() {
+			t.Errorf("%s: held %t, grace period %t, skipped %d, restoring %t", name, held, grace, m.Skipped(), m.Restoring())
+		}
+	}
+}

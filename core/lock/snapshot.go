@@ -21,7 +21,7 @@ import (
 //	  lease (8), renewals (8)
 //	the SHA-256 of everything before it (32)
 //
-// Later versions must read this format, and write it while the level is 1.
+// Later versions must read this format, and write it while the level is 1 or 2.
 const (
 	snapshotMagic   = "ticketing snapshot"
 	snapshotVersion = 1
@@ -74,13 +74,7 @@ func (s *Snapshot) WriteTo(to io.Writer) (int64, error) {
 }
 
 func (s *Snapshot) encode(w *snapshotWriter) {
-	w.buf = s.appendHead(w.buf)
-	for i := range s.members.current {
-		w.buf = appendMember(w.buf, &s.members.current[i])
-	}
-	for _, id := range s.members.removed {
-		w.buf = appendText(w.buf, id)
-	}
+	w.buf = s.appendMembers(s.appendHead(w.buf))
 	slices.SortFunc(s.grants, func(a, b *grant) int { return cmp.Compare(a.token(), b.token()) })
 	for _, g := range s.grants {
 		w.buf = appendGrant(w.buf, g)
@@ -106,6 +100,16 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.members.current)))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.members.removed)))
 	return appendUint32(b, uint32(len(s.grants)))
+}
+
+func (s *Snapshot) appendMembers(b []byte) []byte {
+	for i := range s.members.current {
+		b = appendMember(b, &s.members.current[i])
+	}
+	for _, id := range s.members.removed {
+		b = appendText(b, id)
+	}
+	return b
 }
 
 func appendGrant(b []byte, g *grant) []byte {

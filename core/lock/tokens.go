@@ -45,10 +45,10 @@ func (t *tokens) take() (uint64, bool) {
 	return token, true
 }
 
-// skip skips TokenJump tokens, because some of them may have been granted and lost.
-func (t *tokens) skip() {
+// skip skips n tokens, because some of them may have been granted and lost.
+func (t *tokens) skip(n uint64) {
 	t.reseed = true
-	t.skipped, t.last = addTokens(t.skipped, TokenJump), addTokens(t.last, TokenJump)
+	t.skipped, t.last = addTokens(t.skipped, n), addTokens(t.last, n)
 }
 
 // adopt continues above the tokens of a backup, with the higher number of skipped tokens.

@@ -71,9 +71,16 @@ func (m *Machine) GraceUntil() (time.Duration, bool) { return m.clock.graceEnd, 
 // token is left.
 func (m *Machine) NextToken() uint64 { return m.tokens.next() }
 
-// Fresh reports whether no lock was ever granted and the state was never recovered. It
-// takes restored backups into account.
-func (m *Machine) Fresh() bool { return !m.tokens.granted && m.tokens.skipped == 0 }
+// Fresh reports whether no lock was ever granted and no operator has restored or recovered the
+// state.
+func (m *Machine) Fresh() bool { return !m.tokens.granted && m.tokens.skipped < TokenJump }
+
+// Skipped returns how many tokens all restores and recoveries have skipped.
+func (m *Machine) Skipped() uint64 { return m.tokens.skipped }
+
+// Restoring reports whether parts of a backup are staged. A snapshot doesn't contain them, so it
+// can't replace the log then.
+func (m *Machine) Restoring() bool { return len(m.staged) > 0 }
 
 // Level returns the replicated feature level.
 func (m *Machine) Level() uint32 { return m.level }

@@ -1,0 +1,40 @@
+package lock
+
+import "github.com/cespare/xxhash/v2"
+
+// hasher keeps the sum of the hashes of all grants. A sum doesn't depend on the order, and a grant
+// can be taken out again.
+type hasher struct {
+	on     bool // a machine whose hash nobody reads doesn't pay for it
+	grants uint64
+	buf    []byte
+}
+
+func (h *hasher) of(g *grant) uint64 {
+	if !h.on {
+		return 0
+	}
+	h.buf = appendGrant(h.buf[:0], g)
+	return xxhash.Sum64(h.buf)
+}
+
+func (h *hasher) add(g *grant)    { h.grants += h.of(g) }
+func (h *hasher) remove(g *grant) { h.grants -= h.of(g) }
+
+// Hash returns a hash of everything that a snapshot contains. Unlike Digest, it reads all grants
+// only at the first call, so it can follow every entry. Like Apply, it needs exclusive access.
+//
+// Nodes of different versions compare the result. So it must never change for a state that an
+// earlier version can have.
+func (m *Machine) Hash() uint64 {
+	h := &m.hasher
+	if !h.on {
+		h.on = true
+		for _, g := range m.grants {
+			h.add(g)
+		}
+	}
+	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members}
+	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.grants)
+	return xxhash.Sum64(h.buf)
+}
