@@ -203,6 +203,9 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 	if !sameOutcome(&own, out) {
 		l.violation("%s: outcome of entry %d: got %+v, want %+v", node, index, *out, own)
 	}
+	if len(e.Commands) > 0 && e.Commands[0].Kind == lock.KindRestore && out.Results[0].Status == lock.Done {
+		l.adopt(l.machine)
+	}
 	if now := l.machine.Now(); l.epochs > 0 && now > at-l.began {
 		l.violation("entry %d sets the machine's time to %v, but only %v have passed", index, now, at-l.began)
 	}

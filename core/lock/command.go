@@ -48,7 +48,7 @@ const (
 	// KindStage adds a part of a backup for KindRestore. An entry that starts an epoch discards the
 	// parts after its commands.
 	KindStage Kind = 7
-	// KindRestore adopts the staged backup if the machine is fresh, and then acts like KindRecover.
+	// KindRestore adopts the staged backup if nothing was ever granted, and then acts like KindRecover.
 	KindRestore Kind = 8
 
 	lastKind = KindRestore
@@ -114,8 +114,8 @@ const (
 	// Done: the command for a member, the level, a restore or a recovery was applied.
 	Done
 	// Refused: the member is invalid, its ID was removed before, or there are already
-	// MaxMembers members. Or the backup is invalid, too large or above the level, or the machine is
-	// not fresh.
+	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
+	// granted before the restore.
 	Refused
 )
 

@@ -85,7 +85,7 @@ func (m *Machine) stage(part string) Status {
 func (m *Machine) restore(r *Recovery) Status {
 	backup, err := read(bytes.NewReader(m.staged))
 	m.staged = nil
-	if err != nil || backup.level > m.level || !m.Fresh() {
+	if err != nil || backup.level > m.level || m.HasGranted() {
 		return Refused
 	}
 	m.Adopt(backup)

@@ -75,6 +75,10 @@ func (m *Machine) NextToken() uint64 { return m.tokens.next() }
 // state.
 func (m *Machine) Fresh() bool { return !m.tokens.granted && m.tokens.skipped < TokenJump }
 
+// HasGranted reports whether a lock was ever granted, here or in a restored backup. A restore would
+// lose it.
+func (m *Machine) HasGranted() bool { return m.tokens.granted }
+
 // Skipped returns how many tokens all restores and recoveries have skipped.
 func (m *Machine) Skipped() uint64 { return m.tokens.skipped }
 

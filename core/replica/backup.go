@@ -2,12 +2,12 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -19,10 +19,7 @@ const (
 	GracePeriod = 250 * time.Second
 	// MaxSnapshot is the maximum size of a snapshot file in bytes. A full table (58,983 keys of
 	// 128 bytes, each with a holder of 64) needs about 15 MB.
-	MaxSnapshot = 64 << 20
-	// restoreTimeout limits the installation of a restored snapshot. The cluster doesn't
-	// serve meanwhile, so after that the generation ends.
-	restoreTimeout = time.Minute
+	MaxSnapshot = lock.MaxBackup
 )
 
 // SaveSnapshot writes a snapshot that contains everything acknowledged before the call. It
@@ -46,7 +43,8 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 
 // RestoreSnapshot replaces the grants, the time and the token counter of the cluster by
 // those of a snapshot. It raises the counter beyond every token ever granted. After that,
-// the cluster grants no locks for GracePeriod, unless waive is true.
+// the cluster grants no locks for GracePeriod, unless waive is true. If necessary, it first
+// raises the feature level like Finalize.
 //
 // It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if the cluster has ever
 // granted a lock, and ErrNotLeader if this node does not serve.
@@ -59,11 +57,12 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	if err != nil {
 		return err
 	}
-	// Check this before the service stops; restore checks it again afterwards.
-	fresh := false
-	r.view(func(m *lock.Machine) { fresh = m.Fresh() })
-	if !fresh {
-		return ErrNotFresh
+	// Check this before the service stops; the machine checks it again.
+	if err := r.checkFresh(); err != nil {
+		return err
+	}
+	if err := r.raiseLevel(ctx, max(file.Level(), lock.RecoveryLevel)); err != nil {
+		return err
 	}
 	// The leading loop runs the task, so that nothing is granted meanwhile.
 	done := make(chan error, 1)
@@ -82,41 +81,48 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	return <-done
 }
 
-// restore installs the state of a snapshot on all nodes.
+// restore commits a backup in parts, and then the entry that makes all nodes adopt it.
 func (g *generation) restore(file *lock.Machine, waive bool) error {
-	if err := g.barrier(); err != nil {
-		return err
-	}
 	var encoded bytes.Buffer
-	var err error
-	g.r.view(func(m *lock.Machine) {
-		if !m.Fresh() {
-			err = ErrNotFresh
-			return
-		}
-		_, err = m.Snapshot().WriteTo(&encoded)
-	})
-	if err != nil {
-		return err
-	}
-	m, err := lock.Read(&encoded)
-	if err != nil {
-		return fmt.Errorf("copy the cluster's state: %w", err)
-	}
-	m.Adopt(file)
-	m.Recover(gracePeriod(waive))
-	encoded.Reset()
-	if _, err := m.Snapshot().WriteTo(&encoded); err != nil {
+	if _, err := file.Snapshot().WriteTo(&encoded); err != nil {
 		return fmt.Errorf("encode the state to restore: %w", err)
 	}
-	hung := time.AfterFunc(restoreTimeout, func() { g.fail(errStalled) })
-	defer hung.Stop()
-	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Size: int64(encoded.Len())}
-	if err := g.raft.Restore(meta, &encoded, restoreTimeout); err != nil {
-		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
+	term := g.raft.CurrentTerm()
+	for part := range slices.Chunk(encoded.Bytes(), lock.MaxPart) {
+		e := lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: string(part)}}}
+		if _, err := g.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || g.raft.CurrentTerm() != term {
+			return errRestoreInterrupted
+		}
 	}
-	g.r.log.Warn("snapshot restored", "locks", m.Len(), "grace_period", gracePeriod(waive))
+	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: operatorRecovery(waive)})
+	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {
+	case err != nil:
+		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
+	case out.Results[0].Status != lock.Done:
+		return cmp.Or(g.r.checkFresh(), errRestoreInterrupted)
+	}
+	g.r.log.Warn("snapshot restored", "locks", file.Len(), "grace_period", gracePeriod(waive))
 	return nil
+}
+
+var errRestoreInterrupted = fmt.Errorf("nothing was restored: %w", errLeadershipChanged)
+
+func (r *Replica) checkFresh() (err error) {
+	r.view(func(m *lock.Machine) {
+		switch {
+		case !m.HasGranted():
+		case m.Skipped() >= lock.TokenJump:
+			err = fmt.Errorf("%w, or continues from an earlier restore or recovery", ErrNotFresh)
+		default:
+			err = ErrNotFresh
+		}
+	})
+	return err
+}
+
+// operatorRecovery makes up for any number of lost grants.
+func operatorRecovery(waive bool) *lock.Recovery {
+	return &lock.Recovery{Grace: gracePeriod(waive), Jump: lock.TokenJump}
 }
 
 func gracePeriod(waive bool) time.Duration {
@@ -124,64 +130,4 @@ func gracePeriod(waive bool) time.Duration {
 		return 0
 	}
 	return GracePeriod
-}
-
-// Recover gives a stopped node a new list of voters, after its cluster has permanently lost
-// its quorum. It must run with the same file on every remaining node. The file has the
-// format of hashicorp/raft's peers.json.
-//
-// Grants may be lost with the other nodes. So Recover raises the token counter, and the
-// cluster grants no locks for GracePeriod, unless waive is true. It returns ErrInUse if the
-// node is running.
-func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
-	r, err := New(o)
-	if err != nil {
-		return 0, err
-	}
-	defer r.unlock()
-	configuration, err := raft.ReadConfigJSON(peersFile)
-	if err != nil {
-		return 0, fmt.Errorf("read the peers file: %w", err)
-	}
-	if !hasServer(configuration.Servers, o.NodeID) {
-		return 0, refuse("this node, %q, is not in the peers file: run recover only on the nodes that the file lists", o.NodeID)
-	}
-	stores, err := openStores(o.DataDir, newRaftLogger(r.log))
-	if err != nil {
-		return 0, err
-	}
-	defer stores.Close()
-	switch has, err := raft.HasExistingState(stores.Log, stores.Stable, stores.Snapshots); {
-	case err != nil:
-		return 0, fmt.Errorf("check for existing data: %w", err)
-	case !has:
-		return 0, refuse("nothing to recover: no data in %s", o.DataDir)
-	}
-	var broken error
-	f := newFSM(nil, func(err error) { broken = err }, func() {})
-	recovering := recoveringFSM{f, gracePeriod(waive)}
-	_, transport := raft.NewInmemTransport("") // only encodes addresses for the snapshot
-	defer transport.Close()
-	err = raft.RecoverCluster(r.raftConfig(), recovering, stores.Log, stores.Stable, stores.Snapshots, transport, configuration)
-	switch {
-	case broken != nil:
-		return 0, fmt.Errorf("recover: %w", broken)
-	case err != nil:
-		return 0, fmt.Errorf("recover: %w", err)
-	}
-	return len(configuration.Servers), nil
-}
-
-// recoveringFSM is an fsm whose snapshot starts the grace period.
-type recoveringFSM struct {
-	*fsm
-	grace time.Duration
-}
-
-// Snapshot raises the token counter, starts the grace period, and copies the machine.
-func (f recoveringFSM) Snapshot() (raft.FSMSnapshot, error) {
-	f.mu.Lock()
-	f.machine.Recover(f.grace)
-	f.mu.Unlock()
-	return f.fsm.Snapshot()
 }

@@ -259,14 +259,14 @@ func TestLeaderStepsDownIfARestoreHangs(t *testing.T) {
 		if err := old.SaveSnapshot(t.Context(), &file); err != nil {
 			t.Fatal(err)
 		}
-		old.disk.blocks.Store(int32(raft.LogNoop))
+		old.disk.blocks.Store(int32(raft.LogCommand))
 		done := make(chan error, 1)
 		go func() { done <- old.RestoreSnapshot(context.Background(), strings.NewReader(file.String()), true) }()
-		time.Sleep(restoreTimeout + time.Second)
+		time.Sleep(outcomeTimeout + time.Second)
 		m.leader(t, old)
 		old.disk.unblock()
-		if err := <-done; !errors.Is(err, ErrUnknown) {
-			t.Errorf("RestoreSnapshot: got %v, want %v", err, ErrUnknown)
+		if err := <-done; !errors.Is(err, ErrNotLeader) {
+			t.Errorf("RestoreSnapshot: got %v, want %v", err, ErrNotLeader)
 		}
 	})
 }
@@ -310,7 +310,7 @@ func TestInvalidMemberAddressesAreRejected(t *testing.T) {
 			ask := o.Ask
 			o.Ask = func(ctx context.Context, m Member) (Status, error) {
 				if m.ID == "x" {
-					return Status{Self: Member{ID: "x", Client: client}, Supports: 1}, nil
+					return Status{Self: Member{ID: "x", Client: client}, Supports: lock.Level}, nil
 				}
 				return ask(ctx, m)
 			}

@@ -29,9 +29,10 @@ var (
 	// ErrTooNew means that this version can't read a committed entry or a snapshot.
 	ErrTooNew = errors.New("written by a newer version of this program")
 
-	errStopped = errors.New("node is stopping")
-	errStalled = errors.New("disk is not responding") // the generation ends
-	errHung    = errors.New("disk is not responding") // raft didn't stop either: the process must exit
+	errDiverged = errors.New("this node's state differs from that of the majority")
+	errStopped  = errors.New("node is stopping")
+	errStalled  = errors.New("disk is not responding") // the generation ends
+	errHung     = errors.New("disk is not responding") // raft didn't stop either: the process must exit
 )
 
 // Refusal is returned for a rejected membership change or leadership transfer. Nothing

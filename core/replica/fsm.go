@@ -19,9 +19,10 @@ type fsm struct {
 	broken   func(error) // called if this node can't apply an entry or a snapshot
 	changed  func()      // called when a member's addresses may have changed
 
-	mu      sync.RWMutex
-	machine *lock.Machine
-	failed  error // set when an entry could not be applied
+	mu          sync.RWMutex
+	machine     *lock.Machine
+	checkpoints checkpoints
+	failed      error // set when an entry could not be applied
 
 	entry lock.Entry // reused for decoding
 }
@@ -67,12 +68,16 @@ func (f *fsm) apply(l *raft.Log) any {
 	start := time.Now()
 	f.machine.Apply(&f.entry, out)
 	out.Index, out.Term = l.Index, l.Term
+	f.checkpoints.add(Checkpoint{l.Index, f.machine.Hash()})
 	if f.observer != nil {
 		f.observer.Applied(l.Index, &f.entry, out, time.Since(start))
 	}
 	for i := range f.entry.Commands {
-		if f.entry.Commands[i].Kind == lock.KindMember {
+		switch kind := f.entry.Commands[i].Kind; {
+		case kind == lock.KindMember:
 			f.changed()
+		case kind == lock.KindRestore && out.Results[i].Status == lock.Done && f.observer != nil:
+			f.observer.Restored(f.machine)
 		}
 	}
 	return out
@@ -84,6 +89,9 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	defer f.mu.RUnlock()
 	if f.failed != nil {
 		return nil, f.failed
+	}
+	if f.machine.Restoring() {
+		return nil, raft.ErrNothingNewToSnapshot // raft tries again later
 	}
 	return snapshot{f.machine.Snapshot()}, nil
 }
@@ -101,7 +109,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
 	f.mu.Lock()
-	f.machine = m
+	f.machine, f.checkpoints = m, nil
 	if f.observer != nil {
 		f.observer.Restored(m)
 	}

@@ -99,6 +99,9 @@ func (r *Replica) runGeneration() error {
 // open opens the stores, waits until this node may join the cluster, and starts raft.
 func (g *generation) open() error {
 	r := g.r
+	if r.currentNote().Diverged {
+		return errDiverged
+	}
 	stores, err := g.openStores()
 	if err != nil {
 		return err
@@ -107,6 +110,9 @@ func (g *generation) open() error {
 	log := &logStore{LogStore: stores.Log, dir: logDir(r.opts.DataDir), onError: g.fail, observer: r.opts.Observer}
 	stable := stableStore{stores.Stable, g.fail}
 	if err := g.firstStart(log, stable); err != nil {
+		return err
+	}
+	if err := g.followPlan(log, stable); err != nil {
 		return err
 	}
 	recent, err := raft.NewLogCache(recentEntries, log)

@@ -121,6 +121,9 @@ func (g *generation) begin(change uint64) error {
 	if err != nil {
 		return err
 	}
+	if err := g.confirmState(); err != nil {
+		return err
+	}
 	self := g.r.opts.Self.Client
 	g.r.view(func(m *lock.Machine) {
 		if me, ok := memberOf(m, g.r.opts.NodeID); ok && me.Client != "" {
@@ -160,13 +163,18 @@ func (g *generation) barrier() error {
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
-	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Elapsed: g.r.service.Now()}
-	g.r.view(func(m *lock.Machine) { e.Commands = g.missingMembers(m) })
+	e := g.epochEntry(g.initialLevel()...)
+	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("start serving: %w", err)
 	}
 	return out.Epoch, nil
+}
+
+// epochEntry returns an entry that starts an epoch.
+func (g *generation) epochEntry(commands ...lock.Command) lock.Entry {
+	return lock.Entry{First: uint64(time.Now().UnixMicro()), Elapsed: g.r.service.Now(), Commands: commands}
 }
 
 // otherLeader returns the leader if it is another node, and otherwise a zero Member. Its

@@ -112,6 +112,12 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 	if !known && len(servers) >= lock.MaxMembers {
 		return refuse("the cluster already has the maximum of %d members", len(servers))
 	}
+	// A node may be added before it runs. If it is too old, it then stops and never gets a vote.
+	if a := r.askAll([]Member{who})[0]; a.err == nil {
+		if err := checkSupport(who.ID, a.status.Supports, r.level()); err != nil {
+			return err
+		}
+	}
 	var f raft.IndexFuture
 	if known && g.votes(who.ID) {
 		f = g.raft.AddVoter(raft.ServerID(who.ID), raft.ServerAddress(who.Raft), 0, changeTimeout)
@@ -139,11 +145,16 @@ func checkMember(m lock.Member) error {
 // beginChange waits until no other membership change is in progress. Concurrent changes
 // would not see each other in their checks. The caller must call done at the end.
 func (r *Replica) beginChange(ctx context.Context) (g *generation, done func(), err error) {
-	if g, err = r.leading(); err != nil {
-		return nil, nil, err
-	}
 	if r.opts.Single {
 		return nil, nil, refuse("a single server cannot have other members; to move to a cluster, save a snapshot and restore it there")
+	}
+	return r.lockMembers(ctx)
+}
+
+// lockMembers keeps the members as they are until the caller calls done.
+func (r *Replica) lockMembers(ctx context.Context) (g *generation, done func(), err error) {
+	if g, err = r.leading(); err != nil {
+		return nil, nil, err
 	}
 	select {
 	case r.changing <- struct{}{}:
@@ -222,6 +233,11 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 		}
 		if s.Suffrage == raft.Voter {
 			return nil
+		}
+		if p, fresh := r.lastSeen(id); fresh {
+			if err := checkSupport(id, p.status.Supports, r.level()); err != nil {
+				return err
+			}
 		}
 		if !r.isHealthy(id) {
 			return refuse("%q is unreachable or has not caught up yet: as a voter it would slow down the cluster", id)
@@ -321,7 +337,7 @@ func (g *generation) transferTargets() []raft.Server {
 	})
 	for _, s := range g.servers() {
 		p, fresh := g.r.lastSeen(string(s.ID))
-		answers := fresh && p.err == nil && !p.status.Draining || !anyFresh // a new leader has no fresh answers yet
+		answers := fresh && p.err == nil && !p.status.Draining && p.health != Diverged || !anyFresh // a new leader has no fresh answers yet
 		if s.Suffrage == raft.Voter && string(s.ID) != g.r.opts.NodeID && answers {
 			list = append(list, s)
 		}
@@ -356,6 +372,9 @@ func await(ctx context.Context, f raft.Future) error {
 
 // order commits a command through the service and waits for the result.
 func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
+	if err := r.checkLevel(cmd.Kind.Level()); err != nil {
+		return err
+	}
 	type outcome struct {
 		result lock.Result
 		err    error

@@ -30,6 +30,10 @@ type note struct {
 	HadState bool `json:"began,omitempty"`
 	// Removed is true when this node was removed from the cluster.
 	Removed bool `json:"removed,omitempty"`
+	// Diverged is true when this node's state differed from that of the majority.
+	Diverged bool `json:"diverged,omitempty"`
+	// Plan is the recovery that the next start carries out.
+	Plan *plan `json:"recovery_plan,omitempty"`
 }
 
 // check returns an error if a node with this ID can't use the data directory.
@@ -43,6 +47,12 @@ func (n note) check(id string) error {
 		return fmt.Errorf("%w: to add it again, use a new ID and an empty data directory", ErrRemoved)
 	}
 	return nil
+}
+
+func (r *Replica) currentNote() note {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.note
 }
 
 // Notes stores a node's note, a short JSON text.

@@ -34,17 +34,19 @@ const (
 	Draining      Health = "draining"       // votes, but must not become leader
 	NotJoined     Health = "waiting"        // not in the cluster yet
 	OutOfService  Health = "out_of_service" // stopped or removed; Why has the reason
+	Diverged      Health = "diverged"       // its state differs from the majority's or this node's
 	Unreachable   Health = "unreachable"
 	HealthUnknown Health = "unknown" // no status requested yet
 )
 
 // peerState is what this node knows about another one.
 type peerState struct {
-	status Status    // the last one received
-	at     time.Time // when it was received
-	err    error     // of the last request
-	health Health
-	since  time.Time // when health last changed
+	status  Status    // the last one received
+	at      time.Time // when it was received
+	err     error     // of the last request
+	differs bool      // its state differed at the last comparison
+	health  Health
+	since   time.Time // when health last changed
 }
 
 // healthOf returns the health that follows from an answer. A healthy member has applied the
@@ -53,6 +55,8 @@ func healthOf(a answer, minApplied uint64) Health {
 	switch {
 	case a.err != nil:
 		return Unreachable
+	case a.status.Diverged:
+		return Diverged
 	case a.status.Role == Stopped || a.status.Role == Removed:
 		return OutOfService
 	case a.status.Draining:
@@ -66,8 +70,8 @@ func healthOf(a answer, minApplied uint64) Health {
 }
 
 // watchPeers regularly requests the status of the other members, because hashicorp/raft
-// doesn't report how far they are. Promotions, removals, addresses and the feature level
-// depend on it. The leader asks once a second, the others less often.
+// doesn't report how far they are. Promotions, removals, addresses and the comparison of
+// states depend on it. The leader asks once a second, the others less often.
 func (g *generation) watchPeers() {
 	tick := time.NewTicker(askPause)
 	defer tick.Stop()
@@ -79,6 +83,7 @@ func (g *generation) watchPeers() {
 		case <-g.stop:
 			return
 		}
+		g.compareStates() // again: a member may have been ahead of this node
 		servers := g.servers()
 		if len(servers) > 0 {
 			if err := g.r.recordState(); err != nil { // for a node that was added
@@ -96,7 +101,7 @@ func (g *generation) watchPeers() {
 		}
 		minApplied = g.ask(servers, minApplied)
 		g.syncMembers()
-		g.raiseLevel(servers)
+		g.provokeCheckpoints()
 	}
 }
 
@@ -107,8 +112,12 @@ func (g *generation) ask(servers []raft.Server, minApplied uint64) uint64 {
 	for _, a := range g.r.askAll(others(membersOf(servers), g.r.opts.NodeID)) {
 		g.r.recordAnswer(a, minApplied)
 	}
+	g.compareStates()
 	return applied
 }
+
+// otherMembers returns the IDs and raft addresses of the other members.
+func (g *generation) otherMembers() []Member { return others(membersOf(g.servers()), g.r.opts.NodeID) }
 
 func membersOf(servers []raft.Server) (members []Member) {
 	for _, s := range servers {
@@ -157,7 +166,11 @@ func (r *Replica) recordAnswer(a answer, minApplied uint64) {
 	if s.err = a.err; a.err == nil {
 		s.status, s.at = a.status, now
 	}
-	if health := healthOf(a, minApplied); health != s.health {
+	health := healthOf(a, minApplied)
+	if s.differs && a.status.State != nil {
+		health = Diverged
+	}
+	if health != s.health {
 		s.health, s.since = health, now
 	}
 	r.peers[a.member.ID] = s
@@ -245,28 +258,6 @@ func (g *generation) missingMembers(m *lock.Machine) []lock.Command {
 
 func hasServer(servers []raft.Server, id string) bool {
 	return slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == id })
-}
-
-// raiseLevel raises the feature level of the cluster to the newest one that all members
-// support. It does nothing while the status of a member is unknown.
-func (g *generation) raiseLevel(servers []raft.Server) {
-	level := g.r.opts.Level
-	for _, s := range servers {
-		if string(s.ID) == g.r.opts.NodeID {
-			continue
-		}
-		p, fresh := g.r.lastSeen(string(s.ID))
-		if !fresh {
-			return
-		}
-		level = min(level, p.status.Supports)
-	}
-	var now uint32
-	g.r.view(func(m *lock.Machine) { now = m.Level() })
-	if level > now {
-		g.r.log.Info("all members support a newer feature level; enabling it", "level", level)
-		g.r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel, Level: level}, func(lock.Result, error) {})
-	}
 }
 
 // memberOf returns a member's record in the machine.

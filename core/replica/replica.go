@@ -25,6 +25,8 @@ type Replica struct {
 	fsm       atomic.Pointer[fsm] // of the current or the last generation; nil before the first
 	lock      *os.File            // locks the data directory; nil with Options.Stores
 
+	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
+
 	leaderChanges atomic.Uint64 // see Stats
 	saved         atomic.Int64  // see Stats.SavedAt
 
@@ -140,6 +142,9 @@ func (r *Replica) run() {
 		r.setOutage(err)
 		switch {
 		case errors.Is(err, errStopped):
+			return
+		case errors.Is(err, errDiverged): // the process stays, for status and metrics
+			r.log.Error("node is out of service for good: remove it from the cluster, then add it with a new ID and an empty data directory", "error", err)
 			return
 		case errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung):
 			r.fatal(err)

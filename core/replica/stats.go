@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,6 +18,7 @@ type Stats struct {
 
 	Members, Voters int // in the newest configuration that the node knows
 	HealthyVoters   int // voters that respond and have caught up; 0 if this node does not serve
+	Diverged        int // members whose state is known to differ, including this node
 	Quorum          int // voters that must store an entry; 0 without voters
 
 	LastContact   time.Duration // since the leader's last message, or since raft started; 0 on the leader and without raft
@@ -37,6 +39,9 @@ func (r *Replica) Stats() Stats {
 	st := Stats{State: Stopped, LeaderChanges: r.leaderChanges.Load(), SavedAt: r.saved.Load()}
 	r.mu.Lock()
 	g := r.generation
+	if errors.Is(r.outage, errDiverged) {
+		st.Diverged = 1
+	}
 	r.mu.Unlock()
 	if g == nil {
 		return st
@@ -60,6 +65,9 @@ func (g *generation) count(st *Stats) {
 	}
 	for _, s := range g.servers() {
 		st.Members++
+		if p, _ := g.r.lastSeen(string(s.ID)); p.health == Diverged {
+			st.Diverged++
+		}
 		if s.Suffrage == raft.Voter {
 			st.Voters++
 			if st.Serving && g.r.isHealthy(string(s.ID)) {

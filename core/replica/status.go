@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,6 +51,11 @@ type Status struct {
 	GracePeriod time.Duration `json:"grace_period_ns"` // remaining time without grants after a restore
 	Level       uint32        `json:"level"`           // the cluster's feature level
 	Supports    uint32        `json:"supports_level"`  // this program's
+
+	State         *Checkpoint `json:"state,omitempty"`         // nil from versions that have none
+	Diverged      bool        `json:"diverged,omitempty"`      // it is out of service because of its state
+	Configuration string      `json:"configuration,omitempty"` // digest of raft's newest one, while raft runs
+	Survivor      *Survivor   `json:"survivor,omitempty"`
 }
 
 // Status returns the node's status. It doesn't contact other nodes.
@@ -61,6 +67,10 @@ func (r *Replica) Status() Status {
 		st.Role = Removed
 	}
 	r.mu.Unlock()
+	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
+	if f := r.fsm.Load(); f != nil {
+		*st.State = f.checkpoint()
+	}
 	r.view(func(m *lock.Machine) {
 		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Len(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
 		if until, ok := m.GraceUntil(); ok {
@@ -72,7 +82,9 @@ func (r *Replica) Status() Status {
 		if waiting != nil {
 			st.Reason = "cluster not started yet: " + waiting.Error()
 		}
-		if why != nil {
+		if waiting != nil && st.Survivor != nil {
+			st.Reason = "the recovery needs all nodes of the peers file: " + waiting.Error()
+		} else if why != nil {
 			st.Reason = why.Error()
 			if st.Role != Removed {
 				st.Role = Stopped
@@ -85,6 +97,7 @@ func (r *Replica) Status() Status {
 }
 
 func (g *generation) describe(st *Status) {
+	st.Configuration = configurationDigest(g.servers()) // first, so that LastTerm is at least as new
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
 	st.LastTerm, _ = strconv.ParseUint(g.raft.Stats()["last_log_term"], 10, 64) // raft has no other way to get it
 	voter := false

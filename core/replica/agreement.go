@@ -1,0 +1,178 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+const (
+	// checkpointsKept is how many checkpoints a node keeps at least. That covers several seconds of
+	// the busiest cluster.
+	checkpointsKept = 1 << 14
+	// confirmPause is the first pause before a new leader asks a voter again. It doubles each time.
+	confirmPause = time.Millisecond
+)
+
+// Checkpoint is the hash of a node's state after an entry. It is zero if the node has applied no
+// entry since it started or loaded a snapshot.
+type Checkpoint struct {
+	Index uint64 `json:"index"`
+	Hash  uint64 `json:"hash"`
+}
+
+// checkpoints are those of the newest entries, oldest first.
+type checkpoints []Checkpoint
+
+func (c *checkpoints) add(next Checkpoint) {
+	if len(*c) == 2*checkpointsKept {
+		*c = slices.Delete(*c, 0, checkpointsKept)
+	}
+	*c = append(*c, next)
+}
+
+// checkpoint returns the newest checkpoint.
+func (f *fsm) checkpoint() Checkpoint {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if len(f.checkpoints) == 0 {
+		return Checkpoint{}
+	}
+	return f.checkpoints[len(f.checkpoints)-1]
+}
+
+// compare compares another node's checkpoint with this node's state at the same index. known is
+// false if that index is too old or not applied yet.
+func (f *fsm) compare(other Checkpoint) (same, known bool) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	own := f.checkpoints
+	i, found := slices.BinarySearchFunc(own, other.Index, func(c Checkpoint, index uint64) int { return cmp.Compare(c.Index, index) })
+	return found && own[i] == other, found || 0 < i && i < len(own)
+}
+
+// compareStates compares the last status of each member with this node's state. If most voters
+// differ, it takes this node out of service for good: it could send its state to others.
+func (g *generation) compareStates() {
+	voters, differing := 0, 0
+	for _, m := range membersOf(g.servers()) {
+		differs := g.compareWith(m.ID)
+		if g.votes(m.ID) {
+			voters++
+			if differs {
+				differing++
+			}
+		}
+	}
+	if 2*differing <= voters {
+		return
+	}
+	g.fail(errDiverged)
+	if err := g.r.updateNote(func(n *note) { n.Diverged = true }); err != nil {
+		g.r.log.Warn("cannot record that this node has diverged", "error", err)
+	}
+}
+
+// compareWith reports whether a member's state differed at the last comparison that was possible.
+func (g *generation) compareWith(id string) (differs bool) {
+	r := g.r
+	p, _ := r.lastSeen(id)
+	if p.status.State == nil {
+		return false
+	}
+	same, known := g.fsm.compare(*p.status.State)
+	if !known {
+		return p.differs
+	}
+	if !same && !p.differs {
+		r.log.Error("a member's state differs from this node's", "member", id, "index", p.status.State.Index)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p = r.peers[id]
+	p.differs = !same
+	r.peers[id] = p
+	return p.differs
+}
+
+// provokeCheckpoints proposes an entry without effect if a member has everything from a snapshot.
+// In an idle cluster, it would have no checkpoint otherwise.
+func (g *generation) provokeCheckpoints() {
+	for _, m := range g.otherMembers() {
+		p, fresh := g.r.lastSeen(m.ID)
+		if st := p.status; fresh && st.State != nil && st.State.Index == 0 && st.Applied >= g.fsm.checkpoint().Index {
+			g.r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel}, func(lock.Result, error) {})
+			return
+		}
+	}
+}
+
+var errUnconfirmed = errors.New("no majority of the voters has confirmed this node's state")
+
+// confirmState waits until a majority of the voters has the state of this new leader.
+func (g *generation) confirmState() error {
+	voters := slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return !g.votes(m.ID) })
+	if len(voters) == 0 {
+		return nil
+	}
+	index := g.fsm.checkpoint().Index
+	if err := g.barrier(); err != nil { // tells the followers that the entry is committed
+		return err
+	}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, cancel := context.WithTimeout(g.r.ctx, askTimeout)
+	defer cancel()
+	confirmed := make(chan struct{}, len(voters))
+	for _, m := range voters {
+		wg.Go(func() {
+			if g.confirms(ctx, m, index) {
+				confirmed <- struct{}{}
+			}
+		})
+	}
+	for missing := (len(voters) + 1) / 2; missing > 0; {
+		select {
+		case <-confirmed:
+			missing--
+		case <-g.leadership.changed:
+			if leads, _ := g.leadership.get(); !leads {
+				return errLeadershipChanged
+			}
+		case <-ctx.Done():
+			return fmt.Errorf("%w at index %d", errUnconfirmed, index)
+		case <-g.stop:
+			return errStopped
+		}
+	}
+	return nil
+}
+
+// confirms waits until a member has applied the entry at index, and reports whether it has this
+// node's state. An older version can't tell, and counts as a confirmation.
+func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool {
+	for pause := confirmPause; ; pause *= 2 {
+		switch st, err := g.r.opts.Ask(ctx, m); {
+		case err != nil:
+		case st.State == nil:
+			return true
+		case st.State.Index >= index:
+			same, _ := g.fsm.compare(*st.State)
+			if !same {
+				g.r.recordAnswer(answer{member: m, status: st}, 0) // for compareStates
+			}
+			return same
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return false
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"context"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// level returns the replicated feature level.
+func (r *Replica) level() (level uint32) {
+	r.view(func(m *lock.Machine) { level = m.Level() })
+	return level
+}
+
+// Finalize raises the feature level to that of this program. Older versions can't open the data
+// afterwards. It returns a Refusal unless every member confirms that it supports the level.
+func (r *Replica) Finalize(ctx context.Context) error { return r.raiseLevel(ctx, r.opts.Level) }
+
+// raiseLevel raises the feature level if it is lower. No member is added meanwhile.
+func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
+	g, done, err := r.lockMembers(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if r.level() >= level {
+		return nil
+	}
+	if err := checkSupport(r.opts.NodeID, r.opts.Level, level); err != nil {
+		return err
+	}
+	// An earlier status won't do: the member may have been rolled back since.
+	for _, a := range r.askAll(g.otherMembers()) {
+		if a.err != nil {
+			return refuse("%q must confirm that it supports feature level %d, but is unreachable: start it, or remove it from the cluster", a.member.ID, level)
+		}
+		if err := checkSupport(a.member.ID, a.status.Supports, level); err != nil {
+			return err
+		}
+	}
+	if err := r.order(ctx, lock.Command{Kind: lock.KindLevel, Level: level}); err != nil {
+		return err
+	}
+	r.log.Warn("feature level raised: older versions can no longer open the data", "level", level)
+	return nil
+}
+
+// checkSupport returns a Refusal if a node would stop at the entries of a level.
+func checkSupport(id string, supports, level uint32) error {
+	if supports < level {
+		return refuse("%q supports only feature level %d, but needs %d: upgrade that node first", id, supports, level)
+	}
+	return nil
+}
+
+// checkLevel returns a Refusal if a feature needs a higher level than the replicated one.
+func (r *Replica) checkLevel(needs uint32) error {
+	if level := r.level(); level < needs {
+		return refuse("this needs feature level %d, but the level is %d: upgrade all nodes, then run \"ticketing upgrade finalize\"", needs, level)
+	}
+	return nil
+}
+
+// initialLevel returns the command that gives a new cluster the newest level that all its members
+// support. It returns none if the cluster has served before, or if a member has never answered.
+func (g *generation) initialLevel() []lock.Command {
+	if g.r.Status().Epoch > 0 {
+		return nil
+	}
+	level := g.r.opts.Level
+	for _, a := range g.r.askAll(g.otherMembers()) {
+		g.r.recordAnswer(a, 0)
+		p, _ := g.r.lastSeen(a.member.ID) // the first start has asked, too
+		level = min(level, p.status.Supports)
+	}
+	if level <= g.r.level() {
+		return nil
+	}
+	return []lock.Command{{Kind: lock.KindLevel, Level: level}}
+}

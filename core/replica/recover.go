@@ -1,0 +1,244 @@
+package replica
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// termJump separates the terms before and after a recovery, which continues at its next multiple.
+// So no lost node has an entry with the same index and term as a new one.
+const termJump = 1_000_000
+
+// plan is a recovery that an operator has asked for. It stays in the note until the log has it.
+type plan struct {
+	Servers []raft.Server `json:"servers"` // sorted by ID
+	Waive   bool          `json:"without_grace_period,omitempty"`
+}
+
+// Survivor is what a node reports while it waits for the other nodes of a recovery. Its log doesn't
+// change meanwhile.
+type Survivor struct {
+	Configuration string `json:"configuration"` // digest of the planned one
+	Waive         bool   `json:"without_grace_period"`
+	Term          uint64 `json:"term"`
+	LastTerm      uint64 `json:"last_term"`
+	Last          uint64 `json:"last_index"`
+}
+
+// Recover gives a stopped node a new list of voters, after its cluster has permanently lost
+// its quorum. It must run with the same file on every remaining node. The file has the
+// format of hashicorp/raft's peers.json. Recover only records the list, so it can be repeated.
+// The recovery happens when all listed nodes have started.
+//
+// Grants may be lost with the other nodes. So the recovery raises the token counter, and the
+// cluster grants no locks for GracePeriod, unless waive is true on all nodes. It also raises the
+// feature level to lock.RecoveryLevel. Recover returns ErrInUse if the node is running.
+func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
+	r, err := New(o)
+	if err != nil {
+		return 0, err
+	}
+	defer r.unlock()
+	configuration, err := raft.ReadConfigJSON(peersFile)
+	if err != nil {
+		return 0, fmt.Errorf("read the peers file: %w", err)
+	}
+	servers := sortedServers(configuration.Servers)
+	switch {
+	case !hasServer(servers, o.NodeID):
+		return 0, refuse("this node, %q, is not in the peers file: run recover only on the nodes that the file lists", o.NodeID)
+	case len(servers) > lock.MaxMembers:
+		return 0, refuse("the peers file lists %d nodes, but the limit is %d", len(servers), lock.MaxMembers)
+	case r.note.Diverged && len(servers) > 1:
+		return 0, refuse("the state of %q differs from that of the other nodes: list either them, or only this node", o.NodeID)
+	}
+	stores, err := (&generation{r: r}).openStores()
+	if err != nil {
+		return 0, err
+	}
+	defer stores.Close()
+	switch has, err := raft.HasExistingState(stores.Log, stores.Stable, stores.Snapshots); {
+	case err != nil:
+		return 0, fmt.Errorf("check for existing data: %w", err)
+	case !has:
+		return 0, refuse("nothing to recover: no data in %s", o.DataDir)
+	}
+	return len(servers), r.updateNote(func(n *note) { n.Plan, n.Diverged = &plan{servers, waive}, false })
+}
+
+func sortedServers(servers []raft.Server) []raft.Server {
+	return sortedBy(slices.Clone(servers), func(s raft.Server) string { return string(s.ID) })
+}
+
+// configurationDigest returns a short digest of the IDs, addresses and votes.
+func configurationDigest(servers []raft.Server) string {
+	h := sha256.New()
+	for _, s := range sortedServers(servers) {
+		fmt.Fprintf(h, "%q %q %d\n", s.ID, s.Address, s.Suffrage)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:8])
+}
+
+// recovery carries out a plan on the log of a node whose raft has not started.
+type recovery struct {
+	*plan
+	self   string
+	own    Survivor
+	last   raft.Log // the last entry; zero if the log is empty
+	log    raft.LogStore
+	stable raft.StableStore
+}
+
+// followPlan waits until this node has done its part of a planned recovery, if there is one.
+// DESIGN.md explains the steps.
+func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) error {
+	r := g.r
+	rec := recovery{plan: r.currentNote().Plan, self: r.opts.NodeID, log: log, stable: stable}
+	if rec.plan == nil {
+		return nil
+	}
+	if err := rec.readPosition(g.stores.Snapshots); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	r.survivor.Store(&rec.own)
+	defer r.survivor.Store(nil)
+	reminded := time.Now().Add(askGrace - askReminder)
+	for {
+		entries, waiting := rec.decide(r.askAll(others(membersOf(rec.Servers), rec.self)))
+		r.setWaiting(waiting)
+		if waiting == nil {
+			if err := rec.append(entries); err != nil {
+				return fmt.Errorf("recover: %w", err)
+			}
+			r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
+			return r.updateNote(func(n *note) { n.Plan = nil })
+		}
+		if time.Since(reminded) >= askReminder {
+			reminded = time.Now()
+			r.log.Warn("recovery: waiting for all nodes of the peers file", "reason", waiting)
+		}
+		select {
+		case <-time.After(askPause):
+		case <-g.stop:
+			return errStopped
+		}
+	}
+}
+
+// readPosition finds the end of the log. It first deletes the placeholder of an unfinished recovery,
+// with which the log would seem newer than it is.
+func (rec *recovery) readPosition(snapshots raft.SnapshotStore) error {
+	index, err := rec.log.LastIndex()
+	if rec.last = (raft.Log{}); err == nil && index > 0 {
+		err = rec.log.GetLog(index, &rec.last)
+	}
+	if err != nil {
+		return err
+	}
+	if rec.last.Type == raft.LogConfiguration && rec.last.Term%termJump == termJump-1 {
+		if err := rec.log.DeleteRange(index, index); err != nil {
+			return err
+		}
+		return rec.readPosition(snapshots)
+	}
+	rec.own = Survivor{Configuration: configurationDigest(rec.Servers), Waive: rec.Waive, LastTerm: rec.last.Term, Last: index}
+	list, err := snapshots.List()
+	if err != nil {
+		return err
+	}
+	if len(list) > 0 && list[0].Index > index {
+		rec.own.LastTerm, rec.own.Last = list[0].Term, list[0].Index
+	}
+	rec.own.Term, err = rec.stable.GetUint64(raftTermKey)
+	return err
+}
+
+// decide returns the entries that this node must append, or what it is waiting for.
+func (rec *recovery) decide(answers []answer) ([]*raft.Log, error) {
+	survivors := map[raft.ServerID]*Survivor{raft.ServerID(rec.self): &rec.own}
+	term, waive := rec.own.Term, rec.Waive
+	var missing []string
+	for _, a := range answers {
+		switch id, s := a.member.ID, a.status.Survivor; {
+		case a.err != nil:
+			missing = append(missing, fmt.Sprintf("%s: %v", id, a.err))
+		case a.status.Configuration == rec.own.Configuration && slices.Contains(a.status.Voters, id):
+			return rec.placeholder(a.status.LastTerm), nil
+		case s == nil || s.Configuration != rec.own.Configuration:
+			missing = append(missing, id+": stop it, and run \"ticketing recover\" there with the same peers file")
+		default:
+			survivors[raft.ServerID(id)] = s
+			term, waive = max(term, s.Term), waive && s.Waive
+		}
+	}
+	if len(missing) > 0 {
+		return nil, errors.New(strings.Join(missing, "; "))
+	}
+	newest := slices.MaxFunc(rec.Servers, func(a, b raft.Server) int {
+		x, y := survivors[a.ID], survivors[b.ID]
+		return cmp.Or(cmp.Compare(x.LastTerm, y.LastTerm), cmp.Compare(x.Last, y.Last), cmp.Compare(b.Suffrage, a.Suffrage))
+	})
+	switch {
+	case newest.Suffrage != raft.Voter:
+		return nil, fmt.Errorf("%s has the newest log: make it a voter in the peers file", newest.ID)
+	case string(newest.ID) != rec.self:
+		return nil, fmt.Errorf("%s has the newest log, and starts first", newest.ID)
+	}
+	return rec.entries((term/termJump+1)*termJump, waive), nil
+}
+
+// entries returns the recovery and the new configuration. They are in this order, so that no node
+// can be elected by the new voters without the recovery.
+func (rec *recovery) entries(term uint64, waive bool) []*raft.Log {
+	command := lock.Command{Kind: lock.KindRecover, Recovery: operatorRecovery(waive)}
+	if rec.last.Index > 0 && rec.last.Term%termJump == 0 { // an interrupted attempt has skipped the tokens
+		command.Recovery.Jump = lock.TailJump
+	}
+	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{command}}
+	return []*raft.Log{{Term: term, Type: raft.LogCommand, Data: lock.AppendEntry(nil, &e)}, configurationEntry(term, rec.Servers)}
+}
+
+// placeholder returns a configuration with which this node votes for the new voters, but starts no
+// election. No leader has its term, so the first one overwrites it. lastTerm is that of a node that
+// has the new configuration. The result is empty if this node has missed no recovery.
+func (rec *recovery) placeholder(lastTerm uint64) []*raft.Log {
+	recovered := lastTerm / termJump * termJump
+	if rec.own.LastTerm >= recovered {
+		return nil
+	}
+	servers := slices.Clone(rec.Servers)
+	for i := range servers {
+		if string(servers[i].ID) == rec.self {
+			servers[i].Suffrage = raft.Nonvoter
+		}
+	}
+	return []*raft.Log{configurationEntry(recovered-1, servers)}
+}
+
+func configurationEntry(term uint64, servers []raft.Server) *raft.Log {
+	return &raft.Log{Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: servers})}
+}
+
+// append appends entries of one term to the log.
+func (rec *recovery) append(entries []*raft.Log) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	for i, e := range entries {
+		e.Index = rec.own.Last + 1 + uint64(i)
+	}
+	if err := rec.stable.SetUint64(raftTermKey, max(rec.own.Term, entries[0].Term)); err != nil {
+		return err
+	}
+	return rec.log.StoreLogs(entries)
+}
