@@ -35,13 +35,13 @@ func TestInvalidTicketsAreRejectedBeforeTransaction(t *testing.T) {
 
 // Programs in other languages copy the statements from the documentation.
 func TestDocumentationContainsStatements(t *testing.T) {
-	text, err := os.ReadFile("../../docs/CLIENT.md")
+	text, err := os.ReadFile("../../docs/fencing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, statement := range []string{PostgreSQLTable, postgreSQL.once, MySQLTable, mySQL.once} {
 		if !strings.Contains(string(text), "```sql\n"+statement+"\n```") {
-			t.Errorf("docs/CLIENT.md does not contain\n%s", statement)
+			t.Errorf("docs/fencing.md does not contain\n%s", statement)
 		}
 	}
 }
