@@ -93,6 +93,7 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		if _, err := g.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || g.raft.CurrentTerm() != term {
 			return errRestoreInterrupted
 		}
+		g.progressed()
 	}
 	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: operatorRecovery(waive)})
 	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 )
 
 const (
@@ -35,7 +38,7 @@ type generation struct {
 	stores     *Stores
 	log        *parallelLog
 	transport  Transport
-	raft       *raft.Raft
+	raft       *raftfix.Raft
 	began      time.Time // when raft started
 	fsm        *fsm
 	leadership leadership
@@ -45,6 +48,7 @@ type generation struct {
 	down       chan struct{} // closed when raft has stopped
 
 	transferring    atomic.Bool  // a leadership transfer is in progress or has succeeded
+	progress        atomic.Bool  // see progressed
 	enqueueTimeouts atomic.Int32 // in a row
 	failing         sync.Once
 	err             error // why the generation ends; set before stop is closed
@@ -85,6 +89,7 @@ func (r *Replica) runGeneration() error {
 		r.log.Info("the data directory is open again")
 	}
 	g.wg.Go(g.lead)
+	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)
 	g.wg.Go(g.watchPeers)
 	unobserve := g.observe()
@@ -112,6 +117,9 @@ func (g *generation) open() error {
 	if err := g.firstStart(log, stable); err != nil {
 		return err
 	}
+	if err := raftfix.FinishInstall(log, stores.Snapshots); err != nil {
+		return err
+	}
 	if err := g.followPlan(log, stable); err != nil {
 		return err
 	}
@@ -131,8 +139,8 @@ func (g *generation) open() error {
 	cfg.NotifyCh = notify
 	go g.forward(notify)
 	g.began = time.Now()
-	g.raft, err = raft.NewRaft(cfg, g.fsm, g.log, stable, watchedSnapshots{stores.Snapshots, r.snapshotStored},
-		&parallelTransport{g.transport, g.log})
+	g.raft, err = raftfix.New(cfg, g.fsm, g.log, stable, watchedSnapshots{stores.Snapshots, r.snapshotStored},
+		&parallelTransport{g.transport, g.log}, g.fail)
 	close(g.ready)
 	if err != nil {
 		close(g.down)
@@ -205,7 +213,7 @@ func (r *Replica) raftConfig() *raft.Config {
 	cfg.LeaderLeaseTimeout = r.opts.Timers.LeaderLease
 	cfg.SnapshotInterval = r.opts.Timers.SnapshotInterval
 	cfg.SnapshotThreshold = r.opts.Timers.SnapshotThreshold
-	cfg.TrailingLogs = trailingLogs
+	cfg.TrailingLogs = cmp.Or(r.opts.Timers.TrailingLogs, trailingLogs)
 	cfg.CommitTimeout = commitTimeout
 	// If raft stopped by itself after a removal, close could not wait for that before it
 	// closes the stores. A removed leader becomes a follower that never starts an election.

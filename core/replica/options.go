@@ -21,6 +21,8 @@ type Timers struct {
 	// applied since the last one. Together they limit how many entries a restart replays.
 	SnapshotInterval  time.Duration
 	SnapshotThreshold uint64
+	// TrailingLogs is how many entries stay in the log after a snapshot; 0 for the default.
+	TrailingLogs uint64
 }
 
 // DefaultTimers returns timers that replace a dead leader within about a second.

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"context"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -135,8 +134,8 @@ func (l *parallelLog) DeleteRange(first, last uint64) error {
 // IsMonotonic reports whether the store rejects gaps.
 func (l *parallelLog) IsMonotonic() bool { return isMonotonic(l.LogStore) }
 
-// parallelTransport holds back acknowledgements until this node has stored the entries, too. It also
-// corrects the commit index of requests.
+// parallelTransport holds back acknowledgements until this node has stored the entries, too. It has no
+// pipeline to guard: raftfix opens none.
 type parallelTransport struct {
 	Transport
 	log *parallelLog
@@ -144,78 +143,9 @@ type parallelTransport struct {
 
 // AppendEntries sends entries.
 func (t *parallelTransport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	limitCommit(args)
 	err := t.Transport.AppendEntries(id, a, args, resp)
 	if err == nil && !t.log.stored(args) {
 		return errNotStored
 	}
 	return err
-}
-
-// limitCommit limits the commit index of a request to the entries that it covers. A follower applies all
-// entries up to that index, even a former leader's own that were never committed. Raft can send such a
-// request, because it reads the commit index later than the last entry.
-func limitCommit(a *raft.AppendEntriesRequest) {
-	a.LeaderCommitIndex = min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries)))
-}
-
-// AppendEntriesPipeline opens a stream for many AppendEntries requests.
-func (t *parallelTransport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := t.Transport.AppendEntriesPipeline(id, a)
-	if err != nil {
-		return nil, err
-	}
-	return newParallelPipeline(inner, t.log), nil
-}
-
-// parallelPipeline is a stream of a parallelTransport.
-type parallelPipeline struct {
-	raft.AppendPipeline
-	log     *parallelLog
-	answers chan raft.AppendFuture
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-}
-
-func newParallelPipeline(inner raft.AppendPipeline, log *parallelLog) *parallelPipeline {
-	p := &parallelPipeline{AppendPipeline: inner, log: log, answers: make(chan raft.AppendFuture)}
-	p.ctx, p.cancel = context.WithCancel(context.Background())
-	go p.forward()
-	return p
-}
-
-// AppendEntries sends entries.
-func (p *parallelPipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	limitCommit(args)
-	return p.AppendPipeline.AppendEntries(args, resp)
-}
-
-// Consumer returns the channel with the answers.
-func (p *parallelPipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
-
-// Close closes the stream.
-func (p *parallelPipeline) Close() error {
-	p.cancel()
-	return p.AppendPipeline.Close()
-}
-
-// forward passes the answers on until Close, or until stored returns false. Then raft may be waiting in
-// AppendEntries for earlier answers. Only closing the stream ends that.
-func (p *parallelPipeline) forward() {
-	defer p.AppendPipeline.Close()
-	for {
-		select {
-		case f := <-p.AppendPipeline.Consumer():
-			if !p.log.stored(f.Request()) {
-				return
-			}
-			select {
-			case p.answers <- f:
-			case <-p.ctx.Done():
-				return
-			}
-		case <-p.ctx.Done():
-			return
-		}
-	}
 }

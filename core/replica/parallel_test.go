@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"context"
 	"errors"
 	"sync/atomic"
 	"testing"
@@ -93,8 +92,7 @@ func (acceptingTransport) AppendEntries(raft.ServerID, raft.ServerAddress, *raft
 	return nil
 }
 
-// Raft sends single requests before it opens a stream, and after errors.
-func TestSingleAcknowledgementsWaitForTheLeadersDisk(t *testing.T) {
+func TestAcknowledgementsWaitForTheLeadersDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newParallelBench()
 		mustStore(t, b, command(1, 1))
@@ -110,40 +108,6 @@ func TestSingleAcknowledgementsWaitForTheLeadersDisk(t *testing.T) {
 	request := &raft.AppendEntriesRequest{Entries: []*raft.Log{command(1, 1)}}
 	if err := (&parallelTransport{acceptingTransport{}, l}).AppendEntries("", "", request, nil); !errors.Is(err, errNotStored) {
 		t.Errorf("after a failed write: got %v, want %v", err, errNotStored)
-	}
-}
-
-// acceptingPipeline is a stream to a node that accepts every request.
-type acceptingPipeline struct{ raft.AppendPipeline }
-
-func (acceptingPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	return nil, nil
-}
-
-// The follower may have other entries after those of the request. They must not be committed.
-func TestRequestsCommitOnlyTheEntriesThatTheyCover(t *testing.T) {
-	l := &parallelLog{LogStore: raft.NewInmemStore()}
-	for _, test := range []struct {
-		committed uint64
-		entries   []*raft.Log
-		want      uint64
-	}{
-		{9, nil, 6},
-		{9, []*raft.Log{command(7, 1), command(8, 1)}, 8},
-		{5, []*raft.Log{command(7, 1)}, 5},
-	} {
-		request := raft.AppendEntriesRequest{PrevLogEntry: 6, Entries: test.entries, LeaderCommitIndex: test.committed}
-		single, streamed := request, request
-		if err := (&parallelTransport{acceptingTransport{}, l}).AppendEntries("", "", &single, nil); err != nil {
-			t.Error(err)
-		}
-		if _, err := (&parallelPipeline{AppendPipeline: acceptingPipeline{}}).AppendEntries(&streamed, nil); err != nil {
-			t.Error(err)
-		}
-		if single.LeaderCommitIndex != test.want || streamed.LeaderCommitIndex != test.want {
-			t.Errorf("commit index %d with %d entries after 6: sent %d and %d, want %d",
-				test.committed, len(test.entries), single.LeaderCommitIndex, streamed.LeaderCommitIndex, test.want)
-		}
 	}
 }
 
@@ -218,46 +182,6 @@ func TestNothingCountsAfterAFailedWrite(t *testing.T) {
 			if err := l.GetLog(index+1, &raft.Log{}); !errors.Is(err, errFull) {
 				t.Errorf("read entry %d: got %v, want %v", index+1, err, errFull)
 			}
-		}
-	})
-}
-
-// busyPipeline is a stream with an unread answer. Like the real one, it accepts no further request then.
-type busyPipeline struct {
-	raft.AppendPipeline
-	answers chan raft.AppendFuture
-	closed  context.Context
-	close   context.CancelFunc
-}
-
-func (p *busyPipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
-func (p *busyPipeline) Close() error                       { p.close(); return nil }
-
-func (p *busyPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	<-p.closed.Done()
-	return nil, raft.ErrPipelineShutdown
-}
-
-// answered is the answer to a request.
-type answered struct {
-	raft.AppendFuture
-	request *raft.AppendEntriesRequest
-}
-
-func (a answered) Request() *raft.AppendEntriesRequest { return a.request }
-
-// Otherwise, raft could never shut down, and the process would have to exit.
-func TestAFailedWriteEndsTheStreamsToFollowers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := newFullLog()
-		mustStore(t, l, command(1, 1))
-		stream := &busyPipeline{answers: make(chan raft.AppendFuture, 1)}
-		stream.closed, stream.close = context.WithCancel(t.Context())
-		p := newParallelPipeline(stream, l)
-		defer p.Close()
-		stream.answers <- answered{request: &raft.AppendEntriesRequest{Entries: []*raft.Log{command(1, 1)}}}
-		if returned := finished(func() { p.AppendEntries(&raft.AppendEntriesRequest{}, nil) }); !returned() {
-			t.Error("raft is still waiting in AppendEntries")
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 )
 
 // Replica is one node's copy of the replicated lock table. It proposes the entries of a
@@ -146,14 +147,17 @@ func (r *Replica) run() {
 		case errors.Is(err, errDiverged): // the process stays, for status and metrics
 			r.log.Error("node is out of service for good: remove it from the cluster, then add it with a new ID and an empty data directory", "error", err)
 			return
-		case errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung):
+		case errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
 			r.fatal(err)
 			return
 		}
 		if time.Since(start) >= reopenPause {
 			tries = 0 // the stores were open, so this is a new failure
 		}
-		if tries%outageReminder == 0 {
+		if errors.Is(err, raftfix.ErrRestart) {
+			r.log.Warn("node is briefly out of service", "reason", err)
+			tries = -1 // the next failure is a new one
+		} else if tries%outageReminder == 0 {
 			r.log.Error("disk failed; node is out of service until the disk recovers", "error", err)
 		}
 		select {

@@ -89,10 +89,6 @@ func (t *transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { r
 // DecodePeer decodes an address.
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
-// SetHeartbeatHandler does nothing. Raft's handler must not be used: it changes the term while the main
-// loop runs, and a leader may then store entries in the term of its successor (hashicorp/raft#695).
-func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
-
 // Close closes all streams, even those in use, and prevents new ones. A closed
 // raft.NetworkTransport alone would continue to send heartbeats.
 func (t *transport) Close() error {

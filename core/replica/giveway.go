@@ -1,0 +1,46 @@
+package replica
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
+)
+
+const (
+	// serveTimeout is how long a leader may neither serve nor make progress with a restore.
+	serveTimeout = 10 * time.Second
+	// serveCheck is how often that is checked.
+	serveCheck = time.Second
+)
+
+var errNotServing = fmt.Errorf("%w: this node was elected, but did not serve within %v", raftfix.ErrRestart, serveTimeout)
+
+// giveWay ends the generation of a leader that doesn't serve, whatever the cause. Its heartbeats would keep
+// the other nodes from electing one that does.
+func (g *generation) giveWay() {
+	if g.r.opts.Single {
+		return
+	}
+	check := time.NewTicker(serveCheck)
+	defer check.Stop()
+	var term uint64
+	for idle := time.Duration(0); idle < serveTimeout; {
+		select {
+		case <-check.C:
+		case <-g.stop:
+			return
+		}
+		if now := g.raft.CurrentTerm(); now != term {
+			term, idle = now, 0
+		}
+		idle += serveCheck
+		if leads, _ := g.leadership.get(); g.progress.Swap(false) || !leads || g.r.serving.Load() {
+			idle = 0
+		}
+	}
+	g.fail(errNotServing)
+}
+
+// progressed gives a leader that doesn't serve another serveTimeout.
+func (g *generation) progressed() { g.progress.Store(true) }
