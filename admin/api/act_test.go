@@ -69,6 +69,7 @@ func TestActionsOnTheNode(t *testing.T) {
 		{"add-member", `{"id":"n4","raft":"h:1","client":"h:2","reason":"why"}`, "add n4 h:1"},
 		{"promote-member", `{"id":"n4","reason":"why"}`, "promote n4"},
 		{"remove-member", `{"id":"n4","reason":"why"}`, "remove n4"},
+		{"finalize-upgrade", `{"reason":"why"}`, "finalize"},
 		{"snapshot", `{"reason":"why"}`, "snapshot"},
 	} {
 		w.node.calls = nil

@@ -97,6 +97,8 @@ type Config struct {
 	Ask func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
 	// Attend keeps the session of a long-lived request active (access.Access.Attend).
 	Attend func(context.Context) (ended <-chan struct{}, leave func())
+	// Finalize raises the feature level (node.Node.Finalize). If it is nil, the action is rejected.
+	Finalize func(context.Context) error
 	// Feed handles the WebSocket.
 	Feed http.Handler
 	// Generator renders bundles; nil if the server can't.
@@ -184,6 +186,7 @@ func (a *API) routes() []route {
 		act("add-member", a.addMember),
 		act("promote-member", a.promoteMember),
 		act("remove-member", a.removeMember),
+		act("finalize-upgrade", a.finalizeUpgrade),
 		act("snapshot", a.snapshot),
 		{http.MethodPost, "/actions/restore-snapshot", access.Admin, []string{"reason", "without_grace_period"}, a.restoreSnapshot},
 		{http.MethodPost, "/actions/install-update", access.Admin, []string{"reason"}, a.installUpdate},

@@ -22,6 +22,7 @@ const (
 	Draining     = string(replica.Draining)
 	NotJoined    = string(replica.NotJoined)
 	OutOfService = string(replica.OutOfService)
+	Diverged     = string(replica.Diverged)
 	Unreachable  = string(replica.Unreachable)
 	Unheard      = string(replica.HealthUnknown)
 )

@@ -66,8 +66,9 @@ func newWorld(t *testing.T) *world {
 		Raft: func() Raft {
 			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
 		},
-		Refused: func() map[string]uint64 { return map[string]uint64{"keys": 3} },
-		Traces:  fakeTraces{}, Audit: log, Ready: func() error { return w.node.ready }, Version: "v1.2.3",
+		Finalize: func(context.Context) error { return w.node.call("finalize") },
+		Refused:  func() map[string]uint64 { return map[string]uint64{"keys": 3} },
+		Traces:   fakeTraces{}, Audit: log, Ready: func() error { return w.node.ready }, Version: "v1.2.3",
 		Settings: func() []Setting { return []Setting{{"listen", "127.0.0.1:5225", "default"}} },
 		Attend:   func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
 		Feed:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),

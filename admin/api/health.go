@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -40,6 +41,9 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 	quorum := voters/2 + 1
 	if !s.Node.Ready {
 		message, hint := notReady(&s.Node, healthy, voters)
+		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.Health == Diverged }) {
+			hint = hintsMember[Diverged]
+		}
 		h.add(StateUnavailable, hint, "%s", message)
 		if s.Node.Role == string(replica.Waiting) {
 			return h // the message names the members that are missing
@@ -83,7 +87,7 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 	case n.Draining:
 		return n.Why, "Restart this node to let it serve again."
 	case n.Role == string(replica.Waiting):
-		return n.Why, "A new cluster starts when all its members run and reach each other. To add this node to a running cluster: ticketing members add"
+		return n.Why, "A new or recovered cluster starts when all its members run and reach each other. To add this node to a running cluster: ticketing members add"
 	case n.Role == string(replica.Stopped):
 		return n.Why, hintsMember[OutOfService]
 	case !n.Clustered || n.Leader.ID != "":
@@ -98,6 +102,7 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 var hintsMember = map[string]string{
 	Unreachable:  "Start the node, or check the network.",
 	OutOfService: "Fix the reason on that node. It continues by itself.",
+	Diverged:     "Its locks can't be trusted. Keep its data directory, and replace the node. See the runbook: TicketingStateDiverged.",
 	Draining:     "Restart it to let it serve again, or remove it from the cluster.",
 	NotJoined:    "Wait. If it doesn't join within a minute, read its log.",
 	Behind:       "Wait until it has caught up. If that takes longer than a minute, check its disk and network.",
@@ -108,6 +113,8 @@ func memberProblem(m *Member) string {
 	switch m.Health {
 	case OutOfService:
 		text += "out of service"
+	case Diverged:
+		return "node " + m.ID + " has diverged: its state differs after the same log entry"
 	case NotJoined:
 		text += "waiting to join the cluster"
 	case Behind:

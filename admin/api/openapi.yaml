@@ -343,6 +343,14 @@ paths:
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /actions/finalize-upgrade:
+    post:
+      summary: "Raise the feature level to that of the running version, which ends rollback"
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /actions/remove-member:
     post:
       summary: "Remove a member; its id cannot be used again"
@@ -411,7 +419,7 @@ components:
       type: object
       additionalProperties: false
       required: [done]
-      properties: {done: {type: boolean}}
+      properties: {done: {type: boolean}, rollback_ended: {type: boolean, description: "a restore has raised the feature level"}}
     Peer:
       type: object
       additionalProperties: false
@@ -474,7 +482,7 @@ components:
       type: object
       additionalProperties: false
       required: [node, health, members, locks, limits, connections, rates, wait_ms, contended, longest_waits, longest_held]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, upgrade: {$ref: "#/components/schemas/Upgrade"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     Row:
       type: object
       additionalProperties: false
@@ -610,12 +618,24 @@ components:
         client: {type: string, description: "address for clients"}
         admin: {type: string, description: "address of the admin server"}
         role: {type: string, enum: [leader, voter, nonvoter]}
-        health: {type: string, enum: [healthy, behind, draining, waiting, out_of_service, unreachable, unknown]}
+        health: {type: string, enum: [healthy, behind, draining, waiting, out_of_service, diverged, unreachable, unknown]}
         health_for_ms: {type: integer, description: "how long the health has been the same; 0 if that is not known"}
         reason: {type: string, description: "why the member is not healthy"}
         applied_index: {type: integer}
         lag: {type: integer, description: "log entries behind the leader"}
         supports_level: {type: integer, description: "newest feature level that the member supports"}
+    Upgrade:
+      description: "an upgrade that is not finalized"
+      type: object
+      additionalProperties: false
+      required: [level, target, enables, waiting_for, message, hint]
+      properties:
+        level: {type: integer, description: "current feature level"}
+        target: {type: integer, description: "newest feature level that a member supports"}
+        enables: {type: array, items: {type: string}}
+        waiting_for: {type: array, items: {type: string}, description: "members that are not upgraded; if none, finalizing is due"}
+        message: {type: string}
+        hint: {type: string}
     Health:
       description: "the verdict on a server or a cluster, with everything that needs attention"
       type: object

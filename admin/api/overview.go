@@ -104,6 +104,7 @@ type Overview struct {
 	Contended    []table.Form   `json:"contended"`
 	LongestWaits []longWaitForm `json:"longest_waits"`
 	LongestHeld  []table.Form   `json:"longest_held"`
+	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
 }
 
 func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
@@ -113,7 +114,8 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	}
 	members := a.members()
 	f := Overview{Stats: a.Stats(), Members: members, Contended: forms(p), LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
-	f.Health = healthOf(&f.Stats, members, a.Node.State().GracePeriod)
+	st := a.Node.State()
+	f.Health, f.Upgrade = healthOf(&f.Stats, members, st.GracePeriod), upgradeOf(&st, members)
 	if at := a.Expiring(); !at.IsZero() {
 		f.Health.add(StateDegraded, "Renew the certificates of all nodes. With a generated bundle: ticketing generate renew",
 			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))

@@ -10,7 +10,7 @@ import (
 )
 
 // hintMembers is the hint after a membership change with an unknown result.
-const hintMembers = "The action may have been carried out. Check the list of members before you try again."
+const hintMembers = "The action may have been carried out. Check the status and the members before you try again."
 
 // problemOf converts an error to an answer. An unknown error may mean that the action was carried
 // out.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
@@ -37,11 +38,22 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	body := http.MaxBytesReader(w, r.Body, node.MaxSnapshot)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
-	return a.do(w, r, "restore-snapshot", restore, func(context.Context) error {
+	level := a.Node.State().Level
+	err = a.perform(r, "restore-snapshot", restore, func(context.Context) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), node.SnapshotTime)
 		defer cancel()
 		return a.Node.RestoreSnapshot(ctx, body, waive)
 	})
+	if err == nil {
+		answer.JSON(w, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
+	}
+	return err
+}
+
+// Restored is the answer to a restore.
+type Restored struct {
+	Done          bool `json:"done"`
+	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the feature level
 }
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -228,7 +228,10 @@ is read from standard input.
 
 Other locks may have been granted after the snapshot was saved. For safety, fencing tokens continue
 far above all earlier ones, and no locks are granted during a grace period of ` + gracePeriod + `, the longest
-lease.`,
+lease.
+
+A restore takes effect completely or not at all, so you can repeat an interrupted one. It raises the
+feature level if necessary, which ends the rollback of an upgrade.`,
 		Example: `  ticketing snapshot restore locks-2026-11-30.snapshot`,
 		Args:    exactArgs("FILE"),
 	}
@@ -248,15 +251,19 @@ lease.`,
 			return &fault{exitError, fmt.Errorf("invalid snapshot file %s: %w", c.args[0], err),
 				advice{"Nothing was restored.", "Use a complete file from \"ticketing snapshot save\"."}}
 		}
+		var result api.Restored
 		query := url.Values{"reason": {reason()}}
 		if waive {
 			query.Set("without_grace_period", "1")
 		}
 		err = c.Ask(ctx, &adminclient.Request{
 			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: adminclient.TransferTimeout,
-		}, adminclient.Decode(new(json.RawMessage)))
+		}, adminclient.Decode(&result))
 		if err != nil {
 			return err
+		}
+		if result.RollbackEnded {
+			fmt.Fprintln(p.stderr, "ticketing: the restore raised the feature level. "+rollbackEnded)
 		}
 		return c.show(restoredJSON{file, waive}, fmt.Sprintf("restored %s: locks held: %d\n%s", printable(file.File), file.Held, gracePeriodText(waive)))
 	})

@@ -142,6 +142,9 @@ func statusText(o *api.Overview) string {
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, printable(problem.Message), printable(problem.Hint))
 	}
+	if u := o.Upgrade; u != nil {
+		fmt.Fprintf(&b, "\n%s\n%s\n", printable(u.Message), printable(u.Hint))
+	}
 	b.WriteString("\n")
 	if len(o.Members) > 0 {
 		printMembers(&b, o.Members)

@@ -54,6 +54,8 @@ type State struct {
 	LastTerm  uint64         // term of the last log entry
 	// GracePeriod is the remaining time without grants after a restore or a recovery.
 	GracePeriod time.Duration
+	// Level is the replicated feature level; 0 if the locks are only in memory.
+	Level uint32
 }
 
 // State returns the current state. It doesn't contact other nodes.
@@ -64,12 +66,12 @@ func (n *Node) State() State {
 	}
 	st := n.cluster.replica.Status()
 	if n.cluster.single {
-		return State{Role: Single, Durable: true, Serving: serving && st.Ready, GracePeriod: st.GracePeriod}
+		return State{Role: Single, Durable: true, Serving: serving && st.Ready, GracePeriod: st.GracePeriod, Level: st.Level}
 	}
 	role := st.Role
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term,
-		Serving: serving && role == replica.Leader && st.Ready, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm,
+		Serving: serving && role == replica.Leader && st.Ready, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
 	}
 }
 
@@ -80,6 +82,15 @@ func (n *Node) Members() []replica.MemberState {
 		return nil
 	}
 	return n.cluster.replica.Members()
+}
+
+// Finalize raises the feature level to that of this program, which ends rollback. A server with its
+// locks in memory has nothing to do. In a cluster, it works only on the leader.
+func (n *Node) Finalize(ctx context.Context) error {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster.replica.Finalize(ctx)
 }
 
 // The methods below work only on the leader. Other nodes return replica.ErrNotLeader, and

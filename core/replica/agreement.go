@@ -96,7 +96,9 @@ func (g *generation) compareWith(id string) (differs bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p = r.peers[id]
-	p.differs = !same
+	if p.differs = !same; p.differs && p.health != Diverged {
+		p.health, p.since = Diverged, time.Now()
+	}
 	r.peers[id] = p
 	return p.differs
 }

@@ -53,16 +53,17 @@ func (t filteredService) Follow(leader string) {
 // blockingStore is a log in memory. Writes of entries of one type block until unblock.
 type blockingStore struct {
 	*raft.InmemStore
-	blocks atomic.Int32 // a raft.LogType, or -1
-	free   chan struct{}
-	once   sync.Once
+	blocks    atomic.Int32  // a raft.LogType, or -1
+	blockFrom atomic.Uint64 // if not 0, entries from this index on block too
+	free      chan struct{}
+	once      sync.Once
 }
 
 func (d *blockingStore) unblock() { d.once.Do(func() { close(d.free) }) }
 
 func (d *blockingStore) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
-		if int32(l.Type) == d.blocks.Load() {
+		if from := d.blockFrom.Load(); int32(l.Type) == d.blocks.Load() || from > 0 && l.Index >= from {
 			<-d.free
 		}
 	}

@@ -167,7 +167,7 @@ func (r *Replica) recordAnswer(a answer, minApplied uint64) {
 		s.status, s.at = a.status, now
 	}
 	health := healthOf(a, minApplied)
-	if s.differs && a.status.State != nil {
+	if s.differs && s.status.State != nil {
 		health = Diverged
 	}
 	if health != s.health {

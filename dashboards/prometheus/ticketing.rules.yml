@@ -244,3 +244,15 @@ groups:
           summary: "An operator released a lock on {{ $labels.job }}"
           description: "Locks on {{ $labels.job }} released by operators in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
+
+  - name: ticketing.safety
+    interval: 2s
+    rules:
+      - alert: TicketingStateDiverged
+        expr: max by (job) (ticketing_raft_diverged_members) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The nodes of {{ $labels.job }} have different states"
+          description: "A node of {{ $labels.job }} has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged

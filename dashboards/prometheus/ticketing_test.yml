@@ -536,3 +536,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="TicketingScrapeDown", severity="warning"}', value: 1}
           - {labels: '{alertname="TicketingQuorumAtRisk", severity="critical"}', value: 1}
+
+  - name: a node whose state differs
+    interval: 15s
+    input_series:
+      - {series: 'ticketing_raft_diverged_members{job="ticketing", instance="a"}', values: 0x3 1x4}
+    alert_rule_test:
+      - {eval_time: 45s, alertname: TicketingStateDiverged, exp_alerts: []}
+      - eval_time: 1m
+        alertname: TicketingStateDiverged
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: critical}
+            exp_annotations:
+              summary: "The nodes of ticketing have different states"
+              description: "A node of ticketing has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged

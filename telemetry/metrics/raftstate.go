@@ -15,7 +15,7 @@ type raftState struct {
 	commit, applied, last              sendFunc
 	members, voters, healthy, quorum   sendFunc
 	lag, lastContact, leadershipChange sendFunc
-	saved                              sendFunc
+	saved, diverged                    sendFunc
 }
 
 func newRaftState(m *Metrics) *raftState {
@@ -30,6 +30,7 @@ func newRaftState(m *Metrics) *raftState {
 	s.members = s.gauge("ticketing_raft_members", "Number of cluster members known to the node.")
 	s.voters = s.gauge("ticketing_raft_voters", "Number of voting members.")
 	s.healthy = s.gauge("ticketing_raft_healthy_voters", "Number of reachable voters whose logs are up to date, including the leader. 0 on other nodes.")
+	s.diverged = s.gauge("ticketing_raft_diverged_members", "Number of members whose state differs from this node's, or 1 if this node differs from the majority.")
 	s.quorum = s.gauge("ticketing_raft_quorum", "Number of voters that must store an entry to commit it.")
 	s.lag = s.gauge("ticketing_raft_peer_lag_entries", "Number of log entries that a member is behind the leader. Reported only by the leader.", "peer")
 	s.lastContact = s.gauge("ticketing_raft_last_contact_seconds", "Time since the last contact from the leader in seconds, or 0 on the leader.")
@@ -58,6 +59,7 @@ func (s *raftState) Collect(ch chan<- prometheus.Metric) {
 	s.members(ch, float64(st.Members))
 	s.voters(ch, float64(st.Voters))
 	s.healthy(ch, float64(st.HealthyVoters))
+	s.diverged(ch, float64(st.Diverged))
 	s.quorum(ch, float64(st.Quorum))
 	for _, p := range st.Peers {
 		s.lag(ch, float64(p.Lag), p.ID)

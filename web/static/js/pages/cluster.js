@@ -2,7 +2,7 @@ import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Answer, Badge, Empty, usePoll } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
-import { feed, hasRole } from '../state.js';
+import { feed, hasRole, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 
 export function Cluster() {
@@ -19,8 +19,20 @@ export function Cluster() {
         <button type="button" class="danger" onClick=${() => setDialog(drain(here.data?.id))}>Drain ${here.data?.id ? `node ${here.data.id}` : 'this server'}…</button>`}
     </${Title}>
     ${here.data?.draining && html`<div class="banner">${here.data.id ? `Node ${here.data.id}` : 'This server'} is draining. It does not serve clients until it is restarted.</div>`}
+    <${Upgrade} onAct=${setDialog}/>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => (d.clustered ? html`<${Members} of=${d} onAct=${setDialog}/>` : html`<${Single} durable=${here.data?.durable}/>`)}</${Answer}>
     ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${() => { answer.reload(); here.reload(); }}/>`}`;
+}
+
+/** An upgrade that is not finalized. @param {{onAct?: (dialog: any) => void}} props */
+export function Upgrade({ onAct }) {
+  const u = overview.value?.data.upgrade;
+  if (!u) return null;
+  const due = u.waiting_for.length === 0;
+  return html`<section class="banner upgrade" aria-label="Upgrade"><div>
+      <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>${' '}
+      <small>${due ? `That enables ${u.enables.join('; ')}. Until then, you can roll back.` : u.hint}</small></div>
+    ${due && hasRole('admin') && (onAct ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>` : html`<a href="#/cluster">Finalize on the Cluster page</a>`)}</section>`;
 }
 
 /** @param {{durable?: boolean}} props */
@@ -59,7 +71,7 @@ export function MemberTable({ members, by, actions }) {
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */
 const health = {
   healthy: { kind: 'ok', text: 'healthy' }, behind: { kind: 'warn', text: 'behind' }, unreachable: { kind: 'bad', text: 'unreachable' },
-  out_of_service: { kind: 'bad', text: 'out of service' }, draining: { kind: 'warn', text: 'draining' },
+  out_of_service: { kind: 'bad', text: 'out of service' }, diverged: { kind: 'bad', text: 'diverged' }, draining: { kind: 'warn', text: 'draining' },
   waiting: { kind: 'warn', text: 'waiting to join' }, unknown: { kind: '', text: 'unknown' },
 };
 
@@ -72,7 +84,7 @@ function state(m) {
 }
 
 /** @param {any} m */
-const down = (m) => m.health === 'unreachable' || m.health === 'out_of_service';
+const down = (m) => health[m.health].kind === 'bad';
 
 /** The nodes in a ring, with lines from the leader to the others. @param {{of: any}} props */
 function Picture({ of: d }) {
@@ -106,6 +118,11 @@ const promote = (m) => ({
 const remove = (m) => ({
   title: `Remove ${m.id}`, path: '/actions/remove-member', body: { id: m.id }, typed: m.id, typedName: 'node id', button: 'Remove node', done: `Node ${m.id} was removed.`,
   says: html`<p><b>${m.id}</b> leaves the cluster permanently, and <b>its id cannot be used again</b>. This is rejected if the remaining voters would not have a healthy majority.</p>`,
+});
+/** @param {{target: number, enables: string[]}} u */
+const finalize = (u) => ({
+  title: 'Finalize the upgrade', path: '/actions/finalize-upgrade', body: {}, typed: 'finalize', typedName: 'word finalize', button: 'Finalize', done: 'Upgrade finalized.',
+  says: html`<p>Feature level ${u.target} enables ${u.enables.join('; ')}. Locks stay held. <b>You cannot roll back to an older version afterwards.</b></p>`,
 });
 const add = {
   title: 'Add member', path: '/actions/add-member', body: {}, button: 'Add member', done: 'Node added as a non-voter. Start it, then promote it when it is healthy.',

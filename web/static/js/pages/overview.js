@@ -4,7 +4,7 @@ import { Chart } from '../chart.js';
 import { count, rate, duration } from '../format.js';
 import { timed } from '../table.js';
 import { feed, overview } from '../state.js';
-import { MemberTable } from './cluster.js';
+import { MemberTable, Upgrade } from './cluster.js';
 
 /** The number of rows in the lists. With more, the charts below wouldn't be visible. */
 const listRows = 8;
@@ -17,6 +17,7 @@ export function Overview() {
   // Only the leader knows the queues. All cards show the same response, so that they are consistent.
   const led = o && (o.data.node.serving || !o.data.node.clustered);
   return html`<${Title} title="Overview" question="Load, contention and admission limits"/>
+    <${Upgrade}/>
     ${!o ? html`<${Loading}/>` : !led ? html`<div class="grid"><${MemberTable} members=${o.data.members} by=${o.data.node.id}/></div>` : html`<div class="grid data">
       <${Figures} of=${o.data}/>
       <${Contended} of=${o.data} at=${o.at}/>
