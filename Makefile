@@ -10,15 +10,10 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-# The other modules in this repository, each with its own go.mod.
-nested := $(sort $(patsubst ./%/go.mod,%,$(shell find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -not -path '*/node_modules/*')))
-# The modules that have tests. The others would only take time to download and compile.
-tested := $(foreach m,$(nested),$(if $(shell find $(m) -name '*_test.go' -print -quit),$(m)))
-
-.PHONY: help run cluster build dist dist-test appliance appliance-test test race sim fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim fuzz lint bench bench-cluster
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## start a server that only this machine can reach
 	exec $(BIN) serve
@@ -34,7 +29,7 @@ dist: ## build a release in build/dist: programs, packages, container image, che
 	cd deploy/packaging && go run . ../../build/dist
 
 dist-test: dist build/debian.tar ## install the release on test machines, as root on Debian, for some minutes
-	cd deploy/packaging && go test -tags e2e -count=1 -timeout 30m ./...
+	cd deploy/packaging && go test -tags dist -count=1 -timeout 30m ./...
 
 # The root file system of the test machines, from the package source of this machine.
 build/debian.tar:
@@ -46,20 +41,21 @@ appliance: ## build the appliance's disk image in build/appliance, as root on De
 appliance-test: build ## boot the appliance's disk image in qemu, for up to an hour
 	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h ./deploy/appliance
 
-# The tag e2e adds tests that start whole clusters. On a busy machine, they take longer than the default
-# timeout of go test.
-test: ## run all tests of all modules, for some minutes
-	go test -tags e2e -timeout 30m ./...
-	for m in $(tested); do (cd "$$m" && go test ./...); done
+test: ## run the quick tests, and list the skipped ones
+	@go run ./internal/runtests quick
+
+# "make test test-all" runs no test twice.
+test-all: ## run the quick and the slow tests, including lint
+	@go run ./internal/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
 # The race detector can crash if timers of testing/synctest fire on two processors at once
-# (golang/go#78156). So packages that use it get one processor. The lint package has no concurrent
-# code to check.
+# (golang/go#78156). So packages that use it get one processor. The packages that only check files
+# have no concurrent code.
 test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
 
 race: ## run the tests with the race detector
-	go test -race -timeout 30m -cpu 1 $$($(test-imports) | sed -n 's| .*testing/synctest.*||p')
-	go test -race -timeout 30m $$($(test-imports) | sed '/synctest/d; /internal.lint /d; s| .*||')
+	go test -race -vet=off -timeout 30m -cpu 1 $$($(test-imports) | sed -n 's| .*testing/synctest.*||p')
+	go test -race -vet=off -timeout 30m $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; s| .*||')
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
@@ -74,7 +70,7 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 	done
 
 lint: ## check the house rules, gofmt, vet, staticcheck and shellcheck
-	go test -count=1 ./core/internal/lint
+	go test -tags e2e -count=1 -timeout 30m ./core/internal/lint
 
 bench: ## compare a single server with Redis, for 10 minutes
 	cmd/peers/bench.sh

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // Prometheus scrapes three nodes under load with the provisioned configuration. Every panel has
 // data, every rule evaluates, waits have exemplars, and only the expected alerts fire.
 func TestClusterHasDataForAllPanels(t *testing.T) {
-	needPrometheus(t)
+	need.Tool(t, "prometheus")
 	c := startCluster(t)
 	p := startPrometheus(t, c.admin)
 	c.load()
@@ -34,7 +36,7 @@ func TestClusterHasDataForAllPanels(t *testing.T) {
 }
 
 func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
-	needPrometheus(t)
+	need.Tool(t, "prometheus")
 	c := startSingle(t)
 	p := startPrometheus(t, c.admin)
 	eventually(t, func() string {
@@ -52,7 +54,7 @@ func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
 
 // After the leader was killed, the dashboards show one failed node and a new leader.
 func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
-	needPrometheus(t)
+	need.Tool(t, "prometheus")
 	c := startCluster(t)
 	p := startPrometheus(t, c.admin)
 	figures := func(want map[string]string) {

@@ -27,18 +27,6 @@ const (
 	rateWindow = "8s"
 )
 
-// needPrometheus skips the test if Prometheus is not installed, or fails it if CI is set.
-func needPrometheus(t *testing.T) {
-	t.Helper()
-	if _, err := exec.LookPath("prometheus"); err == nil {
-		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatal("prometheus is not installed (Debian's package prometheus)")
-	}
-	t.Skip("prometheus is not installed (Debian's package prometheus)")
-}
-
 type prometheus struct {
 	t    *testing.T
 	addr string

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 const rulesFile = "prometheus/ticketing.rules.yml"
@@ -47,12 +49,7 @@ const toolTimeout = 2 * time.Minute
 // skipped, or fails if CI is set.
 func promtool(t *testing.T, args ...string) (said string, err error) {
 	t.Helper()
-	if _, err := exec.LookPath("promtool"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("promtool is not installed (Debian's package prometheus)")
-		}
-		t.Skip("promtool is not installed (Debian's package prometheus)")
-	}
+	need.Tool(t, "promtool")
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, "promtool", args...).CombinedOutput()

@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,21 +13,9 @@ import (
 	"testing"
 
 	"github.com/pelletier/go-toml/v2"
-)
 
-// tool returns the path of a program. If it is missing, the test is skipped, or fails if CI is
-// set.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	file, err := exec.LookPath(name)
-	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("%s is not installed", name)
-		}
-		t.Skipf("%s is not installed", name)
-	}
-	return file
-}
+	"github.com/ticketing-io/ticketing/internal/need"
+)
 
 // run runs a program and returns its combined output.
 func run(t *testing.T, dir string, env []string, name string, args ...string) (string, error) {
@@ -40,7 +27,7 @@ func run(t *testing.T, dir string, env []string, name string, args ...string) (s
 }
 
 func TestSystemdUnitsAreValidAndSandboxed(t *testing.T) {
-	analyze := tool(t, "systemd-analyze")
+	analyze := need.Tool(t, "systemd-analyze")
 	for name, change := range map[string]func(*Spec){
 		"default":              func(*Spec) {},
 		"other data directory": func(s *Spec) { s.Nodes[0].DataDir = "/srv/locks" },
@@ -77,7 +64,7 @@ func TestSystemdUnitsAreValidAndSandboxed(t *testing.T) {
 }
 
 func TestScriptsPassShellcheck(t *testing.T) {
-	check := tool(t, "shellcheck")
+	check := need.Tool(t, "shellcheck")
 	for _, c := range goldenCases {
 		dir := writeBundle(t, render(t, c.make(), Options{}))
 		var scripts []string
@@ -95,7 +82,7 @@ func TestScriptsPassShellcheck(t *testing.T) {
 }
 
 func TestPrometheusConfigurationIsValid(t *testing.T) {
-	promtool := tool(t, "promtool")
+	promtool := need.Tool(t, "promtool")
 	for _, c := range goldenCases {
 		s := c.make()
 		if !s.metrics() {
@@ -331,60 +318,4 @@ func tree(t *testing.T, root string) string {
 		t.Fatal(errors.Join(err, errors.New(root)))
 	}
 	return b.String()
-}
-
-func TestGoExampleCompiles(t *testing.T) {
-	for _, c := range goldenCases {
-		if !slices.Contains([]string{"one-plain", "three-systemd", "three-own", "three-off"}, c.name) {
-			continue // same code as another case
-		}
-		b := render(t, c.make(), Options{})
-		dir := filepath.Join("testdata", "example-"+c.name)
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { os.RemoveAll(dir) })
-		if err := os.WriteFile(filepath.Join(dir, "main.go"), b.File("clients/web/acquire.go"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if out, err := run(t, dir, nil, "go", "vet", "."); err != nil {
-			t.Errorf("%s: %v\n%s", c.name, err, out)
-		}
-	}
-}
-
-func TestRustExampleCompiles(t *testing.T) {
-	if _, err := exec.LookPath("cargo"); err != nil {
-		t.Skip("cargo is not installed")
-	}
-	crate, err := filepath.Abs("../clients/rust")
-	if err != nil {
-		t.Fatal(err)
-	}
-	locked, err := os.ReadFile(filepath.Join(crate, "Cargo.lock"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	// With the same features as the library's own tests, cargo reuses their build.
-	manifest := fmt.Sprintf("[package]\nname = \"examples\"\nedition = \"2024\"\n\n[dependencies]\nticketing = { path = %q }\n"+
-		"tokio = { version = \"1\", features = [\"io-util\", \"macros\", \"net\", \"rt-multi-thread\", \"sync\", \"test-util\", \"time\"] }\n", crate)
-	dir := t.TempDir()
-	files := map[string][]byte{"Cargo.toml": []byte(manifest), "Cargo.lock": locked}
-	for _, c := range goldenCases {
-		if slices.Contains([]string{"one-plain", "three-systemd", "three-own", "three-off"}, c.name) {
-			files["src/bin/"+c.name+".rs"] = render(t, c.make(), Options{}).File("clients/web/acquire.rs")
-		}
-	}
-	if err := os.MkdirAll(filepath.Join(dir, "src/bin"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for name, data := range files {
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	target := cmp.Or(os.Getenv("CARGO_TARGET_DIR"), filepath.Join(crate, "target"))
-	if out, err := run(t, dir, []string{"CARGO_TARGET_DIR=" + target}, "cargo", "check", "--quiet"); err != nil || out != "" {
-		t.Errorf("%v\n%s", err, out)
-	}
 }

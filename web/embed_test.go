@@ -5,12 +5,14 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io/fs"
-	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 func read(t *testing.T, name string) []byte {
@@ -87,34 +89,15 @@ func TestImportedFilesExist(t *testing.T) {
 	}
 }
 
-// tool skips the test if a tool is missing, or fails it if CI is set.
-func tool(t *testing.T, name string) {
-	t.Helper()
-	if _, err := exec.LookPath(name); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal(err)
-		}
-		t.Skip(err)
-	}
-}
-
 // TestModules runs the JavaScript tests in test.
 func TestModules(t *testing.T) {
-	tool(t, "node")
-	if out, err := exec.Command("node", "--test", "test/").CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	need.Tool(t, "node")
+	// Node 22 doesn't accept a directory here, and Node 20 doesn't accept a pattern.
+	files, err := filepath.Glob("test/*.test.mjs")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found no tests: %v", err)
 	}
-}
-
-// TestTypes checks the types in the modules' comments with TypeScript.
-func TestTypes(t *testing.T) {
-	tool(t, "npm")
-	if _, err := os.Stat("node_modules/typescript"); err != nil {
-		if out, err := exec.Command("npm", "install", "--silent", "--no-audit", "--no-fund", "--no-package-lock").CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-	}
-	if out, err := exec.Command("node_modules/.bin/tsc", "-p", ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("node", append([]string{"--test"}, files...)...).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

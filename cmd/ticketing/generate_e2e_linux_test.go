@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // commandsOf returns the commands in a section of a README. It joins continued lines.
@@ -280,9 +280,7 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 			}
 		}
 	}
-	if _, err := exec.LookPath("prometheus"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("needs prometheus")
-	}
+	need.Tool(t, "prometheus")
 	prometheus := m.start("x", "prometheus --config.file=shop/monitoring/prometheus.yml --storage.tsdb.path=tsdb --web.listen-address=127.0.0.1:9090")
 	acquirers := newAcquirers(m, "x", "web")
 	// Also test a client with long-lived connections.

@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // The tests with clusters start real processes that write to disk. They take minutes, so they have the
@@ -339,20 +340,10 @@ func (c *testCluster) awaitMembers(n *clusterNode, what string, right func(map[s
 // instead.
 func needsRoot(t *testing.T, tools ...string) {
 	t.Helper()
-	missing := ""
 	if os.Geteuid() != 0 {
-		missing = "root"
+		need.Missing(t, "root")
 	}
 	for _, tool := range tools {
-		if _, err := exec.LookPath(tool); err != nil {
-			missing = tool
-		}
-	}
-	switch {
-	case missing == "":
-	case os.Getenv("CI") != "":
-		t.Fatalf("needs %s", missing)
-	default:
-		t.Skipf("needs %s", missing)
+		need.Tool(t, tool)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // machines simulates a network of machines. Each machine is a network namespace with its own addresses, and
@@ -26,12 +28,7 @@ type machines struct {
 // newMachines creates an empty network. It skips the test if the system doesn't support network namespaces.
 func newMachines(t *testing.T) *machines {
 	t.Helper()
-	if _, err := exec.LookPath("ip"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("needs ip: apt-get install iproute2")
-		}
-		t.Skip("needs ip")
-	}
+	need.Tool(t, "ip")
 	m := &machines{t: t, dir: t.TempDir(), prefix: fmt.Sprintf("tk%d", os.Getpid()%100000)}
 	m.bridge = m.prefix + "br"
 	if out, err := exec.Command("ip", "netns", "add", m.bridge).CombinedOutput(); err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // The workload of TestGoAndRustClientsExcludeEachOther, for each of the two languages.
@@ -31,9 +32,7 @@ const (
 // rustExample builds an example of the Rust library and returns the path of the program.
 func rustExample(t *testing.T, name string) string {
 	t.Helper()
-	if _, err := exec.LookPath("cargo"); err != nil {
-		t.Skip("cargo is not installed")
-	}
+	need.Tool(t, "cargo")
 	cmd := exec.CommandContext(t.Context(), "cargo", "build", "--locked", "--example", name, "--message-format", "json")
 	cmd.Dir = "../../clients/rust"
 	var log bytes.Buffer

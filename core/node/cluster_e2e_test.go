@@ -148,12 +148,6 @@ func acquire(t *testing.T, b *client.Broker, key string, wait, lease time.Durati
 	return ticket
 }
 
-func TestAPublishedClientIsServedByACluster(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.startAll()
-	official(t, append([]string{"--ops", "500"}, c.clients...)...)
-}
-
 // Grants survive the restart, and later tokens are greater.
 func TestClusterOfOneKeepsLocksOverARestart(t *testing.T) {
 	c := newTestCluster(t, 1)

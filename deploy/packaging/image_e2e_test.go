@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // podman runs containers. It consists of the arguments for all calls.
@@ -21,11 +22,7 @@ type podman []string
 func newPodman(t *testing.T) podman {
 	t.Helper()
 	for _, name := range []string{"podman", "runc", "gcc"} {
-		if _, err := exec.LookPath(name); err != nil && os.Getenv("CI") != "" {
-			t.Fatalf("%s is not installed", name)
-		} else if err != nil {
-			t.Skipf("%s is not installed", name)
-		}
+		need.Tool(t, name)
 	}
 	if os.Getuid() != 0 {
 		t.Skip("only root can run containers here")

@@ -7,13 +7,15 @@ import (
 
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // loadAxe returns the source of axe-core, or "" if npm is not installed.
 func loadAxe(t *testing.T) string {
 	t.Helper()
-	if _, err := exec.LookPath("npm"); err != nil && os.Getenv("CI") == "" {
-		t.Log("npm is not installed: skipping the accessibility checks")
+	if _, err := exec.LookPath("npm"); err != nil {
+		t.Run("accessibility", func(t *testing.T) { need.Missing(t, "npm") })
 		return ""
 	}
 	out, err := exec.Command("./axe.sh").Output()

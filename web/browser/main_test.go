@@ -2,7 +2,6 @@ package browser
 
 import (
 	"flag"
-	"fmt"
 	"log"
 	"os"
 	"os/exec"
@@ -29,15 +28,6 @@ func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
 	flag.Parse()
-	path, err := exec.LookPath("chromium")
-	if err != nil {
-		if os.Getenv("CI") != "" {
-			log.Print("chromium is not installed: apt-get install chromium")
-			return 1
-		}
-		fmt.Println("skipped: chromium is not installed")
-		return 0
-	}
 	dir, err := os.MkdirTemp("", "ticketing-browser")
 	if err != nil {
 		log.Print(err)
@@ -51,7 +41,7 @@ func run(m *testing.M) int {
 		log.Printf("%v\n%s", err, out)
 		return 1
 	}
-	options = append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.WindowSize(1440, 900),
+	options = append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.WindowSize(1440, 900),
 		chromedp.Flag("force-color-profile", "srgb"))
 	if os.Getuid() == 0 {
 		options = append(options, chromedp.NoSandbox)

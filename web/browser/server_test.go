@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // server is a running server process.
@@ -78,6 +79,7 @@ func freeAddr(t *testing.T) string {
 // start starts the process.
 func (s *server) start() {
 	s.t.Helper()
+	need.Tool(s.t, "chromium") // skip before a whole cluster has started
 	s.out, s.ended = &output{}, make(chan struct{})
 	s.cmd = exec.Command(program, s.args...)
 	s.cmd.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.t.TempDir(), "XDG_STATE_HOME="+s.t.TempDir())

@@ -16,6 +16,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // tab is a tab of the browser. Unexpected exceptions, console errors, failed requests and
@@ -32,6 +34,7 @@ type tab struct {
 // openTab opens a tab in a new browser, without the cookies of others.
 func openTab(t *testing.T) *tab {
 	t.Helper()
+	need.Tool(t, "chromium")
 	browser, end := chromedp.NewExecAllocator(context.Background(), options...)
 	t.Cleanup(end)
 	ctx, cancel := chromedp.NewContext(browser)

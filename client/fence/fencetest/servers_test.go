@@ -18,6 +18,8 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/lib/pq"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // startTimeout limits the start of a database server. It is long for busy machines.
@@ -35,10 +37,7 @@ func program(t *testing.T, debian string, patterns ...string) string {
 			return file
 		}
 	}
-	if os.Getenv("CI") != "" {
-		t.Fatalf("%s is not installed (Debian's package %s)", patterns[0], debian)
-	}
-	t.Skipf("%s is not installed (Debian's package %s)", patterns[0], debian)
+	need.Missing(t, "%s (Debian's package %s)", patterns[0], debian)
 	return ""
 }
 

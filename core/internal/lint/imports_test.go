@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -141,10 +140,10 @@ func checkAlone(p pkg) (found []finding) {
 	return found
 }
 
-// packages returns all packages of the project, as built for an operating system.
-func packages(t *testing.T, system string) (all []pkg) {
+// packages returns all packages of these modules, as built for an operating system.
+func packages(t *testing.T, system string, folders []string) (all []pkg) {
 	t.Helper()
-	for _, folder := range modules(t) {
+	for _, folder := range folders {
 		cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Imports,Deps", "./...")
 		cmd.Dir = folder
 		cmd.Env = append(os.Environ(), "GOOS="+system, "CGO_ENABLED=0")
@@ -166,21 +165,15 @@ func packages(t *testing.T, system string) (all []pkg) {
 	return all
 }
 
-// modules returns the directory of each module in the project.
-func modules(t *testing.T) (folders []string) {
-	t.Helper()
-	for _, f := range tree(t) {
-		if f.base() == "go.mod" {
-			folders = append(folders, filepath.Join(root, f.folder()))
-		}
-	}
-	return folders
-}
-
 func TestImportsFollowTheLayers(t *testing.T) {
 	t.Parallel()
+	checkImports(t, root)
+}
+
+func checkImports(t *testing.T, folders ...string) {
+	t.Helper()
 	for _, system := range []string{"linux", "darwin", "windows"} {
-		for _, p := range packages(t, system) {
+		for _, p := range packages(t, system, folders) {
 			report(t, checkLayers(p))
 			report(t, checkOnlyIn(p))
 			report(t, checkAlone(p))

@@ -3,22 +3,12 @@ package lint
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
-
-// goBlocks returns the Go programs of a Markdown text.
-func goBlocks(text string) []string {
-	var blocks []string
-	for _, m := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(text, -1) {
-		blocks = append(blocks, m[1])
-	}
-	return blocks
-}
 
 // published is the project's address on the web. Documents that are copied elsewhere, like the
 // runbook, use it for their links.
@@ -69,30 +59,6 @@ func deadLinks(text, dir string) []string {
 		}
 	}
 	return dead
-}
-
-func TestGoCodeInDocumentsCompiles(t *testing.T) {
-	programs := 0
-	for _, f := range tree(t) {
-		if !strings.HasSuffix(f.path, ".md") {
-			continue
-		}
-		for _, block := range goBlocks(string(f.text)) {
-			programs++
-			file := filepath.Join(t.TempDir(), "main.go")
-			if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			cmd := exec.Command("go", "vet", file)
-			cmd.Dir = root
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%s: %v\n%s", f.path, err, out)
-			}
-		}
-	}
-	if programs == 0 {
-		t.Fatal("found no Go code in the documents")
-	}
 }
 
 func TestDocumentsHaveNoDeadLinks(t *testing.T) {

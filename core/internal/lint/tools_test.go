@@ -1,3 +1,5 @@
+//go:build e2e
+
 package lint
 
 import (
@@ -6,14 +8,21 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // staticcheckAt is the version of staticcheck. It is installed separately, so that go.mod doesn't
 // depend on it.
 const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
+
+// tags are the build tags of all test suites.
+const tags = "e2e,dist,appliance"
 
 // toolTime limits one run of a tool, including its download and build.
 const toolTime = 8 * time.Minute
@@ -52,7 +61,7 @@ func run(t *testing.T, folder, name string, args ...string) (found []finding) {
 
 func vet(t *testing.T, folder string) []finding {
 	t.Helper()
-	return run(t, folder, "go", "vet", "-tags", "e2e", "./...")
+	return run(t, folder, "go", "vet", "-tags", tags, "./...")
 }
 
 // staticcheck installs staticcheck and returns a function that runs it in a directory.
@@ -71,22 +80,12 @@ func staticcheck(t *testing.T) func(folder string) []finding {
 		}
 	}
 	if err != nil {
-		unavailable(t, "cannot install staticcheck: %v\n%s", err, out)
+		need.Missing(t, "the network, to install staticcheck: %v\n%s", err, out)
 	}
 	return func(folder string) []finding {
 		t.Helper()
-		return run(t, folder, filepath.Join(bin, "staticcheck"), "-tags", "e2e", "./...")
+		return run(t, folder, filepath.Join(bin, "staticcheck"), "-tags", tags, "./...")
 	}
-}
-
-// unavailable skips a test whose tool is missing, for example because the machine is offline. In
-// CI, it fails the test.
-func unavailable(t *testing.T, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("CI") != "" {
-		t.Fatalf(format, args...)
-	}
-	t.Skipf(format, args...)
 }
 
 // checked returns the directories of the modules that vet and staticcheck check.
@@ -139,9 +138,7 @@ func TestStaticcheckFindsNothing(t *testing.T) {
 
 func TestShellcheckFindsNothing(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("shellcheck"); err != nil {
-		unavailable(t, "shellcheck is not installed: %v", err)
-	}
+	need.Tool(t, "shellcheck")
 	for _, f := range tree(t) {
 		if isShell(f) {
 			report(t, run(t, root, "shellcheck", "--external-sources", "--format=gcc", f.path))
@@ -178,5 +175,55 @@ func TestIsShell(t *testing.T) {
 		if got := isShell(file{test.path, []byte(test.text)}); got != test.want {
 			t.Errorf("%s, %q: got %v, want %v", test.path, test.text, got, test.want)
 		}
+	}
+}
+
+// modules returns the directory of each module in the project.
+func modules(t *testing.T) (folders []string) {
+	t.Helper()
+	for _, f := range tree(t) {
+		if f.base() == "go.mod" {
+			folders = append(folders, filepath.Join(root, f.folder()))
+		}
+	}
+	return folders
+}
+
+// Listing the imports of the other modules downloads their dependencies.
+func TestImportsOfOtherModulesFollowTheLayers(t *testing.T) {
+	t.Parallel()
+	checkImports(t, slices.DeleteFunc(modules(t), func(folder string) bool { return folder == root })...)
+}
+
+// goBlocks returns the Go programs of a Markdown text.
+func goBlocks(text string) []string {
+	var blocks []string
+	for _, m := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		blocks = append(blocks, m[1])
+	}
+	return blocks
+}
+
+func TestGoCodeInDocumentsCompiles(t *testing.T) {
+	programs := 0
+	for _, f := range tree(t) {
+		if !strings.HasSuffix(f.path, ".md") {
+			continue
+		}
+		for _, block := range goBlocks(string(f.text)) {
+			programs++
+			file := filepath.Join(t.TempDir(), "main.go")
+			if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			cmd := exec.Command("go", "vet", file)
+			cmd.Dir = root
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%s: %v\n%s", f.path, err, out)
+			}
+		}
+	}
+	if programs == 0 {
+		t.Fatal("found no Go code in the documents")
 	}
 }

@@ -1,0 +1,85 @@
+// Command runtests runs the tests of all Go modules and of the Rust library, and ends with a list of what it
+// skipped. Run it in the top directory, with the arguments quick, slow or both. docs/testing.md explains them.
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+)
+
+func main() {
+	if err := run(os.Stdout, os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "runtests:", err)
+		os.Exit(1)
+	}
+}
+
+func run(out io.Writer, args []string) error {
+	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return a != "quick" && a != "slow" }) {
+		return fmt.Errorf("invalid arguments %q: use quick, slow or both", args)
+	}
+	slow, err := slowSuites()
+	if err != nil {
+		return err
+	}
+	r := &report{out: out}
+	if slices.Contains(args, "quick") {
+		r.runAll(quickSuites, 1) // each uses all processors
+	}
+	if slices.Contains(args, "slow") {
+		r.runAll(slow, runtime.GOMAXPROCS(0))
+		slow = nil
+	}
+	return r.summarize(slow)
+}
+
+// runAll runs suites, a limited number at once.
+func (r *report) runAll(suites []suite, limit int) {
+	var wg sync.WaitGroup
+	running := make(chan struct{}, limit)
+	for _, s := range suites {
+		running <- struct{}{}
+		wg.Go(func() {
+			if err := r.runSuite(s); err != nil {
+				r.fail(fmt.Sprintf("%s: %v", s.name, err))
+			}
+			<-running
+		})
+	}
+	wg.Wait()
+}
+
+func (r *report) runSuite(s suite) error {
+	cmd := exec.Command(s.command[0], s.command[1:]...)
+	cmd.Dir = s.dir
+	if cmd.Err != nil && os.Getenv("CI") == "" {
+		r.skip(s.name, "needs "+s.command[0], "all tests")
+		return nil
+	}
+	if s.command[0] != "go" {
+		start := time.Now()
+		out, err := cmd.CombinedOutput()
+		if err == nil {
+			out = fmt.Appendf(nil, "ok  \t%s\t%.3fs, %d tests\n", s.name, time.Since(start).Seconds(), bytes.Count(out, []byte(" ... ok\n")))
+		}
+		r.print(string(out))
+		return err
+	}
+	cmd.Stderr = os.Stderr
+	events, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return err
+	}
+	r.readEvents(events)
+	return cmd.Wait()
+}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func testFile(header, name, body string) *fstest.MapFile {
+	return &fstest.MapFile{Data: []byte(header + "\n\npackage p\nimport \"testing\"\nfunc " + name + "(t *testing.T) {" + body + "}\n")}
+}
+
+// project changes to a new project with these files. Its second quick suite needs a missing tool.
+func project(t *testing.T, files fstest.MapFS) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	t.Setenv("CI", "")
+	files["go.mod"] = &fstest.MapFile{Data: []byte("module sample\ngo 1.26\n")}
+	if err := os.CopyFS(".", files); err != nil {
+		t.Fatal(err)
+	}
+	before := quickSuites
+	quickSuites = []suite{before[0], {"foreign", ".", []string{"no-such-tool"}}}
+	t.Cleanup(func() { quickSuites = before })
+}
+
+// check runs suites, and compares how often the output and the error contain each text.
+func check(t *testing.T, arg string, fails bool, want map[string]int) {
+	t.Helper()
+	var out strings.Builder
+	err := run(&out, []string{arg})
+	if (err != nil) != fails {
+		t.Errorf("%s: error %v, want one: %v", arg, err, fails)
+	} else if fails {
+		out.WriteString(err.Error())
+	}
+	for text, n := range want {
+		if got := strings.Count(out.String(), text); got != n {
+			t.Errorf("%s: %q appears %d times, want %d:\n%s", arg, text, got, n, &out)
+		}
+	}
+}
+
+func TestEachTestRunsOnceOrIsListed(t *testing.T) {
+	project(t, fstest.MapFS{
+		"web/a_test.go":       testFile("", "TestSlowly", `t.Log("noise"); defer t.Log("noise"); t.Skip("needs apples")`),
+		"web/b_test.go":       testFile("//go:build e2e", "TestSlow", `t.Skip("needs pears")`),
+		"other/go.mod":        {Data: []byte("module other\ngo 1.26\n")},
+		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
+	})
+	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "  other\n": 1, "needs no-such-tool": 1})
+	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "test-all": 0})
+	t.Setenv("CI", "true")
+	check(t, "quick", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
+}
+
+func TestEveryKindOfFailureIsShown(t *testing.T) {
+	project(t, fstest.MapFS{
+		"a/a_test.go": testFile("", "TestFails", `t.Error("wrong value")`),
+		"b/b_test.go": testFile("", "TestCrashes", `go panic("crashed"); select {}`),
+		"c/c_test.go": testFile("", "TestInvalid", `misspelled()`),
+	})
+	check(t, "quick", true, map[string]int{"wrong value": 1, "sample/a: TestFails": 1, "panic: crashed": 1, "undefined: misspelled": 1})
+}
+
+func TestNeedsNameSlowSuites(t *testing.T) {
+	t.Chdir("../..")
+	slow, err := slowSuites()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name := range needs {
+		if !slices.ContainsFunc(slow, func(s suite) bool { return s.name == name }) {
+			t.Errorf("%s is not a slow suite", name)
+		}
+	}
+}

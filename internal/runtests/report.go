@@ -1,0 +1,131 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+const modulePrefix = "github.com/ticketing-io/ticketing/"
+
+// report collects the results of suites that run at the same time.
+type report struct {
+	mu      sync.Mutex
+	out     io.Writer
+	skipped map[string][]string // tests, by their suite and the reason
+	failed  []string
+}
+
+func (r *report) print(text string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	fmt.Fprint(r.out, text)
+}
+
+func (r *report) fail(what string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failed = append(r.failed, what)
+}
+
+func (r *report) skip(suite, reason, test string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.skipped == nil {
+		r.skipped = map[string][]string{}
+	}
+	line := fmt.Sprintf("%-24s %s", suite, reason)
+	r.skipped[line] = append(r.skipped[line], test)
+}
+
+// readEvents reads the output of go test -json, and prints about as much as go test does without that flag.
+func (r *report) readEvents(from io.Reader) {
+	type test struct{ suite, name string }
+	output := map[test][]byte{} // of unfinished tests
+	for lines := bufio.NewReader(from); ; {
+		line, err := lines.ReadBytes('\n')
+		if err != nil {
+			return
+		}
+		var e struct{ Action, Package, Test, Output string }
+		if json.Unmarshal(line, &e) != nil {
+			e.Output = string(line)
+		}
+		t := test{strings.TrimPrefix(e.Package, modulePrefix), e.Test}
+		switch {
+		case e.Test == "" && e.Action == "fail": // a crash or a timeout leaves tests unfinished
+			for other, text := range output {
+				if other.suite == t.suite {
+					r.print(string(text))
+				}
+			}
+			r.fail(t.suite)
+		case e.Test == "":
+			if e.Output != "PASS\n" && !strings.HasSuffix(e.Output, "[no test files]\n") {
+				r.print(e.Output)
+			}
+		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
+			output[t] = append(output[t], e.Output...)
+		case e.Action == "fail":
+			r.print(string(output[t]))
+			r.fail(t.suite + ": " + t.name)
+			delete(output, t)
+		case e.Action == "skip":
+			r.skip(t.suite, skipReason(output[t]), t.name)
+			delete(output, t)
+		case e.Action == "pass":
+			delete(output, t)
+		}
+	}
+}
+
+var logLine = regexp.MustCompile(`(?m)^ +\S+\.go:\d+: (.+)`)
+
+// skipReason returns the message that says what a test needs, or else its last one.
+func skipReason(output []byte) string {
+	reason := "no reason given"
+	for _, m := range logLine.FindAllSubmatch(output, -1) {
+		if reason = string(m[1]); strings.HasPrefix(reason, "needs ") {
+			break // cleanup functions may log more
+		}
+	}
+	return reason
+}
+
+// summarize lists everything that did not run, and returns an error that lists what failed.
+func (r *report) summarize(slow []suite) error {
+	if len(slow) > 0 {
+		fmt.Fprintln(r.out, "\nSkipped slow suites. \"make test-all\" runs them, and downloads their libraries:")
+	}
+	for _, s := range slow {
+		if tools := needs[s.name]; tools != "" {
+			fmt.Fprintf(r.out, "  %-24s needs %s\n", s.name, tools)
+		} else {
+			fmt.Fprintf(r.out, "  %s\n", s.name)
+		}
+	}
+	fmt.Fprintln(r.out, "\nSeparate targets: race (needs gcc), dist-test and appliance-test (need root on Debian). See docs/testing.md.")
+	if len(r.skipped) == 0 {
+		fmt.Fprintln(r.out, "\nNo other test was skipped.")
+	} else {
+		fmt.Fprintln(r.out, "\nSkipped on this machine:")
+	}
+	for _, line := range slices.Sorted(maps.Keys(r.skipped)) {
+		tests := r.skipped[line]
+		which := tests[0]
+		if len(tests) > 1 {
+			which += fmt.Sprintf(" and %d more", len(tests)-1)
+		}
+		fmt.Fprintf(r.out, "  %s (%s)\n", line, which)
+	}
+	if len(r.failed) > 0 {
+		return fmt.Errorf("tests failed:\n  %s", strings.Join(r.failed, "\n  "))
+	}
+	return nil
+}

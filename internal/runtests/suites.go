@@ -1,0 +1,127 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// suite is one command that runs tests.
+type suite struct {
+	name, dir string
+	command   []string
+}
+
+const rustDir = "clients/rust"
+
+var quickSuites = []suite{
+	{"Go tests", ".", goTest("./...")},
+	{rustDir, rustDir, []string{"cargo", "test", "--locked"}},
+}
+
+// needs lists what slow suites need besides Go and the network.
+var needs = map[string]string{
+	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
+	"cmd/ticketing":          "root, ip, curl, prometheus, cargo",
+	"core/internal/lint":     "shellcheck",
+	"core/node":              "python3-venv",
+	"dashboards":             "prometheus",
+	"deploy":                 "cargo",
+	"deploy/packaging":       "root, podman, runc, gcc",
+	"web":                    "npm",
+	"web/browser":            "chromium, npm",
+}
+
+// goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child
+// processes read. The lint suite runs vet.
+func goTest(args ...string) []string {
+	return append([]string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m"}, args...)
+}
+
+// slowSuites returns the tests that the tag e2e adds to the main module, and all tests of the other modules,
+// which exist because of their large dependencies.
+func slowSuites() (suites []suite, err error) {
+	tests, err := taggedTests()
+	if err != nil {
+		return nil, err
+	}
+	for _, dir := range slices.Sorted(maps.Keys(tests)) {
+		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$", ".")})
+	}
+	modules, err := testedModules()
+	for _, dir := range modules {
+		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "./...")})
+	}
+	return suites, err
+}
+
+var testFunc = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^(]*)\(`)
+
+// taggedTests returns the names of the tests that need the tag e2e, by directory.
+func taggedTests() (map[string][]string, error) {
+	quick, err := testFiles("")
+	if err != nil {
+		return nil, err
+	}
+	all, err := testFiles("e2e")
+	if err != nil {
+		return nil, err
+	}
+	tests := map[string][]string{}
+	for _, name := range all {
+		if slices.Contains(quick, name) {
+			continue
+		}
+		source, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		dir := filepath.Dir(name)
+		for _, m := range testFunc.FindAllSubmatch(source, -1) {
+			tests[dir] = append(tests[dir], string(m[1]))
+		}
+	}
+	return tests, nil
+}
+
+// testFiles returns the relative paths of the main module's test files under these build tags.
+func testFiles(tags string) ([]string, error) {
+	const path = `.{{slice $.ImportPath (len $.Module.Path)}}/{{.}} `
+	cmd := exec.Command("go", "list", "-find", "-tags="+tags, "-f", "{{range .TestGoFiles}}"+path+"{{end}}{{range .XTestGoFiles}}"+path+"{{end}}", "./...")
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("go list: %w", err)
+	}
+	return strings.Fields(string(out)), nil
+}
+
+// ignored are directories with generated or downloaded files.
+var ignored = []string{".git", ".cluster", "build", "node_modules", "target", "testdata"}
+
+// testedModules returns the other modules that have tests. Those without would only take time to compile.
+func testedModules() ([]string, error) {
+	var modules, tests []string
+	err := fs.WalkDir(os.DirFS("."), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains(ignored, d.Name()):
+			return fs.SkipDir
+		case strings.HasSuffix(name, "/go.mod"):
+			modules = append(modules, strings.TrimSuffix(name, "/go.mod"))
+		case strings.HasSuffix(name, "_test.go"):
+			tests = append(tests, name)
+		}
+		return nil
+	})
+	return slices.DeleteFunc(modules, func(dir string) bool {
+		return !slices.ContainsFunc(tests, func(name string) bool { return strings.HasPrefix(name, dir+"/") })
+	}), err
+}
