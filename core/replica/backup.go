@@ -95,14 +95,14 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		}
 		g.progressed()
 	}
-	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: operatorRecovery(waive)})
+	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: g.r.opts.Timers.operatorRecovery(waive)})
 	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {
 	case err != nil:
 		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
 	case out.Results[0].Status != lock.Done:
 		return cmp.Or(g.r.checkFresh(), errRestoreInterrupted)
 	}
-	g.r.log.Warn("snapshot restored", "locks", file.Len(), "grace_period", gracePeriod(waive))
+	g.r.log.Warn("snapshot restored", "locks", file.Len(), "grace_period", g.r.opts.Timers.gracePeriod(waive))
 	return nil
 }
 
@@ -122,13 +122,13 @@ func (r *Replica) checkFresh() (err error) {
 }
 
 // operatorRecovery makes up for any number of lost grants.
-func operatorRecovery(waive bool) *lock.Recovery {
-	return &lock.Recovery{Grace: gracePeriod(waive), Jump: lock.TokenJump}
+func (t Timers) operatorRecovery(waive bool) *lock.Recovery {
+	return &lock.Recovery{Grace: t.gracePeriod(waive), Jump: lock.TokenJump}
 }
 
-func gracePeriod(waive bool) time.Duration {
+func (t Timers) gracePeriod(waive bool) time.Duration {
 	if waive {
 		return 0
 	}
-	return GracePeriod
+	return cmp.Or(t.Grace, GracePeriod)
 }

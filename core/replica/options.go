@@ -23,6 +23,8 @@ type Timers struct {
 	SnapshotThreshold uint64
 	// TrailingLogs is how many entries stay in the log after a snapshot; 0 for the default.
 	TrailingLogs uint64
+	// Grace replaces GracePeriod unless it is 0. It is for simulations: no lease may be longer.
+	Grace time.Duration
 }
 
 // DefaultTimers returns timers that replace a dead leader within about a second.

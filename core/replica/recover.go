@@ -93,6 +93,7 @@ func configurationDigest(servers []raft.Server) string {
 type recovery struct {
 	*plan
 	self   string
+	timers Timers
 	own    Survivor
 	last   raft.Log // the last entry; zero if the log is empty
 	log    raft.LogStore
@@ -103,7 +104,7 @@ type recovery struct {
 // DESIGN.md explains the steps.
 func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) error {
 	r := g.r
-	rec := recovery{plan: r.currentNote().Plan, self: r.opts.NodeID, log: log, stable: stable}
+	rec := recovery{plan: r.currentNote().Plan, self: r.opts.NodeID, timers: r.opts.Timers, log: log, stable: stable}
 	if rec.plan == nil {
 		return nil
 	}
@@ -200,7 +201,7 @@ func (rec *recovery) decide(answers []answer) ([]*raft.Log, error) {
 // entries returns the recovery and the new configuration. They are in this order, so that no node
 // can be elected by the new voters without the recovery.
 func (rec *recovery) entries(term uint64, waive bool) []*raft.Log {
-	command := lock.Command{Kind: lock.KindRecover, Recovery: operatorRecovery(waive)}
+	command := lock.Command{Kind: lock.KindRecover, Recovery: rec.timers.operatorRecovery(waive)}
 	if rec.last.Index > 0 && rec.last.Term%termJump == 0 { // an interrupted attempt has skipped the tokens
 		command.Recovery.Jump = lock.TailJump
 	}

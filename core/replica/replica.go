@@ -32,7 +32,7 @@ type Replica struct {
 	saved         atomic.Int64  // see Stats.SavedAt
 
 	changing  chan struct{} // semaphore: one membership change at a time
-	noteWrite sync.Mutex    // held while the note is written
+	noteWrite diskMutex     // held while the note is written
 
 	mu         sync.Mutex
 	generation *generation // nil while raft is not running

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"time"
 
@@ -92,7 +91,7 @@ type logStore struct {
 	onError  func(error)
 	observer Observer // may be nil
 
-	mu     sync.Mutex
+	mu     diskMutex
 	failed error
 }
 
