@@ -16,6 +16,7 @@ jobs:
       - uses: actions/checkout@v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # tests build earlier releases
       - name: Compare the tag with cmd/ticketing/VERSION
         run: test "$GITHUB_REF_NAME" = "v$(cat cmd/ticketing/VERSION)"
       - name: Read the release notes from CHANGELOG.md
@@ -28,13 +29,15 @@ jobs:
           go-version-file: go.mod
           cache: false # a release uses nothing from earlier runs
       - run: make dist
-      - run: make test
+      - run: make test-all
         env:
           CI: "" # skips the tests whose tools are missing here; .ci/run installs them
       - uses: actions/upload-artifact@v7.0.0
         with:
           name: release
-          path: build
+          path: |
+            build/dist
+            build/notes.md
           if-no-files-found: error
 
   # Only this job can write. It runs no code of the repository.

@@ -33,7 +33,7 @@ var workloads = []workload{
 	{"baseline-16", "Ticketing, 16 connections: built without observers"},
 	{"control-16", "Ticketing, 16 connections: the same again"},
 	{"metrics-16", "Ticketing, 16 connections: metrics, nothing traced"},
-	{"traced-16", "Ticketing, 16 connections: as it comes, metrics and 1 % traced, in memory"},
+	{"traced-16", "Ticketing, 16 connections: with the defaults, metrics and 1 % traced, in memory"},
 	{"sent-16", "Ticketing, 16 connections: 1 % traced, to a receiver"},
 	{"hanging-16", "Ticketing, 16 connections: 1 % traced, to a receiver that hangs"},
 	{"all-sent-16", "Ticketing, 16 connections: 100 % traced, to a receiver"},
@@ -118,14 +118,14 @@ var ratios = []ratio{
 // differences are small.
 var telemetryRatios = []ratio{
 	{"the server's own processor time: 1 % traced in memory, to without observers", own("traced-16"), own("baseline-16"), ""},
-	{"the control: without observers again, to without observers", rate("control-16"), rate("baseline-16"), "1, as near as the machine is calm"},
+	{"the control: without observers again, to without observers", rate("control-16"), rate("baseline-16"), "1 on an idle machine"},
 	{"metrics, to without observers", rate("metrics-16"), rate("baseline-16"), "at least 0.970"},
 	{"1 % traced in memory, to without observers", rate("traced-16"), rate("baseline-16"), "at least 0.970"},
 	{"1 % traced in memory, to metrics", rate("traced-16"), rate("metrics-16"), "at least 0.970"},
 	{"1 % to a receiver, to without observers", rate("sent-16"), rate("baseline-16"), "at least 0.940"},
 	{"1 % to a receiver that hangs, to without observers", rate("hanging-16"), rate("baseline-16"), "at least 0.940"},
 	{"1 % to a receiver that hangs, to one that answers", rate("hanging-16"), rate("sent-16"), "1, as the control"},
-	{"the control: no console again, to no console", rate("unwatched-again-16"), rate("unwatched-16"), "1, as near as the machine is calm"},
+	{"the control: no console again, to no console", rate("unwatched-again-16"), rate("unwatched-16"), "1 on an idle machine"},
 	{"ten consoles, to no console", rate("watched-16"), rate("unwatched-16"), "at least 0.950"},
 	{"100 % to a receiver, to without observers", rate("all-sent-16"), rate("baseline-16"), "at least 0.650"},
 }
@@ -199,7 +199,7 @@ func readRun(r io.Reader) (rounds, map[string][]float64, []benchmark, error) {
 }
 
 func writeMeasurements(out io.Writer, run rounds) {
-	fmt.Fprint(out, "| workload | pairs/s | lowest to highest | acquire p50 | acquire p99 | server, for a pair |\n"+
+	fmt.Fprint(out, "| workload | pairs/s | lowest to highest | acquire p50 | acquire p99 | server CPU per pair |\n"+
 		"| --- | ---: | ---: | ---: | ---: | ---: |\n")
 	for _, w := range workloads {
 		if len(run[w.name]) == 0 {

@@ -80,9 +80,9 @@ const (
 	// connections. It is separate from the limit for acquires, so that acquires never delay
 	// a release.
 	MaxReleasesInFlight = 512
-	// MaxKeysSingle is the largest number of active keys on a single server.
+	// MaxKeysSingle is the largest number of active keys on a server with its locks in memory.
 	MaxKeysSingle = 1 << 20
-	// MaxKeysCluster is the largest number of active keys in a cluster.
+	// MaxKeysCluster is the largest number of active keys in a cluster, or with locks on disk.
 	MaxKeysCluster = 1 << 16
 )
 

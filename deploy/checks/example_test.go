@@ -15,7 +15,7 @@ import (
 
 // The example of jobs in Kubernetes is valid, and fits the cluster that "ticketing generate init" describes.
 func TestTheExampleFitsAGeneratedCluster(t *testing.T) {
-	text, err := os.ReadFile("../../docs/kubernetes-jobs.yaml")
+	text, err := os.ReadFile("../../docs/examples/kubernetes-jobs.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

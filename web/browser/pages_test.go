@@ -83,7 +83,7 @@ func TestAllPagesInAllThemes(t *testing.T) {
 		} else {
 			w.await(allPages[slices.IndexFunc(allPages, func(p consolePage) bool { return p.name == name })].shows)
 		}
-		save(t, filepath.Join("..", "..", "docs", "console-"+name+".png"), w.screenshot())
+		save(t, filepath.Join("..", "..", "docs", "images", "console-"+name+".png"), w.screenshot())
 	}
 }
 

@@ -136,7 +136,7 @@ const snapshot = {
 };
 /** @param {string} [id] */
 const update = (id) => ({
-  title: id ? `Update the appliance of node ${id}` : 'Update this appliance', path: '/actions/install-update', body: {}, upload: 'Update file of a release', button: 'Update and restart', done: 'The appliance installs the update and restarts.',
+  title: id ? `Update the appliance of node ${id}` : 'Update this appliance', path: '/actions/install-update', body: {}, upload: 'Signed update file', button: 'Update and restart', done: 'The appliance installs the update and restarts.',
   says: html`<p>The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.${id && ' Before it restarts, it waits until all other nodes are healthy.'}</p>`,
 });
 /** @param {string} [id] */
