@@ -47,7 +47,7 @@ func (l *Link) Dial(ctx context.Context, kind Kind, addr, wantID string) (*Conn,
 	unwatch := context.AfterFunc(ctx, c.abort)
 	deadline, _ := bounded.Deadline()
 	c.raw.SetDeadline(deadline)
-	if err = l.clientHandshake(bounded, c, wantID); err == nil {
+	if err = l.clientHandshake(bounded, c, addr, wantID); err == nil {
 		c.clearDeadline()
 		if unwatch() {
 			return c, nil
@@ -85,7 +85,7 @@ func (l *Link) cause(ctx context.Context, kind Kind, err error) error {
 }
 
 // clientHandshake does the dialing side's part of the handshake.
-func (l *Link) clientHandshake(ctx context.Context, c *Conn, wantID string) error {
+func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string) error {
 	certified, err := l.clientTLS(ctx, c, wantID)
 	if err != nil {
 		return err
@@ -107,6 +107,9 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, wantID string) erro
 		return err
 	}
 	h := hello{version: min(version, greeting.version), code: byte(c.kind), want: wantID}
+	if err := l.checkRelease(ctx, h, wantID, addr); err != nil {
+		return err
+	}
 	if self := l.self(); !self.Operator {
 		h.id = self.ID
 	}

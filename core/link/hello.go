@@ -12,7 +12,7 @@ const (
 	magic         = "TKLK"
 	helloHeader   = len(magic) + 4
 	maxHello      = helloHeader + 2*MaxID
-	version       = 1 // newest supported version
+	version       = 2 // newest supported version
 	oldestVersion = 1 // oldest supported version
 )
 

@@ -77,11 +77,12 @@ type Config struct {
 
 // Link accepts and dials streams. Its methods may be called from any goroutine.
 type Link struct {
-	cfg     Config
-	log     *refusals
-	creds   atomic.Pointer[credentials] // nil for plain TCP
-	ln      net.Listener                // nil if the link only dials
-	removed func(id string) bool        // set by Start
+	cfg           Config
+	log           *refusals
+	creds         atomic.Pointer[credentials]                      // nil for plain TCP
+	ln            net.Listener                                     // nil if the link only dials
+	removed       func(id string) bool                             // set by Start
+	checkVersion1 func(ctx context.Context, id, addr string) error // may be nil
 
 	ctx  context.Context // canceled by Close
 	stop context.CancelFunc

@@ -161,6 +161,9 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 	case h.want == "" && kind.betweenNodes():
 		return answerRefused, kind.String() + " connections must name the node they are for"
 	}
+	if err := l.checkRelease(l.ctx, h, peer.ID, ""); err != nil {
+		return answerVersion, err.Error()
+	}
 	return l.register(c, kind, peer)
 }
 

@@ -137,7 +137,7 @@ func TestListenerChecksEveryHello(t *testing.T) {
 		"no kind":                   {hello{1, 0, "n1", "n2"}, answerRefused},
 		"a removed node":            {hello{1, byte(Raft), removedNode, "n2"}, answerRemoved},
 		"an older version":          {hello{0, byte(Raft), "n1", "n2"}, answerVersion},
-		"a newer version":           {hello{2, byte(Raft), "n1", "n2"}, answerVersion},
+		"a newer version":           {hello{version + 1, byte(Raft), "n1", "n2"}, answerVersion},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

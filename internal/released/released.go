@@ -1,0 +1,113 @@
+// Package released gives tests the released versions: their sources and programs from the git history,
+// and files that these programs wrote. docs/compatibility.md says what is promised about them.
+package released
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"embed"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+)
+
+// The commits that count as released.
+const (
+	First  = "98929e1"
+	Second = "35354a9"
+)
+
+// Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
+func Source(t testing.TB, commit string) string {
+	t.Helper()
+	return cached(t, commit, func(dir string) {
+		root, err := exec.Command(need.Tool(t, "git"), "rev-parse", "--show-toplevel").Output()
+		if err != nil {
+			need.Missing(t, "the git history: %v", err)
+		}
+		archive, err := exec.Command("git", "-C", strings.TrimSpace(string(root)), "archive", commit).Output()
+		if err != nil {
+			need.Missing(t, "commit %s (git fetch --unshallow): %v", commit, err)
+		}
+		extract(t, archive, "-xf", dir)
+	})
+}
+
+// Program returns the program ticketing of a commit.
+func Program(t testing.TB, commit string) string {
+	t.Helper()
+	source := Source(t, commit)
+	return filepath.Join(cached(t, commit+"-bin", func(dir string) {
+		if out, err := exec.Command("go", "build", "-C", source, "-buildvcs=false", "-o", dir, "./cmd/ticketing").CombinedOutput(); err != nil {
+			t.Fatalf("build %s: %v\n%s", commit, err, out)
+		}
+	}), "ticketing")
+}
+
+//go:embed testdata/*.tar.gz
+var archives embed.FS
+
+// sums keeps the archives from being recorded again.
+var sums = map[string]string{
+	First:  "4c004d0d20e55b94ba5a104ab2ef06dcefe8bc1d7f439ce27b22520174249211",
+	Second: "4478be9f7a1c0eb47fa9095d7607ad4ecb75d44ef4247ee161f00f0bea63f985",
+}
+
+// Files returns a new directory with files that the program of a commit wrote. testdata/record.sh lists
+// their names.
+func Files(t testing.TB, commit string, names ...string) string {
+	t.Helper()
+	archive, err := archives.ReadFile("testdata/" + commit + ".tar.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fmt.Sprintf("%x", sha256.Sum256(archive)) != sums[commit] {
+		t.Fatalf("the files of %s have changed: restore them from the git history", commit)
+	}
+	dir := t.TempDir()
+	extract(t, archive, "-xzf", dir, names...)
+	return dir
+}
+
+func extract(t testing.TB, archive []byte, flags, dir string, names ...string) {
+	t.Helper()
+	tar := exec.Command(need.Tool(t, "tar"), append([]string{flags, "-", "-C", dir}, names...)...)
+	tar.Stdin = bytes.NewReader(archive)
+	if out, err := tar.CombinedOutput(); err != nil {
+		t.Fatalf("tar: %v\n%s", err, out)
+	}
+}
+
+// filling keeps parallel tests from building the same program.
+var filling sync.Mutex
+
+// cached returns a directory in the user's cache. If it doesn't exist, fill writes its content first.
+func cached(t testing.TB, name string, fill func(dir string)) string {
+	t.Helper()
+	filling.Lock()
+	defer filling.Unlock()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(cache, "ticketing-releases", name)
+	if _, err := os.Stat(dir); err == nil {
+		return dir
+	}
+	temp := fmt.Sprint(dir, ".", os.Getpid())
+	if err := os.MkdirAll(temp, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(temp)
+	fill(temp)
+	if err := os.Rename(temp, dir); err != nil && !os.IsExist(err) { // the tests of another package may be faster
+		t.Fatal(err)
+	}
+	return dir
+}
