@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Config configures a Broker. Only Addrs is required. The zero value of every other
@@ -30,8 +30,9 @@ type Config struct {
 	// Token is the client token that the server expects. Set at most one of Token,
 	// TokenFile and TokenFunc; without any, the token is empty. To support rotation, the
 	// broker reads the file or calls the function for each new connection and every 30 s.
-	// When the token changes, the broker reconnects without interrupting acquires. A line
-	// break at the end of the file is ignored. Close waits for a running TokenFunc.
+	// When the token changes, the broker reconnects without interrupting acquires. The file
+	// has at most 4 KiB of UTF-8 or UTF-16; white space around the token is ignored. Token and
+	// TokenFunc are used exactly. Close waits for a running TokenFunc.
 	Token     string
 	TokenFile string
 	TokenFunc func() ([]byte, error)
@@ -179,11 +180,11 @@ func (cfg *Config) token() ([]byte, error) {
 		}
 		return token, nil
 	case cfg.TokenFile != "":
-		token, err := os.ReadFile(cfg.TokenFile)
+		token, err := input.ReadToken(cfg.TokenFile)
 		if err != nil {
 			return nil, fmt.Errorf("read client token: %w", err)
 		}
-		return bytes.TrimRight(token, "\r\n"), nil
+		return []byte(token), nil
 	}
 	return []byte(cfg.Token), nil
 }

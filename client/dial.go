@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Timeouts and sizes of a connection.
@@ -95,6 +96,10 @@ func (s *session) handshake() error {
 	}
 	if cfg.reloadsCredentials() {
 		s.credentials = cfg.credentialsHash(token) // set before s is ready, because others read it then
+	}
+	s.tokenHint = input.TokenHint(string(token))
+	if len(token) == 0 && cfg.TokenFile != "" {
+		s.tokenHint = "its file is empty, or is a pipe that can be read only once"
 	}
 	digest := wire.Digest(token, nonce)
 	if _, err := s.conn.Write(append(digest[:], '\n')); err != nil {

@@ -207,6 +207,8 @@ func (s *session) handleError(reason string, now time.Duration) {
 	}
 	if errors.Is(err, ErrAuthFailed) && s.readyAt > 0 {
 		err = errTokenRemoved // not ErrAuthFailed, which means that nothing was sent
+	} else if errors.Is(err, ErrAuthFailed) && s.tokenHint != "" {
+		err = fmt.Errorf("%w; check the client token: %s", err, s.tokenHint)
 	}
 	s.b.end(s, err, now)
 }

@@ -2,8 +2,9 @@ package client
 
 import (
 	"crypto/sha256"
-	"os"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // refreshInterval is how often the broker checks the token and the TLS files for changes. Until
@@ -28,7 +29,7 @@ func (cfg *Config) credentialsHash(token []byte) credentialsHash {
 		if name == "" {
 			continue
 		}
-		if data, err := os.ReadFile(name); err == nil {
+		if data, err := input.ReadPEM(name); err == nil {
 			add(data)
 		}
 	}

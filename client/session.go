@@ -54,6 +54,8 @@ type session struct {
 	dec   wire.ReplyDecoder
 	batch []wire.Reply // decoded replies
 
+	tokenHint string // a likely reason if the server rejects the client token, or ""
+
 	// Owned by the writer.
 	traced []*timeline // timelines of the calls in the current write
 

@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // TLSMode selects how the server's certificate is verified.
@@ -102,9 +103,12 @@ func (t *TLS) authorities() (*x509.CertPool, error) {
 	var pem []byte
 	var err error
 	if t.CAFunc != nil {
-		pem, err = t.CAFunc()
+		if pem, err = t.CAFunc(); err == nil {
+			pem, err = input.Decode(pem)
+			pem = input.CleanPEM(pem)
+		}
 	} else {
-		pem, err = os.ReadFile(t.CAFile)
+		pem, err = input.ReadPEM(t.CAFile)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("TLS: read CA certificates: %w", err)
@@ -120,7 +124,7 @@ func (t *TLS) certificates() ([]tls.Certificate, error) {
 	if t.CertFile == "" {
 		return nil, nil
 	}
-	cert, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile)
+	cert, err := input.ReadKeyPair(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS: load client certificate: %w", err)
 	}

@@ -1,6 +1,10 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/internal/input"
+)
 
 // Sources are the places that Load reads.
 type Sources struct {
@@ -41,7 +45,11 @@ func Load(from Sources) (Config, Warnings, error) {
 	if from.Data == nil && from.File != "" {
 		from.Data, _ = c.readFile("", from.File)
 	}
-	c.loadFile(from.File, from.Data)
+	if text, err := input.Decode(from.Data); err != nil {
+		c.fault("", "%v", err)
+	} else {
+		c.loadFile(from.File, text)
+	}
 	if _, ok := c.sources["client_tokens"]; ok {
 		c.warnExposed("client_tokens", from.File)
 	}
@@ -52,6 +60,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()
+	c.warnLiteralPaths()
 	c.warnOldNames()
 	sortNotes(c.warnings)
 	return config, c.warnings, c.err()
@@ -85,6 +94,11 @@ func (c *checker) loadFlags(flags map[string]string) {
 func (c *checker) set(k Key, at source, value any) {
 	c.sources[k.Name] = at
 	delete(c.invalid, k.Name)
+	if s, ok := value.(string); ok && k.isPath() {
+		value = input.Path(s)
+	} else if ok && input.Trim(s) != "" {
+		value = input.Trim(s)
+	}
 	if err := parse(k.field, value); err != nil {
 		c.fault(k.Name, "%v", err)
 		c.invalid[k.Name] = true

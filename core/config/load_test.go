@@ -252,7 +252,7 @@ func TestUnreadableFile(t *testing.T) {
 		filepath.Join(dir, "none"): `cannot read file "FILE": no such file or directory`,
 		dir:                        `cannot read file "FILE": not a regular file`,
 		pipe:                       `cannot read file "FILE": not a regular file`,
-		writeFile(t, "large", strings.Repeat("#\n", maxFile/2+1)): `cannot read file "FILE": file too large`,
+		writeFile(t, "large", strings.Repeat("#\n", maxFile/2+1)): `cannot read file "FILE": file too large: the limit is 1048576 bytes`,
 	} {
 		_, _, err := Load(Sources{File: file})
 		if got := strings.ReplaceAll(err.Error(), file, "FILE"); got != want {

@@ -1,10 +1,11 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // maxFile is the largest file in bytes that a configuration can name: hundreds of
@@ -13,15 +14,9 @@ const maxFile = 1 << 20
 
 // readFile reads the file that a key names. If it can't, it reports a fault.
 func (c *checker) readFile(key, name string) (data []byte, ok bool) {
-	info, err := os.Stat(name)
-	switch {
-	case err != nil:
-	case !info.Mode().IsRegular(): // reading a pipe could block
-		err = errors.New("not a regular file")
-	case info.Size() > maxFile:
-		err = errors.New("file too large")
-	default:
-		data, err = os.ReadFile(name)
+	err := errors.New("not a regular file") // reading a pipe could block
+	if info, statErr := os.Stat(name); statErr != nil || info.Mode().IsRegular() {
+		data, err = input.ReadText(name, maxFile)
 	}
 	if err != nil {
 		if cause, ok := errors.AsType[*fs.PathError](err); ok {
@@ -30,7 +25,7 @@ func (c *checker) readFile(key, name string) (data []byte, ok bool) {
 		c.fault(key, "cannot read file %q: %v", name, err)
 		return nil, false
 	}
-	return bytes.TrimPrefix(data, []byte("\ufeff")), true // a byte order mark, from some editors
+	return data, true
 }
 
 // readSecret is readFile for a file with secrets. It warns if all users can access it.
@@ -45,5 +40,18 @@ func (c *checker) readSecret(key, name string) (data []byte, ok bool) {
 func (c *checker) warnExposed(key, name string) {
 	if info, err := os.Stat(name); err == nil && info.Mode()&0o006 != 0 {
 		c.warn(key, "all users of this machine can access file %q; run chmod o-rw on it", name)
+	}
+}
+
+// warnLiteralPaths warns about paths such as "~/locks" that the server would create as they are
+// spelled. They keep that meaning, because data may already be there.
+func (c *checker) warnLiteralPaths() {
+	for _, k := range c.keys {
+		if k.Value != "DIR" && k.Name != "admin.audit_file" {
+			continue
+		}
+		if hint := input.PathHint(text(k.field)); hint != "" {
+			c.warn(k.Name, "in %.80q, %s, and move any data that is already there", text(k.field), hint)
+		}
 	}
 }

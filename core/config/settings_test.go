@@ -25,12 +25,27 @@ key = "server.key"
 
 - **Precedence.** Flags come first, then environment variables, then the file, then the defaults. An empty environment
   variable counts as not set.
-- **Environment.** ` + "`MAX_WAITERS`, `MAX_TOTAL_WAITERS` and `MAX_CONNECTIONS`" + ` also work without the prefix.
+- **Environment.** ` + "`MAX_WAITERS`, `MAX_TOTAL_WAITERS` and `MAX_CONNECTIONS`" + ` also work without the prefix, as in
+  the first release; the prefixed name wins. An unknown ` + "`TICKETING_*`" + ` variable gets a warning with the nearest name.
+- **Durations** need a unit: ` + "`500ms`" + `, ` + "`30s`" + `, ` + "`1 min`" + `, ` + "`1h30m`" + `, ` + "`1d`" + `. A day is 24 hours.
 - **Paths.** Relative paths in the file start at the file's directory. Others start at the working directory.
 - **Lists.** Separate entries with commas in flags and environment variables. Use TOML lists in the file.
 - **Check.** ` + "`ticketing check-config FILE`" + ` reports all errors in a file at once. Unknown keys are errors.
 - **Reload.** On SIGHUP, the server reads everything again and applies the settings marked *reload*. The others need a
   restart. If anything is invalid, the server logs the errors and keeps its current configuration.
+
+## Text files
+
+The server, the commands and both libraries read files in UTF-8 or UTF-16. A byte order mark, CRLF, blank lines and spaces
+around a line change nothing. [Limits](limits.md) has the largest sizes.
+
+These forms are taken literally. A warning or the error names them:
+
+| form | meaning |
+| --- | --- |
+| ` + "`'TOKEN'`" + `, in any quotes | The quotes are part of the token. |
+| ` + "`name=TOKEN`" + ` | The whole line is the token. In the server's file, write ` + "`name TOKEN`" + `. |
+| quotes, ` + "`~`" + ` or ` + "`$HOME`" + ` in a path | They are part of the path. Only a shell replaces them. |
 `
 
 // docs/SETTINGS.md is generated from Keys.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // ListenerTLS reads the files of section [tls] and returns the TLS configuration for
@@ -65,7 +66,7 @@ func (c *checker) serverTLS(section, certFile, keyFile string) *tls.Config {
 	if !certOK || !keyOK {
 		return nil
 	}
-	cert, err := tls.X509KeyPair(certPEM, keyPEM)
+	cert, err := tls.X509KeyPair(input.CleanPEM(certPEM), input.CleanPEM(keyPEM))
 	if err != nil {
 		c.fault(certKey, "invalid certificate %q or private key %q: %v", certFile, keyFile, err)
 		return nil
@@ -81,7 +82,7 @@ func (c *checker) serverTLS(section, certFile, keyFile string) *tls.Config {
 
 func (c *checker) readCA(key, file string) *x509.CertPool {
 	pool := x509.NewCertPool()
-	if data, ok := c.readFile(key, file); ok && !pool.AppendCertsFromPEM(data) {
+	if data, ok := c.readFile(key, file); ok && !pool.AppendCertsFromPEM(input.CleanPEM(data)) {
 		c.fault(key, "no PEM certificate in file %q", file)
 	}
 	return pool

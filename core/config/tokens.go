@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const (
@@ -52,12 +53,15 @@ func (c *checker) parseTokens(data []byte) {
 	line, found := 0, false
 	for text := range bytes.Lines(data) {
 		line++
-		fields := bytes.Fields(text)
+		fields := bytes.Fields([]byte(input.Trim(string(text))))
 		if len(fields) == 0 || fields[0][0] == '#' {
 			continue
 		}
 		found = true
 		token, err := parseTokenLine(fields)
+		if bytes.IndexByte(text, 0) >= 0 {
+			err = errors.New("NUL bytes, as when PowerShell appends UTF-16 to a file; save the file as UTF-8")
+		}
 		if err != nil {
 			c.fault(tokensFileKey, "line %d: %v", line, err)
 			continue
@@ -110,6 +114,8 @@ func (c *checker) checkToken(key string, t Token, before []Token) {
 		c.fault(key, "token %s is longer than %d bytes; use a shorter one", t.name, maxTokenLen)
 	case !utf8.Valid(secret) || bytes.ContainsFunc(secret, func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) }):
 		c.fault(key, "token %s contains a space or control character; use printable characters only", t.name)
+	case input.TokenHint(string(secret)) != "":
+		c.warn(key, "check token %s: %s", t.name, input.TokenHint(string(secret)))
 	case len(secret) < shortToken:
 		c.warn(key, "token %s is shorter than %d bytes and easy to guess; generate a random one, for example with: openssl rand -hex 24", t.name, shortToken)
 	}

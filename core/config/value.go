@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // parse sets a field of Config. The value is text from a flag or the environment, or any
@@ -22,7 +24,7 @@ func parse(field, value any) error {
 		return parseList(f, value)
 	case *Member:
 		return f.parse(value)
-	case *bool, *int, *float64: // the file has them without quotes
+	case *bool, *int, *float64, *time.Duration: // the file may have them without quotes
 		value = fmt.Sprint(value)
 	}
 	s, ok := value.(string)
@@ -41,7 +43,11 @@ func parse(field, value any) error {
 	case *float64:
 		return parseText(f, s, parseFloat, "invalid number %.80q")
 	case *time.Duration:
-		return parseText(f, s, time.ParseDuration, "invalid duration %.80q: use a number with a unit, such as 500ms")
+		d, err := input.Duration(s)
+		if err != nil {
+			return fmt.Errorf("invalid duration %.80q: %w", s, err)
+		}
+		*f = d
 	case *slog.Level:
 		return parseText(f, s, parseLevel, "invalid log level %.80q: use debug, info, warn or error")
 	}

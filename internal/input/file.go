@@ -1,0 +1,141 @@
+// Package input reads files and values as people save and type them. What has one possible meaning
+// is cleaned. What has two stays as it is, and a hint names it. The Rust library has the same rules
+// in input.rs.
+//
+// The client library imports this package, so it uses only the standard library.
+package input
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"unicode/utf16"
+)
+
+// Limits of files, in bytes as stored.
+const (
+	// MaxToken is for a file with one client token or admin credential.
+	MaxToken = 4 << 10
+	// MaxPEM has room for a system's whole list of CAs, several times.
+	MaxPEM = 4 << 20
+)
+
+// ReadBytes returns the content of a file or pipe of at most limit bytes. Its error is an
+// *fs.PathError, as for all functions that read.
+func ReadBytes(name string, limit int64) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		if hint := PathHint(name); hint != "" && errors.Is(err, fs.ErrNotExist) {
+			err = &fs.PathError{Op: "open", Path: name, Err: fmt.Errorf("%w; %s", errors.Unwrap(err), hint)}
+		}
+		return nil, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() <= limit {
+		data, err := io.ReadAll(io.LimitReader(f, limit+1))
+		if err != nil || int64(len(data)) <= limit {
+			return data, err
+		}
+	}
+	return nil, &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("file too large: the limit is %d bytes", limit)}
+}
+
+// ReadText returns the content of a text file after Decode.
+func ReadText(name string, limit int64) ([]byte, error) {
+	data, err := ReadBytes(name, limit)
+	if err != nil {
+		return nil, err
+	}
+	if data, err = Decode(data); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	return data, nil
+}
+
+// ReadToken returns the secret in a file, without the white space around it.
+func ReadToken(name string) (string, error) {
+	text, err := ReadText(name, MaxToken)
+	return Trim(string(text)), err
+}
+
+// ReadPEM returns the content of a file with certificates or a key, after CleanPEM.
+func ReadPEM(name string) ([]byte, error) {
+	text, err := ReadText(name, MaxPEM)
+	return CleanPEM(text), err
+}
+
+// ReadKeyPair is tls.LoadX509KeyPair with ReadPEM.
+func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := ReadPEM(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := ReadPEM(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
+// CleanPEM removes blank lines and the white space around each line. Package pem skips an indented
+// block without an error.
+func CleanPEM(text []byte) []byte {
+	clean := make([]byte, 0, len(text)+1)
+	for line := range bytes.Lines(text) {
+		if line = bytes.TrimFunc(line, invisible); len(line) > 0 {
+			clean = append(append(clean, line...), '\n')
+		}
+	}
+	return clean
+}
+
+const byteOrderMark = "\ufeff"
+
+var errEncoding = errors.New("the text is neither UTF-8 nor valid UTF-16; save it as UTF-8")
+
+// Decode converts text in UTF-8 or UTF-16 to UTF-8 with LF and without byte order marks. Lines keep
+// their numbers.
+func Decode(data []byte) ([]byte, error) {
+	if order := utf16Order(data); order != nil {
+		units := make([]uint16, len(data)/2)
+		for i := range units {
+			units[i] = order.Uint16(data[2*i:])
+		}
+		text := []byte(string(utf16.Decode(units)))
+		if len(data)%2 != 0 || bytes.ContainsAny(text, "\x00\ufffd") {
+			return nil, errEncoding
+		}
+		data = text
+	}
+	if !bytes.ContainsRune(data, '\n') {
+		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
+	}
+	text := make([]byte, 0, len(data))
+	for line := range bytes.Lines(data) {
+		line, ended := bytes.CutSuffix(line, []byte("\n"))
+		// Files that were joined with cat have a mark at the start of each part.
+		text = append(text, bytes.TrimRight(bytes.TrimLeft(line, byteOrderMark), "\r")...)
+		if ended {
+			text = append(text, '\n')
+		}
+	}
+	return text, nil
+}
+
+// utf16Order returns the byte order of UTF-16 that starts with a mark or with ASCII, or else nil.
+func utf16Order(data []byte) binary.ByteOrder {
+	switch {
+	case len(data) < 2:
+		return nil
+	case data[0] == 0xff && data[1] == 0xfe, data[1] == 0:
+		return binary.LittleEndian
+	case data[0] == 0xfe && data[1] == 0xff, data[0] == 0:
+		return binary.BigEndian
+	}
+	return nil
+}

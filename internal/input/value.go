@@ -1,0 +1,65 @@
+package input
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode"
+)
+
+// quotes include those that word processors insert.
+const quotes = "\"'`“”‘’"
+
+func invisible(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' || r == '\u200b' }
+
+// Trim removes white space, zero-width spaces and byte order marks around a value.
+func Trim(value string) string { return strings.TrimFunc(value, invisible) }
+
+// Path trims a path, unless a file has exactly this name. It never returns "" for another path,
+// because that turns a setting off.
+func Path(name string) string {
+	if trimmed := Trim(name); trimmed != name && trimmed != "" {
+		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
+			return trimmed
+		}
+	}
+	return name
+}
+
+// PathHint names what a shell would have replaced in a path, or returns "".
+func PathHint(name string) string {
+	if Trim(name) != name {
+		return "the white space around it counts as part of the path: remove it"
+	}
+	name = "/" + filepath.ToSlash(name)
+	switch {
+	case strings.TrimRight(name, quotes) != name:
+		return "the quotes count as part of the path: remove them"
+	case strings.Contains(name, "/~"):
+		return "~ is not expanded to a home directory: use the full path"
+	case strings.Contains(name, "/$"):
+		return "variables are not expanded: use the full path"
+	}
+	return ""
+}
+
+// TokenHint names what looks like a mistake in a secret, or returns "". It repeats no part of the
+// secret. Quotes and equals signs are valid in a token, so they can't be removed.
+func TokenHint(token string) string {
+	name, value, _ := strings.Cut(token, "=")
+	switch {
+	case strings.Contains(Trim(token), "\n"):
+		return "it has several lines: use only the token"
+	case strings.TrimLeft(token, quotes) != token && strings.TrimRight(token, quotes) != token:
+		return "the quotes around it count as part of the token: remove them"
+	case name != "" && strings.Trim(Trim(value), "=") != "": // not the padding of base64
+		return "it looks like name=TOKEN, and all of that counts as the token: remove the name and the equals sign"
+	case strings.ContainsFunc(token, invisible):
+		return "it contains white space: use only the token, without a name or a comment"
+	case strings.ContainsFunc(token, unicode.IsControl):
+		return "it contains control characters: save it as plain text in UTF-8"
+	}
+	return ""
+}
