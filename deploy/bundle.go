@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Permissions in a bundle.
@@ -61,6 +63,19 @@ func (b *Bundle) File(name string) []byte {
 		return b.Files[i].Data
 	}
 	return nil
+}
+
+// text returns the content of a file as servers and clients read it, or nil if it doesn't exist.
+func (b *Bundle) text(name string) []byte {
+	data := b.File(name)
+	text, err := input.Decode(data)
+	switch {
+	case data == nil || err != nil:
+		return data
+	case path.Ext(name) == ".pem":
+		return input.CleanPEM(text)
+	}
+	return text
 }
 
 // below returns the names of the files and directories in a directory.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Files of every bundle.
@@ -93,7 +95,10 @@ func sameItems(a, b []manifestItem) bool {
 }
 
 func parseManifest(data []byte) (m manifest, err error) {
-	if err := json.Unmarshal(data, &m); err != nil {
+	if data, err = input.Decode(data); err == nil {
+		err = json.Unmarshal(data, &m)
+	}
+	if err != nil {
 		return m, fmt.Errorf("%s: %w", manifestFile, err)
 	}
 	if m.Format != manifestFormat {

@@ -105,7 +105,7 @@ func (m *maker) nodeCertificates(i int) error {
 
 // signedHere reports whether the service CA signed a certificate of the earlier bundle.
 func (m *maker) signedHere(file string) bool {
-	certs, err := parseCertificates(m.keep.File(file))
+	certs, err := parseCertificates(m.keep.text(file))
 	if err != nil {
 		return false
 	}

@@ -130,7 +130,7 @@ func newToken(prefix string) string {
 
 // keepFile copies a file from the earlier bundle. It returns false if there is none.
 func (m *maker) keepFile(name string) bool {
-	data := m.keep.File(name)
+	data := m.keep.text(name)
 	if data == nil {
 		return false
 	}
@@ -155,7 +155,7 @@ var errNoNodes = errors.New("no tokens file is left in nodes/, and new tokens wo
 func (m *maker) oldTokens() (map[string]string, error) {
 	existing, found := map[string]string{}, false
 	for _, id := range m.keep.below("nodes") {
-		data := m.keep.File(nodeDir(id) + "/tokens")
+		data := m.keep.text(nodeDir(id) + "/tokens")
 		found = found || data != nil
 		for text := range strings.Lines(string(data)) {
 			if fields := strings.Fields(text); len(fields) > 0 && fields[0][0] != '#' {

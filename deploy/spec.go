@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // SpecFile is the name of the file that contains a Spec.
@@ -136,7 +137,11 @@ func ParseSpec(data []byte) (Spec, error) {
 	if len(data) > MaxSpec {
 		return s, Faults{{"", fmt.Sprintf("the file is larger than %d bytes: is it a %s?", MaxSpec, SpecFile)}}
 	}
-	err := toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields().Decode(&s)
+	data, err := input.Decode(data)
+	if err != nil {
+		return s, Faults{{"", err.Error()}}
+	}
+	err = toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields().Decode(&s)
 	if strict, ok := errors.AsType[*toml.StrictMissingError](err); ok {
 		var faults Faults
 		for _, e := range strict.Errors {

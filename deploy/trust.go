@@ -98,7 +98,7 @@ var errNoCA = errors.New("is missing, and a new CA would lock out every node and
 
 // authority loads or creates a CA, and performs the requested step of its replacement.
 func (m *maker) authority(name string) (*trust, error) {
-	file := func(suffix string) []byte { return m.keep.File(caFile(name, suffix)) }
+	file := func(suffix string) []byte { return m.keep.text(caFile(name, suffix)) }
 	c := caState{file(""), file("-key"), file("-next"), file("-next-key"), file("-old")}
 	fresh := func() (cert, key []byte, err error) {
 		return newAuthority(m.s.Name+" "+name+" CA", m.now)
@@ -143,7 +143,7 @@ func (m *maker) authority(name string) (*trust, error) {
 // and need no replacement. If the operator has handed out the certificate and removed it from the
 // bundle, it is created again only if the CA key is available.
 func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, handedOver bool) error {
-	kept := m.keep.File(certFile)
+	kept := m.keep.text(certFile)
 	replaced := m.change.renew || m.change.ca == t.name && m.change.step == CASwitch
 	if kept != nil && !replaced {
 		// The key may be missing, because the operator has handed it out.

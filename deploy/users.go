@@ -9,12 +9,12 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // credential is a console user in the format of package admin/access. It has the hash of a token
@@ -43,7 +43,7 @@ func (m *maker) credentials() error {
 	existing := map[string]credential{}
 	for _, id := range m.keep.below("nodes") {
 		var file credentialFile
-		if err := toml.Unmarshal(m.keep.File(nodeDir(id)+"/admin-credentials"), &file); err != nil {
+		if err := toml.Unmarshal(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
 			return fmt.Errorf("%s/admin-credentials: %w", nodeDir(id), err)
 		}
 		for _, c := range file.Credentials {
@@ -71,7 +71,7 @@ func (m *maker) credentials() error {
 		}
 		c, known := existing[user.Name]
 		m.known[adminDir(user.Name)+"/"] = known
-		token := strings.TrimSpace(string(m.keep.File(file)))
+		token := input.Trim(string(m.keep.text(file)))
 		switch {
 		case token != "":
 		case known: // the token was handed out

@@ -13,6 +13,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // expiryWarning is how long before its expiration a certificate gets a note.
@@ -194,11 +195,11 @@ func (v *verifier) reportConfig(file string, warnings config.Warnings, err error
 	}
 	for _, f := range faults {
 		text := cut.Replace(config.Note{Key: f.Key, Text: f.Text}.String())
-		if v.spec.ownCertificates() && v.b.File(path.Dir(file)+"/"+serverCert) == nil && slices.Contains([]string{"tls.cert", "tls.key", "admin.cert", "admin.key"}, f.Key) {
+		if v.spec.ownCertificates() && v.b.text(path.Dir(file)+"/"+serverCert) == nil && slices.Contains([]string{"tls.cert", "tls.key", "admin.cert", "admin.key"}, f.Key) {
 			v.note(file, "waiting for the certificate from your CA: %s", text)
 			continue
 		}
-		if key := handedOver[f.Key]; key != "" && v.b.File(path.Dir(file)+"/"+key) == nil {
+		if key := handedOver[f.Key]; key != "" && v.b.text(path.Dir(file)+"/"+key) == nil {
 			continue // the check of the certificates reports the missing key
 		}
 		v.fault(file, "%s", text)
@@ -211,7 +212,7 @@ func (v *verifier) secrets() {
 	first := ""
 	for i := range v.spec.Nodes {
 		id := v.spec.Nodes[i].ID
-		t, c := v.b.File(nodeDir(id)+"/tokens"), v.b.File(nodeDir(id)+"/admin-credentials")
+		t, c := v.b.text(nodeDir(id)+"/tokens"), v.b.text(nodeDir(id)+"/admin-credentials")
 		if first == "" {
 			first, tokens, credentials = id, t, c
 		}
@@ -236,9 +237,9 @@ func (v *verifier) secrets() {
 	n := 0
 	for _, name := range v.b.below("clients") {
 		file := clientDir(name) + "/token"
-		if token := v.b.File(file); token != nil {
+		if token := v.b.text(file); token != nil {
 			n++
-			if !known[strings.TrimSpace(string(token))] {
+			if !known[input.Trim(string(token))] {
 				v.fault(file, "unknown token: the nodes have another one")
 			}
 		}
@@ -256,9 +257,9 @@ func (v *verifier) secrets() {
 		names = append(names, adminDir(name)+"/admin-token")
 	}
 	for _, name := range names {
-		if token := v.b.File(name); token != nil {
+		if token := v.b.text(name); token != nil {
 			n++
-			if !hashes[hashOf(strings.TrimSpace(string(token)))] {
+			if !hashes[hashOf(input.Trim(string(token)))] {
 				v.fault(name, "unknown token: the nodes have another one")
 			}
 		}

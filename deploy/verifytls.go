@@ -22,7 +22,7 @@ func (v *verifier) certificates() {
 	both := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	n := 0
 	verify := func(file, key string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
-		if v.b.File(file) != nil {
+		if v.b.text(file) != nil {
 			n++
 			v.certificate(file, key, roots, uri, usages, hosts)
 		}
@@ -30,7 +30,7 @@ func (v *verifier) certificates() {
 	for i := range v.spec.Nodes {
 		node := &v.spec.Nodes[i]
 		dir := nodeDir(node.ID) + "/"
-		if v.b.File(dir+nodeCert) == nil {
+		if v.b.text(dir+nodeCert) == nil {
 			v.fault(dir+nodeCert, "missing: the node can't connect to the others")
 		}
 		verify(dir+nodeCert, dir+nodeKey, cluster, link.NodeURI+node.ID, both, nil)
@@ -60,7 +60,7 @@ func (v *verifier) certificates() {
 func (v *verifier) trusted(name string) *x509.CertPool {
 	pool := x509.NewCertPool()
 	for _, suffix := range []string{"", "-next", "-old"} {
-		data := v.b.File(caFile(name, suffix))
+		data := v.b.text(caFile(name, suffix))
 		if data == nil {
 			if suffix == "" {
 				v.fault(caFile(name, ""), "missing: certificates can't be checked without it")
@@ -78,7 +78,7 @@ func (v *verifier) trusted(name string) *x509.CertPool {
 		}
 		pool.AddCert(certs[0])
 	}
-	if v.b.File(caFile(name, "-key")) != nil {
+	if v.b.text(caFile(name, "-key")) != nil {
 		v.note(caFile(name, "-key"), "CA key in the bundle: move it to offline storage")
 	}
 	return pool
@@ -97,16 +97,16 @@ func (v *verifier) times(file string, cert *x509.Certificate) {
 
 // certificate checks one certificate.
 func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
-	certs, err := parseCertificates(v.b.File(file))
+	certs, err := parseCertificates(v.b.text(file))
 	if err != nil {
 		v.fault(file, "%v", err)
 		return
 	}
 	cert := certs[0]
 	v.times(file, cert)
-	if key := v.b.File(keyFile); key == nil {
+	if key := v.b.text(keyFile); key == nil {
 		v.note(keyFile, "not in the bundle: it was moved, or created elsewhere")
-	} else if _, err := tls.X509KeyPair(v.b.File(file), key); err != nil {
+	} else if _, err := tls.X509KeyPair(v.b.text(file), key); err != nil {
 		v.fault(keyFile, "doesn't match %s: %v", file, err)
 	}
 	identity := ""
@@ -175,7 +175,7 @@ func (v *verifier) handshakes() {
 		if server, err := c.AdminTLS(); err == nil && server != nil {
 			server.Time = func() time.Time { return v.Now }
 			for _, name := range v.b.below("admins") {
-				if ca := v.b.File(adminDir(name) + "/ca.pem"); ca != nil {
+				if ca := v.b.text(adminDir(name) + "/ca.pem"); ca != nil {
 					check(dir+adminCert, "console user "+name, server, v.client(node.host(), ca, nil), true)
 				}
 			}
@@ -191,7 +191,7 @@ type handshakeCheck = func(file, what string, server, client *tls.Config, wanted
 func (v *verifier) clientHandshakes(node *Node, server *tls.Config, check handshakeCheck) {
 	file := nodeDir(node.ID) + "/" + serverCert
 	for _, name := range v.b.below("clients") {
-		ca := v.b.File(clientDir(name) + "/ca.pem")
+		ca := v.b.text(clientDir(name) + "/ca.pem")
 		if ca == nil {
 			continue
 		}
@@ -215,7 +215,7 @@ func (v *verifier) peerHandshakes(node *Node, check handshakeCheck) {
 	if own == nil {
 		return
 	}
-	pool := poolOf(v.b.File(dir + clusterCAs))
+	pool := poolOf(v.b.text(dir + clusterCAs))
 	server := &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*own}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: pool,
 		Time: func() time.Time { return v.Now },
@@ -234,12 +234,12 @@ func (v *verifier) peerHandshakes(node *Node, check handshakeCheck) {
 	for i := range v.spec.Nodes {
 		other := nodeDir(v.spec.Nodes[i].ID) + "/"
 		if cert := v.pair(other+nodeCert, other+nodeKey); cert != nil && v.spec.Nodes[i].ID != node.ID {
-			check(dir+nodeCert, "node "+v.spec.Nodes[i].ID, server, peer(cert, v.b.File(other+clusterCAs)), true)
+			check(dir+nodeCert, "node "+v.spec.Nodes[i].ID, server, peer(cert, v.b.text(other+clusterCAs)), true)
 		}
 	}
 	for _, name := range v.b.below("clients") {
 		if cert := v.pair(clientDir(name)+"/client.pem", clientDir(name)+"/client-key.pem"); cert != nil {
-			check(dir+nodeCert, "client "+name+" as a node", server, peer(cert, v.b.File(dir+clusterCAs)), false)
+			check(dir+nodeCert, "client "+name+" as a node", server, peer(cert, v.b.text(dir+clusterCAs)), false)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func (v *verifier) peerHandshakes(node *Node, check handshakeCheck) {
 // pair returns a certificate with its key, or nil if one is missing or invalid. Other checks
 // report that.
 func (v *verifier) pair(cert, key string) *tls.Certificate {
-	pair, err := tls.X509KeyPair(v.b.File(cert), v.b.File(key))
+	pair, err := tls.X509KeyPair(v.b.text(cert), v.b.text(key))
 	if err != nil {
 		return nil
 	}

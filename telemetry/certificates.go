@@ -1,10 +1,10 @@
 package telemetry
 
 import (
-	"crypto/tls"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -20,7 +20,7 @@ func Certificates(c config.Config) []metrics.Certificate {
 		if one.cert == "" {
 			continue
 		}
-		if pair, err := tls.LoadX509KeyPair(one.cert, one.key); err == nil {
+		if pair, err := input.ReadKeyPair(one.cert, one.key); err == nil {
 			list = append(list, metrics.Certificate{Use: one.use, NotBefore: pair.Leaf.NotBefore, NotAfter: pair.Leaf.NotAfter})
 		}
 	}

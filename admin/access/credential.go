@@ -9,14 +9,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Limits of a credentials file.
@@ -80,12 +80,7 @@ type credentialForm struct {
 
 // ReadFile reads a credentials file. Its errors name the invalid credential.
 func ReadFile(name string) ([]Credential, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	data, err := input.ReadBytes(name, maxFile)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +95,10 @@ func ReadFile(name string) ([]Credential, error) {
 func Parse(data []byte) ([]Credential, error) {
 	if len(data) > maxFile {
 		return nil, fmt.Errorf("file is too large: the limit is %d bytes", maxFile)
+	}
+	data, err := input.Decode(data)
+	if err != nil {
+		return nil, err
 	}
 	var file fileForm
 	d := toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields()

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -12,12 +13,22 @@ import (
 // UpdateTime is the longest time for the transfer of an update. It suits a connection with 2 Mbit/s.
 const UpdateTime = 10 * time.Minute
 
+// MaxUpdate is the size of the largest update in bytes. A slot of the appliance is smaller.
+const MaxUpdate = 512 << 20
+
 // installUpdate passes an update to the appliance, which installs it and restarts.
 func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
 	of := &action{Reason: r.URL.Query().Get("reason")}
 	if err := checkReason(of.Reason); err != nil {
 		return err
 	}
+	if r.ContentLength > MaxUpdate {
+		return &answer.Problem{
+			Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,
+			Message: fmt.Sprintf("update is too large: the limit is %d bytes", MaxUpdate), Hint: "Nothing was changed. Check the name of the file.",
+		}
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, MaxUpdate)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, r.Body) }()
 	if a.Update == nil {

@@ -57,9 +57,9 @@ Exit codes:
 		},
 	}
 	fs := cmd.Flags()
-	fs.DurationVar(&times.wait, "wait", defaultWait, "longest wait for the lock, up to 255s")
+	durationVar(fs, &times.wait, "wait", defaultWait, "longest wait for the lock, up to 255s")
 	fs.BoolVar(&try, "try", false, "don't wait if the lock is held; same as --wait 0s")
-	fs.DurationVar(&times.lease, "lease", client.DefaultLease, "time until the lock expires unless it is renewed, 1s to 250s")
+	durationVar(fs, &times.lease, "lease", client.DefaultLease, "time until the lock expires unless it is renewed, 1s to 250s")
 	notBoth(cmd, "try", "wait")
 	jsonFlag(cmd, &asJSON)
 	flags.add(cmd)

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -16,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // credentialFlags are the flags of all admin credential commands.
@@ -105,13 +104,7 @@ func parseExpiry(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	d, err := time.ParseDuration(text)
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		var n int
-		if n, err = strconv.Atoi(days); err == nil && n <= int(maxExpiry/(24*time.Hour)) {
-			d = time.Duration(n) * 24 * time.Hour
-		}
-	}
+	d, err := input.Duration(text)
 	if err != nil || d <= 0 || d > maxExpiry {
 		return time.Time{}, fmt.Errorf("invalid --expires %q: use a duration such as 90d or 12h", text)
 	}

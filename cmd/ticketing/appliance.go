@@ -4,12 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 func newAppliance(p *program) *cobra.Command {
@@ -36,7 +36,7 @@ are healthy. So you can send the update to all nodes of a cluster at once.`,
 		if err := c.KeepNamedServer(); err != nil {
 			return usageFault(cmd, err)
 		}
-		data, err := os.ReadFile(c.args[0])
+		data, err := input.ReadBytes(c.args[0], api.MaxUpdate)
 		if err != nil {
 			return &fault{exitError, err, advice{"Nothing was updated.", "Check the name of the file."}}
 		}

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 func newAudit(p *program) *cobra.Command {
@@ -35,7 +38,13 @@ lines and the last hash with the output of an earlier check.
 				return &fault{exitError, err, advice{"Nothing was checked.", "Check the file name and the permissions."}}
 			}
 			defer file.Close()
-			report, err := audit.Verify(file)
+			log := bufio.NewReader(file)
+			start, _ := log.Peek(log.Size()) // Verify reports errors
+			if text, err := input.Decode(start); err != nil || !bytes.Equal(text, start) {
+				return &fault{exitError, fmt.Errorf("%s: not as the server writes it: the file has CRLF, a byte order mark or another encoding than UTF-8", args[0]),
+					advice{"Nothing was checked, because the check covers every byte.", "Copy the log again in binary mode, without an editor or PowerShell's >."}}
+			}
+			report, err := audit.Verify(log)
 			if err != nil {
 				return &fault{exitError, fmt.Errorf("%s: %w", args[0], err),
 					advice{fmt.Sprintf("Valid lines before it: %d.", report.Lines), "Compare the file with a copy kept elsewhere, and find out who can write to it."}}

@@ -44,9 +44,7 @@ Warnings do not change it.`,
 // check checks a configuration and prints the result as text.
 func check(p *program, sources config.Sources) error {
 	cfg, warnings, err := loadWhole(sources)
-	for _, w := range warnings {
-		fmt.Fprintln(p.stderr, "warning:", printable(w.String()))
-	}
+	printWarnings(p.stderr, warnings)
 	if err != nil {
 		return configFault(err, advice{"A server cannot start with this file.", "Correct the errors listed above."})
 	}
@@ -114,6 +112,9 @@ type noteJSON struct {
 
 func checkJSON(p *program, sources config.Sources) error {
 	_, warnings, err := loadWhole(sources)
+	if sources.Env != nil {
+		warnings = append(p.unknownEnv(), warnings...)
+	}
 	var faults config.Faults
 	if err != nil && !errors.As(err, &faults) {
 		return err

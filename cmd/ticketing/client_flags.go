@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const defaultWait = 5 * time.Second
@@ -82,11 +83,11 @@ func (f *clientFlags) config(p *program) (client.Config, error) {
 	case f.tokenFile != "":
 		cfg.TokenFile = f.tokenFile
 	case f.token != "":
-		cfg.Token = f.token
+		cfg.Token = input.Trim(f.token)
 	case p.getenv("TICKETING_TOKEN_FILE") != "":
-		cfg.TokenFile = p.getenv("TICKETING_TOKEN_FILE")
+		cfg.TokenFile = input.Path(p.getenv("TICKETING_TOKEN_FILE"))
 	default:
-		cfg.Token = p.getenv(tokenEnv)
+		cfg.Token = input.Trim(p.getenv(tokenEnv))
 	}
 	switch {
 	case f.skipVerify:
@@ -96,7 +97,7 @@ func (f *clientFlags) config(p *program) (client.Config, error) {
 	case f.tls:
 		cfg.TLS.Mode = client.TLSSystem
 	case p.getenv("TICKETING_CA") != "":
-		cfg.TLS.Mode, cfg.TLS.CAFile = client.TLSCA, p.getenv("TICKETING_CA")
+		cfg.TLS.Mode, cfg.TLS.CAFile = client.TLSCA, input.Path(p.getenv("TICKETING_CA"))
 	}
 	if f.cert != "" || f.key != "" {
 		if f.cert == "" || f.key == "" {
@@ -128,7 +129,7 @@ func wholeSeconds(d time.Duration) time.Duration {
 
 // parseToken parses a fencing token from the command line.
 func parseToken(s string) (uint64, error) {
-	token, err := strconv.ParseUint(s, 10, 64)
+	token, err := strconv.ParseUint(input.Trim(s), 10, 64)
 	if err != nil || token == 0 {
 		return 0, fmt.Errorf("invalid TOKEN %q: use the number that acquire printed", s)
 	}

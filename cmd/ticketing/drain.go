@@ -27,7 +27,7 @@ A server that keeps its locks in memory is not drained then, because a restart w
 		Args: exactArgs(),
 	}
 	cmd.Flags().BoolVar(&turn.on, "in-turn", false, "wait until no other member is down or restarts")
-	cmd.Flags().DurationVar(&turn.timeout, "timeout", turn.timeout, "with --in-turn: longest time to wait")
+	durationVar(cmd.Flags(), &turn.timeout, "timeout", turn.timeout, "with --in-turn: longest time to wait")
 	return changeCommand(p, cmd, change{
 		action: "drain",
 		fields: func([]string) (fields, error) {

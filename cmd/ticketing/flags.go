@@ -3,9 +3,12 @@ package main
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // textFlag is a string flag. The help shows kind as a placeholder for the value: "--ca FILE".
@@ -18,7 +21,13 @@ type textFlag struct {
 func (t textFlag) String() string { return *t.to }
 
 // Set sets the value.
-func (t textFlag) Set(s string) error { *t.to = s; return nil }
+func (t textFlag) Set(s string) error {
+	if t.kind == "FILE" || t.kind == "DIR" {
+		s = input.Path(s)
+	}
+	*t.to = s
+	return nil
+}
 
 // Type returns the placeholder for the help.
 func (t textFlag) Type() string { return t.kind }
@@ -26,6 +35,32 @@ func (t textFlag) Type() string { return t.kind }
 // textVar adds a textFlag. Its default is the current value of *to.
 func textVar(fs *pflag.FlagSet, to *string, name, kind, usage string) {
 	fs.Var(textFlag{to, kind}, name, usage)
+}
+
+// durationFlag is a flag for a duration such as 30s, "1 min" or 1d.
+type durationFlag struct{ to *time.Duration }
+
+// String returns the value. The help shows no default for "0".
+func (f durationFlag) String() string {
+	if *f.to == 0 {
+		return "0"
+	}
+	return f.to.String()
+}
+
+// Set parses the value.
+func (f durationFlag) Set(s string) (err error) {
+	*f.to, err = input.Duration(s)
+	return err
+}
+
+// Type returns the placeholder for the help.
+func (durationFlag) Type() string { return "duration" }
+
+// durationVar adds a durationFlag with a default value.
+func durationVar(fs *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
+	*to = value
+	fs.Var(durationFlag{to}, name, usage)
 }
 
 // listFlag is a string flag that can be repeated.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 func newGenerate(p *program) *cobra.Command {
@@ -68,12 +68,7 @@ func generateFault(what string, err error) error {
 
 // readSpec reads a cluster.toml file.
 func readSpec(name string) (deploy.Spec, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return deploy.Spec{}, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, deploy.MaxSpec+1))
+	data, err := input.ReadBytes(name, deploy.MaxSpec)
 	if err != nil {
 		return deploy.Spec{}, err
 	}

@@ -46,7 +46,7 @@ restarted.`,
 		Args: optionalArg("KEY"),
 	}
 	fs := cmd.Flags()
-	fs.DurationVar(&since, "since", time.Hour, "how far to look back, at most 24h")
+	durationVar(fs, &since, "since", time.Hour, "how far to look back, at most 24h")
 	textVar(fs, &client, "client", "NAME", "only this client: its name, or its address without the port")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		query := url.Values{}

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // problemExits maps the error codes of the API to exit codes. All others are exitError.
@@ -66,6 +67,9 @@ func (r *remote) unauthenticated(f *fault) {
 	if r.Header.Get("Authorization") != "" {
 		f.err = errors.New("credential not accepted by this server")
 		f.todo = `It may be for another server, expired or removed. On the server, see "ticketing admin credential list".`
+		if hint := input.TokenHint(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")); hint != "" {
+			f.todo = "Check the credential: " + hint + "."
+		}
 	}
 }
 

@@ -7,13 +7,13 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -22,10 +22,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
-
-// maxCredential is the largest size in bytes of a file with an admin credential.
-const maxCredential = 4 << 10
 
 // installedConfig is the path where a bundle's install.sh installs the configuration file.
 const installedConfig = "/etc/ticketing/ticketing.toml"
@@ -172,7 +170,7 @@ func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
 
 // connectURL returns a client for the admin server at a URL.
 func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*remote, error) {
-	base, err := url.Parse(text)
+	base, err := url.Parse(input.Trim(text))
 	if err != nil || base.Scheme != "http" && base.Scheme != "https" || base.Host == "" || strings.Trim(base.Path, "/") != "" {
 		return nil, usageFault(cmd, fmt.Errorf("invalid --admin %q: use a URL such as https://locks.example.com:5280", text))
 	}
@@ -188,7 +186,7 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 	}
 	transport := &http.Transport{DisableKeepAlives: true}
 	if f.ca != "" {
-		pem, err := os.ReadFile(f.ca)
+		pem, err := input.ReadPEM(f.ca)
 		pool := x509.NewCertPool()
 		if err == nil && !pool.AppendCertsFromPEM(pem) {
 			err = fmt.Errorf("no PEM certificate in file: %s", f.ca)
@@ -204,18 +202,15 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 
 // authorize adds the credential from the flags or the environment, if there is one, to all requests.
 func (f *remoteFlags) authorize(p *program, r *remote) error {
-	credential := p.getenv(credentialEnv)
+	credential := input.Trim(p.getenv(credentialEnv))
 	if name := cmp.Or(f.credential, p.getenv("TICKETING_ADMIN_CREDENTIAL_FILE")); name != "" {
-		file, err := os.Open(name)
-		if err != nil {
+		var err error
+		if credential, err = input.ReadToken(input.Path(name)); err != nil {
 			return &fault{exitError, err, advice{"No request was sent.", "Check --credential-file and the permissions of the file."}}
 		}
-		defer file.Close()
-		text, err := io.ReadAll(io.LimitReader(file, maxCredential))
-		if err != nil {
-			return &fault{exitError, err, advice{"No request was sent.", "The file must contain only the credential, on one line."}}
-		}
-		credential = strings.TrimSpace(string(text))
+	}
+	if strings.ContainsFunc(credential, unicode.IsControl) { // HTTP can't send it
+		return &fault{exitError, fmt.Errorf("invalid admin credential: %s", input.TokenHint(credential)), advice{"No request was sent.", "Use only the credential, on one line."}}
 	}
 	if credential != "" {
 		r.Header = http.Header{"Authorization": {"Bearer " + credential}}

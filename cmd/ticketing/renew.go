@@ -57,7 +57,7 @@ Exit codes:
 			return printText(p.stdout, "renewed %q for %s", key, lease)
 		},
 	}
-	cmd.Flags().DurationVar(&lease, "lease", client.DefaultLease, "minimum time until the lock expires, 1s to 250s")
+	durationVar(cmd.Flags(), &lease, "lease", client.DefaultLease, "minimum time until the lock expires, 1s to 250s")
 	jsonFlag(cmd, &asJSON)
 	flags.add(cmd)
 	return cmd

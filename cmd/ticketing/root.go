@@ -101,6 +101,7 @@ token that is greater than all earlier ones.`,
 		DisableSuggestions:         true, // execute adds them to its own message
 		SuggestionsMinimumDistance: 2,
 	}
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { p.warnUnknownEnv(cmd) }
 	root.SetIn(p.stdin)
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const (
@@ -36,12 +37,12 @@ type runFlags struct {
 func (f *runFlags) add(cmd *cobra.Command) {
 	f.wait = waitForever
 	fs := cmd.Flags()
-	fs.DurationVar(&f.lease, "lease", client.DefaultHoldLease, "time until another client can take over if this machine fails, 1s to 250s")
+	durationVar(fs, &f.lease, "lease", client.DefaultHoldLease, "time until another client can take over if this machine fails, 1s to 250s")
 	fs.Var(waitFlag{&f.wait}, "wait", "longest wait for the lock, or \"forever\"")
 	fs.BoolVar(&f.try, "try", false, "don't wait if the lock is held")
-	fs.DurationVar(&f.cooldown, "cooldown", 0, "keep the lock for this time after a success, up to 250s; requires --try or a short --wait")
-	fs.DurationVar(&f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
-	fs.DurationVar(&f.killAfter, "kill-after", defaultKillAfter, "time between TERM and KILL when the command is stopped")
+	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the lock for this time after a success, up to 250s; requires --try or a short --wait")
+	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
+	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time between TERM and KILL when the command is stopped")
 	notBoth(cmd, "try", "wait")
 	f.client.add(cmd)
 }
@@ -84,7 +85,7 @@ func (w waitFlag) Set(s string) error {
 		*w.to = waitForever
 		return nil
 	}
-	d, err := time.ParseDuration(s)
+	d, err := input.Duration(s)
 	if err != nil || d < 0 {
 		return fmt.Errorf(`use a duration such as 30s or 10m, or "forever"`)
 	}

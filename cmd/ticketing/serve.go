@@ -67,7 +67,7 @@ Signals:
 		Args:              exactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return serve(cmd.Context(), p.stdout, p.stderr, config.Sources{
+			return serve(cmd.Context(), p.stdout, p.stderr, p.unknownEnv(), config.Sources{
 				File:  file,
 				Env:   p.lookupEnv,
 				Flags: givenFlags(cmd.Flags()),
@@ -103,7 +103,7 @@ func givenFlags(fs *pflag.FlagSet) map[string]string {
 }
 
 // serve runs a server until it receives TERM or INT, or until it fails.
-func serve(ctx context.Context, stdout, stderr io.Writer, sources config.Sources) error {
+func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warnings, sources config.Sources) error {
 	received := make(chan os.Signal, signalQueue)
 	// There is no signal.Stop: while the process exits, a second signal would otherwise kill it and
 	// change the exit code.
@@ -112,12 +112,13 @@ func serve(ctx context.Context, stdout, stderr io.Writer, sources config.Sources
 
 	cfg, warnings, err := config.Load(sources)
 	if err != nil {
+		printWarnings(stderr, unknownEnv)
 		return configFault(err, advice{"The server was not started.", "Correct the errors listed above."})
 	}
 	var level slog.LevelVar
 	level.Set(cfg.LogLevel)
 	log := logs.New(stderr, cfg.LogFormat, &level)
-	logWarnings(log, warnings)
+	logWarnings(log, append(unknownEnv, warnings...))
 	v := thisVersion()
 	server, err := instance.Start(ctx, instance.Config{
 		Node: cfg, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),

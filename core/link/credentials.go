@@ -5,8 +5,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Files names the PEM files for TLS: a certificate with its chain, its private key, and the CA of
@@ -178,12 +179,6 @@ func readFile(name string) ([]byte, error) {
 	if name == "" {
 		return nil, errors.New("no file set; certificate, key and CA are all required")
 	}
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, err
-	}
-	if info.Size() > maxFile {
-		return nil, fmt.Errorf("%s is too large: %d bytes, the limit is %d", name, info.Size(), maxFile)
-	}
-	return os.ReadFile(name)
+	text, err := input.ReadText(name, maxFile)
+	return input.CleanPEM(text), err
 }

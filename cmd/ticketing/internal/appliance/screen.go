@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Status is what the screen shows. Empty fields are left out.
@@ -77,7 +78,7 @@ func Addresses() ([]string, error) {
 
 // Fingerprint returns the SHA-256 fingerprint of the first certificate in a PEM file, as browsers show it.
 func Fingerprint(file string) (string, error) {
-	data, err := os.ReadFile(file)
+	data, err := input.ReadPEM(file)
 	if err != nil {
 		return "", err
 	}

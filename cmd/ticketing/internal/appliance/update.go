@@ -19,7 +19,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // An update is a tar archive of these files, in this order. The manifest has the version and the hashes of the
@@ -34,7 +36,6 @@ const (
 const (
 	maxManifest = 4 << 10
 	maxKernel   = 128 << 20
-	maxUpdate   = 512 << 20 // bytes; a slot for the root file system is smaller
 )
 
 // errInvalid means that a file is damaged, or not signed with the key of this appliance.
@@ -42,7 +43,7 @@ var errInvalid = errors.New("invalid update")
 
 // publicKey reads the key that must have signed updates.
 func publicKey(file string) (ed25519.PublicKey, error) {
-	data, err := os.ReadFile(file)
+	data, err := input.ReadPEM(file)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +176,7 @@ func checkNewer(version, current string) error {
 // versions that are not newer than the current one.
 func receive(from io.Reader, key ed25519.PublicKey, dir, current string) error {
 	return durable.Replace(filepath.Join(dir, updateName), func(file *os.File) error {
-		all := io.TeeReader(io.LimitReader(from, maxUpdate), file)
+		all := io.TeeReader(io.LimitReader(from, api.MaxUpdate), file)
 		return readUpdate(all, key, func(m manifest) error { return checkNewer(m.version, current) }, io.Discard, io.Discard)
 	})
 }

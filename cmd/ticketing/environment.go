@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+const envPrefix = "TICKETING_"
+
+// foreignEnv matches NAME=VALUE of the variables with the prefix that are meant for others.
+var foreignEnv = regexp.MustCompile(`^TICKETING_(` +
+	// Kubernetes sets these for each service whose name starts with "ticketing".
+	`(\w+_)?(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)` +
+	// A bundle's compose.yaml and the project's tests read these.
+	`|UID=|GID=|TEST_)`)
+
+// knownEnv returns the variables that any command reads or sets. Commands often share an environment.
+func knownEnv() (names []string) {
+	for _, k := range config.Keys() {
+		names = append(names, k.Env)
+	}
+	for _, v := range slices.Concat(clientEnv, adminEnv, jobEnv) {
+		names = append(names, v.name)
+	}
+	return names
+}
+
+// unknownEnv returns a warning for each variable that has the prefix but no effect. It shows no
+// values, because they may be secrets.
+func (p *program) unknownEnv() (warnings config.Warnings) {
+	known := knownEnv()
+	for _, entry := range p.env {
+		name, value, _ := strings.Cut(entry, "=")
+		meant := strings.ToUpper(input.Trim(name))
+		if !strings.HasPrefix(meant, envPrefix) || value == "" || slices.Contains(known, name) || foreignEnv.MatchString(entry) {
+			continue
+		}
+		nearest := slices.MinFunc(known, func(a, b string) int { return editDistance(meant, a) - editDistance(meant, b) })
+		warnings = append(warnings, config.Note{Source: "environment " + name, Text: "unknown variable is ignored; the nearest name is " + nearest})
+	}
+	return warnings
+}
+
+// warnUnknownEnv prints unknownEnv before a command runs.
+func (p *program) warnUnknownEnv(cmd *cobra.Command) {
+	switch cmd.Name() {
+	case "serve": // logs them in the configured format
+	case job.GuardCommand, cobra.ShellCompRequestCmd: // not started by a user
+	default:
+		printWarnings(p.stderr, p.unknownEnv())
+	}
+}
+
+func printWarnings(to io.Writer, warnings config.Warnings) {
+	for _, w := range warnings {
+		fmt.Fprintln(to, "warning:", printable(w.String()))
+	}
+}
+
+// editDistance returns how many bytes must be inserted and deleted to turn a into b.
+func editDistance(a, b string) int {
+	common := make([]int, len(b)+1) // longest common subsequence with each prefix of b
+	for i := range len(a) {
+		diagonal := 0
+		for j := range len(b) {
+			if a[i] == b[j] {
+				diagonal++
+			}
+			diagonal, common[j+1] = common[j+1], max(diagonal, common[j], common[j+1])
+		}
+	}
+	return len(a) + len(b) - 2*common[len(b)]
+}

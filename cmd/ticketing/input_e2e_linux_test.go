@@ -1,0 +1,166 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/binary"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/spf13/pflag"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
+)
+
+// savedAs has the ways in which editors and shells change a text.
+var savedAs = map[string]func(string) string{
+	"byte order mark": func(s string) string { return "\ufeff" + s },
+	"spaces":          func(s string) string { return "\r\n " + strings.ReplaceAll(s, "\n", " \r\n\r\n\t") },
+	"PowerShell": func(s string) string {
+		data, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeff"+strings.ReplaceAll(s, "\n", "\r\n"))))
+		return string(data)
+	},
+}
+
+// wantOutput runs a command line, and checks its exit code and a part of its output.
+func wantOutput(t *testing.T, code int, part string, env []string, args ...string) {
+	t.Helper()
+	if r := ticketing(t, env, args...); r.code != code || !strings.Contains(r.stdout+r.stderr, part) {
+		t.Fatalf("%q: want exit code %d and %q, got %v", args, code, part, r)
+	}
+}
+
+// saveAgain changes all files below dir, and returns what they were before.
+func saveAgain(t *testing.T, dir string, change func(string) string) map[string]string {
+	t.Helper()
+	before := map[string]string{}
+	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(name)
+		before[name] = string(data)
+		return errors.Join(err, os.WriteFile(name, []byte(change(string(data))), 0))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return before
+}
+
+func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
+	for name, change := range savedAs {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			wantOutput(t, 0, "", nil, "generate", "init", "--host", "127.0.0.1", "--host", "127.0.0.2", "--host", "127.0.0.3", "--data-dir", "data")
+			wantOutput(t, 0, "", nil, "generate", "render", "cluster.toml")
+			clean := saveAgain(t, ".", change)
+
+			const node, ca = "locks/nodes/a/", "locks/clients/app/ca.pem"
+			wantOutput(t, 0, ": ok", nil, "check-config", node+"ticketing.toml")
+			admin := freePorts(t, 1)[0]
+			s := startServer(t, "--client-tokens-file", node+"tokens", "--tls-cert", node+"tls/server.pem", "--tls-key", node+"tls/server-key.pem",
+				"--admin-listen", admin, "--admin-credentials-file", node+"admin-credentials", "--admin-audit-file", filepath.Join(t.TempDir(), "audit"),
+				"--admin-cert", node+"tls/admin.pem", "--admin-key", node+"tls/admin-key.pem")
+			acquireToken(t, s.env(), "k", "--token-file", "locks/clients/app/token", "--ca", ca)
+			acquireToken(t, s.env("TICKETING_TOKEN="+clean["locks/clients/app/token"], "TICKETING_CA="+ca+"\r"), "k2")
+			locks := []string{"locks", "list", "--admin", "https://" + admin, "--ca", ca, "--credential-file"}
+			eventually(t, "the admin server", func() bool { return ticketing(t, nil, append(locks, "locks/admins/admin/admin-token")...).code == 0 })
+
+			for token, hint := range map[string]string{`"secret"`: "quotes", "app=secret": "name=TOKEN", "# app\nsecret": "several lines", strings.Repeat("x", 5000): "4096 bytes"} {
+				file := writeFile(t, "token", change(token))
+				for _, args := range [][]string{{"acquire", "k", "--ca", ca, "--token-file", file}, append(locks, file)} {
+					if r := ticketing(t, s.env(), args...); r.code == 0 || !strings.Contains(r.stderr, hint) || strings.Contains(r.stderr, "secret") {
+						t.Errorf("%s: want %q, got %v", args[0], hint, r)
+					}
+				}
+			}
+
+			wantOutput(t, 0, "", nil, "generate", "render", "cluster.toml")
+			for file, text := range saveAgain(t, "locks", strings.Clone) {
+				if (strings.Contains(file, "token") || strings.HasSuffix(file, ".pem") || strings.HasSuffix(file, "credentials")) && text != clean[file] {
+					t.Errorf("render did not keep %s", file)
+				}
+			}
+			wantOutput(t, exitError, "byte order mark", nil, "audit", "verify", writeFile(t, "audit", change("{}\n")))
+		})
+	}
+}
+
+func TestAmbiguousSettingsKeepTheirMeaningWithWarning(t *testing.T) {
+	file := writeFile(t, "ticketing.toml", "")
+	for variable, want := range map[string]string{
+		"TICKETING_DATA_DIR=~/locks":                      "~ is not expanded",
+		`TICKETING_DATA_DIR="/locks"`:                     "the quotes count as part of the path",
+		"TICKETING_DATA_DIR=/locks\r":                     " /locks\n",
+		"TICKETING_MAX_WAITERS= 7\r":                      " 7 per key",
+		"TICKETING_CLIENT_TOKENS='0123456789abcdefg'":     "the quotes around it",
+		"TICKETING_CLIENT_TOKENS=app=0123456789abcdefg==": "name=TOKEN",
+	} {
+		wantOutput(t, 0, want, []string{variable}, "check-config", file, "--env")
+	}
+}
+
+func TestUnknownVariables(t *testing.T) {
+	for name, nearest := range map[string]string{
+		"TICKETING_DATADIR": "DATA_DIR", "ticketing_data_dir": "DATA_DIR", "\ufeffTICKETING_DATA_DIR": "DATA_DIR",
+		"TICKETING_ADDRESS": "ADDR", "TICKETING_TOKNE": "TOKEN", "TICKETING_TRACE_SAMPLE": "TRACE_SAMPLE_RATIO",
+	} {
+		wantOutput(t, 0, "the nearest name is TICKETING_"+nearest+"\n", []string{name + "=x"}, "version")
+	}
+	wantOutput(t, 0, "TICKETING_PORT: unknown variable", []string{"TICKETING_PORT=5225"}, "version")
+
+	quiet := []string{
+		"TICKETING_SERVICE_HOST=h", "TICKETING_A_SERVICE_PORT_ADMIN=1", "TICKETING_PORT=tcp://h:1", "TICKETING_ADMIN_PORT_5280_TCP_ADDR=h",
+		"TICKETING_FENCE=1", "TICKETING_UID=1", "TICKETING=program", "TICKETING_EMPTY=",
+	}
+	for _, a := range legacy.Variables {
+		quiet = append(quiet, a.Old+"=x", a.New+"=x")
+	}
+	if warnings := newTestProgram(quiet...).unknownEnv(); warnings != nil {
+		t.Error(warnings)
+	}
+
+	t.Setenv("TICKETING_DATADIR", "secret")
+	if line := startServer(t).log.await("TICKETING_DATA_DIR"); !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
+		t.Errorf("got log line %s", line)
+	}
+}
+
+func TestEveryDurationFlagTakesDaysAndWords(t *testing.T) {
+	for name, cmd := range commands() {
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Value.Type() != "duration" {
+				return
+			}
+			if err := f.Value.Set("1d 1 min"); err != nil || f.Value.String() != "24h1m0s" {
+				t.Errorf("%s --%s: got %s, %v; use durationVar", name, f.Name, f.Value, err)
+			}
+			if err := f.Value.Set("30"); err == nil || !strings.Contains(err.Error(), "30s") {
+				t.Errorf("%s --%s 30: got %v, want an example", name, f.Name, err)
+			}
+		})
+	}
+}
+
+func TestHugeFilesAreRefused(t *testing.T) {
+	file := writeFile(t, "huge", "")
+	if err := os.Truncate(file, 1<<30); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{
+		"acquire k --addr ADDR --token-file FILE", "acquire k --addr ADDR --ca FILE", "acquire k --addr ADDR --tls --cert FILE --key FILE",
+		"status --admin https://ADDR --ca FILE", "status --node ADDR --cert FILE --key FILE --ca FILE", "appliance update FILE --admin https://ADDR",
+		"check-config FILE", "generate render FILE", "admin credential list --file FILE",
+	} {
+		args := strings.Fields(strings.NewReplacer("FILE", file, "ADDR", freePorts(t, 1)[0]).Replace(line))
+		if r := ticketing(t, nil, args...); r.code == 0 || !strings.Contains(r.stderr, "too large: the limit is") {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+}
