@@ -81,7 +81,7 @@ type snapshotJSON struct {
 // describeSnapshot decodes a snapshot completely and returns its properties. It fails if the snapshot is
 // damaged.
 func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
-	m, err := lock.Read(bytes.NewReader(data))
+	m, err := lock.ReadBackup(bytes.NewReader(data))
 	if err != nil {
 		return snapshotJSON{}, err
 	}

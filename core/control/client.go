@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -66,6 +67,10 @@ func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Statu
 		return st, fmt.Errorf("status request failed: %s", res.Status)
 	}
 	if err := json.NewDecoder(io.LimitReader(res.Body, maxResponse)).Decode(&st); err != nil {
+		// Only release 98929e1 sends this number as a string.
+		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field == "next_token" && e.Value == "string" {
+			return replica.Status{}, replica.ErrTooOld
+		}
 		return st, fmt.Errorf("invalid status: %w", err)
 	}
 	return st, nil

@@ -49,7 +49,7 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 // It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if the cluster has ever
 // granted a lock, and ErrNotLeader if this node does not serve.
 func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive bool) error {
-	file, err := lock.Read(io.LimitReader(from, MaxSnapshot))
+	file, err := lock.ReadBackup(from)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}

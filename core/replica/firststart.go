@@ -82,6 +82,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		case errors.Is(err, ErrEmptied), errors.Is(err, ErrRemoved):
 			return err
 		case step == stepPrepare:
+			if err := r.inheritDiscarded(answers); err != nil {
+				return err
+			}
 			if err := r.prepare(); err != nil {
 				return err
 			}
@@ -179,6 +182,9 @@ func (r *Replica) decide(answers []answer) (step, error) {
 	case !prepared && started > 0:
 		return stepWait, errors.New("a majority of the members must report whether this node is a voter")
 	case !prepared:
+		if err := r.checkCanRecover(answers); err != nil {
+			return stepWait, err
+		}
 		return stepPrepare, nil
 	case unprepared > 0:
 		return stepWait, errors.New("the other members are not prepared yet")

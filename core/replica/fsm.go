@@ -18,6 +18,7 @@ type fsm struct {
 	observer Observer
 	broken   func(error) // called if this node can't apply an entry or a snapshot
 	changed  func()      // called when a member's addresses may have changed
+	hints    *hints
 
 	mu          sync.RWMutex
 	machine     *lock.Machine
@@ -28,7 +29,7 @@ type fsm struct {
 }
 
 func newFSM(o Observer, broken func(error), changed func()) *fsm {
-	return &fsm{observer: o, broken: broken, changed: changed, machine: lock.New()}
+	return &fsm{observer: o, broken: broken, changed: changed, hints: new(hints), machine: lock.New()}
 }
 
 // Apply applies one entry. It returns a *lock.Outcome, or an error if this node can't
@@ -67,6 +68,10 @@ func (f *fsm) apply(l *raft.Log) any {
 	out := new(lock.Outcome) // not reused: the service reads it while the next entry is applied
 	start := time.Now()
 	f.machine.Apply(&f.entry, out)
+	if f.failed = f.hints.record(f.machine); f.failed != nil {
+		f.broken(f.failed)
+		return f.failed
+	}
 	out.Index, out.Term = l.Index, l.Term
 	f.checkpoints.add(Checkpoint{l.Index, f.machine.Hash()})
 	if f.observer != nil {

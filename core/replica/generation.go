@@ -112,6 +112,10 @@ func (g *generation) open() error {
 		return err
 	}
 	g.stores = stores
+	if err := stores.convertLegacy(); err != nil {
+		return err
+	}
+	r.hints.watch(stores)
 	log := &logStore{LogStore: stores.Log, dir: logDir(r.opts.DataDir), onError: g.fail, observer: r.opts.Observer}
 	stable := stableStore{stores.Stable, g.fail}
 	if err := g.firstStart(log, stable); err != nil {
@@ -134,6 +138,7 @@ func (g *generation) open() error {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
 	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
+	g.fsm.hints = &r.hints
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify

@@ -163,7 +163,7 @@ func (g *generation) barrier() error {
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
-	e := g.epochEntry(g.initialLevel()...)
+	e := g.epochEntry(append(g.initialLevel(), g.r.recoverDiscarded()...)...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

@@ -25,6 +25,7 @@ type Replica struct {
 	serving   atomic.Bool
 	fsm       atomic.Pointer[fsm] // of the current or the last generation; nil before the first
 	lock      *os.File            // locks the data directory; nil with Options.Stores
+	hints     hints
 
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
@@ -89,6 +90,9 @@ func New(o Options) (*Replica, error) {
 			return nil, errors.Join(err, r.unlock())
 		}
 	}
+	if o.Link != nil {
+		o.Link.CheckVersion1(r.checkRelease)
+	}
 	return r, nil
 }
 
@@ -106,6 +110,9 @@ func (r *Replica) openDataDir() error {
 	file, err := lockDir(dir)
 	if err != nil {
 		return err
+	}
+	if err := r.hints.load(dir); err != nil {
+		return errors.Join(err, file.Close())
 	}
 	r.lock = file
 	if r.opts.Notes == nil {

@@ -56,6 +56,7 @@ type Status struct {
 	Diverged      bool        `json:"diverged,omitempty"`      // it is out of service because of its state
 	Configuration string      `json:"configuration,omitempty"` // digest of raft's newest one, while raft runs
 	Survivor      *Survivor   `json:"survivor,omitempty"`
+	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
 }
 
 // Status returns the node's status. It doesn't contact other nodes.
@@ -68,6 +69,7 @@ func (r *Replica) Status() Status {
 	}
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
+	st.Skipped = r.hints.granted.value.Load()
 	if f := r.fsm.Load(); f != nil {
 		*st.State = f.checkpoint()
 	}

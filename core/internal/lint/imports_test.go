@@ -24,7 +24,7 @@ var layers = map[string][]string{
 	"telemetry":        {"core", "telemetry"},
 	"deploy":           {"core/config", "core/link", "core/loopback", "core/wire", "dashboards"},
 	"deploy/packaging": {"deploy"},
-	"deploy/appliance": {"deploy"},
+	"deploy/appliance": {"deploy", "core/lock"},
 	"web":              {},
 	"dashboards":       {},
 	"client":           {"client", "core/wire"},

@@ -1,0 +1,139 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/durable"
+)
+
+// Two files in the data directory have one decimal number each, for scripts that can't read the log.
+const (
+	// levelFile has the feature level that a program needs to open the directory. It rises before the
+	// first entry or snapshot of that level is stored.
+	levelFile = ".level"
+	// grantedFile exists before the first grant is acknowledged, and has the number of skipped tokens.
+	// Whatever discards the locks keeps it: see discarded.go.
+	grantedFile = ".granted"
+)
+
+// hint is a file with a number that only rises. Without a path, it stores nothing and never has a number.
+type hint struct {
+	path    string
+	writing sync.Mutex
+	value   atomic.Pointer[uint64] // nil if there is no file
+}
+
+// load reads the file. One without a valid number counts as unknown.
+func (h *hint) load(dir, name string, unknown uint64) error {
+	h.path = filepath.Join(dir, name)
+	data, err := os.ReadFile(h.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	text, whole := strings.CutSuffix(string(data), "\n")
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil || !whole {
+		n = unknown
+	}
+	h.value.Store(&n)
+	return nil
+}
+
+// raise returns when the file has at least n, also after a crash.
+func (h *hint) raise(n uint64) error {
+	h.writing.Lock()
+	defer h.writing.Unlock()
+	if old := h.value.Load(); h.path == "" || old != nil && *old >= n {
+		return nil
+	}
+	if err := durable.WriteFile(h.path, fmt.Appendln(nil, n)); err != nil {
+		return fmt.Errorf("write %s: %w", h.path, err)
+	}
+	h.value.Store(new(n))
+	return nil
+}
+
+// hints are the files of a data directory.
+type hints struct{ level, granted hint }
+
+func (h *hints) load(dir string) error {
+	return errors.Join(h.level.load(dir, levelFile, lock.Level), h.granted.load(dir, grantedFile, unknownSkipped))
+}
+
+// record updates the files after the machine has changed.
+func (h *hints) record(m *lock.Machine) error {
+	if err := h.level.raise(uint64(m.Level())); err != nil || !m.HasGranted() {
+		return err
+	}
+	return h.granted.raise(m.Skipped())
+}
+
+// watch makes the stores keep levelFile up to date.
+func (h *hints) watch(s *Stores) {
+	s.Log, s.Snapshots = levelLog{s.Log, &h.level}, levelSnapshots{s.Snapshots, &h.level}
+}
+
+// levelLog is a log that keeps levelFile up to date.
+type levelLog struct {
+	raft.LogStore
+	level *hint
+}
+
+func (l levelLog) StoreLogs(logs []*raft.Log) error {
+	for _, log := range logs {
+		if log.Type != raft.LogCommand {
+			continue
+		}
+		if err := l.level.raise(uint64(lock.EntryLevel(log.Data))); err != nil {
+			return err
+		}
+	}
+	return l.LogStore.StoreLogs(logs)
+}
+
+func (l levelLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
+
+func (l levelLog) IsMonotonic() bool { return isMonotonic(l.LogStore) }
+
+// levelSnapshots is a snapshot store that keeps levelFile up to date.
+type levelSnapshots struct {
+	raft.SnapshotStore
+	level *hint
+}
+
+func (s levelSnapshots) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, cIndex uint64, t raft.Transport) (raft.SnapshotSink, error) {
+	sink, err := s.SnapshotStore.Create(version, index, term, c, cIndex, t)
+	if err != nil {
+		return nil, err
+	}
+	return &levelSink{SnapshotSink: sink, level: s.level}, nil
+}
+
+type levelSink struct {
+	raft.SnapshotSink
+	level *hint
+	head  []byte
+}
+
+func (s *levelSink) Write(p []byte) (int, error) {
+	const maxHead = 64
+	s.head = append(s.head, p[:min(len(p), maxHead-len(s.head))]...)
+	if err := s.level.raise(uint64(lock.SnapshotLevel(s.head))); err != nil {
+		return 0, err
+	}
+	return s.SnapshotSink.Write(p)
+}

@@ -1,0 +1,106 @@
+package replica
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// withGranted returns a directory for below, in which one node has nothing but a grantedFile.
+func withGranted(t *testing.T, id string, content []byte) string {
+	dir := t.TempDir()
+	noError(t, os.Mkdir(filepath.Join(dir, id), 0o700))
+	noError(t, os.WriteFile(filepath.Join(dir, id, grantedFile), content, 0o600))
+	return dir
+}
+
+func TestClusterAfterDiscardedLocksStartsWithGraceAndHigherTokens(t *testing.T) {
+	backup := contentOf(t, released.Files(t, released.Second, "backup"), "backup")
+	single := t.TempDir()
+	inMesh(t, 1, singleIn(single), func(t *testing.T, m *mesh) {
+		if _, err := os.Stat(filepath.Join(single, grantedFile)); err == nil {
+			t.Errorf("a server that never had a lock has %s", grantedFile)
+		}
+		noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(backup), true))
+	})
+	for content, skipped := range map[string]uint64{string(contentOf(t, single, grantedFile)): lock.TokenJump, "": unknownSkipped} {
+		dir := withGranted(t, "c", []byte(content))
+		options := func(o *Options) {
+			if below(dir)(o); o.NodeID == "c" { // another node becomes the leader
+				o.Timers.Heartbeat, o.Timers.Election = time.Minute, time.Minute
+			}
+		}
+		inMesh(t, 3, options, func(t *testing.T, m *mesh) {
+			if st := m.leader(t).Status(); st.GracePeriod < GracePeriod-5*time.Second || st.Next < uint64(time.Now().UnixMicro())+skipped {
+				t.Errorf("file %q: got grace period %v and next token %d", content, st.GracePeriod, st.Next)
+			}
+			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(backup), true))
+		})
+		inMesh(t, 3, options, func(t *testing.T, m *mesh) {
+			if grace := m.leader(t).Status().GracePeriod; grace != 0 {
+				t.Errorf("a restart started a grace period of %v", grace)
+			}
+		})
+	}
+}
+
+func TestClusterAfterDiscardedLocksWaitsForOldMembers(t *testing.T) {
+	dir := withGranted(t, "a", nil)
+	synctest.Test(t, func(t *testing.T) {
+		m := &mesh{transports: make(map[string]*raft.InmemTransport)}
+		defer m.end(t)
+		members := []Member{meshMember("a"), meshMember("b"), meshMember("c")}
+		a := m.start(t, members[0], members, below(dir))
+		for _, old := range members[1:] {
+			m.start(t, old, members, func(o *Options) { o.Level = 1 })
+		}
+		time.Sleep(20 * time.Second)
+		for _, n := range m.nodes {
+			if st := n.Status(); st.Role != Waiting || n == a && !strings.Contains(st.Reason, "upgrade that node") {
+				t.Errorf("got status %+v", st)
+			}
+		}
+	})
+}
+
+func TestLevelFileRisesBeforeAnythingIsApplied(t *testing.T) {
+	for _, c := range []struct {
+		command lock.Command
+		want    int
+	}{
+		{lock.Command{Kind: lock.KindGrant, Key: "\x05\x00\x00\x00\x02"}, 1},
+		{lock.Command{Kind: lock.KindLevel, Level: 2}, 2},
+		{lock.Command{Kind: lock.KindRecover, Recovery: &lock.Recovery{}}, 2},
+	} {
+		e := lock.Entry{First: 1, Commands: []lock.Command{c.command}}
+		var byEntry, bySnapshot hints
+		noError(t, byEntry.load(t.TempDir()))
+		noError(t, levelLog{raft.NewInmemStore(), &byEntry.level}.StoreLog(&raft.Log{Index: 1, Data: lock.AppendEntry(nil, &e)}))
+
+		m := lock.New()
+		m.Apply(&e, new(lock.Outcome))
+		var encoded bytes.Buffer
+		m.Snapshot().WriteTo(&encoded)
+		noError(t, bySnapshot.load(t.TempDir()))
+		sink, err := levelSnapshots{raft.NewInmemSnapshotStore(), &bySnapshot.level}.Create(1, 1, 1, raft.Configuration{}, 1, nil)
+		noError(t, err)
+		for _, b := range encoded.Bytes() { // the network may split it anywhere
+			sink.Write([]byte{b})
+		}
+		for _, path := range []string{byEntry.level.path, bySnapshot.level.path} {
+			if got := string(contentOf(t, path)); got != fmt.Sprintln(c.want) {
+				t.Errorf("%+v: got level %q, want %d", c.command, got, c.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,242 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+func forReleases(t *testing.T, test func(t *testing.T, commit string)) {
+	for _, commit := range []string{released.First, released.Second} {
+		t.Run(commit, func(t *testing.T) { test(t, commit) })
+	}
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func contentOf(t *testing.T, path ...string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join(path...))
+	noError(t, err)
+	return data
+}
+
+// below makes each node of a mesh use the real data directory dir/ID.
+func below(dir string) func(*Options) {
+	return func(o *Options) { o.Stores, o.Notes, o.DataDir = nil, nil, filepath.Join(dir, o.NodeID) }
+}
+
+// singleIn makes a node of a mesh a single server with a real data directory.
+func singleIn(dir string) func(*Options) {
+	return func(o *Options) { *o = Options{Single: true, DataDir: dir} }
+}
+
+// checkRecordedLocks checks that a node has exactly the locks in a list of released.Files.
+func checkRecordedLocks(t *testing.T, n *meshNode, list []byte) {
+	t.Helper()
+	n.view(func(m *lock.Machine) {
+		for line := range strings.Lines(string(list)) {
+			key, token, _ := strings.Cut(strings.TrimSpace(line), " ")
+			g, _ := m.Current(key)
+			if fmt.Sprint(g.Token) != token || g.Lease != 250*time.Second || g.Holder.Name == "" || !g.Holder.Is("127.0.0.1") {
+				t.Errorf("%s: got %+v for %s", n.opts.NodeID, g, line)
+			}
+		}
+		if m.Len() != bytes.Count(list, []byte("\n")) {
+			t.Errorf("%s: got locks %v, want\n%s", n.opts.NodeID, m.Oldest(100), list)
+		}
+	})
+}
+
+// The nodes start from different snapshots, and a's uncommitted entry is overwritten. In the second round,
+// the logs have entries of both versions.
+func TestClustersOfReleasesReachOneState(t *testing.T) {
+	forReleases(t, func(t *testing.T, commit string) {
+		dir := released.Files(t, commit)
+		var members []Member
+		for i, id := range []string{"a", "b", "c"} {
+			members = append(members, Member{ID: id, Raft: fmt.Sprint("127.0.0.1:2732", i), Client: fmt.Sprint("127.0.0.1:2731", i)})
+		}
+		for round := range 2 {
+			synctest.Test(t, func(t *testing.T) {
+				m := &mesh{transports: make(map[string]*raft.InmemTransport)}
+				defer m.end(t)
+				m.start(t, members[1], members, below(dir))
+				m.start(t, members[2], members, below(dir))
+				leader := m.leader(t)
+				m.start(t, members[0], members, below(dir))
+				added := meshMember(fmt.Sprint("new", round)) // it receives the old entries from the leader
+				m.start(t, added, members, nil)
+				time.Sleep(3 * time.Second)
+				noError(t, leader.AddMember(t.Context(), added))
+				time.Sleep(15 * time.Second)
+				var want [32]byte
+				leader.view(func(m *lock.Machine) { want = lock.Digest(m) })
+				for _, n := range m.nodes {
+					checkRecordedLocks(t, n, contentOf(t, dir, "held"))
+					n.view(func(m *lock.Machine) {
+						if lock.Digest(m) != want {
+							t.Errorf("the state of %s differs from the leader's", n.opts.NodeID)
+						}
+					})
+					if st := n.Status(); !st.Ready || st.Level != 1 || st.GracePeriod != 0 || *st.State != *leader.Status().State {
+						t.Errorf("got status %+v", st)
+					}
+				}
+			})
+		}
+	})
+}
+
+func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
+	dir := released.Files(t, released.Second, "single", "single.held")
+	inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
+		checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"))
+		if level := string(contentOf(t, dir, "single", levelFile)); level != "1\n" {
+			t.Errorf("got level %q after the upgrade, want 1", level)
+		}
+	})
+}
+
+func TestBackupsOfReleasesRestore(t *testing.T) {
+	forReleases(t, func(t *testing.T, commit string) {
+		dir := released.Files(t, commit, "backup", "held")
+		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "backup")), false))
+			time.Sleep(3 * time.Second)
+			for _, n := range m.nodes {
+				checkRecordedLocks(t, n, contentOf(t, dir, "held"))
+			}
+		})
+	})
+}
+
+// A rollback needs this version to write the same bytes as 35354a9. For 98929e1, this shows that converted
+// entries lead to the converted snapshots.
+func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
+	forReleases(t, func(t *testing.T, commit string) {
+		dir := filepath.Join(released.Files(t, commit, "b"), "b")
+		recordedNote := contentOf(t, dir, noteFile)
+		r, err := New(Options{NodeID: "b", DataDir: dir})
+		noError(t, err)
+		defer r.Close(t.Context())
+		stores, err := (&generation{r: r}).openStores()
+		noError(t, err)
+		defer stores.Close()
+		if commit == released.First {
+			noError(t, stores.convertLegacy())
+		}
+		snapshots, err := stores.Snapshots.List()
+		noError(t, err)
+		meta, file, err := stores.Snapshots.Open(snapshots[0].ID)
+		noError(t, err)
+		defer file.Close()
+		want, err := io.ReadAll(file)
+		noError(t, err)
+
+		m := lock.New()
+		for i := range meta.Index {
+			var l raft.Log
+			var e lock.Entry
+			if noError(t, stores.Log.GetLog(i+1, &l)); l.Type != raft.LogCommand {
+				continue
+			}
+			noError(t, lock.DecodeEntry(l.Data, &e))
+			if got := lock.AppendEntry(nil, &e); !bytes.Equal(got, l.Data) {
+				t.Fatalf("entry %d:\ngot  %x\nwant %x", l.Index, got, l.Data)
+			}
+			m.Apply(&e, new(lock.Outcome))
+		}
+		var got bytes.Buffer
+		if size, _ := m.Snapshot().WriteTo(&got); size != meta.Size || !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("snapshot of %d bytes:\ngot  %x\nwant %x", meta.Size, got.Bytes(), want)
+		}
+
+		var before, after map[string]any
+		noError(t, r.note.write(r.opts.Notes))
+		noError(t, errors.Join(json.Unmarshal(recordedNote, &before), json.Unmarshal(contentOf(t, dir, noteFile), &after)))
+		for name, value := range before {
+			if after[name] != value {
+				t.Errorf("%s in %s: got %v, want %v", name, noteFile, after[name], value)
+			}
+		}
+	})
+}
+
+func TestLayoutOfALogIsNeverGuessed(t *testing.T) {
+	entry := func(commands ...string) []byte {
+		head := append([]byte{1}, make([]byte, 24)...)
+		return append(binary.BigEndian.AppendUint32(head, uint32(len(commands))), strings.Join(commands, "")...)
+	}
+	grant := "\x01\x01k" + strings.Repeat("\x00", 16)
+	kinds := map[rune][]byte{
+		'O': entry(grant + "\x01x"),     // old
+		'N': entry(grant + "\x01\x00x"), // new
+		'=': entry(),                    // the same in both
+		// In the new layout, the holder swallows the start of the release, whose key is another release.
+		'?': entry(grant+"\x01\x01", "\x02\x03\x02\x01k12345678"),
+	}
+	const stops = -1
+	for log, want := range map[string]int{
+		"": 0, "==": 0, "=N": 0, "N?": 0, "?N": 0, "=O=": 2, "O?O": 3, "OO=N?": 2, "?": stops, "O?": stops, "O?N": stops,
+	} {
+		store := raft.NewInmemStore()
+		for i, kind := range log {
+			noError(t, store.StoreLog(&raft.Log{Index: uint64(i + 1), Data: kinds[kind]}))
+		}
+		got, err := lastLegacyEntry(store)
+		if errors.Is(err, lock.ErrCorrupt) != (want == stops) || err == nil && int(got) != want {
+			t.Errorf("log %q: got %d, %v; want %d", log, got, err, want)
+		}
+	}
+}
+
+func TestOnlyNodesThatProveTheirReleaseAreAdmitted(t *testing.T) {
+	errDown := errors.New("down")
+	for _, c := range []struct {
+		name, id     string
+		answer, want error
+	}{
+		{"a member", "c", nil, nil},
+		{"an old member", "c", ErrTooOld, ErrTooOld},
+		{"a silent member", "c", errDown, errDown},
+		{"a leader that only others know", "x", nil, nil},
+		{"an old leader that only others know", "x", ErrTooOld, ErrTooOld},
+		{"a stranger", "y", nil, errUnknownPeer},
+	} {
+		r, err := New(Options{
+			NodeID: "a", DataDir: t.TempDir(), Members: []Member{meshMember("a"), meshMember("b"), meshMember("c")},
+			Ask: func(_ context.Context, m Member) (Status, error) {
+				if m.ID == c.id {
+					return Status{}, c.answer
+				}
+				return Status{Leader: meshMember("x")}, nil
+			},
+		})
+		noError(t, err)
+		if err := r.checkRelease(t.Context(), c.id, ""); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
+		}
+		noError(t, r.Close(t.Context()))
+	}
+}
