@@ -98,7 +98,7 @@ func (c *Client) connect(ctx context.Context) *conn {
 		}
 		n := c.cluster.Node(c.next)
 		if n == nil {
-			n = c.cluster.nodes[c.random.IntN(len(c.cluster.nodes))]
+			n = pick(c.random, c.cluster.Nodes())
 		}
 		c.next = ""
 		conn, err := dial(n, fmt.Sprintf("client %d", c.Number))

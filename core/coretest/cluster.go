@@ -1,13 +1,18 @@
 package coretest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -29,10 +34,15 @@ type Cluster struct {
 	History *History
 	Ledger  *Ledger
 
-	config  Config
-	nodes   []*Node
-	wg      sync.WaitGroup
-	periods atomic.Int64 // number of serving periods so far
+	config      Config
+	wg          sync.WaitGroup
+	periods     atomic.Int64 // number of serving periods so far
+	hidden      atomic.Bool  // clients can't connect
+	crashPoints atomic.Pointer[crashPoints]
+	exited      func(*Node, error) // called when a process has ended by itself; may be nil
+
+	mu    sync.Mutex
+	nodes []*Node
 }
 
 // Start starts a new cluster with the nodes n1, n2 and so on. Call Close when done.
@@ -54,33 +64,82 @@ func prepare(c Config) *Cluster {
 	}
 	cluster := &Cluster{Network: NewNetwork(c.Seed), History: NewHistory(), config: c}
 	cluster.Ledger = NewLedger(cluster.History, cluster.durable)
-	for i := range c.Nodes {
-		cluster.nodes = append(cluster.nodes, cluster.newNode(fmt.Sprintf("n%d", i+1), true))
-	}
+	cluster.found()
 	return cluster
 }
 
-func (c *Cluster) newNode(name string, initial bool) *Node {
-	n := &Node{Name: name, Disk: NewDisk(c.config.Seed + uint64(len(c.nodes))), cluster: c, initial: initial}
-	n.Disk.stored = c.Ledger.stored.note
-	n.Disk.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
+// found returns the nodes of a new cluster, which have not started yet.
+func (c *Cluster) found() (nodes []*Node) {
+	founders := make([]replica.Member, c.config.Nodes)
+	for i := range founders {
+		founders[i] = (&Node{Name: fmt.Sprintf("n%d", len(c.Nodes())+1+i)}).member()
+	}
+	for _, m := range founders {
+		nodes = append(nodes, c.newNode(m.ID, founders))
+	}
+	return nodes
+}
+
+// rebuild destroys all nodes and starts a new cluster. The clients and their history continue.
+func (c *Cluster) rebuild() {
+	for _, n := range c.Nodes() {
+		n.destroy()
+	}
+	time.Sleep(latency) // until the goroutines of the old nodes have noticed
+	c.Ledger.fork(true)
+	c.Network.rules.reset()
+	for _, n := range c.found() {
+		n.Start()
+	}
+}
+
+func (c *Cluster) nextName() string { return fmt.Sprintf("n%d", len(c.Nodes())+1) }
+
+func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d := NewDisk(c.config.Seed<<8 + uint64(len(c.nodes)))
+	n := &Node{Name: name, Disk: d, cluster: c, founders: founders}
+	d.stored = func(l *raft.Log) { c.Ledger.stored.note(l); c.Network.rules.stored(l) }
+	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
+	d.deleted = func(logs []raft.Log) { c.Ledger.deleted(name, logs) }
+	d.crashes = func(kind writeKind, random *rand.Rand) bool {
+		if at := c.crashPoints.Load(); at == nil || !(*at)(kind, random) {
+			return false
+		}
+		c.Network.events.count("crashes during a write")
+		c.wg.Go(n.reboot)
+		return true
+	}
+	c.nodes = append(c.nodes, n)
 	return n
 }
 
 // Add starts another node, which is not a member yet.
 func (c *Cluster) Add(name string) *Node {
-	n := c.newNode(name, false)
-	c.nodes = append(c.nodes, n)
+	n := c.newNode(name, nil)
 	n.Start()
 	return n
 }
 
 // Nodes returns all nodes.
-func (c *Cluster) Nodes() []*Node { return c.nodes }
+func (c *Cluster) Nodes() []*Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodes
+}
+
+// existing returns the nodes that were not destroyed.
+func (c *Cluster) existing() []*Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes()), func(n *Node) bool { return n.destroyed.Load() })
+}
+
+// after calls do after a while.
+func (c *Cluster) after(d time.Duration, do func()) { c.wg.Go(func() { time.Sleep(d); do() }) }
 
 // Node returns the node with this name or client address, or nil.
 func (c *Cluster) Node(name string) *Node {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes() {
 		if n.Name == name || n.clientAddr() == name {
 			return n
 		}
@@ -88,21 +147,11 @@ func (c *Cluster) Node(name string) *Node {
 	return nil
 }
 
-// members returns the members at the first start.
-func (c *Cluster) members() (list []replica.Member) {
-	for _, n := range c.nodes {
-		if n.initial {
-			list = append(list, n.member())
-		}
-	}
-	return list
-}
-
 // Leader returns the serving node, or nil. If an old leader has not noticed yet that it was
 // replaced, Leader returns the new one.
 func (c *Cluster) Leader() (leader *Node) {
 	var newest int64
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes() {
 		if period := n.serving.Load(); period > newest {
 			leader, newest = n, period
 		}
@@ -123,7 +172,7 @@ func (c *Cluster) AwaitLeader(timeout time.Duration) *Node {
 // AwaitReady waits until a node serves and all running nodes are ready. It returns false after the timeout.
 func (c *Cluster) AwaitReady(timeout time.Duration) bool {
 	ready := func() bool {
-		for _, n := range c.nodes {
+		for _, n := range c.Nodes() {
 			if r := n.Replica(); r != nil && !r.Status().Ready {
 				return false
 			}
@@ -150,7 +199,7 @@ func (c *Cluster) AwaitOther(than *Node, timeout time.Duration) *Node {
 
 // Isolate cuts the connections between a node and all others. Clients can still connect to it.
 func (c *Cluster) Isolate(n *Node) {
-	for _, other := range c.nodes {
+	for _, other := range c.Nodes() {
 		if other != n {
 			c.Network.Cut(n.raftAddr(), other.raftAddr())
 			c.Network.Cut(other.raftAddr(), n.raftAddr())
@@ -158,32 +207,71 @@ func (c *Cluster) Isolate(n *Node) {
 	}
 }
 
+func (c *Cluster) isolateFor(n *Node, d time.Duration) {
+	c.Isolate(n)
+	c.after(d, c.Network.Heal)
+}
+
 // Run lets the cluster run for d in fake time.
 func (c *Cluster) Run(d time.Duration) { time.Sleep(d) }
 
-// durable returns an error if no majority of the initial members has an entry on disk. It is wrong
-// after a change of members.
+// durable returns an error if no majority has written an entry to disk. After a change of members, a majority
+// of any configuration is enough.
 func (c *Cluster) durable(index uint64, data []byte) error {
-	var have, members int
-	for _, n := range c.nodes {
-		if !n.initial {
-			continue
+	for _, voters := range c.Network.rules.configurations() {
+		have := 0
+		for _, id := range voters {
+			if c.Node(id).Disk.had(index, data) {
+				have++
+			}
 		}
-		members++
-		if n.Disk.Has(index, data) {
-			have++
+		if 2*have > len(voters) {
+			return nil
 		}
 	}
-	if 2*have <= members {
-		return fmt.Errorf("only %d of %d members have it on disk", have, members)
+	return errors.New("no majority has it on disk")
+}
+
+// agrees returns an error unless a node serves, and all nodes are ready and have its state.
+func (c *Cluster) agrees() error {
+	var first *replica.Checkpoint
+	for _, n := range c.existing() {
+		r := n.Replica()
+		if r == nil {
+			return fmt.Errorf("%s: %w", n.Name, errDown)
+		}
+		st := r.Status()
+		if first = cmp.Or(first, st.State); !st.Ready || *st.State != *first {
+			return fmt.Errorf("%s is not ready with the state %v of the others: %v, %+v", n.Name, *first, *st.State, st)
+		}
+	}
+	if c.Leader() == nil {
+		return errors.New("no node serves")
 	}
 	return nil
+}
+
+// checkAlarms reports a node that finds a difference between states. Either there is one, or the alarm is false.
+func (c *Cluster) checkAlarms() {
+	for _, n := range c.Nodes() {
+		r := n.Replica()
+		if r == nil {
+			continue
+		}
+		for _, m := range r.Members() {
+			if m.Health == replica.Diverged {
+				c.Ledger.Violation("%s reports that the state hash of %s differs", n.Name, m.ID)
+			}
+		}
+	}
 }
 
 // Heal undoes all faults and starts all nodes.
 func (c *Cluster) Heal() {
 	c.Network.Heal()
-	for _, n := range c.nodes {
+	c.Network.setMishaps(nil)
+	c.crashPoints.Store(nil)
+	for _, n := range c.Nodes() {
 		n.Resume()
 		n.Disk.SetFull(false)
 		n.Disk.Slow(0)
@@ -194,9 +282,9 @@ func (c *Cluster) Heal() {
 
 // Close stops all nodes and waits until they have ended.
 func (c *Cluster) Close() {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes() {
 		n.Resume()
-		n.Crash()
+		n.stop()
 	}
 	c.wg.Wait()
 	c.Network.Close()
@@ -206,7 +294,7 @@ var errDown = errors.New("the node is not running")
 
 // status returns the status of a member, over the simulated network.
 func (c *Cluster) status(ctx context.Context, from *Node, m replica.Member) (replica.Status, error) {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes() {
 		if n.raftAddr() != m.Raft {
 			continue
 		}
@@ -214,14 +302,23 @@ func (c *Cluster) status(ctx context.Context, from *Node, m replica.Member) (rep
 			<-ctx.Done()
 			return replica.Status{}, ctx.Err()
 		}
-		if r := n.current(); r != nil {
-			return r.replica.Status(), nil
+		if r := n.Replica(); r != nil {
+			return c.answerStatus(ctx, n, r)
 		}
 	}
 	return replica.Status{}, errDown
 }
 
-// transportOf returns the function with which a replica creates its transport.
-func (c *Cluster) transportOf(n *Node) func(replica.Guard) (replica.Transport, error) {
-	return func(g replica.Guard) (replica.Transport, error) { return c.Network.Join(n.raftAddr(), g), nil }
+// answerStatus returns a node's status. Reading it changes nothing, so only lost and late answers matter.
+func (c *Cluster) answerStatus(ctx context.Context, n *Node, r *replica.Replica) (replica.Status, error) {
+	st, m := r.Status(), c.Network.mishapOf(n.raftAddr(), nil)
+	switch m.kind {
+	case lateReply:
+		pause(ctx, m.delay)
+		return st, ctx.Err()
+	case lostRequest, lostReply, lateRequest:
+		pause(ctx, m.delay)
+		return replica.Status{}, errReset
+	}
+	return st, nil
 }

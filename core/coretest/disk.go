@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 var (
 	errCrashed = errors.New("the process has crashed")
+	errOpen    = errors.New("the stores are already open")
 	errBroken  = errors.New("the log is broken because the disk was full")
 )
 
@@ -39,12 +41,12 @@ type Disk struct {
 	full    bool
 	stored  func(l *raft.Log)                  // called for each stored entry, with mu held
 	saved   func(index uint64, content []byte) // called for each stored snapshot
-}
+	deleted func(logs []raft.Log)              // called for deleted entries that no snapshot covers
+	crashes func(writeKind, *rand.Rand) bool   // called before each write, with mu held; true if Crash will follow
 
-// write is a write in progress.
-type write struct {
-	logs    []*raft.Log
-	crashed chan struct{}
+	torn    bool       // the log has a torn tail
+	batch   uint64     // first index of the last batch; 0 if unknown
+	damaged []raft.Log // destroyed by damageTail
 }
 
 // NewDisk returns an empty disk. The seed determines how much of an unfinished write survives a crash.
@@ -55,24 +57,6 @@ func NewDisk(seed uint64) *Disk {
 		values:  make(map[string][]byte),
 		writing: make(map[*write]struct{}),
 	}
-}
-
-// Crash ends all stores of the current run. A random prefix of each unfinished write is kept.
-func (d *Disk) Crash() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.run++
-	d.opened = 0
-	for w := range d.writing {
-		for _, l := range w.logs[:d.random.IntN(len(w.logs)+1)] {
-			if err := d.appendEntry(l); err != nil {
-				break
-			}
-		}
-		close(w.crashed)
-		delete(d.writing, w)
-	}
-	d.resumeLocked()
 }
 
 // Slow makes each write take at least delay.
@@ -131,6 +115,16 @@ func (d *Disk) Has(index uint64, data []byte) bool {
 	return ok && bytes.Equal(l.Data, data)
 }
 
+// had reports whether an entry is on disk, or was until damageTail.
+func (d *Disk) had(index uint64, data []byte) bool {
+	if d.Has(index, data) {
+		return true
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.ContainsFunc(d.damaged, func(l raft.Log) bool { return l.Index == index && bytes.Equal(l.Data, data) })
+}
+
 // erase deletes everything on the disk.
 func (d *Disk) erase() {
 	d.mu.Lock()
@@ -159,6 +153,17 @@ func (d *Disk) Last() uint64 {
 	return d.last
 }
 
+// appendBatch adds entries to the log.
+func (d *Disk) appendBatch(logs []*raft.Log) error {
+	for _, l := range logs {
+		if err := d.appendEntry(l); err != nil {
+			return err
+		}
+		d.batch = logs[0].Index
+	}
+	return nil
+}
+
 // appendEntry adds an entry to the log.
 func (d *Disk) appendEntry(l *raft.Log) error {
 	if d.last != 0 && l.Index != d.last+1 {
@@ -178,45 +183,54 @@ func (d *Disk) appendEntry(l *raft.Log) error {
 	return nil
 }
 
-// awaitWrite waits as long as a write takes. It reports whether the process is still running
-// afterwards. The caller holds d.mu, which awaitWrite releases while it waits.
-func (d *Disk) awaitWrite(run int, w *write) bool {
+// write waits as long as a write takes, and then does it. It returns errCrashed if the run ends first.
+func (d *Disk) write(run int, w *write) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.run != run {
+		return errCrashed
+	}
+	w.crashed = make(chan struct{})
 	d.writing[w] = struct{}{}
-	slow := d.slow
-	d.mu.Unlock()
-	defer d.mu.Lock()
-	if slow > 0 {
-		timer := time.NewTimer(slow)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-w.crashed:
-			return false
-		}
-	}
-	for {
-		d.mu.Lock()
-		hanging, alive := d.hanging, d.run == run
-		if hanging == nil || !alive {
-			delete(d.writing, w)
-			d.mu.Unlock()
-			return alive
-		}
+	defer delete(d.writing, w)
+	wait := func(resumed <-chan struct{}, done <-chan time.Time) {
 		d.mu.Unlock()
-		<-hanging
+		defer d.mu.Lock()
+		select {
+		case <-resumed:
+		case <-done:
+		case <-w.crashed:
+		}
 	}
+	if d.crashes != nil && d.crashes(w.kind, d.random) {
+		wait(nil, nil)
+	}
+	if d.slow > 0 {
+		wait(nil, time.After(d.slow))
+	}
+	for d.run == run && d.hanging != nil {
+		wait(d.hanging, nil)
+	}
+	if d.run != run {
+		return errCrashed
+	}
+	return w.do()
 }
 
 // open marks the stores as open, and returns a function that closes them. It fails if they are
 // already open, because two rafts on one disk would be two voters.
-func (d *Disk) open() (closed func() error, err error) {
+func (d *Disk) open(run int) (closed func() error, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.opened > 0 {
-		return nil, errors.New("the stores are already open")
+	switch {
+	case d.run != run:
+		return nil, errCrashed
+	case d.full:
+		return nil, syscall.ENOSPC
+	case d.opened > 0:
+		return nil, errOpen
 	}
 	d.opened++
-	run := d.run
 	return func() error {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -262,6 +276,9 @@ func (s *LogStore) LastIndex() (uint64, error) {
 func (s *LogStore) GetLog(index uint64, l *raft.Log) error {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
+	if s.disk.run != s.run {
+		return errCrashed
+	}
 	entry, ok := s.disk.log[index]
 	if !ok {
 		return raft.ErrLogNotFound
@@ -276,31 +293,17 @@ func (s *LogStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 
 // StoreLogs stores entries. They are synced when it returns.
 func (s *LogStore) StoreLogs(logs []*raft.Log) error {
-	d := s.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := s.checkWritable(); err != nil {
-		return err
-	}
-	if !d.awaitWrite(s.run, &write{logs: logs, crashed: make(chan struct{})}) {
-		return errCrashed
-	}
-	if err := s.checkWritable(); err != nil {
-		return err
-	}
-	for _, l := range logs {
-		if err := d.appendEntry(l); err != nil {
+	return s.disk.write(s.run, &write{kind: appendWrite, logs: logs, do: func() error {
+		if err := s.checkWritable(); err != nil {
 			return err
 		}
-	}
-	return nil
+		return s.disk.appendBatch(logs)
+	}})
 }
 
 // checkWritable returns an error if the log can't be written.
 func (s *LogStore) checkWritable() error {
 	switch {
-	case s.disk.run != s.run:
-		return errCrashed
 	case s.broken:
 		return errBroken
 	case s.disk.full:
@@ -313,29 +316,40 @@ func (s *LogStore) checkWritable() error {
 // DeleteRange deletes entries at the start or the end of the log.
 func (s *LogStore) DeleteRange(low, high uint64) error {
 	d := s.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.run != s.run {
-		return errCrashed
+	var gone []raft.Log
+	err := d.write(s.run, &write{kind: deleteWrite, do: func() error {
+		if low > d.first && high < d.last {
+			return fmt.Errorf("delete entries %d to %d in the middle of %d to %d", low, high, d.first, d.last)
+		}
+		gone = d.deleteRange(low, high)
+		return nil
+	}})
+	if len(gone) > 0 && d.deleted != nil {
+		d.deleted(gone)
 	}
+	return err
+}
+
+// deleteRange deletes entries, and returns those that no snapshot covers.
+func (d *Disk) deleteRange(low, high uint64) (gone []raft.Log) {
 	if d.first == 0 || high < d.first || low > d.last {
 		return nil
 	}
-	if low > d.first && high < d.last {
-		return fmt.Errorf("delete entries %d to %d in the middle of %d to %d", low, high, d.first, d.last)
-	}
 	for i := max(low, d.first); i <= min(high, d.last); i++ {
+		if len(d.snapshots) == 0 || i > d.snapshots[0].meta.Index {
+			gone = append(gone, d.log[i])
+		}
 		delete(d.log, i)
 	}
 	switch {
 	case low <= d.first && high >= d.last:
-		d.first, d.last = 0, 0
+		d.first, d.last, d.batch = 0, 0, 0
 	case low <= d.first:
 		d.first = high + 1
 	default:
-		d.last = low - 1
+		d.last, d.batch = low-1, 0
 	}
-	return nil
+	return gone
 }
 
 // StableStore holds raft's stable values during one run of the node. It works on a full disk,
@@ -357,13 +371,10 @@ func (d *Disk) OpenStable() *StableStore {
 
 // Set stores a value. After a crash, it does nothing and returns no error, because raft would panic on one.
 func (s *StableStore) Set(key, value []byte) error {
-	d := s.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.run != s.run || !d.awaitWrite(s.run, &write{crashed: make(chan struct{})}) {
+	_ = s.disk.write(s.run, &write{kind: valueWrite, do: func() error {
+		s.disk.values[string(key)] = bytes.Clone(value)
 		return nil
-	}
-	d.values[string(key)] = append([]byte(nil), value...)
+	}})
 	return nil
 }
 
@@ -415,12 +426,8 @@ func (s *NoteStore) Read() ([]byte, error) {
 
 // Write replaces the note.
 func (s *NoteStore) Write(note []byte) error {
-	d := s.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.run != s.run || !d.awaitWrite(s.run, &write{crashed: make(chan struct{})}) {
-		return errCrashed
-	}
-	d.note = append([]byte(nil), note...)
-	return nil
+	return s.disk.write(s.run, &write{kind: noteWrite, do: func() error {
+		s.disk.note = bytes.Clone(note)
+		return nil
+	}})
 }

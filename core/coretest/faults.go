@@ -31,7 +31,7 @@ var Faults = []Fault{
 		return c.Network.Heal
 	}},
 	{"slow and lossy links of", func(c *Cluster, n *Node, random *rand.Rand) func() {
-		for _, other := range c.nodes {
+		for _, other := range c.Nodes() {
 			c.Network.Slow(n.raftAddr(), other.raftAddr(), time.Duration(1+random.IntN(60))*time.Millisecond)
 			c.Network.Lossy(other.raftAddr(), n.raftAddr(), 0.05*random.Float64())
 		}
@@ -43,11 +43,11 @@ var Faults = []Fault{
 	}},
 	{"crash all, starting with", func(c *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Crash()
-		for _, other := range c.nodes {
+		for _, other := range c.Nodes() {
 			other.Crash()
 		}
 		return func() {
-			for _, other := range c.nodes {
+			for _, other := range c.Nodes() {
 				other.Start()
 			}
 		}
@@ -73,10 +73,34 @@ var Faults = []Fault{
 		return func() {}
 	}},
 	{"late transfer from", lateTransfer},
+	{"repeated transfers to", func(c *Cluster, n *Node, random *rand.Rand) func() {
+		if leader := c.Leader(); leader != nil {
+			c.Network.Late(leader.raftAddr(), n.raftAddr(), upTo(random, 2*rpcTimeout))
+			for range 3 {
+				_ = leader.TransferTo(n.Name, transferTimeout)
+			}
+			c.Isolate(leader)
+		}
+		return c.Network.Heal
+	}},
+	{"split off a random half with", func(c *Cluster, n *Node, random *rand.Rand) func() {
+		with := map[*Node]bool{}
+		for _, other := range c.Nodes() {
+			with[other] = other == n || random.IntN(3) == 0
+		}
+		for a := range with {
+			for b := range with {
+				if with[a] != with[b] {
+					c.Network.Cut(a.raftAddr(), b.raftAddr())
+				}
+			}
+		}
+		return c.Network.Heal
+	}},
 	{"compact all, and crash", func(c *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Crash()
 		return func() {
-			for _, other := range c.nodes {
+			for _, other := range c.Nodes() {
 				other.Compact()
 			}
 			n.Start()
@@ -95,7 +119,7 @@ func lateTransfer(c *Cluster, n *Node, random *rand.Rand) (undo func()) {
 
 func (c *Cluster) other(n *Node, random *rand.Rand) *Node {
 	for {
-		if other := c.nodes[random.IntN(len(c.nodes))]; other != n {
+		if other := pick(random, c.Nodes()); other != n {
 			return other
 		}
 	}
@@ -111,20 +135,23 @@ type Schedule struct {
 // run injects one fault after the other until ctx ends. About half of them hit the leader. It
 // reports each fault to log, and undoes it before it returns or injects the next one.
 func (s Schedule) run(ctx context.Context, c *Cluster, random *rand.Rand, log func(string)) {
-	upTo := func(d time.Duration) time.Duration { return time.Duration(random.Int64N(int64(d) + 1)) }
 	for ctx.Err() == nil {
-		pause(ctx, upTo(s.MaxCalm))
+		pause(ctx, upTo(random, s.MaxCalm))
 		if ctx.Err() != nil {
 			return
 		}
-		n := c.nodes[random.IntN(len(c.nodes))]
-		if leader := c.Leader(); leader != nil && random.IntN(2) == 0 {
+		nodes := c.existing()
+		if len(nodes) == 0 {
+			nodes = c.Nodes() // a new cluster is about to start
+		}
+		n := pick(random, nodes)
+		if leader := c.Leader(); random.IntN(2) == 0 && leader != nil {
 			n = leader
 		}
 		fault := s.Faults[random.IntN(len(s.Faults))]
-		lasts := upTo(s.MaxLasts)
-		log(fmt.Sprintf("%12v: %s %s for %v", time.Since(c.History.began), fault.Name, n.Name, lasts))
-		undo := fault.Do(c, n, random)
+		lasts := upTo(random, s.MaxLasts>>random.IntN(4))
+		log(fmt.Sprintf("%s %s for %v", fault.Name, n.Name, lasts))
+		undo := fault.Do(c, n, rand.New(rand.NewPCG(random.Uint64(), 0)))
 		pause(ctx, lasts)
 		undo()
 	}

@@ -141,7 +141,6 @@ func TestRestoreWithoutLeaderChange(t *testing.T) {
 			c.Run(100 * time.Second) // so that the new cluster's tokens are greater than the file's
 			fresh := startAnother(c)
 			c.Run(70 * time.Second)
-			fresh.Ledger.ExpectRestore()
 			restored := time.Since(fresh.History.began)
 			leader := fresh.AwaitLeader(settleTime)
 			if err := leader.Replica().RestoreSnapshot(within(t, settleTime), bytes.NewReader(file), waive); err != nil {

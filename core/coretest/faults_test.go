@@ -30,7 +30,7 @@ func inCluster(t *testing.T, nodes int, do func(t *testing.T, c *Cluster)) {
 			t.Fatal("the cluster did not start in time")
 		}
 		do(t, r.Cluster)
-		r.Err = errors.Join(r.Cluster.Ledger.Err(), CheckAnswers(r.Cluster.History.Operations(), r.Cluster.Ledger.Grants()))
+		r.Err = errors.Join(r.Cluster.Ledger.Err(), r.Cluster.Network.rules.err(), CheckAnswers(r.Cluster.History.Operations(), r.Cluster.Ledger.Grants()))
 	})
 	if r.Err == nil {
 		r.Err = CheckModel(r.Cluster.History.Operations())

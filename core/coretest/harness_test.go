@@ -26,10 +26,17 @@ func (b *logBuffer) Write(p []byte) (int, error) {
 	return b.Buffer.Write(p)
 }
 
-// logTo makes the nodes log to memory.
+// logTo makes the nodes log to memory, for saveHistory. With RAFT_LOG set, that includes raft's own messages.
 func logTo(_ *testing.T, c *Config) *logBuffer {
 	b := &logBuffer{}
-	c.Logger = slog.New(slog.NewTextHandler(b, &slog.HandlerOptions{Level: slog.LevelInfo}))
+	if os.Getenv("HISTORIES") == "" {
+		return b
+	}
+	level := slog.LevelInfo
+	if os.Getenv("RAFT_LOG") != "" {
+		level = slog.LevelDebug
+	}
+	c.Logger = slog.New(slog.NewTextHandler(b, &slog.HandlerOptions{Level: level}))
 	return b
 }
 

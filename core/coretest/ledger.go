@@ -64,8 +64,9 @@ type Ledger struct {
 	grants     []*Grant
 	violations []error
 
-	restoring bool              // the next unknown state comes from a restore
-	restored  map[[32]byte]bool // digests of restored states
+	tokens          map[uint64]*Grant // all grants by token
+	outcomes        map[position]*lock.Outcome
+	mayLose, forked bool // see loss.go
 }
 
 // NewLedger returns an empty ledger. durable returns an error if an entry is not on the disks of a
@@ -78,7 +79,8 @@ func NewLedger(h *History, durable func(index uint64, data []byte) error) *Ledge
 		machine:  lock.New(),
 		open:     make(map[string]*Grant),
 		owners:   make(map[uint64]*Grant),
-		restored: make(map[[32]byte]bool),
+		tokens:   make(map[uint64]*Grant),
+		outcomes: make(map[position]*lock.Outcome),
 	}
 }
 
@@ -174,7 +176,10 @@ func (l *Ledger) Applied(node string, index uint64, e *lock.Entry, out *lock.Out
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first := l.entries[index]
+	l.forked = l.forked || l.mayLose && isRecovery(e)
 	switch {
+	case l.forked:
+		l.appliedAfterFork(node, index, e, out)
 	case first != nil && !bytes.Equal(first.data, data):
 		l.violation("%s applied a different entry %d than another node", node, index)
 	case first != nil && !sameOutcome(&first.outcome, out):
@@ -184,6 +189,25 @@ func (l *Ledger) Applied(node string, index uint64, e *lock.Entry, out *lock.Out
 		l.violation("%s applied entry %d, but another node skipped it and applied entry %d", node, index, l.last)
 	default:
 		l.append(node, index, data, e, out)
+	}
+}
+
+// keepOutcome records and returns a copy of an outcome.
+func (l *Ledger) keepOutcome(index uint64, out *lock.Outcome) *lock.Outcome {
+	kept := &lock.Outcome{Epoch: out.Epoch, Results: slices.Clone(out.Results), Ended: slices.Clone(out.Ended)}
+	l.outcomes[position{index, out.Term}] = kept
+	return kept
+}
+
+// deleted checks that a node has deleted no committed entry, unless its snapshot covers it.
+func (l *Ledger) deleted(node string, logs []raft.Log) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, gone := range logs {
+		if l.outcomes[position{gone.Index, gone.Term}] != nil && !l.mayLose && !l.forked {
+			l.violation("%s deleted the committed entry %d", node, gone.Index)
+			return
+		}
 	}
 }
 
@@ -219,8 +243,7 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 			l.gaps += at - l.previous
 		}
 	}
-	kept := lock.Outcome{Epoch: out.Epoch, Results: slices.Clone(out.Results), Ended: slices.Clone(out.Ended)}
-	l.entries[index] = &entry{data: data, outcome: kept, at: at, digest: lock.Digest(l.machine)}
+	l.entries[index] = &entry{data: data, outcome: *l.keepOutcome(index, out), at: at, digest: lock.Digest(l.machine)}
 	l.last = index
 
 	proposedBefore, ok := l.stored.of(index, data)
@@ -311,7 +334,7 @@ func (l *Ledger) begin(index uint64, c *lock.Command, token uint64, at, proposed
 		l.violation("entry %d grants %s to owner %d, who already got token %d", index, t.Key, t.Owner, twice.Token)
 	}
 	l.open[t.Key] = t
-	l.owners[t.Owner] = t
+	l.owners[t.Owner], l.tokens[token] = t, t
 	l.grants = append(l.grants, t)
 }
 
@@ -327,7 +350,7 @@ func (l *Ledger) Saved(node string, index uint64, content []byte) {
 	}
 	for at := index; at > 0; at-- {
 		if e := l.entries[at]; e != nil {
-			if e.digest != lock.Digest(m) && !l.restored[lock.Digest(m)] && !l.restoring {
+			if e.digest != lock.Digest(m) && !l.forked {
 				l.violation("%s saved a snapshot of entry %d with a wrong state", node, index)
 			}
 			return
@@ -336,12 +359,12 @@ func (l *Ledger) Saved(node string, index uint64, content []byte) {
 }
 
 // Restored checks the state that a node loaded from a snapshot. It must be one that the cluster was
-// in, or that an operator restores.
+// in.
 func (l *Ledger) Restored(node string, m *lock.Machine) {
 	digest := lock.Digest(m)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.restored[digest] || digest == lock.Digest(l.machine) {
+	if l.forked || digest == lock.Digest(l.machine) {
 		return
 	}
 	for _, e := range l.entries {
@@ -349,33 +372,15 @@ func (l *Ledger) Restored(node string, m *lock.Machine) {
 			return
 		}
 	}
-	if !l.restoring {
-		l.violation("%s loaded a state that the cluster was never in", node)
-		return
-	}
-	l.restoring = false
-	l.restored[digest] = true
-	l.adopt(m)
+	l.violation("%s loaded a state that the cluster was never in", node)
 }
 
-// ExpectRestore announces that an operator restores a snapshot.
-func (l *Ledger) ExpectRestore() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.restoring = true
-}
+// ExpectRestore does nothing: the ledger recognizes a restore by its entry.
+func (l *Ledger) ExpectRestore() {}
 
 // adopt continues from a restored state. Its grants keep the rest of their leases.
 func (l *Ledger) adopt(m *lock.Machine) {
 	at := time.Since(l.history.began)
-	var b bytes.Buffer
-	_, err := m.Snapshot().WriteTo(&b)
-	if err == nil {
-		l.machine, err = lock.Read(&b)
-	}
-	if err != nil {
-		l.violation("cannot copy a restored state: %v", err)
-	}
 	if next := m.NextToken(); next <= l.token {
 		l.violation("the next token after a restore is %d, but %d was granted before", next, l.token)
 	}

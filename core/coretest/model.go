@@ -48,16 +48,18 @@ var lockModel = porcupine.Model{
 	DescribeOperation: func(input, _ any) string { return input.(*Operation).String() },
 }
 
-// checkTimeout limits the search for each key, in real time. If it is reached, the result is
-// inconclusive and counts as a success.
+// checkTimeout limits the search for each key, in real time.
 const checkTimeout = time.Minute
 
 // CheckModel checks that the operations on each key are linearizable. It returns an error for the
-// first key where they are not.
+// first key where they are not, or where the search takes too long.
 func CheckModel(operations []Operation) error {
 	keys := map[string][]porcupine.Operation{}
 	for i := range operations {
 		o := &operations[i]
+		if o.Outcome == TimedOut || o.Outcome == Busy || o.Outcome == Unknown && (o.acquire() || o.renewal()) {
+			continue // legal at any time and without effect, but each would multiply the search
+		}
 		end := o.end.seq
 		if o.Outcome == Unknown {
 			o.end.at = math.MaxInt64
@@ -68,8 +70,11 @@ func CheckModel(operations []Operation) error {
 		})
 	}
 	for key, history := range keys {
-		if porcupine.CheckOperationsTimeout(lockModel, history, checkTimeout) == porcupine.Illegal {
+		switch porcupine.CheckOperationsTimeout(lockModel, history, checkTimeout) {
+		case porcupine.Illegal:
 			return fmt.Errorf("the operations on %s are not linearizable", key)
+		case porcupine.Unknown:
+			return fmt.Errorf("the operations on %s could not be checked in %v", key, checkTimeout)
 		}
 	}
 	return nil

@@ -16,16 +16,15 @@ import (
 const (
 	// latency is the time that a message takes in one direction.
 	latency = 200 * time.Microsecond
-	// rpcTimeout is how long a call waits for its answer. A snapshot may take ten times as long.
+	// rpcTimeout is how long a call waits for its answer. A snapshot may take twice as long.
 	rpcTimeout = 2 * time.Second
-	// inFlight is the maximum number of unanswered calls in a pipeline.
-	inFlight = 64
 )
 
 var (
 	errTimedOut = errors.New("no answer in time")
 	errClosed   = errors.New("the transport is closed")
 	errRefused  = errors.New("connection refused")
+	errReset    = errors.New("connection reset")
 	errNoVote   = errors.New("the node may not vote")
 )
 
@@ -49,17 +48,23 @@ type Network struct {
 	ends   map[string]*transport // by node
 	links  map[link]*linkState
 	held   map[string]chan struct{} // paused nodes; closed by Resume
-	wg     sync.WaitGroup           // messages in transit, and pipelines
+	wg     sync.WaitGroup           // messages in transit
+
+	mishaps mishaps
+	rules   rules
+	events  events
 }
 
 // NewNetwork returns a network without nodes. The seed determines the delays and losses.
 func NewNetwork(seed uint64) *Network {
-	return &Network{
+	n := &Network{
 		random: rand.New(rand.NewPCG(seed, 1)),
 		ends:   make(map[string]*transport),
 		links:  make(map[link]*linkState),
 		held:   make(map[string]chan struct{}),
 	}
+	n.rules.reset()
+	return n
 }
 
 // Join returns a new transport for a node. The name is also its address. Join closes an earlier
@@ -98,20 +103,18 @@ func (n *Network) Late(from, to string, delay time.Duration) {
 // Elect makes a node start an election, although there is a leader. This happens if the request for a
 // transfer of leadership arrives after the leader has given up the transfer.
 func (n *Network) Elect(name string) {
+	if end := n.end(name); end != nil {
+		n.wg.Go(func() {
+			end.handle(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, nil)
+		})
+	}
+}
+
+// end returns the newest transport of a node, or nil.
+func (n *Network) end(name string) *transport {
 	n.mu.Lock()
-	end := n.ends[name]
-	n.mu.Unlock()
-	if end == nil {
-		return
-	}
-	rpc := raft.RPC{
-		Command:  &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}},
-		RespChan: make(chan raft.RPCResponse, 1),
-	}
-	select {
-	case end.inbox <- rpc:
-	case <-end.closed:
-	}
+	defer n.mu.Unlock()
+	return n.ends[name]
 }
 
 func (n *Network) change(from, to string, change func(*linkState)) {
@@ -229,10 +232,7 @@ func (n *Network) awaitRunning(name string, closed <-chan struct{}) error {
 
 // leave closes the transport of a crashed node.
 func (n *Network) leave(name string) {
-	n.mu.Lock()
-	end := n.ends[name]
-	n.mu.Unlock()
-	if end != nil {
+	if end := n.end(name); end != nil {
 		end.Close()
 	}
 }

@@ -2,9 +2,9 @@ package coretest
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -12,14 +12,19 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
+// rebootTime is short, so that a node is back while the term of its crash still lasts.
+const rebootTime = 100 * time.Millisecond
+
 // Node is one node of a cluster: its disk, and the process that runs on it, if any.
 type Node struct {
 	Name string
 	Disk *Disk
 
-	cluster *Cluster
-	initial bool         // member of the cluster from its first start
-	serving atomic.Int64 // number of the current serving period; 0 if it does not serve
+	cluster   *Cluster
+	founders  []replica.Member // the members at the first start; nil for a node that was added
+	stopped   atomic.Bool      // by the operator: Start does nothing
+	destroyed atomic.Bool
+	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
 	mu     sync.Mutex
 	run    *run
@@ -68,27 +73,14 @@ func (n *Node) Runs() bool { return n.current() != nil }
 func (n *Node) Start() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.run != nil {
+	if n.run != nil || n.stopped.Load() {
 		return
 	}
 	r := &run{node: n, conns: make(map[*conn]struct{})}
-	var members []replica.Member
-	if n.initial {
-		members = n.cluster.members()
-	}
-	made, err := replica.New(replica.Options{
-		NodeID: n.Name, Members: members, Self: n.member(),
-		Timers:    n.cluster.config.Timers,
-		Logger:    n.cluster.config.Logger.With("node", n.Name),
-		Transport: n.cluster.transportOf(n),
-		Stores:    n.openStores,
-		Notes:     n.Disk.OpenNote(),
-		Ask: func(ctx context.Context, m replica.Member) (replica.Status, error) {
-			return n.cluster.status(ctx, n, m)
-		},
-		Fatal:    func(err error) { n.cluster.wg.Go(func() { n.crash(r) }) },
-		Observer: observer{r},
-	})
+	o := n.options()
+	o.Transport, o.Observer = r.openTransport, observer{r}
+	o.Fatal = func(err error) { n.cluster.wg.Go(func() { r.exit(err) }) }
+	made, err := replica.New(o)
 	if err != nil {
 		panic("coretest: " + err.Error()) // only real files could fail
 	}
@@ -98,16 +90,79 @@ func (n *Node) Start() {
 	made.Start(r.service)
 }
 
-func (n *Node) openStores() (*replica.Stores, error) {
-	if !n.Disk.HasRoom() {
-		return nil, syscall.ENOSPC
+// options returns the options for a process that starts now.
+func (n *Node) options() replica.Options {
+	notes := n.Disk.OpenNote()
+	return replica.Options{
+		NodeID: n.Name, Members: n.founders, Self: n.member(),
+		Timers: n.cluster.config.Timers,
+		Logger: n.cluster.config.Logger.With("node", n.Name),
+		Stores: func() (*replica.Stores, error) { return n.openStores(notes.run) },
+		Notes:  notes,
+		Ask: func(ctx context.Context, m replica.Member) (replica.Status, error) {
+			return n.cluster.status(ctx, n, m)
+		},
 	}
-	closed, err := n.Disk.open()
-	if err != nil {
+}
+
+func (n *Node) openStores(run int) (*replica.Stores, error) {
+	d := n.Disk
+	closed, err := d.open(run)
+	if errors.Is(err, errOpen) {
 		n.cluster.Ledger.Violation("%s: %v", n.Name, err)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return &replica.Stores{Log: n.Disk.OpenLog(), Stable: n.Disk.OpenStable(), Snapshots: n.Disk.OpenSnapshots(), Close: closed}, nil
+	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: &StableStore{d, run}, Snapshots: &SnapshotStore{d, run}, Close: closed}
+	n.cluster.Network.rules.opened(n.raftAddr(), s.Stable)
+	return s, nil
+}
+
+// openTransport connects the process to the network, unless it has crashed.
+func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
+	r.node.mu.Lock()
+	defer r.node.mu.Unlock()
+	if r.dead.Load() {
+		return nil, errCrashed
+	}
+	return r.node.cluster.Network.Join(r.node.raftAddr(), g), nil
+}
+
+// exit ends a process that can't continue.
+func (r *run) exit(err error) {
+	if r.dead.Load() {
+		return
+	}
+	r.node.crash(r)
+	if exited := r.node.cluster.exited; exited != nil {
+		exited(r.node, err)
+	}
+}
+
+// reboot crashes the node and starts it again a moment later. It also interrupts a command that uses the disk
+// of a stopped node.
+func (n *Node) reboot() {
+	n.mu.Lock()
+	r := n.run
+	if r == nil {
+		n.Disk.Crash()
+	}
+	n.mu.Unlock()
+	n.crash(r)
+	n.cluster.after(rebootTime, n.Start)
+}
+
+// stop crashes the node, and keeps it from starting.
+func (n *Node) stop() {
+	n.stopped.Store(true)
+	n.Crash()
+}
+
+// destroy stops the node for good.
+func (n *Node) destroy() {
+	n.destroyed.Store(true)
+	n.stop()
 }
 
 // Crash ends the process like kill -9. Unsynced data is lost, and all connections break.
@@ -122,10 +177,10 @@ func (n *Node) crash(r *run) {
 	n.run = nil
 	r.dead.Store(true)
 	n.serving.Store(0)
-	n.mu.Unlock()
-
 	n.cluster.Network.leave(n.raftAddr())
 	n.Disk.Crash()
+	n.mu.Unlock()
+
 	r.mu.Lock()
 	for c := range r.conns {
 		c.disconnect()

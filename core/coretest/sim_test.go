@@ -30,20 +30,32 @@ func envNumber(t *testing.T, name string, byDefault uint64) uint64 {
 // sets the number of runs (make sim).
 func TestSimulations(t *testing.T) {
 	seed := envNumber(t, "SEED", uint64(time.Now().UnixMicro()))
+	total := map[string]int{}
 	for i := range envNumber(t, "RUNS", defaultRuns) {
-		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, DefaultSimulation(seed+i)) })
+		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, DefaultSimulation(seed+i), total) })
+	}
+	for what, n := range total {
+		t.Logf("count: %d %s", n, what)
 	}
 }
 
-func simulate(t *testing.T, s Simulation) {
+func simulate(t *testing.T, s Simulation, total map[string]int) {
 	var r Result
 	logs := logTo(t, &s.Config)
 	synctest.Test(t, func(*testing.T) { r = s.Run() })
 	err := r.Err
-	if err == nil {
+	if err == nil && !r.Lossy {
 		err = CheckModel(r.Cluster.History.Operations())
 	}
-	t.Logf("SEED=%d: %v of %d nodes, %d epochs, %v of tenure time", s.Seed, r.Cluster.History.Count(), s.Nodes, r.Cluster.Ledger.Epochs(), r.Cluster.Ledger.Now())
+	for what, n := range r.Events {
+		total[what] += n
+	}
+	total["simulations"]++
+	total["scheduled faults"] += len(r.Faults)
+	total["grants"] += r.Cluster.History.Count()[Granted]
+	if !r.Lossy {
+		total["histories checked with porcupine"]++
+	}
 	if err != nil {
 		t.Errorf("SEED=%d: %v\n%s", s.Seed, err, strings.Join(r.Faults, "\n"))
 		saveHistory(t, r, logs)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +23,10 @@ type Simulation struct {
 const (
 	// settleTime is how long a healed cluster has to elect a leader and to finish all operations.
 	settleTime = 15 * time.Second
+	// healTimeout is how long all nodes of a healed cluster may take to catch up, and the operator to finish.
+	healTimeout = time.Minute
+	// retryPause is the time before a check or a command is repeated.
+	retryPause = 300 * time.Millisecond
 	// snapshotInterval and snapshotThreshold are low, so that snapshots are frequent.
 	snapshotInterval  = 3 * time.Second
 	snapshotThreshold = 16
@@ -37,11 +42,11 @@ func DefaultSimulation(seed uint64) Simulation {
 	return Simulation{
 		Config: Config{Seed: seed, Nodes: 3 + 2*int(seed%2)},
 		Workload: Workload{
-			Clients: 8, Keys: 3,
+			Clients: 8, Keys: 6,
 			MaxWait: 6 * time.Second, MaxLease: 5 * time.Second, MaxHold: 6 * time.Second, MaxPause: time.Second,
 		},
-		Schedule: Schedule{Faults: Faults, MaxCalm: 4 * time.Second, MaxLasts: 12 * time.Second},
-		Length:   2 * time.Minute,
+		Schedule: Schedule{Faults: Faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
+		Length:   time.Minute,
 	}
 }
 
@@ -54,20 +59,29 @@ func simulationTimers() replica.Timers {
 
 // Result is the result of a simulation.
 type Result struct {
-	Cluster *Cluster // closed
-	Faults  []string // the injected faults, in order
-	Err     error    // the violations found
+	Cluster *Cluster       // closed
+	Faults  []string       // the injected faults, in order
+	Err     error          // the violations found
+	Events  map[string]int // how often mishaps, crashes during writes and procedures have happened
+	// Lossy means that a restore or a recovery may have lost committed entries. CheckModel doesn't apply then.
+	Lossy bool
 }
 
 // Run runs the simulation. The caller must call it in a new synctest bubble, and call CheckModel
 // outside of it, because porcupine takes real time.
 func (s Simulation) Run() (r Result) {
+	random := rand.New(rand.NewPCG(s.Seed, 3))
 	s.Timers = simulationTimers()
-	c := Start(s.Config)
+	s.Timers.SnapshotInterval >>= random.IntN(3)
+	s.Timers.SnapshotThreshold >>= random.IntN(4)
+	s.Timers.TrailingLogs = 1 << random.IntN(6)
+	s.Timers.Grace = s.MaxLease
+	c := prepare(s.Config)
 	defer c.Close()
-	r.Cluster = c
-	if !c.AwaitReady(settleTime) {
-		r.Err = errors.New("the cluster did not start in time")
+	r.Cluster, c.exited = c, c.supervise
+	c.Heal()
+	if err := await(settleTime, c.agrees); err != nil {
+		r.Err = fmt.Errorf("the cluster did not start in time: %w", err)
 		return r
 	}
 	var clients sync.WaitGroup
@@ -75,24 +89,87 @@ func (s Simulation) Run() (r Result) {
 	for i := range s.Clients {
 		clients.Go(func() { s.Workload.run(working, c.NewClient(i)) })
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), s.Length)
-	s.Schedule.run(ctx, c, rand.New(rand.NewPCG(s.Seed, 3)), func(what string) { r.Faults = append(r.Faults, what) })
-	cancel()
-	c.Heal()
-	time.Sleep(settleTime)
+	clients.Go(func() {
+		for ; working.Err() == nil; pause(working, time.Second) {
+			c.checkAlarms()
+		}
+	})
+	r.Faults, r.Err = s.disturb(c, random)
+	if r.Err == nil {
+		r.Err = await(healTimeout, c.agrees)
+	}
 	stop()
 	clients.Wait()
-	r.Err = errors.Join(s.checkRecovery(c), c.Ledger.Err(), c.Ledger.CheckLateness(commitSlack),
-		CheckAnswers(c.History.Operations(), c.Ledger.Grants()),
-		CheckTimeout(c.History.Operations(), timeoutSlack))
+	if r.Err == nil {
+		r.Err = s.checkRecovery(c)
+	}
+	operations := c.History.Operations()
+	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()
+	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
+		c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
 	return r
+}
+
+// supervise restarts a process that has exited, like a service manager. Only a hanging disk is a reason to exit.
+func (c *Cluster) supervise(n *Node, err error) {
+	if !strings.Contains(err.Error(), "disk is not responding") {
+		c.Ledger.Violation("%s exited: %v", n.Name, err)
+		return
+	}
+	c.after(time.Second, n.Start)
+}
+
+// disturb injects faults for s.Length, and then heals the cluster. Two schedules run at once, so that faults
+// overlap. In half of the runs, an operator works meanwhile.
+func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err error) {
+	var mu sync.Mutex
+	log := func(what string) {
+		mu.Lock()
+		defer mu.Unlock()
+		faults = append(faults, fmt.Sprintf("%12v: %s", time.Since(c.History.began), what))
+	}
+	split := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), 0)) }
+	ctx, cancel := context.WithTimeout(context.Background(), s.Length)
+	defer cancel()
+	c.Network.setMishaps(randomMishaps(split()))
+	c.crashPoints.Store(new(randomCrashPoints(random)))
+	var schedules, operating sync.WaitGroup
+	for _, random := range []*rand.Rand{split(), split()} {
+		schedules.Go(func() { s.Schedule.run(ctx, c, random, log) })
+	}
+	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}})
+	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
+	operating.Go(func() {
+		for len(procedures) > 0 && err == nil {
+			if pause(ctx, upTo(o.random, s.Length/3)); ctx.Err() != nil {
+				return
+			}
+			p := pick(o.random, procedures)
+			log("operator: " + p.name)
+			c.Network.events.count(p.name)
+			err = p.do(o)
+		}
+	})
+	schedules.Wait()
+	c.Heal()
+	operating.Wait()
+	return faults, err
+}
+
+// await waits until check succeeds. After the timeout, it returns its error.
+func await(timeout time.Duration, check func() error) error {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(retryPause) {
+		if err := check(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
 }
 
 // checkRecovery checks that a healed cluster works: all leases have ended, and every key can be
 // acquired at once.
 func (s Simulation) checkRecovery(c *Cluster) error {
-	time.Sleep(s.MaxLease + 2*time.Second)
-	if open := c.Ledger.Open(); len(open) > 0 {
+	time.Sleep(s.MaxLease + 5*time.Second) // until the last late request has arrived, too
+	if open := c.Ledger.Open(); len(open) > 0 && !c.Ledger.hasForked() {
 		return fmt.Errorf("%s, token %d: still held after the end of its lease", open[0].Key, open[0].Token)
 	}
 	client := c.NewClient(s.Clients)

@@ -2,8 +2,10 @@ package coretest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"syscall"
 
 	"github.com/hashicorp/raft"
@@ -98,15 +100,16 @@ func (s *snapshotSink) Close() error {
 	return nil
 }
 
+// save stores the snapshot. Like the real store, it orders snapshots by term and index, not by age.
 func (s *snapshotSink) save() error {
 	d := s.store.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.run != s.store.run || !d.awaitWrite(s.store.run, &write{crashed: make(chan struct{})}) {
-		return errCrashed
-	}
 	s.meta.Size = int64(s.content.Len())
-	d.snapshots = append([]*storedSnapshot{{s.meta, s.content.Bytes()}}, d.snapshots...)
-	d.snapshots = d.snapshots[:min(len(d.snapshots), keptSnapshots)]
-	return nil
+	return d.write(s.store.run, &write{kind: snapshotWrite, do: func() error {
+		d.snapshots = append([]*storedSnapshot{{s.meta, s.content.Bytes()}}, d.snapshots...)
+		slices.SortStableFunc(d.snapshots, func(a, b *storedSnapshot) int {
+			return cmp.Or(cmp.Compare(b.meta.Term, a.meta.Term), cmp.Compare(b.meta.Index, a.meta.Index))
+		})
+		d.snapshots = d.snapshots[:min(len(d.snapshots), keptSnapshots)]
+		return nil
+	}})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,6 +22,8 @@ type transport struct {
 	inbox  chan raft.RPC
 	once   sync.Once
 	closed chan struct{}
+
+	heartbeats atomic.Pointer[func(raft.RPC)]
 }
 
 func (t *transport) Consumer() <-chan raft.RPC { return t.inbox }
@@ -31,8 +34,8 @@ func (t *transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { r
 
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
-// SetHeartbeatHandler does nothing, as in the real transport.
-func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
+// SetHeartbeatHandler sets a handler that bypasses raft's main loop. A correct replica sets none.
+func (t *transport) SetHeartbeatHandler(handler func(raft.RPC)) { t.heartbeats.Store(&handler) }
 
 // Close ends all calls from and to this transport.
 func (t *transport) Close() error {
@@ -74,22 +77,23 @@ func (t *transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, args
 		return err
 	}
 	args = new(*args)
-	return call(t, to, args, bytes.NewReader(whole), 10*rpcTimeout, resp)
+	if err = call(t, to, args, whole, 2*rpcTimeout, resp); err == nil && resp.Success {
+		t.net.rules.installed(string(to), args)
+		t.net.events.count("snapshots sent")
+	}
+	return err
 }
 
 // call sends a request to another node and copies the answer to resp. A slow request arrives even
 // if its caller has timed out.
-func call[R any](t *transport, to raft.ServerAddress, args any, data io.Reader, timeout time.Duration, resp *R) error {
+func call[R any](t *transport, to raft.ServerAddress, args any, data []byte, timeout time.Duration, resp *R) error {
+	if t.isClosed() {
+		return errClosed
+	}
+	t.net.rules.sent(t.name, args)
 	done := make(chan raft.RPCResponse, 1)
 	t.net.wg.Go(func() {
-		p, err := t.send(string(to), args, data)
-		if err != nil {
-			if !errors.Is(err, errTimedOut) {
-				done <- raft.RPCResponse{Error: err}
-			}
-			return
-		}
-		if answer, ok := t.receive(string(to), p); ok {
+		if answer := t.exchange(string(to), args, data); !errors.Is(answer.Error, errTimedOut) {
 			done <- answer
 		}
 	})
@@ -105,6 +109,45 @@ func call[R any](t *transport, to raft.ServerAddress, args any, data io.Reader, 
 	}
 }
 
+// exchange takes a request to another node, and its answer back. errTimedOut means that nothing comes back.
+func (t *transport) exchange(to string, args any, data []byte) raft.RPCResponse {
+	if kindOf(args) != heartbeatRPC {
+		time.Sleep(t.net.lateness(t.name, to))
+	}
+	end, err := t.net.deliver(t, to)
+	if err != nil {
+		return raft.RPCResponse{Error: err}
+	}
+	m, broken := t.net.mishapOf(to, args), raft.RPCResponse{Error: errReset}
+	if m.kind == lateRequest || m.kind == repeatedRequest {
+		t.net.wg.Go(func() { // even if the sender has crashed by then
+			time.Sleep(m.delay)
+			if end := t.net.end(to); t.net.awaitRunning(to, end.closed) == nil {
+				end.handle(args, data)
+			}
+		})
+	}
+	switch m.kind {
+	case lateRequest:
+		return broken
+	case lostRequest:
+		time.Sleep(m.delay)
+		return broken
+	}
+	answer := end.handle(args, data)
+	switch m.kind {
+	case lostReply:
+		time.Sleep(m.delay)
+		return broken
+	case lateReply:
+		time.Sleep(m.delay)
+	}
+	if _, err := t.net.deliver(end, t.name); err != nil {
+		return raft.RPCResponse{Error: errTimedOut}
+	}
+	return answer
+}
+
 // copyResponse copies an answer to resp, or returns its error.
 func copyResponse[R any](answer raft.RPCResponse, resp *R) error {
 	if answer.Error != nil {
@@ -114,61 +157,50 @@ func copyResponse[R any](answer raft.RPCResponse, resp *R) error {
 	return nil
 }
 
-// pending is a request that has arrived at another node.
-type pending struct {
-	answers <-chan raft.RPCResponse
-	end     *transport
+// handle passes a request to this node and returns the answer.
+func (t *transport) handle(args any, data []byte) raft.RPCResponse {
+	answers := make(chan raft.RPCResponse, 1)
+	if err := t.accept(raft.RPC{Command: args, Reader: bytes.NewReader(data), RespChan: answers}); err != nil {
+		return raft.RPCResponse{Error: err}
+	}
+	select {
+	case answer := <-answers:
+		return answer
+	case <-t.closed:
+		return raft.RPCResponse{Error: errReset}
+	}
 }
 
-// send delivers a request to the other node and waits until raft accepts it there.
-func (t *transport) send(to string, args any, data io.Reader) (pending, error) {
-	if a, ok := args.(*raft.AppendEntriesRequest); !ok || !replica.IsHeartbeat(a) {
-		time.Sleep(t.net.lateness(t.name, to))
+// accept waits until this node has accepted a request, as the real transport does.
+func (t *transport) accept(rpc raft.RPC) error {
+	if t.isClosed() {
+		return errRefused
 	}
-	end, err := t.net.deliver(t, to)
-	if err != nil {
-		return pending{}, err
-	}
-	answers := make(chan raft.RPCResponse, 1)
-	rpc := raft.RPC{Command: args, Reader: data, RespChan: answers}
-	switch rpc.Command.(type) {
-	case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest:
-		if !end.guard.MayVote() {
-			return pending{}, errNoVote
+	switch kindOf(rpc.Command) {
+	case preVoteRPC, voteRPC, timeoutNowRPC:
+		if !t.guard.MayVote() {
+			return errNoVote
+		}
+	case heartbeatRPC:
+		if handler := t.heartbeats.Load(); handler != nil {
+			(*handler)(rpc)
+			return nil
 		}
 	}
 	select {
-	case end.inbox <- rpc:
-		return pending{answers, end}, nil
+	case t.inbox <- rpc:
+		return nil
 	default:
 	}
-	if end.guard.Heartbeat(rpc) {
-		return pending{answers, end}, nil
+	if t.guard.Heartbeat(rpc) {
+		return nil
 	}
 	select {
-	case end.inbox <- rpc:
-		return pending{answers, end}, nil
-	case <-end.closed:
-		return pending{}, errRefused
+	case t.inbox <- rpc:
+		return nil
 	case <-t.closed:
-		return pending{}, errClosed
+		return errRefused
 	}
-}
-
-// receive waits for the answer and delivers it back. It returns false if the answer is lost.
-func (t *transport) receive(to string, p pending) (raft.RPCResponse, bool) {
-	var answer raft.RPCResponse
-	select {
-	case answer = <-p.answers:
-	case <-p.end.closed:
-		return answer, false
-	case <-t.closed:
-		return answer, false
-	}
-	if _, err := t.net.deliver(p.end, t.name); err != nil {
-		return answer, false
-	}
-	return answer, true
 }
 
 // cloneAppend copies a request, because raft reuses it while the message is in transit.
@@ -182,141 +214,7 @@ func cloneAppend(a *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	return &c
 }
 
-// AppendEntriesPipeline returns a pipeline whose requests arrive in order.
-func (t *transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
-	p := &pipeline{
-		from: t, to: string(to),
-		sent:     make(chan *appendFuture, inFlight),
-		answered: make(chan *appendFuture, inFlight),
-		ready:    make(chan raft.AppendFuture, inFlight),
-		closed:   make(chan struct{}),
-	}
-	t.net.wg.Go(p.send)
-	t.net.wg.Go(p.receive)
-	return p, nil
-}
-
-// pipeline sends append requests to one node without waiting for the answers. The first error closes it.
-type pipeline struct {
-	from     *transport
-	to       string
-	sent     chan *appendFuture
-	answered chan *appendFuture
-	ready    chan raft.AppendFuture
-	once     sync.Once
-	closed   chan struct{}
-}
-
-type appendFuture struct {
-	start    time.Time
-	request  *raft.AppendEntriesRequest
-	response *raft.AppendEntriesResponse
-	pending  pending
-	done     chan struct{}
-	err      error
-}
-
-func (f *appendFuture) Error() error                          { <-f.done; return f.err }
-func (f *appendFuture) Start() time.Time                      { return f.start }
-func (f *appendFuture) Request() *raft.AppendEntriesRequest   { return f.request }
-func (f *appendFuture) Response() *raft.AppendEntriesResponse { return f.response }
-
-func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.ready }
-
-func (p *pipeline) Close() error {
-	p.once.Do(func() { close(p.closed) })
-	return nil
-}
-
-func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	select {
-	case <-p.closed:
-		return nil, raft.ErrPipelineShutdown
-	default:
-	}
-	f := &appendFuture{start: time.Now(), request: args, response: resp, done: make(chan struct{})}
-	select {
-	case p.sent <- f:
-		return f, nil
-	case <-p.closed:
-		return nil, raft.ErrPipelineShutdown
-	case <-p.from.closed:
-		return nil, errClosed
-	}
-}
-
-func (p *pipeline) send() {
-	for {
-		select {
-		case f := <-p.sent:
-			f.pending, f.err = p.from.send(p.to, cloneAppend(f.request), nil)
-			select {
-			case p.answered <- f:
-			case <-p.closed:
-				return
-			case <-p.from.closed:
-				return
-			}
-		case <-p.closed:
-			return
-		case <-p.from.closed:
-			return
-		}
-	}
-}
-
-func (p *pipeline) receive() {
-	for {
-		select {
-		case f := <-p.answered:
-			if f.err == nil {
-				f.err = p.await(f)
-			} else if errors.Is(f.err, errTimedOut) {
-				p.sleep(rpcTimeout)
-			}
-			close(f.done)
-			select {
-			case p.ready <- f:
-			case <-p.closed:
-				return
-			}
-			if f.err != nil {
-				p.Close()
-				return
-			}
-		case <-p.closed:
-			return
-		case <-p.from.closed:
-			return
-		}
-	}
-}
-
-// await waits for the answer to one append request.
-func (p *pipeline) await(f *appendFuture) error {
-	back := make(chan raft.RPCResponse, 1)
-	p.from.net.wg.Go(func() {
-		if answer, ok := p.from.receive(p.to, f.pending); ok {
-			back <- answer
-		}
-	})
-	timer := time.NewTimer(rpcTimeout)
-	defer timer.Stop()
-	select {
-	case answer := <-back:
-		return copyResponse(answer, f.response)
-	case <-timer.C:
-		return errTimedOut
-	case <-p.closed:
-		return raft.ErrPipelineShutdown
-	}
-}
-
-func (p *pipeline) sleep(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-p.closed:
-	}
+// AppendEntriesPipeline returns an error, because replicas use no pipeline.
+func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
 }

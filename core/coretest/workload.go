@@ -21,7 +21,6 @@ type Workload struct {
 func (w Workload) run(ctx context.Context, c *Client) {
 	defer c.Close()
 	random := c.random
-	upTo := func(d time.Duration) time.Duration { return time.Duration(random.Int64N(int64(d) + 1)) }
 	seconds := func(d time.Duration) time.Duration {
 		return time.Duration(random.IntN(int(d/time.Second)+1)) * time.Second
 	}
@@ -31,9 +30,9 @@ func (w Workload) run(ctx context.Context, c *Client) {
 		acquire := c.Acquire
 		switch random.IntN(10) {
 		case 0:
-			timeout, cancel = context.WithTimeout(ctx, upTo(w.MaxWait))
+			timeout, cancel = context.WithTimeout(ctx, upTo(random, w.MaxWait))
 		case 1, 2:
-			timeout, cancel = context.WithTimeout(ctx, upTo(w.MaxWait)/time.Duration(1+random.IntN(1000)))
+			timeout, cancel = context.WithTimeout(ctx, upTo(random, w.MaxWait)/time.Duration(1+random.IntN(1000)))
 			acquire = c.AcquireOrCancel
 		}
 		lease := max(time.Second, seconds(w.MaxLease))
@@ -46,7 +45,7 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			if random.IntN(3) == 0 {
 				w.renew(ctx, c, o, lease)
 			}
-			pause(ctx, upTo(w.MaxHold))
+			pause(ctx, upTo(random, w.MaxHold>>random.IntN(5)))
 			token := o.Token
 			if random.IntN(20) == 0 {
 				token--
@@ -56,17 +55,25 @@ func (w Workload) run(ctx context.Context, c *Client) {
 		if random.IntN(20) == 0 {
 			c.Leave()
 		}
-		pause(ctx, upTo(w.MaxPause))
+		pause(ctx, upTo(random, w.MaxPause))
 	}
 }
 
-// renew renews a grant a few times, usually before it expires.
+// renew renews a grant a few times, usually before it expires. A loss of entries can revive an expired grant. If
+// that may have happened, a client must not renew late (docs/guarantees.md).
 func (w Workload) renew(ctx context.Context, c *Client, o *Operation, lease time.Duration) {
+	until := o.call.at + lease
 	for range 1 + c.random.IntN(6) {
 		pause(ctx, time.Duration(c.random.Int64N(int64(lease))))
+		if c.connect(ctx) == nil || c.cluster.Ledger.hasForked() && time.Since(c.cluster.History.began) > until {
+			return
+		}
 		r := c.Renew(ctx, o.Key, o.Token, max(time.Second, time.Duration(c.random.Int64N(int64(w.MaxLease)))))
 		if r == nil || r.Outcome == NotCurrent {
 			return
+		}
+		if r.Outcome == Renewed {
+			until = max(until, r.call.at+r.Lease)
 		}
 	}
 }
