@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/display"
@@ -63,11 +64,12 @@ func (l *Line) seal() ([]byte, error) {
 		return nil, err
 	}
 	*l = written
-	hash, err := l.sum()
+	l.Hash = ""
+	unsealed, err := marshal(l)
 	if err != nil {
 		return nil, err
 	}
-	l.Hash = hash
+	l.Hash = sum(unsealed)
 	data, err := marshal(l)
 	if err != nil {
 		return nil, err
@@ -78,15 +80,10 @@ func (l *Line) seal() ([]byte, error) {
 	return data, nil
 }
 
-func (l *Line) sum() (string, error) {
-	copied := *l
-	copied.Hash = ""
-	data, err := marshal(copied)
-	if err != nil {
-		return "", err
-	}
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:]), nil
+// sum returns the hash of an encoded line whose field "hash" is empty.
+func sum(data []byte) string {
+	hash := sha256.Sum256(data)
+	return hex.EncodeToString(hash[:])
 }
 
 // marshal encodes a line of JSON and escapes control characters. Otherwise a reason could imitate
@@ -99,7 +96,8 @@ func marshal(v any) ([]byte, error) {
 	return display.JSON(b.Bytes()), err
 }
 
-// parse decodes a line and checks its hash and format.
+// parse decodes a line and checks its hash. It hashes the stored bytes and doesn't encode the line
+// again, because the escaped characters depend on the versions of the program and of Unicode.
 func parse(data []byte) (Line, error) {
 	var l Line
 	d := json.NewDecoder(bytes.NewReader(data))
@@ -107,14 +105,11 @@ func parse(data []byte) (Line, error) {
 	if err := d.Decode(&l); err != nil {
 		return Line{}, fmt.Errorf("invalid entry: %w", err)
 	}
-	hash, err := l.sum()
-	if err != nil {
-		return Line{}, err
-	}
-	if again, err := marshal(l); err != nil || !bytes.Equal(bytes.TrimRight(data, "\n"), bytes.TrimRight(again, "\n")) {
+	start, ok := bytes.CutSuffix(bytes.TrimSuffix(data, []byte("\n")), []byte(`"hash":"`+l.Hash+`"}`))
+	if !ok || !json.Valid(data) {
 		return Line{}, errors.New("entry was modified: unexpected format")
 	}
-	if hash != l.Hash {
+	if sum(slices.Concat(start, []byte(`"hash":""}`+"\n"))) != l.Hash {
 		return Line{}, errors.New("entry was modified: hash mismatch")
 	}
 	return l, nil

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // recentMax is how many lines are kept in memory for Last.
@@ -60,11 +62,10 @@ func (l *Log) load(file *os.File) error {
 	if err := lock(file); err != nil {
 		return fmt.Errorf("in use by another server: %w", err)
 	}
-	err := eachLine(file, func(line Line) {
+	err := eachLine(file, func(line Line, size int) {
+		line.Outcome = legacy.Current(legacy.AuditOutcomes, line.Outcome)
 		l.remember(line)
-		if data, err := marshal(line); err == nil { // parse has checked that this is what the file contains
-			l.size += int64(len(data))
-		}
+		l.size += int64(size)
 	})
 	if err != nil && !errors.Is(err, errIncomplete) {
 		return fmt.Errorf("%w: %w", ErrBroken, err)

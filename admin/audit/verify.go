@@ -16,15 +16,15 @@ type Report struct {
 // Verify checks all lines of a log and their order. Its error names the first invalid line.
 func Verify(r io.Reader) (Report, error) {
 	var last Line
-	err := eachLine(r, func(l Line) { last = l })
+	err := eachLine(r, func(l Line, _ int) { last = l })
 	return Report{Lines: last.Seq, Last: last.Hash}, err
 }
 
 // errIncomplete means that the last line has no newline.
 var errIncomplete = errors.New("the last line is incomplete: the server stopped while writing it")
 
-// eachLine calls f with each line, up to the first invalid one.
-func eachLine(r io.Reader, f func(Line)) error {
+// eachLine calls f with each line and its size in bytes, up to the first invalid one.
+func eachLine(r io.Reader, f func(l Line, size int)) error {
 	lines := bufio.NewReaderSize(r, maxLine+1)
 	var before Line
 	for n := uint64(1); ; n++ {
@@ -46,7 +46,7 @@ func eachLine(r io.Reader, f func(Line)) error {
 		if err != nil {
 			return fmt.Errorf("line %d: %w", n, err)
 		}
-		f(l)
+		f(l, len(data))
 		before = l
 	}
 }

@@ -51,6 +51,67 @@ var Variables = []Alias{
 	{"TRACE_HASH_KEYS", "TICKETING_TRACE_HASH_KEYS"},
 }
 
+// Flags are the renamed flags, by command.
+var Flags = map[string][]Alias{
+	"serve": {
+		{"cluster-heartbeat", "cluster-heartbeat-timeout"},
+		{"cluster-election", "cluster-election-timeout"},
+		{"cluster-leader-lease", "cluster-leader-lease-timeout"},
+		{"trace-sample", "trace-sample-ratio"},
+		{"trace-slow", "trace-slow-threshold"},
+	},
+	"recover":          {{"without-quiet-period", "without-grace-period"}},
+	"snapshot restore": {{"without-quiet-period", "without-grace-period"}},
+	"generate init":    {{"acknowledge", "allow-plaintext"}},
+}
+
+// Old values in cluster.toml and for "generate init".
+const (
+	PlainClients = "plain-clients" // the only value of acknowledge
+	TLSOwn       = "own"           // the mode "provided"
+)
+
+// Parameter is the renamed query parameter of the admin API.
+var Parameter = Alias{"here", "local"}
+
+// AuditOutcomes are the renamed outcomes in audit logs.
+var AuditOutcomes = []Alias{{"asked", "requested"}, {"refused", "rejected"}}
+
+// Metrics are the renamed metrics.
+var Metrics = []Alias{
+	{"ticketing_admission_state", "ticketing_admission_rejecting"},
+	{"ticketing_admission_refusals_total", "ticketing_admission_rejections_total"},
+	{"ticketing_admission_close_ratio", "ticketing_admission_reject_ratio"},
+	{"ticketing_admission_open_ratio", "ticketing_admission_accept_ratio"},
+	{"ticketing_lane_in_use", "ticketing_requests_in_flight"},
+	{"ticketing_lane_limit", "ticketing_requests_in_flight_limit"},
+	{"ticketing_certificate_not_after_seconds", "ticketing_certificate_expiration_timestamp_seconds"},
+}
+
+// Labels are the renamed labels and label values of Metrics. Metrics that kept their name don't get
+// their old labels: an additional label changes the result of queries that use "without" or "ignoring".
+var Labels = []Alias{{"gate", "resource"}, {"lane", "type"}, {"closed", "at_limit"}, {"quiet", "grace_period"}}
+
+// Current returns the current name for an old one. It returns other names unchanged.
+func Current(aliases []Alias, name string) string {
+	for _, a := range aliases {
+		if a.Old == name {
+			return a.New
+		}
+	}
+	return name
+}
+
+// Former is the reverse of Current.
+func Former(aliases []Alias, name string) string {
+	for _, a := range aliases {
+		if a.New == name {
+			return a.Old
+		}
+	}
+	return name
+}
+
 // Warning returns the one warning about all old names that a command or a configuration uses.
 func Warning(used []Alias) string {
 	var changes []string
