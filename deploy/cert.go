@@ -2,8 +2,6 @@ package deploy
 
 import (
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/x509"
@@ -36,8 +34,9 @@ const clientURI = "ticketing-client://"
 
 // authority is a CA with its key.
 type authority struct {
-	cert *x509.Certificate
-	key  crypto.Signer
+	cert    *x509.Certificate
+	key     crypto.Signer
+	keyType string // of the keys that it issues
 }
 
 // leaf describes a certificate that is not a CA.
@@ -56,14 +55,15 @@ func newSerial() (*big.Int, error) {
 	return n.Add(n, big.NewInt(1)), nil // positive, at most 128 bits
 }
 
-// newAuthority creates a CA that can't sign other CAs.
-func newAuthority(name string, now time.Time) (cert, key []byte, err error) {
+// newAuthority creates a CA that can't sign other CAs. With hosts, it can sign only for these.
+func newAuthority(name, keyType string, hosts []string, now time.Time) (cert, key []byte, err error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSlack), NotAfter: now.Add(caTime),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
-	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	constrain(template, hosts)
+	signer, err := newKey(keyType)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,7 +72,7 @@ func newAuthority(name string, now time.Time) (cert, key []byte, err error) {
 
 // issue creates a key and its certificate.
 func (a *authority) issue(want leaf, now time.Time) (cert, key []byte, err error) {
-	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	signer, err := newKey(a.keyType)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,13 +83,7 @@ func (a *authority) issue(want leaf, now time.Time) (cert, key []byte, err error
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter // a certificate must not outlive its CA
 	}
-	for _, host := range want.hosts {
-		if ip := net.ParseIP(host); ip != nil {
-			template.IPAddresses = append(template.IPAddresses, ip)
-		} else {
-			template.DNSNames = append(template.DNSNames, host)
-		}
-	}
+	template.DNSNames, template.IPAddresses = splitHosts(want.hosts)
 	if want.uri != "" {
 		uri, err := url.Parse(want.uri)
 		if err != nil {
@@ -100,6 +94,17 @@ func (a *authority) issue(want leaf, now time.Time) (cert, key []byte, err error
 	return sign(template, a.cert, signer, a.key)
 }
 
+func splitHosts(hosts []string) (names []string, addresses []net.IP) {
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			addresses = append(addresses, ip)
+		} else {
+			names = append(names, host)
+		}
+	}
+	return names, addresses
+}
+
 func sign(template, parent *x509.Certificate, key, by crypto.Signer) (certPEM, keyPEM []byte, err error) {
 	if template.SerialNumber, err = newSerial(); err != nil {
 		return nil, nil, err
@@ -108,11 +113,13 @@ func sign(template, parent *x509.Certificate, key, by crypto.Signer) (certPEM, k
 	if err != nil {
 		return nil, nil, fmt.Errorf("sign the certificate of %s: %w", template.Subject.CommonName, err)
 	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return nil, nil, err
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), nil
+	keyPEM, err = encodeKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), keyPEM, err
+}
+
+func encodeKey(key crypto.Signer) ([]byte, error) {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
 // parseCertificates returns all certificates in a PEM file. It returns an error if there is none.

@@ -26,21 +26,29 @@ func rerender(b *Bundle, o Options, change change) (*Bundle, error) {
 // private keys.
 func installStep(b *Bundle, keys bool) (string, error) {
 	s, err := b.Spec()
+	step := s.installStep(keys)
+	for _, other := range s.otherTargets() {
+		step += "\n     Or: " + other.installStep(keys)
+	}
+	return step, err
+}
+
+func (s *Spec) installStep(keys bool) string {
 	options := "--start"
 	if keys {
 		options = "--replace-keys --start"
 	}
 	switch s.Target {
 	case TargetSystemd, TargetDeb:
-		return "Install each node's directory again, one node at a time, with install.sh " + options + ". " + guideFile + " has the commands under \"Install\".", err
+		return "Install each node's directory again, one node at a time, with install.sh " + options + ". " + guideFile + " has the commands under \"Install\"."
 	case TargetAppliance:
-		return "Attach each node's new " + volumeFile + " to its machine and restart it, one node at a time.", err
+		return "Attach each node's new " + volumeFile + " to its machine and restart it, one node at a time."
 	case TargetCompose:
-		return "Reload the files in the containers: docker compose -f DIR/compose.yaml kill -s HUP", err
+		return "Reload the files in the containers: docker compose -f DIR/compose.yaml kill -s HUP"
 	case TargetKubernetes:
-		return fmt.Sprintf("Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && kubectl -n %s rollout restart statefulset %s", s.Namespace, s.Name), err
+		return fmt.Sprintf("Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && kubectl -n %s rollout restart statefulset %s", s.Namespace, s.Name)
 	}
-	return "Send SIGHUP to each node, one at a time. If it runs on another machine, copy its directory there first.", err
+	return "Send SIGHUP to each node, one at a time. If it runs on another machine, copy its directory there first."
 }
 
 // withInstallStep returns a Change whose first step brings the files to the nodes.
@@ -90,7 +98,7 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 	if i < 0 {
 		return Change{}, fmt.Errorf("no node %q in the bundle", id)
 	}
-	if s.has(TargetKubernetes) && i < len(s.Nodes)-1 {
+	if s.inPods() && i < len(s.Nodes)-1 {
 		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: see \"Replace a node\" in %s", guideFile)
 	}
 	return withNodes(b, s, slices.Delete(slices.Clone(s.Nodes), i, i+1), o,
@@ -135,9 +143,13 @@ func FinishToken(b *Bundle, client string, o Options) (Change, error) {
 		return Change{}, err
 	}
 	last, err := installStep(out, false)
+	previous, next := client, client+newSuffix
+	if tokens, _ := b.tokens(); tokens[next] == "" { // see oldSuffix
+		previous, next = client+oldSuffix, client
+	}
 	return Change{out, []string{
 		fmt.Sprintf("Give the client its new token, DIR/clients/%s/token. It needs no restart. A client that uses this file has it already.", client),
-		fmt.Sprintf("Wait until the console shows no more connections of %[1]s, but only of %[1]s%[2]s. The next step invalidates the old token.", client, newSuffix),
+		fmt.Sprintf("Wait until the console shows no more connections of %s, but only of %s. The next step invalidates the old token.", previous, next),
 		last,
 	}}, err
 }

@@ -98,6 +98,7 @@ func (c *checker) all() {
 	c.clashes()
 	c.users()
 	c.target()
+	c.oldChoices()
 }
 
 // label matches names that are valid as a DNS label, service name and directory.
@@ -137,11 +138,11 @@ func plain(text string) string {
 func (c *checker) clientTLS() {
 	t := c.s.ClientTLS
 	switch t.Mode {
-	case TLSGenerated, TLSOwn, TLSOff:
+	case TLSGenerated, TLSOwn, TLSOff, tlsRequest:
 	default:
 		c.fault("client_tls.mode", "invalid mode %q: use %s, %s or %s", t.Mode, TLSGenerated, TLSOwn, TLSOff)
 	}
-	if t.CA != "" && t.Mode != TLSOwn {
+	if t.CA != "" && !c.s.ownCertificates() {
 		c.fault("client_tls.ca", "only the mode %s uses your own CA: remove it, or change client_tls.mode", TLSOwn)
 	} else if t.CA != "" {
 		if _, err := parseCertificates([]byte(t.CA)); err != nil {
@@ -198,7 +199,7 @@ func (c *checker) users() {
 	for i, one := range s.Clients {
 		field := fmt.Sprintf("client[%d].name", i)
 		c.userName(field, one.Name, seen)
-		if strings.HasSuffix(one.Name, newSuffix) {
+		if other, ok := strings.CutSuffix(one.Name, newSuffix); ok && slices.Contains(s.Clients, Client{other}) {
 			c.fault(field, "names that end in %s are reserved for new tokens", newSuffix)
 		}
 	}

@@ -80,12 +80,12 @@ func TestCheckReportsAllFaults(t *testing.T) {
 		{"an invalid CA", func(s *Spec) { s.ClientTLS = ClientTLS{Mode: TLSOwn, CA: "what"} }},
 		{"a CA in the mode generated", func(s *Spec) { s.ClientTLS.CA = "what" }},
 		{"a CA with its private key", func(s *Spec) {
-			ca, key, _ := newAuthority("x", testTime)
+			ca, key, _ := newAuthority("x", keyP256, nil, testTime)
 			s.ClientTLS = ClientTLS{Mode: TLSOwn, CA: string(ca) + string(key)}
 		}},
 		{"settings", func(s *Spec) {
 			s.Settings = map[string]any{"max_waiters": -1, "max_conections": 3, "log_format": "json", "listen": ":1", "client_tokens": []string{"hunter2"}}
-			s.Nodes[0].Settings = map[string]any{"cluster": map[string]any{"heartbeat_timeout": "1h", "election": "1s"}, "clustr": map[string]any{"listen": ":1"}, "max_waiters": "many"}
+			s.Nodes[0].Settings = map[string]any{"cluster": map[string]any{"heartbeat_timeout": "1h", "elections": "1s", "leader_lease": "soon"}, "clustr": map[string]any{"listen": ":1"}, "max_waiters": "many"}
 		}},
 		{"a setting that is a section", func(s *Spec) {
 			s.Settings = map[string]any{"trace": 3, "log_level": nil}

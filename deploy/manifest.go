@@ -31,6 +31,8 @@ type manifest struct {
 	Files   []manifestItem `json:"files"`
 	// Certificates lists the certificates in Files.
 	Certificates []manifestCert `json:"certificates"`
+
+	old bool // it has the layout of commit 98929e1
 }
 
 type manifestItem struct {

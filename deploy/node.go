@@ -24,7 +24,7 @@ const (
 // ownCertificates reports whether the operator's CA signs the certificates for clients and
 // browsers.
 func (s *Spec) ownCertificates() bool {
-	return s.ClientTLS.Mode == TLSOwn
+	return s.ClientTLS.Mode == TLSOwn || s.ClientTLS.Mode == tlsRequest
 }
 
 // serverNames returns the names for the certificates that clients and browsers see. They include
@@ -89,7 +89,7 @@ func (m *maker) nodeCertificates(i int) error {
 			m.keepFile(dir + serverCert)
 			m.keepFile(dir + serverKey)
 		}
-		return nil
+		return m.request(i)
 	}
 	names := m.serverNames(i)
 	if m.s.ClientTLS.Mode == TLSGenerated {

@@ -52,15 +52,20 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		o.Now = time.Now()
 	}
 	m := &maker{s: s, keep: o.Keep, out: &Bundle{Notes: notes, before: o.Keep.File(manifestFile)}, now: o.Now.UTC().Truncate(time.Second), change: o.change, known: map[string]bool{}, edited: map[string]string{}}
-	m.before, _ = parseManifest(o.Keep.File(manifestFile)) // a new bundle has no earlier manifest
+	// A missing or damaged manifest is replaced, but not that of a newer program.
+	if m.before, err = parseManifest(o.Keep.File(manifestFile)); m.before.Format > manifestFormat {
+		return nil, err
+	}
+	m.completeOldManifest()
 	m.noteRemoved()
 	for _, step := range []func() error{
-		m.authorities, m.tokens, m.credentials, m.nodes, m.clients, m.admins, m.documents, m.spec,
+		m.authorities, m.tokens, m.credentials, m.nodes, m.clients, m.admins, m.otherTargets, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
+	m.noteOldForms()
 	return m.out, m.manifest(version)
 }
 
@@ -149,13 +154,13 @@ func adminDir(name string) string  { return "admins/" + name }
 // errNoNodes means that the earlier bundle has no tokens file of any node.
 var errNoNodes = errors.New("no tokens file is left in nodes/, and new tokens would lock out every client: copy a node's directory back from its machine")
 
-// oldTokens returns the tokens of the earlier bundle by name. It reads them from the nodes,
+// tokens returns the client tokens of a bundle by name. It reads them from the nodes,
 // because the operator may have handed out and removed the directory of a client. A token without
 // a name is its own name.
-func (m *maker) oldTokens() (map[string]string, error) {
+func (b *Bundle) tokens() (map[string]string, error) {
 	existing, found := map[string]string{}, false
-	for _, id := range m.keep.below("nodes") {
-		data := m.keep.text(nodeDir(id) + "/tokens")
+	for _, id := range b.below("nodes") {
+		data := b.text(nodeDir(id) + "/tokens")
 		found = found || data != nil
 		for text := range strings.Lines(string(data)) {
 			if fields := strings.Fields(text); len(fields) > 0 && fields[0][0] != '#' {
@@ -163,7 +168,7 @@ func (m *maker) oldTokens() (map[string]string, error) {
 			}
 		}
 	}
-	if m.keep != nil && len(m.keep.Files) > 0 && !found {
+	if b != nil && len(b.Files) > 0 && !found {
 		return nil, errNoNodes
 	}
 	return existing, nil
@@ -171,10 +176,11 @@ func (m *maker) oldTokens() (map[string]string, error) {
 
 // tokens collects the existing client tokens and creates the missing ones.
 func (m *maker) tokens() error {
-	existing, err := m.oldTokens()
+	existing, err := m.keep.tokens()
 	if err != nil {
 		return err
 	}
+	m.continueOldRotations(existing)
 	for _, name := range []string{m.change.token, m.change.finish} {
 		if _, ok := existing[name]; name != "" && !ok {
 			return fmt.Errorf("no token for client %q in the bundle", name)
@@ -203,8 +209,8 @@ func (m *maker) tokens() error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(existing)) { // keep manually added tokens
-		c := Client{strings.TrimSuffix(name, newSuffix)}
-		if !slices.Contains(m.before.Cluster.Clients, c) && !slices.Contains(m.s.Clients, c) {
+		owns := func(c Client) bool { return name == c.Name || name == c.Name+newSuffix }
+		if !slices.ContainsFunc(m.before.Cluster.Clients, owns) && !slices.ContainsFunc(m.s.Clients, owns) {
 			m.clientTokens = append(m.clientTokens, clientToken{name, existing[name]})
 		}
 	}

@@ -13,6 +13,7 @@ type unit struct {
 	Low                  bool   // a port is below 1024
 	StateDir             string // below /var/lib, "" if the data is elsewhere
 	Own                  bool   // the operator provides the certificates for clients
+	Request              bool   // the node creates its key and a certificate request
 	Files                []File // of the node, by their paths below its directory
 }
 
@@ -35,7 +36,7 @@ func (m *maker) serviceFiles(n *Node) error {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
 		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: min(n.ClientPort, n.RaftPort, n.AdminPort) < 1024,
-		Own: m.s.ownCertificates(),
+		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest,
 	}
 	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
 	if u.FromPackage {

@@ -11,6 +11,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // member is an entry of cluster.members.
@@ -124,7 +125,7 @@ func (c *checker) settings() {
 		flatten(own, "", n.Settings)
 		fault := func(name, format string, args ...any) {
 			field := "settings." + name
-			if _, ok := own[name]; ok {
+			if own[name] != nil || own[legacy.Former(legacy.Keys, name)] != nil {
 				field = fmt.Sprintf("node[%d].%s", i, field)
 			}
 			if f := (Fault{field, fmt.Sprintf(format, args...)}); !reported[f] {
@@ -152,7 +153,9 @@ func (c *checker) settings() {
 		}
 		for _, f := range faults {
 			// Ignore faults about generated settings, which are missing here.
-			if slices.ContainsFunc(names, func(name string) bool { return name == f.Key || strings.HasPrefix(name, f.Key+".") }) {
+			if slices.ContainsFunc(names, func(name string) bool {
+				return legacy.Current(legacy.Keys, name) == f.Key || strings.HasPrefix(name, f.Key+".")
+			}) {
 				fault(f.Key, "%s", f.Text)
 			}
 		}

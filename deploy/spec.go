@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // SpecFile is the name of the file that contains a Spec.
@@ -43,12 +44,21 @@ type Spec struct {
 	// Metrics adds the credential and configuration for Prometheus. The default is true.
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
 
+	// Targets, KeyType and NameConstraints are for clusters that commit 98929e1 created. Targets
+	// replaces Target in a bundle with several. KeyType is p256 (the default) or ed25519.
+	// NameConstraints limits a new service CA to the hosts of the nodes.
+	Targets         []string `toml:"targets,omitempty" json:"targets,omitempty"`
+	KeyType         string   `toml:"key_type,omitempty" json:"key_type,omitempty"`
+	NameConstraints bool     `toml:"name_constraints,omitempty" json:"name_constraints,omitempty"`
+
 	ClientTLS ClientTLS `toml:"client_tls" json:"client_tls"`
 	// Settings are further settings of all servers, in the form of ticketing.toml.
 	Settings map[string]any `toml:"settings,omitempty" json:"settings,omitempty"`
 	Nodes    []Node         `toml:"node" json:"node"`
 	Clients  []Client       `toml:"client" json:"client"`
 	Admins   []Admin        `toml:"admin" json:"admin"`
+
+	oldNames []legacy.Alias // that the parsed file used
 }
 
 // Values of Spec.Target.
@@ -133,13 +143,13 @@ const ReleasedImage = "ghcr.io/ticketing-io/ticketing"
 // ParseSpec parses a cluster.toml and fills in the defaults. It reports invalid syntax and unknown
 // keys as Faults. Check validates the values.
 func ParseSpec(data []byte) (Spec, error) {
-	var s Spec
+	var s anySpec
 	if len(data) > MaxSpec {
-		return s, Faults{{"", fmt.Sprintf("the file is larger than %d bytes: is it a %s?", MaxSpec, SpecFile)}}
+		return Spec{}, Faults{{"", fmt.Sprintf("the file is larger than %d bytes: is it a %s?", MaxSpec, SpecFile)}}
 	}
 	data, err := input.Decode(data)
 	if err != nil {
-		return s, Faults{{"", err.Error()}}
+		return Spec{}, Faults{{"", err.Error()}}
 	}
 	err = toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields().Decode(&s)
 	if strict, ok := errors.AsType[*toml.StrictMissingError](err); ok {
@@ -149,7 +159,7 @@ func ParseSpec(data []byte) (Spec, error) {
 			faults = append(faults, Fault{line(row), "unknown key " + strconv.Quote(strings.Join(e.Key(), "."))})
 		}
 		// Report the other errors too.
-		_, err := s.Check()
+		_, err := s.current().Check()
 		rest, _ := errors.AsType[Faults](err)
 		return Spec{}, append(faults, rest...)
 	}
@@ -160,7 +170,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
-	return s.withDefaults(), nil
+	return s.current().withDefaults(), nil
 }
 
 func line(row int) string { return "line " + strconv.Itoa(row) }
@@ -168,7 +178,7 @@ func line(row int) string { return "line " + strconv.Itoa(row) }
 // ParseSpecJSON parses a Spec from the console's JSON and fills in the defaults. Its error is
 // Faults.
 func ParseSpecJSON(data []byte) (Spec, error) {
-	var s Spec
+	var s anySpec
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&s); err != nil {
@@ -177,7 +187,7 @@ func ParseSpecJSON(data []byte) (Spec, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return Spec{}, Faults{{"", "invalid JSON: unexpected data after the object"}}
 	}
-	return s.withDefaults(), nil
+	return s.current().withDefaults(), nil
 }
 
 // Format returns the Spec as cluster.toml.
@@ -194,6 +204,7 @@ func (s Spec) Format() ([]byte, error) {
 
 // withDefaults returns the Spec with its defaults filled in.
 func (s Spec) withDefaults() Spec {
+	s.chooseTarget()
 	fill(&s.Namespace, s.Name)
 	fill(&s.ClientTLS.Mode, TLSGenerated)
 	s.Nodes = append([]Node(nil), s.Nodes...)
@@ -227,6 +238,9 @@ func unbracket(host string) string {
 // operator's decisions.
 func (s Spec) withoutDefaults() Spec {
 	empty(&s.Namespace, s.Name)
+	if s.Targets != nil {
+		s.Target = ""
+	}
 	if s.metrics() {
 		s.Metrics = nil
 	}
@@ -258,6 +272,11 @@ func (s *Spec) metrics() bool { return s.Metrics == nil || *s.Metrics }
 
 // has reports whether the Spec has one of the targets.
 func (s *Spec) has(targets ...string) bool { return slices.Contains(targets, s.Target) }
+
+// inPods reports whether any of the targets is Kubernetes.
+func (s *Spec) inPods() bool {
+	return s.has(TargetKubernetes) || slices.Contains(s.Targets, TargetKubernetes)
+}
 
 // services reports whether the nodes run as systemd services of their machines.
 func (s *Spec) services() bool { return s.has(TargetSystemd, TargetDeb, TargetAppliance) }
@@ -294,7 +313,7 @@ func (s Spec) Console() string {
 
 // scheme returns the URL scheme of the consoles.
 func (s *Spec) scheme() string {
-	if s.ClientTLS.Mode == TLSOff && s.Local() && !s.has(TargetKubernetes) {
+	if s.ClientTLS.Mode == TLSOff && s.Local() && !s.inPods() {
 		return "http"
 	}
 	return "https"
@@ -316,7 +335,7 @@ func (s *Spec) names(i int) (list []string) {
 	for _, name := range slices.Concat(n.Hosts, n.SANs) {
 		list = append(list, strings.TrimSuffix(name, "."))
 	}
-	if s.has(TargetKubernetes) {
+	if s.inPods() {
 		list = append(list, s.serviceHost(n), s.serviceName(n), s.podHost(i), s.scrapedAs())
 	}
 	return list

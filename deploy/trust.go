@@ -101,7 +101,7 @@ func (m *maker) authority(name string) (*trust, error) {
 	file := func(suffix string) []byte { return m.keep.text(caFile(name, suffix)) }
 	c := caState{file(""), file("-key"), file("-next"), file("-next-key"), file("-old")}
 	fresh := func() (cert, key []byte, err error) {
-		return newAuthority(m.s.Name+" "+name+" CA", m.now)
+		return newAuthority(m.s.Name+" "+name+" CA", m.s.KeyType, m.permittedHosts(name), m.now)
 	}
 	var err error
 	if c.cert == nil {
@@ -135,7 +135,7 @@ func (m *maker) authority(name string) (*trust, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", caFile(name, ""), caFile(name, "-key"), err)
 	}
-	t.signer = &authority{pair.Leaf, pair.PrivateKey.(crypto.Signer)}
+	t.signer = &authority{pair.Leaf, pair.PrivateKey.(crypto.Signer), m.s.KeyType}
 	return t, nil
 }
 
@@ -163,6 +163,9 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 	cert, key, err := t.signer.issue(want, m.now)
 	if err != nil {
 		return err
+	}
+	if err := m.checkConstraints(t, cert); err != nil {
+		return fmt.Errorf("sign %s: %w", certFile, err)
 	}
 	m.out.put(certFile, modeOpen, cert)
 	m.out.put(keyFile, modeSecret, key)

@@ -151,7 +151,7 @@ func (v *verifier) modes() {
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
 	base := path.Base(name)
-	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml"}, base)
+	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml"}, base)
 }
 
 // nodes loads each node's configuration like the server does.

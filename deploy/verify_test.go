@@ -86,7 +86,7 @@ func (e *editedBundle) issue(ca, cert, key string, want leaf, now time.Time) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	certPEM, keyPEM, err := (&authority{certs[0], signer}).issue(want, now)
+	certPEM, keyPEM, err := (&authority{certs[0], signer, keyP256}).issue(want, now)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -290,13 +290,13 @@ func TestDiffHidesManuallyAddedTokens(t *testing.T) {
 // A bundle with the operator's certificates is valid, and clients verify the servers with the
 // operator's CA.
 func TestProvidedCertificatesPassVerify(t *testing.T) {
-	caPEM, caKeyPEM, err := newAuthority("the operator's CA", testTime)
+	caPEM, caKeyPEM, err := newAuthority("the operator's CA", keyP256, nil, testTime)
 	if err != nil {
 		t.Fatal(err)
 	}
 	certs, _ := parseCertificates(caPEM)
 	key, _ := parseKey(caKeyPEM)
-	ca := &authority{certs[0], key}
+	ca := &authority{certs[0], key, keyP256}
 	s := specOf("abc", TargetSystemd)
 	s.ClientTLS = ClientTLS{Mode: TLSOwn, ClientCertificates: true, CA: string(caPEM)}
 	e := &editedBundle{t: t, b: render(t, s, Options{})}

@@ -132,14 +132,14 @@ func (m *maker) firstEnd() (first time.Time) {
 	return first
 }
 
+// targetFiles are the files that run the nodes in containers, by target.
+var targetFiles = map[string][]string{TargetCompose: {"compose.yaml"}, TargetKubernetes: {"kubernetes.yaml", "kustomization.yaml"}}
+
 // documents adds the files of the cluster as a whole, which are created from templates.
 func (m *maker) documents() error {
 	files := map[string]string{"README.md": "guide.md"}
-	switch m.s.Target {
-	case TargetCompose:
-		files["compose.yaml"] = "compose.yaml"
-	case TargetKubernetes:
-		files["kubernetes.yaml"], files["kustomization.yaml"] = "kubernetes.yaml", "kustomization.yaml"
+	for _, name := range targetFiles[m.s.Target] {
+		files[name] = name
 	}
 	if m.s.metrics() {
 		files["monitoring/prometheus.yml"] = "prometheus.yml"
