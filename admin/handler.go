@@ -30,7 +30,7 @@ func (s *Server) handler() http.Handler {
 	if c.Support != nil {
 		mux.Handle("GET /debug/support/", access.Require(access.Admin, c.Support))
 	}
-	mux.Handle("/api/v1/", c.API)
+	mux.Handle("/api/v1/", withOldParameter(c.API))
 	c.Access.Routes(mux)
 	mux.Handle("/", newFiles(c.Files))
 	return c.Access.Handler(limitBody(limitUnauthenticated(mux)))

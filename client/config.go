@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"go.opentelemetry.io/otel/trace"
@@ -66,6 +67,16 @@ type Config struct {
 	// Dial opens connections, for proxies and tests. Nil means a net.Dialer. Dial must
 	// return when ctx ends, because Close waits for it. The broker adds TLS itself.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+
+	// MaxSessions has no effect.
+	//
+	// Deprecated: All calls share one session per node.
+	MaxSessions int
+
+	// ReplyGrace has no effect.
+	//
+	// Deprecated: The broker cancels an acquire at its deadline, and keeps the session.
+	ReplyGrace *time.Duration
 }
 
 // Defaults and limits of a Config.

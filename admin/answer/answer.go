@@ -5,6 +5,8 @@ package answer
 import (
 	"encoding/json"
 	"net/http"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // Code is the machine-readable reason of an error.
@@ -60,6 +62,9 @@ func write(w http.ResponseWriter, status int, v any) {
 	data, err := json.Marshal(v)
 	if err != nil {
 		panic(err) // all answers can be encoded
+	}
+	if status != http.StatusOK {
+		data = legacy.AddFields("error", data)
 	}
 	h := w.Header()
 	h.Set("Content-Type", "application/json")

@@ -213,7 +213,7 @@ func (a *API) wrap(rt route) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		err := checkParameters(r.URL.RawQuery, rt.parameters)
 		if err == nil {
-			err = rt.handle(w, r)
+			err = rt.handle(withOldFields(w, rt.path), r)
 		}
 		if err != nil {
 			answer.Refuse(w, problemOf(err))

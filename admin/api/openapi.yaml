@@ -432,6 +432,7 @@ components:
       properties: {error: {$ref: "#/components/schemas/ProblemText"}}
     ProblemText:
       type: object
+      patternProperties: {"^(todo)$": {deprecated: true}}
       additionalProperties: false
       required: [code, message, hint]
       properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "unknown: the request may have been carried out"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
@@ -442,12 +443,14 @@ components:
       properties: {user: {type: string}, role: {type: string}, via: {type: string}, expires_in_ms: {type: integer}}
     Node:
       type: object
+      patternProperties: {"^(why)$": {deprecated: true}}
       additionalProperties: false
       required: [id, version, role, serving, ready, reason, draining, clustered, durable, leader, term, uptime_ms, appliance]
       properties: {id: {type: string}, version: {type: string}, role: {type: string, enum: [single, leader, follower, candidate, nonvoter, removed, waiting, stopped]}, serving: {type: boolean}, ready: {type: boolean}, reason: {type: string, description: "why the node is not ready"}, draining: {type: boolean}, clustered: {type: boolean}, durable: {type: boolean, description: "locks survive a restart"}, leader: {$ref: "#/components/schemas/Peer"}, term: {type: integer}, uptime_ms: {type: integer}, appliance: {type: boolean, description: "the node accepts updates of the appliance"}}
     Limit:
       description: "an admission limit. The server rejects new acquires when in_use reaches reject_at, and accepts them again when it falls below accept_below"
       type: object
+      patternProperties: {"^(use|closed|close_at|open_below|refused)$": {deprecated: true}}
       additionalProperties: false
       required: [name, limit, in_use, rejecting, reject_at, accept_below, rejected]
       properties: {name: {type: string}, limit: {type: integer}, in_use: {type: integer}, rejecting: {type: boolean}, reject_at: {type: integer}, accept_below: {type: integer}, rejected: {type: integer, description: "acquires rejected since the server started"}}
@@ -480,21 +483,25 @@ components:
       properties: {node: {$ref: "#/components/schemas/Node"}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}}
     Overview:
       type: object
+      patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
       required: [node, health, members, locks, limits, connections, rates, wait_ms, contended, longest_waits, longest_held]
       properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, upgrade: {$ref: "#/components/schemas/Upgrade"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     Row:
       type: object
+      patternProperties: {"^(under_way)$": {deprecated: true}}
       additionalProperties: false
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
       properties: {key: {type: string}, held: {type: boolean}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}}
     Waiter:
       type: object
+      patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
       properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
     LongWait:
       type: object
+      patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
       properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
@@ -589,27 +596,32 @@ components:
       properties: {id: {type: string}, address: {type: string}, client: {type: string}, client_token: {type: string}, subject: {type: string}, tls: {type: boolean}, state: {type: string}, age_ms: {type: integer}, received: {type: integer}, sent: {type: integer}, pending: {type: integer}}
     ClosedConnection:
       type: object
+      patternProperties: {"^(lasted_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, address, client, client_token, subject, tls, state, age_ms, received, sent, pending, reason, ago_ms, duration_ms]
       properties: {id: {type: string}, address: {type: string}, client: {type: string}, client_token: {type: string}, subject: {type: string}, tls: {type: boolean}, state: {type: string}, age_ms: {type: integer}, received: {type: integer}, sent: {type: integer}, pending: {type: integer}, reason: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}}
     Connections:
       type: object
+      patternProperties: {"^(ended)$": {deprecated: true}}
       additionalProperties: false
       required: [open, open_total, limit, closed]
       properties: {open: {type: array, items: {$ref: "#/components/schemas/Connection"}}, open_total: {type: integer}, limit: {type: integer}, closed: {type: array, items: {$ref: "#/components/schemas/ClosedConnection"}}}
     InFlight:
       type: object
+      patternProperties: {"^(use)$": {deprecated: true}}
       additionalProperties: false
       required: [in_use, limit]
       properties: {in_use: {type: integer}, limit: {type: integer}}
     Admission:
       type: object
+      patternProperties: {"^(gates|lanes|refused)$": {deprecated: true}}
       additionalProperties: false
       required: [limits, in_flight, capacity, rejected]
       properties: {limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since the server started, by reason", additionalProperties: {type: integer}}}
     Member:
       description: "a member of the cluster, as the node that answers sees it"
       type: object
+      patternProperties: {"^(why|applied|reachable|healthy_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, raft, client, admin, role, health, health_for_ms, reason, applied_index, lag, supports_level]
       properties:
@@ -651,6 +663,7 @@ components:
       properties: {clustered: {type: boolean}, self: {type: string}, leader: {type: string}, term: {type: integer}, quorum: {type: integer}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, indexes: {type: object, additionalProperties: {type: integer}}, last_contact_ms: {type: integer}}
     TraceRow:
       type: object
+      patternProperties: {"^(took_ms|kept_for)$": {deprecated: true}}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
       properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, sampling_reason: {type: string, description: "why the trace was recorded: sampled, slow, unknown outcome, or linked from another trace"}}
@@ -666,11 +679,13 @@ components:
       properties: {trace: {type: string}, span: {type: string}}
     Span:
       type: object
+      patternProperties: {"^(took_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, parent, name, start_ms, duration_ms, attributes, links, error]
       properties: {id: {type: string}, parent: {type: string}, name: {type: string}, start_ms: {type: number}, duration_ms: {type: number}, attributes: {type: object, additionalProperties: {type: string}}, links: {type: array, items: {$ref: "#/components/schemas/Link"}}, error: {type: string}}
     Trace:
       type: object
+      patternProperties: {"^(took_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, key, outcome, duration_ms, ago_ms, spans]
       properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, duration_ms: {type: number}, ago_ms: {type: integer}, spans: {type: array, items: {$ref: "#/components/schemas/Span"}}}

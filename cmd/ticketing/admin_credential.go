@@ -17,11 +17,14 @@ import (
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
+// credentialsFileEnv is the variable of the setting admin.credentials_file.
+const credentialsFileEnv = "TICKETING_ADMIN_CREDENTIALS_FILE"
+
 // credentialFlags are the flags of all admin credential commands.
 type credentialFlags struct{ file string }
 
 func (f *credentialFlags) add(cmd *cobra.Command) {
-	textVar(cmd.Flags(), &f.file, "file", "FILE", "credentials file of the server, admin.credentials_file (or ADMIN_CREDENTIALS_FILE)")
+	textVar(cmd.Flags(), &f.file, "file", "FILE", "credentials file of the server, admin.credentials_file (or "+credentialsFileEnv+")")
 }
 
 // name returns the name of the credentials file from the flag or the environment.
@@ -29,7 +32,7 @@ func (f *credentialFlags) name(cmd *cobra.Command, p *program) (string, error) {
 	if f.file != "" {
 		return f.file, nil
 	}
-	if name := p.getenv("ADMIN_CREDENTIALS_FILE"); name != "" {
+	if name := p.getenvOrOld(credentialsFileEnv); name != "" {
 		return name, nil
 	}
 	return "", usageFault(cmd, errors.New("missing credentials file: set --file FILE"))

@@ -15,7 +15,7 @@ import (
 // Adds, lists and removes credentials. The token is printed only once, and it is not in the file.
 func TestCredentials(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "credentials")
-	env := []string{"ADMIN_CREDENTIALS_FILE=" + file}
+	env := []string{"TICKETING_ADMIN_CREDENTIALS_FILE=" + file}
 	r := ticketing(t, env, "admin", "credential", "add", "alice", "--role", "admin")
 	token := strings.TrimSuffix(r.stdout, "\n")
 	if r.code != exitOK || !strings.HasPrefix(token, "tka_") || strings.Contains(token, "\n") {

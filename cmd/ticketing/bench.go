@@ -116,7 +116,7 @@ func runBench(ctx context.Context, p *program, flags *clientFlags, plan bench.Pl
 	}
 	result := bench.Run(ctx, plan, brokers, func(err error) string { return outcomeOf(err).kind }, p.stderr)
 	if asJSON {
-		err = printJSON(p.stdout, result)
+		err = printWithOldFields(p.stdout, "bench", result)
 	} else {
 		err = printBench(p.stdout, result)
 	}

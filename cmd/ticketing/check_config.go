@@ -120,7 +120,7 @@ func checkJSON(p *program, sources config.Sources) error {
 		return err
 	}
 	result := checkedJSON{err == nil, notesJSON(faults), notesJSON(warnings)}
-	if err := printJSON(p.stdout, result); err != nil {
+	if err := printWithOldFields(p.stdout, "check-config", result); err != nil {
 		return err
 	}
 	if !result.OK {

@@ -30,7 +30,7 @@ To do both in a browser instead, use --web.
 The other commands change an existing bundle and print what to copy to which machine. Servers
 and clients load new tokens and certificates without a restart.
 `, newGenerateInit(p), newGenerateRender(p), newGenerateVerify(p), newGenerateDiff(p), newGenerateAddNode(p), newGenerateRemoveNode(p), newGenerateRenew(p),
-		newGenerateRotateToken(p), newGenerateRotateCA(p))
+		newGenerateRotateToken(p), newGenerateRotateCA(p), newGenerateRequest(p))
 	below := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if flags.web && len(args) == 0 {

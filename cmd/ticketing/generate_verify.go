@@ -32,7 +32,7 @@ handshakes between its clients, nodes and browsers. The exit code is 1 if there 
 				return generateFault(args[0], err)
 			}
 			if asJSON {
-				if err := printJSON(p.stdout, verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked)}); err != nil {
+				if err := printWithOldFields(p.stdout, "generate verify", verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked)}); err != nil {
 					return err
 				}
 				if r.Faults != nil {

@@ -27,6 +27,9 @@ func commands() map[string]*cobra.Command {
 
 func addBelow(all map[string]*cobra.Command, name string, cmd *cobra.Command) {
 	for _, below := range cmd.Commands() {
+		if below.Hidden {
+			continue
+		}
 		all[name+" "+below.Name()] = below
 		addBelow(all, name+" "+below.Name(), below)
 	}

@@ -32,7 +32,7 @@ type call struct {
 // show prints the result: v with --json, otherwise text.
 func (c *call) show(v any, text string) error {
 	if c.asJSON {
-		return printJSON(c.stdout, v)
+		return printWithOldFields(c.stdout, shortPath(c.cmd), v)
 	}
 	return printText(c.stdout, "%s", strings.TrimSuffix(text, "\n"))
 }
@@ -119,7 +119,9 @@ func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var names []string
 			for _, b := range cmd.Commands() {
-				names = append(names, b.Name())
+				if !b.Hidden {
+					names = append(names, b.Name())
+				}
 			}
 			which := strings.Join(names, ", ")
 			if len(args) == 0 {

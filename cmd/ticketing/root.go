@@ -119,6 +119,7 @@ token that is greater than all earlier ones.`,
 		newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newUpgrade(p), newAdmin(p), newAudit(p),
 		exitCodesTopic(), environmentTopic(),
 	)
+	acceptOldNames(p, root)
 	return root
 }
 

@@ -45,6 +45,21 @@ func (c *checker) loadOldEnv(lookup func(string) (string, bool)) {
 	}
 }
 
+// loadOldFlags applies the renamed flags.
+func (c *checker) loadOldFlags(flags map[string]string) {
+	for _, a := range legacy.Flags["serve"] {
+		value, ok := flags[a.Old]
+		if !ok {
+			continue
+		}
+		c.oldNames = append(c.oldNames, legacy.Alias{Old: "--" + a.Old, New: "--" + a.New})
+		if _, ok := flags[a.New]; !ok {
+			k := c.keys[slices.IndexFunc(c.keys, func(k Key) bool { return k.Flag == a.New })]
+			c.set(k, source{place: "flag --" + a.Old}, value)
+		}
+	}
+}
+
 // forAnotherProgram reports whether LOG_LEVEL or LOG_FORMAT has a value such as "trace". Many programs
 // read these two, and commit 35354a9 started in spite of them. No other variable is safe to ignore.
 func forAnotherProgram(k Key, value string) bool {

@@ -46,6 +46,8 @@ func TestPrecedenceOfOldNames(t *testing.T) {
 		"new key over old key":      {Data: []byte("[trace]\nslow_threshold = '3s'\nslow = 'bad'")},
 		"old variable over file":    {Data: []byte(`trace.slow_threshold = "2s"`), Env: env("TRACE_SLOW", "3s")},
 		"new variable over old one": {Env: env("TRACE_SLOW", "bad", "TICKETING_TRACE_SLOW_THRESHOLD", "3s")},
+		"old flag over variable":    {Env: env("TRACE_SLOW", "2s"), Flags: map[string]string{"trace-slow": "3s"}},
+		"new flag over old one":     {Flags: map[string]string{"trace-slow": "bad", "trace-slow-threshold": "3s"}},
 		"flag over old variable":    {Env: env("TRACE_SLOW", "2s"), Flags: map[string]string{"trace-slow-threshold": "3s"}},
 	} {
 		c, warnings, err := Load(from)

@@ -57,6 +57,7 @@ func Load(from Sources) (Config, Warnings, error) {
 		c.loadOldEnv(from.Env)
 		c.loadEnv(from.Env)
 	}
+	c.loadOldFlags(from.Flags)
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()

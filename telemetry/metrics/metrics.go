@@ -108,7 +108,7 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) {
 // Handler returns the handler for scrapes. It supports OpenMetrics, the Prometheus text format,
 // and protobuf, the only format with native histograms.
 func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(m, promhttp.HandlerOpts{
+	return promhttp.HandlerFor(prometheus.GathererFunc(m.gatherWithOldNames), promhttp.HandlerOpts{
 		Registry:            m.registry,
 		ErrorLog:            slog.NewLogLogger(m.log.Handler(), slog.LevelError),
 		ErrorHandling:       promhttp.ContinueOnError, // return the other metrics

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/legacy"
+)
+
+// acceptOldNames makes a command and its subcommands accept the command lines of commit 98929e1.
+func acceptOldNames(p *program, cmd *cobra.Command) {
+	for _, below := range cmd.Commands() {
+		acceptOldNames(p, below)
+	}
+	name := shortPath(cmd)
+	for _, a := range legacy.Flags[name] {
+		cmd.Flags().String(a.Old, "", "")
+		cmd.Flags().Lookup(a.Old).Hidden = true
+	}
+	next := cmd.RunE
+	if next == nil || name == "serve" { // config.Load translates its flags, with one warning for all sources
+		return
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		args, used, err := translate(cmd, args)
+		if err != nil {
+			return usageFault(cmd, err)
+		}
+		if used != nil {
+			fmt.Fprintln(p.stderr, "warning:", legacy.Warning(used))
+		}
+		return next(cmd, args)
+	}
+}
+
+// shortPath returns the path of a command without the program's name.
+func shortPath(cmd *cobra.Command) string {
+	_, path, _ := strings.Cut(cmd.CommandPath(), " ")
+	return path
+}
+
+// translate sets today's flags from the old ones. It returns the arguments, and the old names in use.
+func translate(cmd *cobra.Command, args []string) (_ []string, used []legacy.Alias, err error) {
+	fs, name := cmd.Flags(), shortPath(cmd)
+	given := givenFlags(fs)
+	for _, a := range legacy.Flags[name] {
+		value, ok := given[a.Old]
+		if !ok {
+			continue
+		}
+		used = append(used, legacy.Alias{Old: "--" + a.Old, New: "--" + a.New})
+		if a.Old == "acknowledge" {
+			if value != legacy.PlainClients {
+				return nil, nil, fmt.Errorf("invalid --%s %q: use --%s", a.Old, value, a.New)
+			}
+			value = "true"
+		}
+		if !fs.Changed(a.New) {
+			err = errors.Join(err, fs.Set(a.New, value))
+		}
+	}
+	switch {
+	case name == "generate init" && given["tls"] == legacy.TLSOwn:
+		used = append(used, legacy.Alias{Old: "--tls " + legacy.TLSOwn, New: "--tls " + deploy.TLSOwn})
+		err = errors.Join(err, fs.Set("tls", deploy.TLSOwn))
+	case name == "watch" && given["key"] != "" && !fs.Changed("node"): // with --node, it is a private key
+		used = append(used, legacy.Alias{Old: "--key KEY", New: "the argument KEY"})
+		args = append(args, given["key"])[:1]
+		err = fs.Set("key", "")
+	}
+	return args, used, err
+}
+
+// getenvOrOld is getenv for a variable that has an old name too.
+func (p *program) getenvOrOld(name string) string {
+	old := legacy.Former(legacy.Variables, name)
+	if p.getenv(old) != "" {
+		fmt.Fprintln(p.stderr, "warning:", legacy.Warning([]legacy.Alias{{Old: old, New: name}}))
+	}
+	return cmp.Or(p.getenv(name), p.getenv(old))
+}
+
+// printWithOldFields is printJSON for a command whose fields had other names.
+func printWithOldFields(w io.Writer, command string, v any) error {
+	var b bytes.Buffer
+	if err := printJSON(&b, v); err != nil {
+		return err
+	}
+	_, err := w.Write(legacy.AddFields(command, b.Bytes()))
+	return printed(err)
+}
+
+func newGenerateRequest(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:    "csr DIR",
+		Short:  "Create a node's key and a certificate request",
+		Hidden: true,
+		Long: `Creates a certificate request for your CA in the directory of a node whose cluster.toml has
+mode = "csr". The key is created too, unless it exists. install.sh runs this command.`,
+		Example: "  ticketing generate csr /etc/ticketing",
+		Args:    exactArgs("DIR"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			name, err := deploy.MakeRequest(args[0])
+			if err != nil {
+				return generateFault(args[0], err)
+			}
+			return printText(p.stdout, "%s: have your CA sign it, and put the certificate with its chain into %s", name, filepath.Join(filepath.Dir(name), "server.pem"))
+		},
+	}
+}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestOldFlagsOfInitWriteTheSameFileAsTheNewOnes(t *testing.T) {
+	written := func(flags string) (text string, warnings int) {
+		file := filepath.Join(t.TempDir(), "cluster.toml")
+		r := ticketing(t, nil, append([]string{"generate", "init", "--host", "a.example.com", "--out", file}, strings.Fields(flags)...)...)
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatalf("%s: %v", flags, r)
+		}
+		return string(data), strings.Count(r.stderr, "deprecated")
+	}
+	for old, current := range map[string]string{
+		"--tls off --acknowledge plain-clients":                         "--tls off --allow-plaintext",
+		"--tls own --allow-plaintext=false --acknowledge plain-clients": "--tls provided",
+	} {
+		got, warnings := written(old)
+		if want, none := written(current); got != want || warnings != 1 || none != 0 {
+			t.Errorf("%s: %d warnings, and wrote\n%s\nwant\n%s", old, warnings, got, want)
+		}
+	}
+}
+
+func TestOldFlagsStillNeedTheirConfirmation(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, want := range map[string]string{
+		"generate init --acknowledge true":   "invalid --acknowledge",
+		"recover --without-quiet-period yes": "requires confirmation",
+	} {
+		if r := ticketing(t, nil, strings.Fields(line)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+}
+
+func TestBothVariablesNameTheCredentialsFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for want, env := range map[string][]string{
+		"old":  {"ADMIN_CREDENTIALS_FILE=old"},
+		"new":  {"TICKETING_ADMIN_CREDENTIALS_FILE=new"},
+		"wins": {"TICKETING_ADMIN_CREDENTIALS_FILE=wins", "ADMIN_CREDENTIALS_FILE=loses"},
+	} {
+		r := ticketing(t, env, "admin", "credential", "add", "alice", "--role", "admin")
+		if _, err := os.Stat(want); err != nil || strings.Contains(r.stderr, "deprecated") == (want == "new") {
+			t.Errorf("%v: %v: %v", env, err, r)
+		}
+	}
+}
