@@ -22,7 +22,8 @@ func TestExitCodeOfEveryError(t *testing.T) {
 		errs      []error
 		exit, run int
 	}{
-		{[]error{client.ErrTimeout}, 3, 120},
+		{[]error{client.ErrHeld}, 3, 120},
+		{[]error{client.ErrTimeout}, 3, 121},
 		{[]error{client.ErrBusy}, 4, 121},
 		{[]error{client.ErrIndeterminate}, 5, 121},
 		{[]error{client.ErrNotCurrent}, 6, 123},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -51,8 +50,8 @@ To run a scheduled job on only one of several machines, use the same line on eac
 With --cooldown, a machine that finds the lock held prints nothing and exits with 0. After a
 success, the lock stays held for the cooldown, so that a machine with a late clock does not
 run the job again. Choose a cooldown that is longer than the difference between the clocks and
-shorter than the time until the next run. After a failure, the lock is released at once. To
-let another machine take over then, use --wait 30s instead of --try.
+shorter than the time until the next run, and no shorter than --lease. After a failure, the
+lock is released at once. To let another machine take over then, use --wait 30s instead of --try.
 
 --lease sets how soon another machine takes over if this one fails. It does not limit
 COMMAND; --timeout does. COMMAND gets these environment variables:
@@ -62,9 +61,13 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
                       smaller than the last one it saw
   TICKETING_DEADLINE  with --timeout: time at which run stops the command (RFC 3339)
 
-If no server renews the lock, run stops COMMAND before the lease expires and another client
-can get the lock: first with TERM, then with KILL. If run itself is killed, COMMAND is killed
-at once.
+When COMMAND exits, its children get --kill-after to finish under the lock. Then run stops
+them and prints their names. --wait-children waits without limit. Daemons, which have their own
+session, keep running.
+
+If no server renews the lock, run stops COMMAND and all its descendants before another client
+can get the lock: first with TERM, then with KILL. If run itself is killed, they are killed at
+once.
 
 A single server without a data directory forgets all locks when it restarts. run then stops
 COMMAND, but another client may already hold the lock. For long jobs, use a cluster or
@@ -75,10 +78,9 @@ The following can continue after the lock is lost. Only a check of the fencing t
 against it:
   - requests that were already sent, such as a database statement
   - work started through another service: systemd, a container engine, another machine
-  - processes that start their own session (setsid) or change their user (sudo)
+  - processes of another user (sudo), unless run is root
   - all processes, for a moment after a suspended machine resumes
   - child processes of COMMAND, if run and its guard process are killed at the same time
-    (pkill -9 -f ticketing)
 
 Signals HUP, INT, QUIT, TERM, USR1, USR2, WINCH and CONT are forwarded to the process group of
 COMMAND. run requires Linux.
@@ -101,11 +103,18 @@ Exit codes:
 				return usageFault(cmd, err)
 			}
 			// Check this first, so that other clients don't wait for a misspelled command.
-			if _, err := exec.LookPath(args[1]); err != nil {
+			if _, err := job.LookPath(args[1]); err != nil {
 				return notStarted(err)
 			}
+			if len(args) > 2 && filepath.Base(args[1]) == "setsid" && !strings.HasPrefix(args[2], "-") {
+				fmt.Fprintln(p.stderr, `ticketing run: setsid exits at once, so its program runs without the lock: use "setsid -w", or "setsid -f" for a daemon`)
+			}
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:]}
-			return r.run(cmd.Context())
+			err := r.run(cmd.Context())
+			if e, ok := errors.AsType[*exitCodeError](err); ok && e.warning == nil {
+				r.end.PassOnCtrlC()
+			}
+			return err
 		},
 	}
 	flags.add(cmd)
@@ -119,12 +128,15 @@ type runner struct {
 	key     string
 	argv    []string
 	signals chan os.Signal
+	dials   dialErrors
+	end     job.End
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
 func (r *runner) run(ctx context.Context) error {
 	broker, err := r.flags.client.connect(r.p, func(c *client.Config) {
 		c.Name = client.ProcessName(filepath.Base(r.argv[0]))
+		c.Events = r.dials.record
 	})
 	if err != nil {
 		return runFault(ctx, err)
@@ -138,6 +150,9 @@ func (r *runner) run(ctx context.Context) error {
 	ctx, stop := signals.CancelOn(ctx, r.signals)
 	stop = sync.OnceFunc(stop)
 	defer stop()
+	if err := r.refuseNested(ctx, broker); err != nil {
+		return err
+	}
 	begun := false
 	var result error
 	err = broker.Hold(ctx, []string{r.key}, r.holdOptions(), func(_ context.Context, locks []*client.Ticket) error {
@@ -157,6 +172,21 @@ func (r *runner) run(ctx context.Context) error {
 		return nil // another machine runs the job, or has just finished it
 	}
 	return f
+}
+
+// refuseNested returns an error if this process belongs to the job that holds the lock. A renewal shows
+// whether that job uses the same servers. It changes nothing, because it never shortens a lease.
+func (r *runner) refuseNested(ctx context.Context, broker *client.Broker) error {
+	for _, token := range job.Enclosing(r.key) {
+		switch err := broker.Renew(ctx, r.key, token, time.Second); {
+		case err == nil:
+			return &fault{runError, fmt.Errorf("nested lock: %q is held by the run that started this one", r.key),
+				advice{"The command was not started: it would wait for its own parent.", "Remove one of the two runs, or use different keys."}}
+		case !errors.Is(err, client.ErrNotCurrent):
+			return runFault(ctx, fmt.Errorf("check the lock of the run that started this one: %w", err))
+		}
+	}
+	return nil
 }
 
 func (r *runner) holdOptions() client.HoldOptions {
@@ -182,22 +212,51 @@ func (r *runner) runUnder(lock *client.Ticket) error {
 		_ = lock.Renew(context.Background(), r.flags.lease)
 	}
 	j := &job.Job{
-		Argv:      r.argv,
-		Env:       slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)),
-		Stdin:     r.p.stdin,
-		Stdout:    r.p.stdout,
-		Stderr:    r.p.stderr,
-		Remaining: lock.Remaining,
-		Plan:      plan,
-		Timeout:   r.flags.timeout,
-		KillAfter: r.flags.killAfter,
-		Signals:   r.signals,
+		Key:          r.key,
+		Token:        lock.Token(),
+		Argv:         r.argv,
+		Env:          slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)),
+		Stdin:        r.p.stdin,
+		Stdout:       r.p.stdout,
+		Stderr:       r.p.stderr,
+		Remaining:    lock.Remaining,
+		Plan:         plan,
+		Timeout:      r.flags.timeout,
+		KillAfter:    r.flags.killAfter,
+		WaitChildren: r.flags.waitChildren,
+		Notify:       func(message string) { r.warn(errors.New(message), advice{}) },
+		Signals:      r.signals,
 		Stuck: func(left []int) {
 			unkillableFault(left, advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}).print(r.p.stderr, "ticketing run")
 		},
 	}
+	stopRenewing := renewEarly(lock, wholeSeconds(r.flags.lease))
 	end, err := j.Run()
+	stopRenewing()
+	r.end = end
+	defer r.reportChildren(end) // after the release, because a write can block
 	return r.finish(lock, end, err)
+}
+
+// renewEarly renews the lock whenever a quarter of its lease has passed, until stop is called. Hold renews
+// after a third. That is too late to survive an outage of half a lease, because run needs the last fifth to
+// stop the command.
+func renewEarly(lock *client.Ticket, lease time.Duration) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var renewer sync.WaitGroup
+	renewer.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(max(lock.Remaining()-lease*3/4, lease/20)):
+				if lock.Remaining() <= lease*3/4 {
+					_ = lock.Renew(ctx, lease) // job.Run sees a failure in the remaining time
+				}
+			}
+		}
+	})
+	return func() { cancel(); renewer.Wait() }
 }
 
 // withoutClientToken removes the client token from an environment, because the command would pass it
@@ -230,7 +289,7 @@ func newGuard(p *program) *cobra.Command {
 		Hidden:             true,
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
+			if len(args) == 0 {
 				return &fault{runError, errors.New("internal command: use ticketing run"), advice{todo: `See "ticketing run --help".`}}
 			}
 			code, err := job.Guard(p.stderr, args[0])

@@ -98,11 +98,11 @@ func TestRunStopsProcessesInOtherGroups(t *testing.T) {
 	wantFree(t, s, "k")
 }
 
-// When the command exits, run kills its remaining processes before it releases the lock.
+// When the command exits, run stops and names the children that don't finish in time.
 func TestRunKillsRemainingProcesses(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	r := startRun(t, s, "k", "--", "sh", "-c",
+	r := startRun(t, s, "k", "--kill-after", "1s", "--", "sh", "-c",
 		`(trap '' TERM HUP; echo a=`+"`sh -c 'echo $PPID'`"+`; while :; do sleep 0.05; done) &
 		 timeout 100 sh -c 'echo b=$$; while :; do sleep 0.05; done' &
 		 sleep 0.5; exit 3`)
@@ -111,11 +111,15 @@ func TestRunKillsRemainingProcesses(t *testing.T) {
 		t.Errorf("exit code %d, want 3", code)
 	}
 	wantGone(t, "after the command", pids...)
+	for message, pid := range map[string]int{"killed processes": pids[0], "stopped processes": pids[1]} {
+		if line := r.stderr.await(message); !strings.Contains(line, fmt.Sprintf("sh[%d]", pid)) {
+			t.Errorf("process %d is not named in: %s", pid, line)
+		}
+	}
 	wantFree(t, s, "k")
 }
 
-// run doesn't end processes in other sessions. Commands use this to start daemons, and the help describes
-// it.
+// A finished command may leave a daemon in another session.
 func TestRunDoesNotStopDaemons(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -161,6 +165,7 @@ func TestCommandIsKilledWithTheGuard(t *testing.T) {
 	if code := r.wait(); code != 137 {
 		t.Errorf("exit code %d, want 137", code)
 	}
+	r.stderr.await("the guard process of run was killed")
 	wantGone(t, "after the guard was killed", pids...)
 	wantFree(t, s, "k")
 }

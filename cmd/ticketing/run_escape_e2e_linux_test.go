@@ -91,7 +91,7 @@ func TestRunStopsAJobThatKeepsForking(t *testing.T) {
 		t.Run(group+" group, the command exits", func(t *testing.T) {
 			t.Parallel()
 			key, file := "end-"+group, filepath.Join(t.TempDir(), "chain")
-			if r := runResult(t, s, key, "--lease", "20s", "--", thisTest, asChain, file, "end", group); r.code != 0 {
+			if r := runResult(t, s, key, "--lease", "20s", "--kill-after", "200ms", "--", thisTest, asChain, file, "end", group); r.code != 0 {
 				t.Errorf("got %v", r)
 			}
 			wantNoWrites(t, file)
@@ -145,7 +145,7 @@ func TestGuardHasADifferentCommandLine(t *testing.T) {
 		line, _ = os.ReadFile(file)
 		return strings.Contains(string(line), job.GuardTitle)
 	})
-	for _, part := range []string{"run", "order-42", "sleep"} {
+	for _, part := range []string{"ticketing", "run", "order-42", "sleep"} {
 		if strings.Contains(string(line), part) {
 			t.Errorf("the guard's command line %q contains %q", line, part)
 		}
@@ -245,7 +245,7 @@ func TestForkingDaemonDoesNotKeepTheLock(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	file := filepath.Join(t.TempDir(), "chain")
-	r := runResult(t, s, "k", "--lease", "60s", "--", "sh", "-c", `setsid "$0" `+asChain+` "$1" end own & sleep 0.5`, thisTest, file)
+	r := runResult(t, s, "k", "--lease", "60s", "--", "sh", "-c", `setsid "$0" `+asChain+` "$1" end own >/dev/null 2>&1 & sleep 0.5`, thisTest, file)
 	if r.code != 0 || r.stderr != "" {
 		t.Errorf("got %v", r)
 	}

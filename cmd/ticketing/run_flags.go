@@ -25,13 +25,14 @@ const (
 
 // runFlags are the flags of run.
 type runFlags struct {
-	client    clientFlags
-	lease     time.Duration
-	wait      time.Duration // 0 means one attempt
-	try       bool
-	cooldown  time.Duration
-	timeout   time.Duration
-	killAfter time.Duration
+	client       clientFlags
+	lease        time.Duration
+	wait         time.Duration // 0 means one attempt
+	try          bool
+	cooldown     time.Duration
+	timeout      time.Duration
+	killAfter    time.Duration
+	waitChildren bool
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -42,7 +43,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	fs.BoolVar(&f.try, "try", false, "don't wait if the lock is held")
 	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the lock for this time after a success, up to 250s; requires --try or a short --wait")
 	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
-	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time between TERM and KILL when the command is stopped")
+	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
+	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
 	notBoth(cmd, "try", "wait")
 	f.client.add(cmd)
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
@@ -26,7 +29,7 @@ func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
 	}
 	held := lock.Remaining() > 0
 	var release error
-	if end.Cause == job.Exited || end.Cause == job.TimedOut { // otherwise the lease is almost over
+	if end.Cause == job.Exited || end.Cause == job.TimedOut || end.Cause == job.GuardKilled { // otherwise the lease is almost over
 		release = lock.Release(context.Background()) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
@@ -44,6 +47,9 @@ func (r *runner) coolDown(lock *client.Ticket) error {
 	err := lock.Renew(ctx, r.flags.cooldown)
 	lock.Detach()
 	switch {
+	case err == nil && wholeSeconds(r.flags.cooldown) < wholeSeconds(r.flags.lease):
+		return &exitCodeError{warning: &fault{0, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.cooldown, r.flags.lease),
+			advice{fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.lease), "Use a --lease that is no longer than the cooldown."}}}
 	case err == nil:
 		return nil
 	case errors.Is(err, client.ErrNotCurrent):
@@ -93,12 +99,22 @@ func (r *runner) endedByRun(end job.End) *fault {
 		f.err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
 		f.means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
 		f.todo = forgottenAdvice
+	case job.GuardKilled:
+		f.exit = end.Exit
+		f.err = errors.New("the guard process of run was killed")
+		f.todo = "Check whether the machine ran out of memory, and run it again."
 	case job.Suspended:
 		f.err = fmt.Errorf("lock %q was lost: run or the machine was suspended or overloaded", r.key)
 		f.todo = "Run it again."
 	default:
 		f.err = fmt.Errorf("lock %q was lost: no server renewed it within its lease of %s", r.key, r.flags.lease)
 		f.todo = "Check the servers and the network. A longer --lease tolerates longer outages."
+		if err := r.dials.err(); errors.Is(err, client.ErrAuthFailed) {
+			f.err = fmt.Errorf("lock %q was lost: the server no longer accepts the client token\n%w", r.key, err)
+			f.todo = "The token was revoked or replaced. " + tokenTodo
+		} else if err != nil {
+			f.err = errors.Join(f.err, err)
+		}
 	}
 	switch {
 	case !end.Started:
@@ -109,14 +125,62 @@ func (r *runner) endedByRun(end job.End) *fault {
 	return f
 }
 
-// maxListedPIDs is the number of processes that an error message lists.
-const maxListedPIDs = 10
+// dialErrors has the error of the last connection attempt to each node.
+type dialErrors struct {
+	mu     sync.Mutex
+	byNode map[string]error
+}
+
+func (d *dialErrors) record(e client.Event) {
+	if e.Kind != client.EventDial {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byNode == nil {
+		d.byNode = map[string]error{}
+	}
+	d.byNode[e.Node] = e.Err
+}
+
+// err returns the errors, one per line, or nil.
+func (d *dialErrors) err() (all error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, node := range slices.Sorted(maps.Keys(d.byNode)) {
+		if err := d.byNode[node]; err != nil {
+			all = errors.Join(all, fmt.Errorf("%s: %w", node, err))
+		}
+	}
+	return all
+}
+
+func (r *runner) warn(err error, a advice) {
+	(&fault{err: err, advice: a}).print(r.p.stderr, "ticketing run")
+}
+
+// reportChildren names the processes that outlived the command and did not finish.
+func (r *runner) reportChildren(end job.End) {
+	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
+	if end.CutShort {
+		r.warn(fmt.Errorf("stopped processes that the command left running: %s", job.List(end.Stopped)),
+			advice{"Their work may be incomplete.", todo + " Start a daemon with setsid."})
+	}
+	if len(end.Killed) > 0 {
+		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.killAfter, job.List(end.Killed)),
+			advice{"Their clean-up may be incomplete.", "Use a longer --kill-after."})
+	}
+	if len(end.Spared) > 0 && end.Cause == job.Exited {
+		r.warn(fmt.Errorf("processes continue without the lock: %s", job.List(end.Spared)),
+			advice{"They have their own session, so they may be daemons.", todo + " Redirect the output of a daemon."})
+	}
+}
 
 // unkillableFault returns the fault for processes that can't be killed.
 func unkillableFault(pids []int, a advice) *fault {
 	which := fmt.Sprintf("cannot kill processes of the command: %v", pids)
-	if more := len(pids) - maxListedPIDs; more > 0 {
-		which = fmt.Sprintf("cannot kill processes of the command: %v and %d more", pids[:maxListedPIDs], more)
+	if more := len(pids) - job.MaxListed; more > 0 {
+		which = fmt.Sprintf("cannot kill processes of the command: %v and %d more", pids[:job.MaxListed], more)
 	}
 	if len(pids) == 0 {
 		which = "some processes of the command may still be running"

@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
+	"os/signal"
 	"runtime"
 	"strconv"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -20,15 +18,21 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
 
-// GuardTitle is the guard's name in the list of processes. Patterns such as "ticketing run", the key or
+// GuardTitle is the guard's name in the list of processes. Patterns such as "ticketing", the key or
 // the command don't match it: if such a pattern is used to kill run, the guard survives and ends the
 // command.
-const GuardTitle = "ticketing-guard"
+const GuardTitle = "lease-guard"
+
+// The pause between two searches for the children of a finished command doubles within these limits.
+const (
+	firstSearchPause = 10 * time.Millisecond
+	maxSearchPause   = time.Second
+)
 
 // guardOrder is the order that run sends to its guard.
 type guardOrder struct {
 	KillAt     time.Duration // by bootTime, until run sends a later one
-	Foreground bool          // the guard has the terminal, for the command
+	Foreground bool          // the command gets the terminal of stdin
 	Argv       [][]byte      // the command, as bytes because it may be invalid UTF-8
 }
 
@@ -60,13 +64,13 @@ func Guard(stderr io.Writer, descriptor string) (int, error) {
 }
 
 // guard returns the command's exit code when no process of the command is running. It receives its order
-// from control, and sends back the command's process group. control closes when run ends.
+// from control, and sends back reports. control closes when run ends.
 func guard(stderr io.Writer, control *os.File) (int, error) {
 	unix.CloseOnExec(int(control.Fd()))
 	// The kernel sends the parent-death signal when the thread that started the child ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	ignoreSignals()
+	interrupts := catchSignals()
 	// The Go runtime opens a file descriptor for its first timer, and ends the program if that fails. Let
 	// it happen now, before the guard has a command.
 	time.Sleep(time.Nanosecond)
@@ -81,10 +85,6 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	if len(order.Argv) == 0 {
 		return 0, notStarted(errors.New("no command was given"))
 	}
-	argv := order.argv()
-	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
 	kill := &killTime{control: control, at: order.KillAt}
 	if more, err := io.ReadAll(orders.Buffered()); err == nil {
 		kill.postpone(more)
@@ -92,49 +92,102 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	if kill.hasCome() {
 		return ExitLost, nil // run prints the reason
 	}
-	if err := cmd.Start(); err != nil {
+	changes := make(chan os.Signal, 1)
+	signal.Notify(changes, unix.SIGCHLD)
+	command, err := start(order.argv(), order.Foreground)
+	signal.Ignore(unix.SIGTTOU) // the guard prints from the terminal's background
+	if err != nil {
 		return 0, notStarted(err)
 	}
-	command := cmd.Process.Pid
-	if order.Foreground {
-		unix.IoctlSetPointerInt(0, unix.TIOCSPGRP, command)
-		unix.Kill(-command, unix.SIGCONT) // it may have been stopped for reading too early
-	}
-	fmt.Fprintln(control, command) // an error means that run has ended, which killTime notices
-	f := &family{group: command, keep: command, alone: func() bool { return true }}
-	var killing sync.Mutex // for one at a time
-	var lost atomic.Bool
+	report{commandStarted, command}.send(control)
+	w := &watch{control: control, command: command, family: family{group: command, alone: func() bool { return true }}}
+	lost := make(chan struct{})
 	go func() {
 		kill.await()
-		lost.Store(true)
-		killing.Lock()
-		f.end(never)
-		os.Exit(ExitLost)
+		close(lost)
 	}()
-	reaped := awaitCommand(stderr, command, &lost)
-	killing.Lock()
-	if reaped != nil {
-		f.group, f.keep = 0, 0
-		f.end(never)
-		return shellStatus(*reaped), nil
+	if w.untilEmpty(changes, interrupts, lost) {
+		report{event: nothingLeft}.send(control)
+		return w.exit, nil
 	}
-	f.end(never)
-	var status syscall.WaitStatus
-	if pid, err := syscall.Wait4(command, &status, syscall.WNOHANG, nil); pid != command {
-		return 0, fmt.Errorf("wait for the command: %w", err)
+	runEnded := bootTime() < kill.at
+	w.family.end(never)
+	if runEnded {
+		fmt.Fprintln(stderr, "ticketing run: run was killed, so all processes of its command were killed too. Their work may be incomplete.")
 	}
-	return shellStatus(status), nil
+	return ExitLost, nil
+}
+
+// watch is the guard's side of a job: it reaps processes and reports to run.
+type watch struct {
+	control   io.Writer
+	family    family
+	command   int // its PID; 0 after its end
+	exit      int
+	searchDue <-chan time.Time
+}
+
+// untilEmpty returns true when the guard has no descendants, or false when lost is closed.
+func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan struct{}) bool {
+	pause, found, reaping := firstSearchPause, make(chan bool, 1), changes
+	for {
+		select {
+		case <-lost:
+			return false
+		case sig := <-interrupts:
+			report{guardSignalled, int(sig.(syscall.Signal))}.send(w.control)
+		case <-reaping:
+			if w.reap() {
+				return true
+			}
+		case <-w.searchDue:
+			reaping = nil // the search needs the zombies as evidence
+			go func() { found <- hasOnlyDaemons() }()
+		case only := <-found:
+			reaping, pause = changes, min(2*pause, maxSearchPause)
+			w.family.signalGroup(0)
+			if only {
+				report{event: onlyDaemonsLeft}.send(w.control)
+			} else {
+				w.searchDue = time.After(pause)
+			}
+		}
+	}
+}
+
+// reap handles the children that have ended or stopped. It returns true if no child is left.
+func (w *watch) reap() bool {
+	for {
+		var status syscall.WaitStatus
+		pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED|syscall.WNOHANG, nil)
+		switch {
+		case pid <= 0:
+			return err == syscall.ECHILD
+		case pid != w.command:
+		case !status.Stopped():
+			w.command, w.exit, w.searchDue = 0, shellStatus(status), time.After(firstSearchPause)
+			report{commandEnded, int(status)}.send(w.control)
+		case status.StopSignal() == syscall.SIGTSTP:
+			w.family.signalGroup(unix.SIGCONT)
+			report{event: commandResumed}.send(w.control)
+		case status.StopSignal() != syscall.SIGSTOP:
+			report{event: commandNeedsTerminal}.send(w.control)
+		}
+	}
 }
 
 func notStarted(err error) error { return fmt.Errorf("%w: %w", ErrNotStarted, err) }
 
 func never([]int) bool { return false }
 
-// ignoreSignals keeps the guard running when a terminal or a user signals all processes of the job. It
-// catches the signals, because the command would inherit ignored ones.
-func ignoreSignals() {
+// catchSignals keeps the guard running when a terminal or a user signals all processes of the job. It
+// catches the signals, because the command would inherit ignored ones. It returns the interrupts.
+func catchSignals() <-chan os.Signal {
 	dropped := make(chan os.Signal, 1)
 	signals.Catch(dropped, append([]os.Signal{unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU, unix.SIGPIPE}, PassedOn...))
+	interrupts := make(chan os.Signal, len(signals.Interrupts))
+	signals.Catch(interrupts, signals.Interrupts)
+	return interrupts
 }
 
 // killTime is the time at which the guard kills the command. run sends a later one after each renewal of
@@ -196,37 +249,4 @@ func (k *killTime) postpone(data []byte) {
 			k.at = max(k.at, time.Duration(at))
 		}
 	}
-}
-
-// awaitCommand returns when the command has ended, or when any child ends after lost was set. It reaps all
-// other children of the guard, but not the command: its PID is the number of its group and must not be
-// reused while the group may be signalled. Only if the command ends during the check does awaitCommand
-// reap it, and return its status.
-func awaitCommand(stderr io.Writer, command int, lost *atomic.Bool) *syscall.WaitStatus {
-	for {
-		err := unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WSTOPPED|unix.WNOWAIT, nil)
-		if err == unix.EINTR {
-			continue
-		}
-		if err != nil || lost.Load() || hasEnded(command) {
-			return nil
-		}
-		var status syscall.WaitStatus
-		pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED|syscall.WNOHANG, nil)
-		switch {
-		case err != nil || pid != command:
-		case !status.Stopped():
-			return &status
-		case status.StopSignal() == syscall.SIGTSTP:
-			fmt.Fprintln(stderr, "ticketing run: cannot suspend the command: other clients may be waiting for its lock")
-			unix.Kill(-command, unix.SIGCONT)
-		}
-	}
-}
-
-// hasEnded reports whether a child of this process has ended and was not reaped.
-func hasEnded(child int) bool {
-	var info unix.Siginfo
-	err := unix.Waitid(unix.P_PID, child, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil)
-	return err == nil && info.Signo != 0
 }

@@ -4,8 +4,11 @@ package job
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"os/exec"
+	"strings"
 	"time"
 )
 
@@ -32,27 +35,32 @@ var ErrNotStarted = errors.New("cannot start the command")
 
 // Job is a command that runs under a lock.
 type Job struct {
+	Key            string
+	Token          uint64 // fencing token
 	Argv           []string
 	Env            []string
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Remaining      func() time.Duration // time until the lease expires; grows with each renewal
 	Plan           Plan
-	Timeout        time.Duration    // limit for the command; 0 means unlimited
-	KillAfter      time.Duration    // the longest time between TERM and KILL
-	Signals        <-chan os.Signal // forwarded to the command
-	Stuck          func(left []int) // called once when processes can't be killed
+	Timeout        time.Duration        // limit for the command; 0 means unlimited
+	KillAfter      time.Duration        // the longest time between TERM and KILL, and for children to finish
+	WaitChildren   bool                 // the children of a finished command have unlimited time
+	Notify         func(message string) // explains why the job waits
+	Signals        <-chan os.Signal     // forwarded to the command
+	Stuck          func(left []int)     // called once when processes can't be killed
 }
 
 // Cause is why a command ended.
 type Cause int
 
 const (
-	Exited     Cause = iota
-	TimedOut         // longer than its timeout
-	NotRenewed       // no server renewed the lock in time
-	Forgotten        // the server no longer knows the lock
-	Suspended        // this process was stopped, or the machine suspended, for most of a lease
+	Exited      Cause = iota
+	TimedOut          // longer than its timeout
+	NotRenewed        // no server renewed the lock in time
+	Forgotten         // the server no longer knows the lock
+	Suspended         // this process was stopped, or the machine suspended, for most of a lease
+	GuardKilled       // the guard was killed, or crashed
 )
 
 // End is how a job ended.
@@ -63,4 +71,35 @@ type End struct {
 	Gone    bool  // no process of the command is running
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
+
+	// The children that outlived the command, as "NAME[PID]".
+	CutShort bool     // run stopped some, even if it could not list them
+	Stopped  []string // received TERM because they did not finish in time
+	Killed   []string // received KILL because they did not end after TERM
+	Spared   []string // did not finish in time, but may be daemons
+
+	ctrlC int // see PassOnCtrlC
+}
+
+// MaxListed is the number of processes that a message lists.
+const MaxListed = 10
+
+// List returns the names of processes for a message.
+func List(names []string) string {
+	switch more := len(names) - MaxListed; {
+	case len(names) == 0:
+		return "names unknown"
+	case more > 0:
+		return fmt.Sprintf("%s and %d more", List(names[:MaxListed]), more)
+	}
+	return strings.Join(names, ", ")
+}
+
+// LookPath finds a command as a shell does. Unlike exec.LookPath, it accepts relative directories in PATH.
+func LookPath(name string) (string, error) {
+	path, err := exec.LookPath(name)
+	if errors.Is(err, exec.ErrDot) {
+		return path, nil
+	}
+	return path, err
 }

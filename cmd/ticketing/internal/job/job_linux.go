@@ -8,9 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"slices"
 	"strconv"
-	"sync"
 	"syscall"
 	"time"
 
@@ -48,18 +46,20 @@ func (j *Job) Run() (End, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return End{}, fmt.Errorf("set PR_SET_CHILD_SUBREAPER: %w", err)
 	}
+	inherited := inheritedGroups()
 	g, err := j.startGuard()
 	if err != nil {
 		return End{}, err
 	}
 	defer g.release()
-	tty := newTerminal(j.Stdin, j.Stdout, g.pid)
-	foreground := tty.giveIfForeground() // the guard hands it on to the command's group
-	defer tty.takeBack()
+	tty := openTerminal(j.Stdin, j.Stdout)
+	defer tty.close()
+	tty.given = tty.wanted && tty.inForeground() // the command takes the foreground when it starts
 	g.killAt, _ = j.guardTime()
 	// An error means that the guard has ended, which supervise notices.
-	_ = g.send(guardOrder{KillAt: g.killAt, Foreground: foreground, Argv: rawStrings(j.Argv)})
-	return j.supervise(g, tty), nil
+	_ = g.send(guardOrder{KillAt: g.killAt, Foreground: tty.given, Argv: rawStrings(j.Argv)})
+	s := &supervisor{Job: j, guard: g, tty: tty, family: family{guard: g.pid, inherited: inherited, alone: g.hasEnded}}
+	return s.supervise(), nil
 }
 
 // guardTime returns the time at which the guard must kill the command unless run sends a later one, and
@@ -95,115 +95,6 @@ func (g *guardProcess) lossOf(left time.Duration) Cause {
 	return NotRenewed
 }
 
-// supervise passes signals on and ends the processes in time.
-func (j *Job) supervise(g *guardProcess, tty *terminal) End {
-	var end End
-	var strays sync.WaitGroup
-	defer strays.Wait()
-	terminate := func() {
-		// First the group, without a search for other processes.
-		g.signal(unix.SIGTERM)
-		g.signal(unix.SIGCONT) // a stopped process could not end
-		f := family{group: g.group}
-		strays.Go(f.terminateStrays)
-	}
-	termAt, killAt := endless, endless // by bootTime
-	if j.Timeout > 0 {
-		termAt = bootTime() + min(j.Timeout, endless/2)
-	}
-	started, incoming := g.started, (<-chan os.Signal)(nil)
-	for {
-		left, now := j.left(g), bootTime()
-		lost := left <= j.Plan.Term
-		if end.Cause == Exited && (lost || now >= termAt) {
-			end.Cause = TimedOut
-			if lost {
-				end.Cause = g.lossOf(left)
-			}
-			termAt, killAt = endless, now+j.KillAfter
-			terminate()
-		}
-		if left <= j.Plan.Kill || now >= killAt {
-			j.endAll(g, &end)
-			return end
-		}
-		if started == nil && tty.giveIfForeground() {
-			g.signal(unix.SIGCONT) // it may have been stopped for reading
-		}
-		sleep := min(left-j.Plan.Kill, termAt-now, killAt-now, maxSleep)
-		if end.Cause == Exited {
-			sleep = min(sleep, left-j.Plan.Term)
-		}
-		select {
-		case group := <-started:
-			started, incoming = nil, j.Signals
-			g.group, end.Started = group, group != 0
-			tty.handTo(group)
-			if end.Cause != Exited {
-				terminate()
-			}
-		case err := <-g.done:
-			g.ended = true
-			if started != nil {
-				end.Started = <-started != 0 // closed at the latest by the guard's end
-			}
-			end.Exit = exitStatus(err)
-			// If run was stopped, the guard may have ended the command.
-			if left := j.left(g); end.Cause == Exited && left <= j.Plan.Kill {
-				end.Cause = g.lossOf(left)
-			}
-			j.endAll(g, &end)
-			return end
-		case sig := <-incoming:
-			g.signal(sig.(syscall.Signal))
-		case <-time.After(sleep):
-		}
-	}
-}
-
-// endAll kills the remaining processes of the job, and the guard: then only run adopts and reaps
-// processes, and can tell when none is left. While the lock is renewed, endAll continues until an
-// interrupt, so that no other client gets the lock.
-func (j *Job) endAll(g *guardProcess, end *End) {
-	f := family{group: g.group, alone: g.hasEnded}
-	if g.hasEnded() && !isChild(f.group) {
-		f.group = 0 // reaped by the guard: the number may be another's
-	}
-	f.killGroup()
-	g.kill()
-	stuckAt, until := bootTime()+stuckAfter, endless
-	end.Gone = f.end(func(left []int) bool {
-		now := bootTime()
-		end.Left = left
-		if !end.Late && j.Remaining() == 0 {
-			end.Late, until = true, now+giveUpAfter
-		}
-		if now >= stuckAt {
-			stuckAt = endless
-			j.interrupted() // earlier signals were for the command
-			j.Stuck(left)
-		}
-		return now >= until || stuckAt == endless && j.interrupted()
-	})
-}
-
-// interrupted reads the pending signals and reports whether one of them is an interrupt.
-func (j *Job) interrupted() (yes bool) {
-	for {
-		select {
-		case sig := <-j.Signals:
-			yes = yes || slices.Contains(signals.Interrupts, sig)
-		default:
-			return yes
-		}
-	}
-}
-
-// isChild reports whether pid is a child of this process that was not reaped.
-func isChild(pid int) bool {
-	return pid > 0 && unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
-}
-
 // thisProgram is the program file of this process, even if the file was replaced.
 const thisProgram = "/proc/self/exe"
 
@@ -211,12 +102,12 @@ const thisProgram = "/proc/self/exe"
 type guardProcess struct {
 	pid     int
 	process *os.Process
-	group   int // the command's process group; 0 until it has started
-	ended   bool
 	killAt  time.Duration // when it kills the command, by bootTime
 	control *os.File
-	started chan int   // the command's group, once; 0 when it was not started
-	done    chan error // receives the guard's result when it ends
+	reports chan report   // closed when the guard ends
+	quit    chan struct{} // closed by release
+	done    chan struct{} // closed when the guard was reaped
+	exit    int           // its exit code, after done
 }
 
 // startGuard starts the guard in its own process group. The guard starts the command when it receives
@@ -234,7 +125,7 @@ func (j *Job) startGuard() (*guardProcess, error) {
 		return nil, fmt.Errorf("start the command: %w", err)
 	}
 	control := os.NewFile(uintptr(pair[0]), "control")
-	cmd := exec.Command(thisProgram, GuardCommand, strconv.Itoa(pair[1]))
+	cmd := exec.Command(thisProgram, GuardCommand, strconv.Itoa(pair[1]), keyLabel(j.Key)+strconv.FormatUint(j.Token, 10))
 	cmd.Args[0] = GuardTitle
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = j.Env, j.Stdin, j.Stdout, j.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -246,15 +137,12 @@ func (j *Job) startGuard() (*guardProcess, error) {
 	// not stop it there, and a closed pipe must not end it. Not earlier, because the command would
 	// inherit this.
 	signal.Ignore(unix.SIGTTOU, unix.SIGTTIN, unix.SIGTSTP, unix.SIGPIPE)
-	g := &guardProcess{pid: cmd.Process.Pid, process: cmd.Process, control: control, started: make(chan int, 1), done: make(chan error, 1)}
+	g := &guardProcess{pid: cmd.Process.Pid, process: cmd.Process, control: control, reports: make(chan report), quit: make(chan struct{}), done: make(chan struct{})}
+	go readReports(control, g.reports, g.quit)
 	go func() {
-		defer close(g.started)
-		var group int
-		if _, err := fmt.Fscanln(control, &group); err == nil {
-			g.started <- group
-		}
+		g.exit = exitStatus(cmd.Wait())
+		close(g.done)
 	}()
-	go func() { g.done <- cmd.Wait() }()
 	return g, nil
 }
 
@@ -276,32 +164,24 @@ func (g *guardProcess) renew(killAt time.Duration) {
 	_, _ = fmt.Fprintln(g.control, int64(killAt))
 }
 
-// signal signals the command's process group.
-func (g *guardProcess) signal(sig syscall.Signal) {
-	if g.group > 1 {
-		unix.Kill(-g.group, sig)
-	}
-}
-
-// kill kills the guard itself.
-func (g *guardProcess) kill() {
-	if !g.hasEnded() {
-		unix.Kill(g.pid, unix.SIGKILL)
-	}
-}
+// kill kills the guard itself. An error means that it has ended.
+func (g *guardProcess) kill() { _ = g.process.Kill() }
 
 // hasEnded reports whether the guard has ended. Its children are then children of run.
 func (g *guardProcess) hasEnded() bool {
 	select {
 	case <-g.done:
-		g.ended = true
+		return true
 	default:
+		return false
 	}
-	return g.ended
 }
 
 // release closes the connection to the guard, which then kills the remaining processes and ends.
-func (g *guardProcess) release() { g.control.Close() }
+func (g *guardProcess) release() {
+	close(g.quit)
+	g.control.Close()
+}
 
 // bootTime is bootclock.Now. It panics without that clock, because no deadline would ever pass.
 func bootTime() time.Duration {

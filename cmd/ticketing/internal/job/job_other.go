@@ -19,3 +19,9 @@ func (j *Job) Run() (End, error) { return End{}, errLinux }
 
 // Guard fails like Run.
 func Guard(io.Writer, string) (int, error) { return 0, errLinux }
+
+// Enclosing returns nothing, because no job can run here.
+func Enclosing(string) []uint64 { return nil }
+
+// PassOnCtrlC does nothing, because no job can run here.
+func (End) PassOnCtrlC() {}

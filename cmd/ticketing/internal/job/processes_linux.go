@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -18,26 +19,81 @@ const killPause = 2 * time.Millisecond
 // take 20 ms in total.
 const deathPauses = 10
 
+// cleanScans is the number of scans in a row that must find nothing. DESIGN.md says why that is proof.
+const cleanScans = 2
+
 // process has the fields of /proc/PID/stat that are used here.
 type process struct {
 	pid, parent, group, session int
 	ended                       bool // a zombie
 }
 
-// family is the processes of the job: those in the command's group, and all descendants of this process
-// in its session. Descendants can be in other groups, because timeout and shells with job control
-// create groups.
+// family is the processes of the job: those in the command's group, and the descendants of this process.
+// Descendants can be in other groups and sessions: timeout and shells with job control create groups, and
+// su creates a session.
 type family struct {
-	group int         // the command's process group; 0 if unknown or ended
-	keep  int         // a child that another goroutine reaps; 0 means none
-	alone func() bool // no other process reaps or adopts descendants of this one
+	group int // the command's process group; 0 if unknown or empty
+	guard int // PID of the guard, which is no member
+	// sessions limits the family to the processes in these sessions and their descendants. The others are
+	// daemons. nil means no limit.
+	sessions  map[int]bool
+	inherited map[int]bool // groups of the descendants that are older than the job
+	alone     func() bool  // no other process reaps or adopts descendants of this one
+}
+
+// inheritedGroups returns the groups of the descendants that this process has now. A shell that executes
+// run leaves its children to it, such as the tee of "> >(tee log)".
+func inheritedGroups() map[int]bool {
+	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD {
+		return nil
+	}
+	groups := map[int]bool{}
+	for _, p := range (&family{}).scan().running {
+		groups[p.group] = true
+	}
+	return groups
+}
+
+// spareDaemons limits the family to the session of this process.
+func (f *family) spareDaemons() {
+	session, _ := unix.Getsid(0) // it can't fail for the caller
+	f.sessions = map[int]bool{session: true}
+}
+
+// adopt keeps the members that a scan found in the family. The child of su would otherwise become a daemon
+// when su ends.
+func (f *family) adopt(seen scanResult) {
+	if f.sessions != nil {
+		for _, p := range seen.running {
+			f.sessions[p.session] = true
+		}
+	}
+}
+
+// hasOnlyDaemons reports whether all descendants are daemons. No child may be reaped meanwhile.
+func hasOnlyDaemons() bool {
+	var f family
+	f.spareDaemons()
+	for range cleanScans {
+		if seen := f.scan(); !seen.empty() || len(seen.attached()) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// children returns the names of the processes that a finished job waits for.
+func (f *family) children() []string {
+	seen := f.scan()
+	return describe(append(seen.running, seen.attached()...))
 }
 
 // terminateStrays sends TERM to the processes outside the command's group. It also continues them, because
-// a stopped process can't end.
-func (f *family) terminateStrays() {
+// a stopped process can't end. It leaves out processes that started after the group's TERM: they may be
+// the clean-up of a process whose parent forwarded that signal.
+func (f *family) terminateStrays(startedBefore time.Duration) {
 	for _, p := range f.scan().running {
-		if p.group != f.group {
+		if p.group != f.group && startTime(p.pid) <= startedBefore {
 			unix.Kill(p.pid, unix.SIGTERM)
 			unix.Kill(p.pid, unix.SIGCONT)
 		}
@@ -48,20 +104,21 @@ func (f *family) terminateStrays() {
 // giveUp receives the PIDs that are known to be left. Processes can't be killed while they hang in disk or
 // network I/O, or if they changed their user.
 func (f *family) end(giveUp func(left []int) bool) bool {
-	if f.killGroup(); f.allReaped() {
+	if f.signalGroup(unix.SIGKILL); f.allReaped() {
 		return true
 	}
-	// Two scans in a row must find nothing. DESIGN.md says why that is proof.
-	for clean := 0; clean < 2; {
-		f.killGroup() // first, because a scan can take long
+	// If every descendant is a member, only the lack of children is proof: /proc may hide other users.
+	sparing := f.sessions != nil || len(f.inherited) > 0
+	for clean := 0; clean < cleanScans; {
+		f.signalGroup(unix.SIGKILL) // first, because a scan can take long
 		alone := f.alone()
-		if alone && f.reapAll() {
+		if alone && reapAll() {
 			return true
 		}
 		seen := f.scan()
+		f.adopt(seen)
 		seen.kill()
-		f.reap(seen)
-		if alone && seen.empty() {
+		if sparing && alone && seen.empty() {
 			clean++
 			continue
 		}
@@ -78,66 +135,48 @@ func (f *family) end(giveUp func(left []int) bool) bool {
 // /proc is rarely needed.
 func (f *family) allReaped() bool {
 	for range deathPauses {
-		if f.alone() && f.reapAll() {
+		if f.alone() && reapAll() {
 			return true
-		}
-		if f.keep != 0 {
-			return false
 		}
 		time.Sleep(killPause)
 	}
 	return false
 }
 
-func (f *family) killGroup() {
-	if f.group > 1 {
-		unix.Kill(-f.group, unix.SIGKILL)
+// signalGroup signals the command's group. It forgets an empty group, because the kernel may reuse its
+// number. Signal 0 does only that.
+func (f *family) signalGroup(sig syscall.Signal) {
+	if f.group > 1 && unix.Kill(-f.group, sig) == unix.ESRCH {
+		f.group = 0
 	}
 }
 
 // reapAll reaps the children that have ended. It returns true if this process has no children left: a
 // subreaper then has no descendants.
-func (f *family) reapAll() bool {
-	for f.keep == 0 {
-		pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
-		f.reaped(pid, err)
-		if err == syscall.ECHILD {
-			return true
+func reapAll() bool {
+	for {
+		if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); pid <= 0 {
+			return err == syscall.ECHILD
 		}
-		if pid <= 0 {
-			return false
-		}
-	}
-	return false
-}
-
-// reap reaps the zombies that a scan found, if f.keep must not be reaped.
-func (f *family) reap(seen scanResult) {
-	if f.keep == 0 {
-		return
-	}
-	for _, pid := range seen.zombies {
-		syscall.Wait4(pid, nil, syscall.WNOHANG, nil)
-	}
-}
-
-// reaped clears the group after its leader was reaped, because the kernel may reuse the number.
-func (f *family) reaped(pid int, err error) {
-	if err == nil && pid > 0 && pid == f.group {
-		f.group = 0
 	}
 }
 
 // scanResult is the result of one scan of the processes.
 type scanResult struct {
-	running []process
-	zombies []int        // children that were not reaped yet
-	counted bool         // one of them was in the session, so the scan may have missed its children
+	running []process    // parents before their children
+	orphans []process    // daemons whose session has lost its leader
+	counted bool         // a member is a zombie, so the scan may have missed its children
 	shared  map[int]bool // groups that have other members
 	whole   bool         // false if a process could not be read
 }
 
 func (s scanResult) empty() bool { return s.whole && len(s.running) == 0 && !s.counted }
+
+// attached returns the orphans that still write to the job's output. A script under su leaves its children
+// like this, while a program that becomes a daemon closes its output.
+func (s scanResult) attached() []process {
+	return slices.DeleteFunc(slices.Clone(s.orphans), func(p process) bool { return !sharesOutput(p.pid) })
+}
 
 // kill kills the running processes by group, because no fork can escape a signal to a group.
 func (s scanResult) kill() {
@@ -163,17 +202,13 @@ func (s scanResult) pids() []int {
 // group that may have other members, it searches all processes.
 func (f *family) scan() scanResult {
 	self := os.Getpid()
-	session, err := unix.Getsid(0)
-	if err != nil {
-		return scanResult{}
-	}
 	if below, ok := readBelow("/proc", self); ok {
-		if seen := f.pick(below, false, self, session); len(seen.running) > 0 && f.knows(below, seen) {
+		if seen := f.pick(below, false, self); len(seen.running) > 0 && f.knows(below, seen) {
 			return seen
 		}
 	}
 	all, whole := readProcesses()
-	return f.pick(all, whole, self, session)
+	return f.pick(all, whole, self)
 }
 
 // knows reports whether the family created the groups of all processes that were found.
@@ -187,32 +222,53 @@ func (f *family) knows(below map[int]process, seen scanResult) bool {
 }
 
 // pick selects the family of self from all processes.
-func (f *family) pick(all map[int]process, whole bool, self, session int) scanResult {
+func (f *family) pick(all map[int]process, whole bool, self int) scanResult {
 	s := scanResult{whole: whole, shared: map[int]bool{}}
 	for _, p := range all {
-		inSession := p.session == session
+		relation := kin(all, p, self)
 		switch {
-		case p.pid == self:
+		case p.pid == self, p.pid == f.guard:
 			s.shared[p.group] = true
 		case p.ended:
-			if p.parent == self && p.pid != f.keep {
-				s.zombies = append(s.zombies, p.pid)
-				s.counted = s.counted || inSession
-			}
-		case !inSession:
+			s.counted = s.counted || p.parent == self && !f.isDaemon(all, p, self) && !f.inherited[p.group]
 		case f.group > 1 && p.group == f.group: // 0 is also the group of a process that entered a PID namespace
 			s.running = append(s.running, p)
+		case relation == unknown: // don't spare its group: it probably belongs to a job that forks fast
+		case relation == stranger, f.inherited[p.group] && kin(all, p, f.guard) != descendant:
+			s.shared[p.group] = true
+		case !f.isDaemon(all, p, self):
+			s.running = append(s.running, p)
 		default:
-			switch kin(all, p, self) {
-			case descendant:
-				s.running = append(s.running, p)
-			case stranger:
-				s.shared[p.group] = true
-			case unknown: // don't spare its group: it probably belongs to a job that forks fast
+			if leader, ok := all[p.session]; !ok || leader.ended {
+				s.orphans = append(s.orphans, p)
 			}
 		}
 	}
+	// A shell must receive TERM before its child dies of it, or it continues with its next command.
+	slices.SortFunc(s.running, func(a, b process) int { return depth(all, a) - depth(all, b) })
 	return s
+}
+
+// depth returns the number of ancestors of p.
+func depth(all map[int]process, p process) (n int) {
+	for ; p.parent != 0 && n < len(all); n++ {
+		p = all[p.parent]
+	}
+	return n
+}
+
+// isDaemon reports whether a descendant of self is outside the family's sessions, as are all its ancestors
+// within the job.
+func (f *family) isDaemon(all map[int]process, p process, self int) bool {
+	if f.sessions == nil {
+		return false
+	}
+	for ; p.pid != self && p.pid != f.guard; p = all[p.parent] {
+		if f.sessions[p.session] {
+			return false
+		}
+	}
+	return true
 }
 
 // kinship is the relation of two processes.
@@ -274,7 +330,7 @@ func readProcesses() (all map[int]process, ok bool) {
 // contain any character, so the fields are counted from the last closing parenthesis.
 func parseStat(pid int, stat []byte) (process, bool) {
 	const state, parent, group, session, threads = 0, 1, 2, 3, 17
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	fields := statFields(stat)
 	if len(fields) <= threads {
 		return process{}, false
 	}
@@ -286,3 +342,6 @@ func parseStat(pid int, stat []byte) (process, bool) {
 	ended := (fields[state][0] == 'Z' || fields[state][0] == 'X') && number(threads) <= 1
 	return process{pid, number(parent), number(group), number(session), ended}, true
 }
+
+// statFields returns the fields of /proc/PID/stat after the name.
+func statFields(stat []byte) [][]byte { return bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) }

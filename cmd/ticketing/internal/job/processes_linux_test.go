@@ -85,8 +85,8 @@ func TestPickFindsTheFamily(t *testing.T) {
 	const self, session = 10, 5
 	all := map[int]process{}
 	for _, p := range []process{
-		{10, 5, 9, session, false}, // run itself
-		{11, 10, 11, session, false},
+		{10, 5, 9, session, false},   // run itself
+		{11, 10, 11, session, false}, // the guard
 		{12, 11, 12, session, false},
 		{13, 12, 13, session, false}, // in its own group
 		{14, 12, 9, session, false},  // moved to run's group
@@ -96,7 +96,9 @@ func TestPickFindsTheFamily(t *testing.T) {
 		{18, 10, 12, session, true},
 		{19, 10, 19, 19, true},      // a daemon that has ended
 		{20, 12, 12, session, true}, // its parent must reap it
-		{21, 10, 21, session, true}, // f.keep
+		{21, 11, 21, 21, false},     // a daemon
+		{23, 11, 19, 19, false},     // a daemon whose session has no leader
+		{24, 10, 9, session, false}, // older than the job
 		{30, 5, 30, session, false},
 		{22, 98, 13, session, false}, // its parent ended during the scan
 		{5, 1, 5, session, false},
@@ -104,18 +106,19 @@ func TestPickFindsTheFamily(t *testing.T) {
 	} {
 		all[p.pid] = p
 	}
-	f := family{group: 12, keep: 21}
-	seen := f.pick(all, true, self, session)
-	pids := seen.pids()
-	slices.Sort(pids)
-	slices.Sort(seen.zombies)
-	if want := []int{11, 12, 13, 14, 15, 17}; !slices.Equal(pids, want) {
-		t.Errorf("running: got %v, want %v", pids, want)
+	f := family{group: 12, guard: 11, inherited: map[int]bool{9: true}}
+	if got, want := slices.Sorted(slices.Values(f.pick(all, true, self).pids())), []int{12, 13, 14, 15, 16, 17, 21, 23}; !slices.Equal(got, want) {
+		t.Errorf("with daemons: got %v, want %v", got, want)
 	}
-	if want := []int{18, 19}; !slices.Equal(seen.zombies, want) || !seen.counted {
-		t.Errorf("zombies: got %v, counted %v, want %v, true", seen.zombies, seen.counted, want)
+	f.sessions = map[int]bool{session: true}
+	seen := f.pick(all, true, self)
+	if got, want := slices.Sorted(slices.Values(seen.pids())), []int{12, 13, 14, 15, 16, 17}; !slices.Equal(got, want) {
+		t.Errorf("without daemons: got %v, want %v", got, want)
 	}
-	for group, want := range map[int]bool{9: true, 30: true, 11: false, 12: false, 13: false} {
+	if !slices.Equal(seen.orphans, []process{all[23]}) || !seen.counted {
+		t.Errorf("orphans: got %v, counted %v, want 23, true", seen.orphans, seen.counted)
+	}
+	for group, want := range map[int]bool{9: true, 30: true, 11: true, 12: false, 13: false} {
 		if seen.shared[group] != want {
 			t.Errorf("group %d shared: got %v, want %v", group, seen.shared[group], want)
 		}
@@ -125,12 +128,12 @@ func TestPickFindsTheFamily(t *testing.T) {
 // A zombie of the session may have started processes that the scan missed. The zombie of a daemon doesn't
 // matter, because run doesn't end its children anyway.
 func TestZombieOfTheSessionCounts(t *testing.T) {
-	f := family{group: 12}
+	f := family{group: 12, sessions: map[int]bool{5: true}}
 	self := process{10, 5, 9, 5, false}
-	if f.pick(map[int]process{10: self, 18: {18, 10, 12, 5, true}}, true, 10, 5).empty() {
+	if f.pick(map[int]process{10: self, 18: {18, 10, 12, 5, true}}, true, 10).empty() {
 		t.Error("the scan is empty despite a zombie of the session")
 	}
-	if !f.pick(map[int]process{10: self, 19: {19, 10, 19, 19, true}}, true, 10, 5).empty() {
+	if !f.pick(map[int]process{10: self, 19: {19, 10, 19, 19, true}}, true, 10).empty() {
 		t.Error("the scan is not empty because of a daemon's zombie")
 	}
 }
@@ -144,7 +147,7 @@ func TestUnknownGroupMatchesNoProcess(t *testing.T) {
 		10: {10, 1, 0, 0, false},
 		30: {30, 1, 0, 0, false},
 	}
-	if seen := (&family{}).pick(all, true, 10, 0); !seen.empty() {
+	if seen := (&family{}).pick(all, true, 10); !seen.empty() {
 		t.Errorf("running: got %v, want none", seen.pids())
 	}
 }
@@ -179,18 +182,29 @@ func TestReadBelowFollowsTheListsOfChildren(t *testing.T) {
 		t.Fatalf("got %v, %v, want %v", pids, ok, want)
 	}
 	f := family{group: 12}
-	if f.knows(below, f.pick(below, false, 10, 5)) {
+	if f.knows(below, f.pick(below, false, 10)) {
 		t.Error("the group of process 13 counts as created by the family")
 	}
 	delete(below, 13)
-	seen := f.pick(below, false, 10, 5)
+	seen := f.pick(below, false, 10)
 	if !f.knows(below, seen) || len(seen.running) != 3 {
 		t.Errorf("got %+v, want three running processes in known groups", seen)
 	}
-	if seen.empty() || f.pick(map[int]process{}, false, 10, 5).empty() {
+	if seen.empty() || f.pick(map[int]process{}, false, 10).empty() {
 		t.Error("a scan of the lists of children counts as proof that no process is left")
 	}
 	if _, ok := readBelow(t.TempDir(), 10); ok {
 		t.Error("readBelow succeeded without a readable process")
+	}
+}
+
+func TestParentsAreSignalledBeforeTheirChildren(t *testing.T) {
+	all, want := map[int]process{10: {pid: 10}}, []int{90, 20, 70, 30, 50, 40}
+	parent := 10
+	for _, pid := range want {
+		all[pid], parent = process{pid: pid, parent: parent}, pid
+	}
+	if got := (&family{}).pick(all, true, 10).pids(); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

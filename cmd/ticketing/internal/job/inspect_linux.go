@@ -1,0 +1,87 @@
+package job
+
+import (
+	"bytes"
+	"fmt"
+	"hash/fnv"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// clockTick is the unit of the times in /proc (USER_HZ).
+const clockTick = 10 * time.Millisecond
+
+// maxAncestors limits the search for enclosing runs.
+const maxAncestors = 1000
+
+// procFile returns a file of a process, or nothing if the process has ended or is hidden.
+func procFile(pid int, name string) []byte {
+	data, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))
+	return data
+}
+
+// describe returns processes as "NAME[PID]". It leaves out their arguments, which may contain secrets.
+func describe(processes []process) (names []string) {
+	for _, p := range processes {
+		names = append(names, fmt.Sprintf("%s[%d]", bytes.TrimSpace(procFile(p.pid, "comm")), p.pid))
+	}
+	slices.Sort(names)
+	return names
+}
+
+// startTime returns when a process started, by bootTime and rounded up. It returns 0 if that is unknown.
+func startTime(pid int) time.Duration {
+	const started = 19
+	fields := statFields(procFile(pid, "stat"))
+	if len(fields) <= started {
+		return 0
+	}
+	ticks, _ := strconv.ParseInt(string(fields[started]), 10, 64)
+	return time.Duration(ticks+1) * clockTick
+}
+
+// sharesOutput reports whether a process writes to the stdout or stderr of this one. It compares names,
+// because stat can hang on a network file system.
+func sharesOutput(pid int) bool {
+	outputs := func(pid int) (names []string) {
+		for fd := 1; fd <= 2; fd++ {
+			if name, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, fd)); err == nil && name != os.DevNull {
+				names = append(names, name)
+			}
+		}
+		return names
+	}
+	own := outputs(os.Getpid())
+	return slices.ContainsFunc(outputs(pid), func(name string) bool { return slices.Contains(own, name) })
+}
+
+// keyLabel starts the guard's last argument, which ends with the fencing token. It is a hash, so that a
+// pattern with the key doesn't match the guard.
+func keyLabel(key string) string {
+	h := fnv.New64a()
+	h.Write([]byte(key))
+	return fmt.Sprintf("%d:", h.Sum64())
+}
+
+// Enclosing returns the fencing tokens of the runs for key whose job this process belongs to. It reads the
+// command lines of its ancestors: su and sudo clear the environment, and a daemon keeps it after the job.
+func Enclosing(key string) (tokens []uint64) {
+	pid := os.Getppid()
+	for range maxAncestors {
+		p, ok := parseStat(pid, procFile(pid, "stat"))
+		if !ok {
+			break
+		}
+		args := strings.Split(strings.TrimSuffix(string(procFile(pid, "cmdline")), "\x00"), "\x00")
+		if text, ok := strings.CutPrefix(args[len(args)-1], keyLabel(key)); ok && args[0] == GuardTitle {
+			if token, err := strconv.ParseUint(text, 10, 64); err == nil {
+				tokens = append(tokens, token)
+			}
+		}
+		pid = p.parent
+	}
+	return tokens
+}
