@@ -10,7 +10,7 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -60,6 +60,9 @@ race: ## run the tests with the race detector
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
 	SEED=$(SEED) RUNS=$(or $(RUNS),100) HISTORIES=$(HISTORIES) go test -count=1 -v -timeout 1h -run '^TestSimulations$$' ./core/coretest
+
+evidence: ## test the promises of docs/guarantees.md for 15 minutes; PARTS selects parts
+	go run ./internal/evidence
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	for f in $$(grep -rlE '^func Fuzz' --include='*_test.go' .); do \

@@ -297,3 +297,15 @@ func TestCrashDuringWrite(t *testing.T) {
 		checkServes(t, c)
 	})
 }
+
+func TestIsolatedLeaderGrantsNothing(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+		client := c.NewClient(1)
+		defer client.Close()
+		grant(t, client, "connected", 0, time.Second)
+		c.Isolate(c.Leader())
+		if o := client.Acquire(within(t, settleTime), "isolated", 0, time.Second); o.Outcome == Granted {
+			t.Errorf("granted without a majority: %v", o)
+		}
+	})
+}
