@@ -1,0 +1,77 @@
+//go:build e2e
+
+package compat
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// apidiffAt is the version of apidiff. It is installed separately, so that go.mod doesn't depend on it.
+const apidiffAt = "golang.org/x/exp/cmd/apidiff@v0.0.0-20260908205506-85c1c2202aba"
+
+const module = "github.com/ticketing-io/ticketing"
+
+// versions are the constants that may rise.
+var versions = []string{"./core/lock.Level"}
+
+var removal = regexp.MustCompile(`^package (\S+): removed$`)
+
+var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$`)
+
+// breaks returns the incompatible changes between two copies of the module.
+func breaks(t *testing.T, apidiff, before, after string) (found []string) {
+	export := filepath.Join(t.TempDir(), "api")
+	execute(t, before, apidiff, "-m", "-w", export, module)
+	importable := strings.Fields(execute(t, before, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./..."))
+	for line := range strings.Lines(execute(t, after, apidiff, "-m", "-incompatible", export, module)) {
+		line = strings.TrimPrefix(strings.TrimSpace(line), "- ")
+		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(importable, m[1]) {
+			continue
+		}
+		m := valueChange.FindStringSubmatch(line)
+		if m == nil || !slices.Contains(versions, m[1]) || must(strconv.Atoi(m[3])) < must(strconv.Atoi(m[2])) {
+			found = append(found, line)
+		}
+	}
+	return found
+}
+
+// sample returns a module that has only the package core/lock.
+func sample(t *testing.T, source string) string {
+	dir := t.TempDir()
+	check(t, os.MkdirAll(filepath.Join(dir, "core/lock"), 0o755))
+	check(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o644))
+	check(t, os.WriteFile(filepath.Join(dir, "core/lock/lock.go"), []byte("package lock\n"+source), 0o644))
+	return dir
+}
+
+// Of the first release, only package client was meant for use: see testdata/98929e1/client.go.
+func TestGoPackagesStayCompatible(t *testing.T) {
+	t.Parallel()
+	apidiff := filepath.Join(t.TempDir(), "apidiff")
+	install := exec.CommandContext(t.Context(), "go", "install", apidiffAt)
+	install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(apidiff), "GOFLAGS=")
+	if out, err := install.CombinedOutput(); err != nil {
+		need.Missing(t, "apidiff: %v\n%s", err, out)
+	}
+	for _, release := range releases[1:] {
+		for _, line := range breaks(t, apidiff, released.Source(t, release), root) {
+			t.Errorf("since %s: %s", release, line)
+		}
+	}
+
+	older, newer := sample(t, "const Level = 1"), sample(t, "const Level = 2\nfunc Added() {}")
+	if forth, back := breaks(t, apidiff, older, newer), breaks(t, apidiff, newer, older); len(forth) != 0 || len(back) != 2 {
+		t.Errorf("a higher version and a new function: %q; the reverse: %q", forth, back)
+	}
+}

@@ -1,0 +1,9 @@
+// Package compat has the tests that keep today's program compatible with the releases:
+//
+//   - names_e2e_test.go: commands, flags, keys, variables, routes, JSON fields and metrics
+//   - stored_test.go: configuration, credentials, audit logs and bundles
+//   - api_e2e_test.go: the API of all importable Go packages
+//
+// The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them. For the
+// Rust library, see clients/rust/tests.
+package compat

@@ -1,0 +1,69 @@
+package compat
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// root is the project's root, relative to this package.
+const root = "../.."
+
+// releases are the released commits, the oldest first.
+var releases = []string{released.First, released.Second}
+
+// frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
+var frozen = map[string]string{
+	"testdata/35354a9/names.txt":     "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
+	"testdata/35354a9/stored.tar.gz": "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
+	"testdata/98929e1/client.go":     "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
+	"testdata/98929e1/names.txt":     "eb81fd0513451b9dfeab9ef9df6b3785d3a1f41ccd3eabb7cf259bc58a213229",
+	"testdata/98929e1/stored.tar.gz": "724694bcba0a6249484cbc70da2b1b07b546c009e16fafbf8a8d31d038a3dd16",
+}
+
+func TestFilesOfReleasesAreUnchanged(t *testing.T) {
+	for name, want := range frozen {
+		if fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, name)))) != want {
+			t.Errorf("%s was changed: restore it, and make the program compatible instead", name)
+		}
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// must is for errors of the test's own setup.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func read(t *testing.T, path ...string) string {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join(path...))
+	check(t, err)
+	return string(data)
+}
+
+// execute runs a program in a directory, and returns its standard output.
+func execute(t *testing.T, dir, name string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Dir, cmd.Stderr = dir, t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}

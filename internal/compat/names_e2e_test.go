@@ -1,0 +1,102 @@
+//go:build e2e && unix
+
+package compat
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. CHANGELOG.md
+// says what to change. No later release gets such a list.
+var contradicted = regexp.MustCompile(strings.Join([]string{
+	`^field members (add|remove) \.done string`,
+	`^field generate verify \.skipped\[\]`, // the list is always empty
+	`^field /admission \.limits\.`,
+	`^metric ticketing_admission_(limit|in_use|transitions_total)\{gate=`,
+	`^metric ticketing_(hold_seconds_\w+\{end=|releases_total\{result=|traces_recorded_total\{why=|build_info\{go,)`,
+	`^metric ticketing_(acquires|connections_closed)_total\{\w+="(gone|moved)"`,
+}, "|"))
+
+// The names may only grow: each release adds its list, and today's program must have all of them.
+func TestReleasedNamesStillWork(t *testing.T) {
+	t.Parallel()
+	if dir := os.Getenv("RECORD"); dir != "" { // by record.sh
+		o := observe(t, os.Getenv("PROGRAM"))
+		check(t, os.WriteFile(filepath.Join(dir, "names.txt"), []byte(strings.Join(slices.Collect(maps.Keys(o.names)), "\n")+"\n"), 0o644))
+		execute(t, o.dir, "cp", "a/audit.jsonl", dir)
+		return
+	}
+	program := filepath.Join(t.TempDir(), "ticketing")
+	execute(t, root, "go", "build", "-o", program, "./cmd/ticketing")
+	o := observe(t, program)
+	for _, release := range releases {
+		for name := range strings.SplitSeq(strings.TrimSpace(read(t, "testdata", release, "names.txt")), "\n") {
+			if !o.has(name) && (release != released.First || !contradicted.MatchString(name)) {
+				t.Errorf("release %s has this, but today's program doesn't: %s", release, name)
+			}
+		}
+	}
+	for _, name := range []string{
+		"command gone", "command generate gone", "flag serve --gone", "key trace.gone", "variable GONE", "parameter /api/v1/keys gone",
+	} {
+		if o.has(name) {
+			t.Errorf("the test would not notice the removal of: %s", name)
+		}
+	}
+
+	output := o.start("watch --key watched --json")
+	o.await("an event of watch --key", func() bool {
+		o.run("acquire other --wait 0s")
+		o.run("acquire watched --wait 0s")
+		return strings.Count(output(), `"key":"watched"`) > 1
+	})
+	if strings.Contains(output(), `"key":"other"`) {
+		t.Error("watch --key shows other keys")
+	}
+	execute(t, ".", "go", "run", "./testdata/"+released.First+"/client.go", o.addr)
+}
+
+// has reports whether the program has a name. It tries those that it has not seen, which may be hidden.
+func (o *observer) has(name string) bool {
+	if o.names[name] {
+		return true
+	}
+	switch kind, rest, _ := strings.Cut(name, " "); kind {
+	case "command":
+		out, _, _ := o.run(rest + " --help")
+		return strings.Contains(out, "Usage:\n  ticketing "+rest+" ")
+	case "flag":
+		_, log, _ := o.run(rest + "=1 --help")
+		return !strings.Contains(log, "unknown")
+	case "parameter":
+		// A known parameter gets as far as the check for duplicates, and so starts no stream.
+		path, parameter, _ := strings.Cut(rest, " ")
+		answer, _ := o.ask(path+"?"+parameter+"=1&"+parameter+"=1", "")
+		return strings.Contains(answer, "duplicate parameter")
+	case "key":
+		return setsSomething(config.Sources{File: "old.toml", Data: []byte(rest + ` = "1"`)})
+	case "variable":
+		value := "info"
+		if strings.HasSuffix(rest, "LOG_FORMAT") {
+			value = "json"
+		}
+		return setsSomething(config.Sources{Env: func(name string) (string, bool) {
+			return map[string]string{rest: value}[name], name == rest
+		}})
+	}
+	return false
+}
+
+func setsSomething(from config.Sources) bool {
+	c, _, _ := config.Load(from) // an invalid value has a source too
+	return slices.ContainsFunc(c.Settings(), func(s config.Setting) bool { return s.Source != "default" })
+}

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Records what a release stores and offers, in testdata/COMMIT. Run it once for each new release, with
+# the program of that release, and add it and the printed hashes to harness_test.go.
+#
+#   internal/compat/record.sh COMMIT PROGRAM
+set -euo pipefail
+commit=$1 program=$(realpath "$2")
+here=$(realpath "$(dirname "$0")")
+out=$here/testdata/$commit
+mkdir "$out" # fails if the release is recorded already
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# bundle NAME FIRST LAST FLAG... creates a bundle. FIRST and LAST are added to its cluster.toml.
+bundle() {
+  "$program" generate init --name "$1" --out init.toml --client web --client batch --admin alice --admin viktor=viewer "${@:4}" </dev/null
+  printf '%b\n%s\n%b\n' "$2" "$(cat init.toml)" "$3" >"$1.toml"
+  rm init.toml
+  "$program" generate render "$1.toml"
+}
+
+cd "$work"
+quiet='metrics = false' limits=settings provided=provided plain=--allow-plaintext
+if [[ $commit == 98929e1 ]]; then
+  quiet='no_metrics = true' limits=limits provided=own plain=--acknowledge=plain-clients
+  bundle strict "$quiet\nkey_type = 'ed25519'\nname_constraints = true" '' --host a.example.com
+  bundle request "$quiet" '' --host a.example.com --target systemd --tls csr
+  bundle several "$quiet" '' --host a.example.com --target kubernetes --target systemd --target compose
+fi
+bundle local '' '' --nodes 1
+bundle pods "$quiet" '' --nodes 1 --target kubernetes
+bundle provided "$quiet" '' --host a.example.com --target appliance --tls $provided
+bundle plain "$quiet" '' --host a.example.com --target compose --tls off $plain
+bundle changing "$quiet" "[$limits]\nmax_waiters = 77" --host a.example.com --target systemd --client-certificates
+"$program" generate add-node changing --id b --host b.example.com
+"$program" generate rotate-token changing web
+"$program" generate rotate-ca changing service
+DESTDIR=$work/machine changing/nodes/a/install.sh
+"$program" admin credential add olga --role operator --expires 90d --file credentials --json >credential.json
+
+cd "$here"
+RECORD=$work PROGRAM=$program go test -tags e2e -count=1 -run '^TestReleasedNamesStillWork$' .
+{
+  cat "$work/names.txt"
+  # The server's variables are only listed in its documentation.
+  git grep -hE '^\| .[a-z_]+. \| .[A-Z_]+. \|' "$commit" -- :/docs/SETTINGS.md :/core/config/REFERENCE.md | cut -d '`' -f 4 | sed 's/^/variable /'
+} | LC_ALL=C sort -u >"$out/names.txt"
+rm "$work/names.txt"
+tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -czf "$out/stored.tar.gz" .
+sha256sum testdata/"$commit"/*

@@ -1,0 +1,281 @@
+//go:build unix
+
+package compat
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// withFiles runs a test in a copy of the files that a release stored. The time is the day after, so
+// their certificates never expire.
+func withFiles(t *testing.T, release string, test func(t *testing.T)) {
+	dir := t.TempDir()
+	execute(t, ".", "tar", "-xpzf", filepath.Join("testdata", release, "stored.tar.gz"), "-C", dir)
+	t.Chdir(dir)
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(must(os.Stat("credentials")).ModTime().AddDate(0, 0, 1)))
+		test(t)
+	})
+}
+
+func eachRelease(t *testing.T, test func(t *testing.T)) {
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { withFiles(t, release, test) })
+	}
+}
+
+func contains(t *testing.T, file, text string, want bool) {
+	t.Helper()
+	if strings.Contains(read(t, file), text) != want {
+		t.Errorf("%s contains %q: %t, want %t", file, text, !want, want)
+	}
+}
+
+func TestAuditLogsOpenAndContinue(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		before := read(t, "audit.jsonl")
+		log, err := audit.Open("audit.jsonl")
+		check(t, err)
+		if !slices.ContainsFunc(log.Last(100), func(l audit.Line) bool {
+			return l.Reason == "stuck \u26a0\ufe0f e\u0301\u00a0<job>" && l.Outcome == audit.Rejected
+		}) {
+			t.Errorf("the forced release is missing in %+v", log.Last(100))
+		}
+		check(t, log.Write(audit.Line{Action: "drain", Outcome: audit.Done}))
+		check(t, log.Close())
+		after := read(t, "audit.jsonl")
+		report, err := audit.Verify(strings.NewReader(after))
+		if err != nil || !strings.HasPrefix(after, before) || int(report.Lines) != strings.Count(before, "\n")+1 {
+			t.Errorf("%+v, %v:\n%s", report, err, after)
+		}
+		for i := range strings.Index(before, "\n") {
+			changed := []byte(before)
+			changed[i] ^= 0x20
+			if _, err := audit.Verify(bytes.NewReader(changed)); err == nil {
+				t.Errorf("a change of byte %d is not detected", i)
+			}
+		}
+	})
+}
+
+func TestCredentialsOpen(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		var printed struct {
+			Token   string
+			Expires time.Time
+		}
+		check(t, json.Unmarshal([]byte(read(t, "credential.json")), &printed))
+		list, err := access.ReadFile("credentials")
+		check(t, err)
+		if c := list[0]; c.Name != "olga" || c.Role != access.Operator || c.Hash != sha256.Sum256([]byte(printed.Token)) || !c.Expires.Equal(printed.Expires) {
+			t.Errorf("got %+v", c)
+		}
+	})
+}
+
+func TestInstalledConfigurationOpens(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		c, warnings, err := config.Load(config.Sources{File: "machine/etc/ticketing/ticketing.toml"})
+		if err != nil || c.MaxWaiters != 77 || len(c.ClientTokens) != 3 || c.TLS.ClientCA == "" || c.Cluster.Members[0].Raft != "a.example.com:5226" {
+			t.Errorf("%+v, %v, %v", c, warnings, err)
+		}
+	})
+}
+
+func verify(t *testing.T, dir string) {
+	t.Helper()
+	report, err := deploy.Verify(dir, deploy.VerifyOptions{})
+	if err != nil || report.Faults != nil {
+		t.Errorf("%s: %v: %v", dir, err, report.Faults)
+	}
+}
+
+// change changes the bundle in a directory, and verifies the result.
+func change(t *testing.T, dir string, how func(*deploy.Bundle, deploy.Options) (deploy.Change, error)) deploy.Change {
+	t.Helper()
+	c, err := how(must(deploy.Load(dir)), deploy.Options{})
+	if err != nil {
+		t.Fatalf("%s: %v", dir, err)
+	}
+	check(t, c.Bundle.Write(dir))
+	verify(t, dir)
+	return c
+}
+
+func render(b *deploy.Bundle, o deploy.Options) (deploy.Change, error) {
+	return deploy.Update(b, must(b.Spec()), o)
+}
+
+func rotateCA(step deploy.CAStep) func(*deploy.Bundle, deploy.Options) (deploy.Change, error) {
+	return func(b *deploy.Bundle, o deploy.Options) (deploy.Change, error) {
+		return deploy.RotateCA(b, deploy.ServiceCA, step, o)
+	}
+}
+
+func TestBundlesKeepTheirSecretsAndCanBeRenewed(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		for _, manifest := range must(filepath.Glob("*/MANIFEST.json")) {
+			dir := filepath.Dir(manifest)
+			verify(t, dir)
+			before := must(deploy.Load(dir))
+			rendered := change(t, dir, render).Bundle
+			if again := deploy.Diff(rendered, change(t, dir, render).Bundle); again != nil {
+				t.Errorf("%s changes a second time: %v", dir, again)
+			}
+			renewed := change(t, dir, deploy.Renew).Bundle
+			for _, f := range before.Files {
+				token := strings.HasSuffix(f.Path, "token")
+				if !token && !strings.HasSuffix(f.Path, ".pem") {
+					continue
+				}
+				if !bytes.Equal(rendered.File(f.Path), f.Data) {
+					t.Errorf("render changed %s/%s", dir, f.Path)
+				}
+				stays := token || strings.HasPrefix(f.Path, "ca/") || strings.HasSuffix(f.Path, "ca.pem")
+				if bytes.Equal(renewed.File(f.Path), f.Data) != stays {
+					t.Errorf("renew kept %s/%s: %t", dir, f.Path, !stays)
+				}
+			}
+		}
+		contains(t, "changing/nodes/b/ticketing.toml", "max_waiters = 77", true)
+		contains(t, "changing/nodes/b/admin-credentials", "prometheus", false)
+		contains(t, "local/nodes/a/admin-credentials", "prometheus", true)
+		contains(t, "plain/cluster.toml", "allow_plaintext = true", true)
+		contains(t, "provided/cluster.toml", "mode = 'provided'", true)
+	})
+}
+
+func TestBegunRotationsFinish(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		before, nextCA := read(t, "changing/nodes/a/tokens"), read(t, "changing/ca/service-ca-next.pem")
+		_, next, ok := strings.Cut(before, "\nweb.new ")
+		if !ok {
+			_, next, _ = strings.Cut(before, "\nweb ")
+		}
+		next, _, _ = strings.Cut(next, "\n")
+		change(t, "changing", rotateCA(deploy.CASwitch))
+		change(t, "changing", rotateCA(deploy.CAFinish))
+		contains(t, "changing/ca/service-ca.pem", nextCA, true)
+		contains(t, "changing/nodes/a/tokens", "\nweb.", true)
+		change(t, "changing", func(b *deploy.Bundle, o deploy.Options) (deploy.Change, error) {
+			return deploy.FinishToken(b, "web", o)
+		})
+		install(t)
+		contains(t, "changing/clients/web/token", next, true)
+		contains(t, "machine/etc/ticketing/tokens", "\nweb "+next+"\n", true)
+		contains(t, "machine/etc/ticketing/tokens", "\nweb.", false)
+	})
+}
+
+// install runs today's install.sh on the machine that the release's script has set up.
+func install(t *testing.T) {
+	execute(t, ".", "env", "DESTDIR="+must(filepath.Abs("machine")), "changing/nodes/a/install.sh", "--replace-keys")
+}
+
+func TestRemovedClientsAndUsersLoseTheirAccess(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		edited := strings.NewReplacer("'web'", "'shop'", "'viktor'", "'vera'").Replace(read(t, "changing/cluster.toml"))
+		check(t, os.WriteFile("changing/cluster.toml", []byte(edited), 0o644))
+		change(t, "changing", render)
+		install(t)
+		contains(t, "machine/etc/ticketing/tokens", "\nweb", false)
+		contains(t, "machine/etc/ticketing/tokens", "\nbatch ", true)
+		contains(t, "machine/etc/ticketing/admin-credentials", "'viktor'", false)
+		contains(t, "machine/etc/ticketing/admin-credentials", "'alice'", true)
+	})
+}
+
+func TestManifestOfANewerProgramIsNotOverwritten(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		newer := strings.Replace(read(t, "local/MANIFEST.json"), `"format": 1`, `"format": 9`, 1)
+		check(t, os.WriteFile("local/MANIFEST.json", []byte(newer), 0o644))
+		if _, err := deploy.Renew(must(deploy.Load("local")), deploy.Options{}); err == nil || !strings.Contains(err.Error(), "unsupported format") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func der(t *testing.T, file string) []byte {
+	block, _ := pem.Decode([]byte(read(t, file)))
+	return block.Bytes
+}
+
+func TestKeyTypeAndNameConstraintsStay(t *testing.T) {
+	withFiles(t, released.First, func(t *testing.T) {
+		for _, step := range []deploy.CAStep{deploy.CABegin, deploy.CASwitch, deploy.CAFinish} {
+			change(t, "strict", rotateCA(step))
+			for _, host := range []string{"b.example.com", "192.0.2.1"} {
+				_, err := deploy.AddNode(must(deploy.Load("strict")), deploy.Node{ID: "b", Hosts: []string{host}}, deploy.Options{})
+				if err == nil || !strings.Contains(err.Error(), "name_constraints") {
+					t.Errorf("adding %s after the step %s: %v", host, step, err)
+				}
+			}
+		}
+		if cert := must(x509.ParseCertificate(der(t, "strict/nodes/a/tls/server.pem"))); cert.PublicKeyAlgorithm != x509.Ed25519 || cert.SignatureAlgorithm != x509.PureEd25519 {
+			t.Errorf("key %v, signature %v", cert.PublicKeyAlgorithm, cert.SignatureAlgorithm)
+		}
+	})
+}
+
+func TestNodesStillRequestCertificates(t *testing.T) {
+	withFiles(t, released.First, func(t *testing.T) {
+		request := func() *x509.CertificateRequest {
+			file, err := deploy.MakeRequest("request/nodes/a")
+			check(t, err)
+			return must(x509.ParseCertificateRequest(der(t, file)))
+		}
+		before := request()
+		check(t, before.CheckSignature())
+		change(t, "request", deploy.Renew)
+		if !bytes.Equal(before.RawTBSCertificateRequest, request().RawTBSCertificateRequest) || before.DNSNames[0] != "a.example.com" {
+			t.Errorf("the key or the names have changed: %v", before.DNSNames)
+		}
+		contains(t, "request/nodes/a/install.sh", "generate csr", true)
+	})
+}
+
+func TestTargetsStay(t *testing.T) {
+	withFiles(t, released.First, func(t *testing.T) {
+		for _, dir := range []string{"several", "several", "pods", "provided"} {
+			change(t, dir, deploy.Renew)
+		}
+		contains(t, "several/nodes/a/ticketing.service", "ExecStart", true)
+		contains(t, "several/nodes/a/ticketing.toml", "a.example.com:5226", true)
+		contains(t, "several/compose.yaml", "ticketing:latest", true)
+		contains(t, "several/kustomization.yaml", "a_ticketing.toml=pods/a.toml", true)
+		contains(t, "several/pods/a.toml", "several-0.several-nodes.several.svc:5226", true)
+		contains(t, "pods/kubernetes.yaml", `"ticketing:latest"`, true)
+		contains(t, "provided/nodes/a/cloud-init.yaml", "install.sh", true)
+	})
+}
+
+func TestNewKeysOfClusterTOMLWin(t *testing.T) {
+	s, err := deploy.ParseSpec([]byte(`targets = ["compose"]
+target = "deb"
+no_metrics = true
+metrics = true
+acknowledge = ["plain-clients"]
+client_tls.allow_plaintext = false
+limits.max_waiters = 1
+settings.max_waiters = 2`))
+	if err != nil || s.Target != deploy.TargetDeb || s.Targets != nil || !*s.Metrics || s.ClientTLS.AllowPlaintext || s.Settings["max_waiters"] != int64(2) {
+		t.Errorf("%+v, %v", s, err)
+	}
+}
