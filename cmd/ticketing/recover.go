@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,19 +17,25 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
+const recoveryEndsRollback = "A recovery raises the feature level to at least 2, which ends rollback to versions without it."
+
 func newRecover(p *program) *cobra.Command {
 	var (
-		file  string
-		grace gracePeriodFlag
-		peers string
+		file    string
+		grace   gracePeriodFlag
+		peers   string
+		dataDir string
 	)
 	cmd := &cobra.Command{
-		Use:     "recover --config FILE --peers PEERS.json",
-		Short:   "Recover a cluster that permanently lost its quorum",
+		Use:     "recover (--data-dir DIR | --config FILE [--peers PEERS.json])",
+		Short:   "Recover a damaged single server, or a cluster that lost its quorum",
 		GroupID: groupCluster,
-		Long: `Write a new list of voters into the data directory of a stopped node. Use this only if most
-voters are permanently lost, so that the cluster can never elect a leader again. If they are
-only down, start them instead. Data that only the lost nodes had cannot be recovered.
+		Long: `A single server that reports damaged data: run "ticketing recover --data-dir DIR", then start
+it. This keeps the locks up to the damage, and moves the previous files to DIR/damaged-*. It
+does nothing if the data is intact.
+
+A cluster: use this only if most voters are permanently lost, so that it can never elect a
+leader again. If they are only down, start them instead. If one node is damaged, replace it.
 
   1. Find the remaining node with the newest log: run "ticketing members list". It has the
      highest LOG TERM and, among equal terms, the highest LAST.
@@ -35,18 +43,25 @@ only down, start them instead. Data that only the lost nodes had cannot be recov
   3. Write PEERS.json, the new list of voters. It must include the node with the newest log:
      [{"id": "a", "address": "a.example:5226"}, {"id": "b", "address": "b.example:5226"}]
   4. Run "ticketing recover" with the same PEERS.json on each node in the list.
-  5. Start these nodes. Never start a node again that is not in the list.
+  5. Start all these nodes. They wait for each other, and continue with the newest of their
+     logs. Never start a node again that is not in the list.
   6. Add new nodes with "ticketing members add".
 
 Some granted locks may be lost. For safety, fencing tokens continue far above all earlier ones, and
-no locks are granted during a grace period of ` + gracePeriod + `, the longest lease.
+no locks are granted during a grace period of ` + gracePeriod + `, the longest lease. A cluster omits it
+only if you waive it on every node.
+
+You can safely repeat the command, also after an interruption.
+` + recoveryEndsRollback + `
 
 Exit codes:
 ` + exitCodeLines(adminExitCodes),
-		Example: `  ticketing recover --config ticketing.toml --peers peers.json`,
-		Args:    exactArgs(),
+		Example: `  ticketing recover --data-dir /var/lib/ticketing
+  ticketing recover --config ticketing.toml --peers peers.json`,
+		Args: exactArgs(),
 	}
-	textVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped node")
+	textVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped server")
+	textVar(cmd.Flags(), &dataDir, "data-dir", "DIR", "data directory of the stopped single server")
 	textVar(cmd.Flags(), &peers, "peers", "FILE", "new list of voters, JSON")
 	grace.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -54,15 +69,25 @@ Exit codes:
 		if err != nil {
 			return err
 		}
-		if peers == "" {
-			return usageFault(cmd, errors.New("missing --peers: set the file with the new list of voters"))
+		if dataDir != "" && peers != "" {
+			return usageFault(cmd, errors.New("--data-dir is for a single server, and --peers for a cluster: set only one"))
+		}
+		if dataDir != "" {
+			return recoverSingle(p, dataDir, waive)
 		}
 		cfg, err := loadConfig(p, file)
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
-		}
-		if !cfg.Clustered() {
-			return usageFault(cmd, errors.New("not a cluster: set --config to the configuration of a cluster node. To restore a single server, restore a snapshot"))
+		case cfg.Clustered() && peers == "":
+			return usageFault(cmd, errors.New("missing --peers: set the file with the new list of voters"))
+		case cfg.Clustered():
+		case peers != "":
+			return usageFault(cmd, errors.New("not a cluster: set --config to the configuration of a cluster node. For a single server, omit --peers"))
+		case cfg.DataDir == "":
+			return usageFault(cmd, errors.New("nothing to recover: set --data-dir for a single server, or --config and --peers for a cluster node"))
+		default:
+			return recoverSingle(p, cfg.DataDir, waive)
 		}
 		voters, err := recoverNode(p, cfg, peers, waive)
 		if err != nil {
@@ -70,10 +95,10 @@ Exit codes:
 		}
 		next := "Start the node."
 		if voters > 1 {
-			next = "Run this command with the same file on all other nodes in it, then start the nodes."
+			next = "Run this command with the same file on all other nodes in it, then start all of them."
 		}
-		return printText(p.stdout, "recovered node %q: %s\nFencing tokens continue far above all earlier ones. %s\n%s",
-			cfg.Cluster.NodeID, votersText(voters), gracePeriodText(waive), next)
+		return printText(p.stdout, "recovered node %q: %s\nFencing tokens continue far above all earlier ones. %s\n%s\n%s",
+			cfg.Cluster.NodeID, votersText(voters), gracePeriodText(waive), recoveryEndsRollback, next)
 	}
 	return cmd
 }
@@ -85,27 +110,72 @@ func votersText(n int) string {
 	return fmt.Sprintf("%d voters", n)
 }
 
+// keepingOwner calls change, and then gives all files in a directory its owner. Root may have created files
+// that the server's own user can't read.
+func keepingOwner(dataDir string, change func() error) error {
+	dir, err := os.Stat(dataDir)
+	if err != nil {
+		return fmt.Errorf("data directory: %w", err)
+	}
+	if err = change(); errors.Is(err, replica.ErrNotData) || errors.Is(err, replica.ErrInUse) {
+		return err
+	}
+	// With the separator, the walk also enters a data directory that is a symbolic link.
+	return errors.Join(err, filepath.WalkDir(dataDir+string(filepath.Separator), func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && entry.Name() == "lost+found" {
+			return fs.SkipDir
+		}
+		return errors.Join(err, copyOwner(name, dir))
+	}))
+}
+
+// recoverSingle repairs the data directory of a stopped single server.
+func recoverSingle(p *program, dir string, waive bool) error {
+	var result replica.Salvaged
+	err := keepingOwner(dir, func() (err error) {
+		result, err = replica.Salvage(replica.Options{DataDir: dir, Logger: logs.New(p.stderr, config.LogText, slog.LevelWarn)}, waive)
+		return err
+	})
+	switch {
+	case errors.Is(err, replica.ErrInUse):
+		return &fault{exitRefused, err, advice{"The server is running. Nothing was changed.", "Stop the server first."}}
+	case errors.Is(err, replica.ErrNotData), errors.Is(err, os.ErrNotExist) && result.Aside == "":
+		return &fault{exitError, err, advice{"Nothing was changed.", "Set --data-dir to the data directory of a single server."}}
+	case err != nil:
+		return &fault{exitError, err, advice{"The server was not recovered. No file was deleted.", "Correct the error and run this command again."}}
+	case result.Damage == nil:
+		return printText(p.stdout, "%s needs no recovery. Start the server.", dir)
+	}
+	return printText(p.stdout, "recovered %s\nCause: %v\nLocks kept: %d. The previous files are in %s.\nFencing tokens continue far above all earlier ones. %s\n%s\nStart the server.",
+		dir, result.Damage, result.Locks, result.Aside, gracePeriodText(waive), recoveryEndsRollback)
+}
+
 // recoverNode writes the new list of voters into the data directory of a stopped node.
 func recoverNode(p *program, cfg config.Config, peers string, waive bool) (voters int, err error) {
-	one := cfg.Cluster
-	dir, err := os.Stat(one.DataDir)
-	if err != nil {
-		return 0, fmt.Errorf("data directory: %w", err)
+	o := replica.Options{NodeID: cfg.Cluster.NodeID, DataDir: cfg.Cluster.DataDir, Logger: logs.New(p.stderr, config.LogText, slog.LevelWarn)}
+	err = keepingOwner(o.DataDir, func() (err error) {
+		voters, err = replica.Recover(o, peers, waive)
+		return err
+	})
+	return voters, err
+}
+
+// damageAdvice says how to bring back a server whose data is damaged.
+func damageAdvice(cfg config.Config) advice {
+	if cfg.Clustered() {
+		return advice{"This node's data is damaged. If it voted again, a lock could be granted twice.",
+			"Check the disk. Remove the node (ticketing members remove " + cfg.Cluster.NodeID + "), set a new cluster.node_id and an empty cluster.data_dir, and add it again (ticketing members add)."}
 	}
-	defer func() { // root may have created files that the server's own user can't read
-		err = errors.Join(err, filepath.WalkDir(one.DataDir, func(name string, _ fs.DirEntry, err error) error {
-			return errors.Join(err, copyOwner(name, dir))
-		}))
-	}()
-	return replica.Recover(replica.Options{
-		NodeID:  one.NodeID,
-		DataDir: one.DataDir,
-		Timers: replica.Timers{
-			Heartbeat: one.Heartbeat, Election: one.Election, LeaderLease: one.LeaderLease,
-			SnapshotInterval: one.SnapshotInterval, SnapshotThreshold: uint64(one.SnapshotThreshold),
-		},
-		Logger: logs.New(p.stderr, config.LogText, slog.LevelWarn),
-	}, peers, waive)
+	return advice{"Locks may be missing from its data, and new fencing tokens could repeat old ones.",
+		"Check that the disk is mounted and healthy. To continue with higher tokens after a grace period, run: ticketing recover --data-dir " + shellWord(cfg.DataDir)}
+}
+
+// shellWord quotes text for a shell, if that is necessary.
+func shellWord(text string) string {
+	if regexp.MustCompile(`^[\w./-]+$`).MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // recoverFault returns the fault for a failed recovery.
@@ -117,6 +187,8 @@ func recoverFault(cfg config.Config, err error) error {
 		f.exit, f.err, f.means, f.todo = exitRefused, refusal, "Nothing was changed.", "Correct the peers file, or run the command on another node."
 	case errors.Is(err, replica.ErrInUse):
 		f.exit, f.means, f.todo = exitRefused, "The node is running. Nothing was changed.", "Stop the node first. A cluster that has a leader needs no recovery."
+	case errors.Is(err, replica.ErrDamaged):
+		f.todo = "Leave this node out of the peers file. If no other node is left, start a new cluster and restore a backup (ticketing snapshot restore)."
 	case errors.Is(err, os.ErrNotExist):
 		f.means, f.todo = "Nothing was changed.", "Check --peers, and check cluster.data_dir: it must be the data directory of this node."
 	}

@@ -62,6 +62,9 @@ func TestRecoverRejects(t *testing.T) {
 	}
 	_, file, data := stoppedNode(t)
 	makeFolder(t, data)
+	if r := ticketing(t, nil, "recover", "--config", file); r.code != exitUsage || !strings.Contains(r.stderr, "missing --peers") {
+		t.Errorf("cluster node without --peers: %v", r)
+	}
 	if r := ticketing(t, nil, "recover", "--config", file, "--peers", "no-such-file"); r.code != exitError {
 		t.Errorf("missing peers file: %v", r)
 	}

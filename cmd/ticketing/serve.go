@@ -144,7 +144,7 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 		case err := <-server.Served():
 			log.Error("server failed; shutting down", "error", err)
 			drain(log, server, received, nil)
-			a, ok := clusterAdvice(err)
+			a, ok := clusterAdvice(cfg, err)
 			if !ok {
 				a = advice{"The server has stopped.", "Start it again."}
 			}
@@ -208,7 +208,7 @@ func startFault(cfg config.Config, err error) error {
 	if _, ok := errors.AsType[instance.EnvironmentError](err); ok {
 		return &fault{exitError, err, advice{"The server was not started.", "Correct or unset the environment variable."}}
 	}
-	a, ok := clusterAdvice(err)
+	a, ok := clusterAdvice(cfg, err)
 	if ok {
 		a.means = "The server was not started. " + a.means
 		return &fault{exitError, err, a}
@@ -248,14 +248,15 @@ func samePort(a, b string) bool {
 
 // clusterAdvice returns the advice for an error that keeps a node out of its cluster, or false for other
 // errors.
-func clusterAdvice(err error) (advice, bool) {
+func clusterAdvice(cfg config.Config, err error) (advice, bool) {
 	for _, c := range []struct {
 		err error
 		advice
 	}{
 		{replica.ErrInUse, advice{"Another server is using this data directory.", "Stop the other server, or use a different data directory."}},
 		{replica.ErrNotData, advice{"The directory contains files that are not the data of this server.", "Use the server's own data directory or an empty one."}},
-		{replica.ErrLogGone, advice{"Its locks are missing, and new fencing tokens could repeat old ones.", "Put the whole data directory back. If it is lost, start with an empty directory and restore a snapshot if you have one (ticketing snapshot restore)."}},
+		{replica.ErrDamaged, damageAdvice(cfg)},
+		{replica.ErrLogGone, damageAdvice(cfg)},
 		{replica.ErrRemoved, advice{"This node was removed from the cluster, and its ID cannot be used again.", "To use this machine again, set a new cluster.node_id and an empty cluster.data_dir, and add the node (ticketing members add)."}},
 		{replica.ErrEmptied, advice{"This node has lost its data. If it voted again, a lock could be granted twice.", "Remove the node (ticketing members remove), set a new cluster.node_id and an empty cluster.data_dir, and add it again (ticketing members add)."}},
 		{replica.ErrTooNew, advice{"The cluster uses features that this version does not support.", "Install the version that the other nodes run, or a newer one."}},

@@ -58,7 +58,7 @@ func TestUsageErrors(t *testing.T) {
 		{"snapshot-save-without-file", "snapshot save"},
 		{"snapshot-restore-wrong-words", "snapshot restore f --without-grace-period=yes --node a:1"},
 		{"snapshot-restore-no-file", "snapshot restore no-such-file --node a:1"},
-		{"recover-without-peers", "recover --config f"},
+		{"recover-without-peers", "recover"},
 		{"recover-without-config", "recover --peers f"},
 		{"recover-wrong-words", "recover --peers f --without-grace-period=true"},
 		{"generate-without-command", "generate"},

@@ -178,7 +178,7 @@ func (t *transport) accept(rpc raft.RPC) error {
 	}
 	switch kindOf(rpc.Command) {
 	case preVoteRPC, voteRPC, timeoutNowRPC:
-		if !t.guard.MayVote() {
+		if !replica.MayVote(t.guard, rpc) {
 			return errNoVote
 		}
 	case heartbeatRPC:

@@ -3,6 +3,8 @@ package replica
 import (
 	"errors"
 	"fmt"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 )
 
 // Errors of this package. After any of them except ErrUnknown, nothing has changed.
@@ -18,6 +20,9 @@ var (
 	ErrEmptied = errors.New("this node is a voter of the cluster, but its data is missing")
 	// ErrLogGone means that a durable single server has lost its locks and tokens.
 	ErrLogGone = errors.New("the log is missing from the data directory")
+	// ErrDamaged means that a file in the data directory is missing or has changed. The error names it. A
+	// cluster node must be replaced, and a single server needs Salvage.
+	ErrDamaged = store.ErrDamaged
 	// ErrNotData means that the data directory belongs to another server or program.
 	ErrNotData = errors.New("not the data directory of this server")
 	// ErrInUse means that another process has locked the data directory.

@@ -45,7 +45,7 @@ const (
 //     firstStart bootstraps it,
 //   - or the node is new and can be added to a running cluster.
 //
-// It returns ErrEmptied or ErrLogGone if the node has lost its data. DESIGN.md explains
+// It returns ErrEmptied if the node has lost its data. DESIGN.md explains
 // the steps.
 func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) error {
 	has, err := raft.HasExistingState(log, stable, g.stores.Snapshots)
@@ -63,9 +63,6 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	}
 	if has {
 		return r.recordState()
-	}
-	if r.hadState() && r.opts.Single {
-		return fmt.Errorf("%w: %s", ErrLogGone, r.opts.DataDir)
 	}
 	if r.hadState() {
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -66,7 +67,7 @@ func readyWithin(r *Replica, d time.Duration) bool {
 // free.
 func almostFill(t *testing.T, dir string) {
 	t.Helper()
-	stores, err := openStores(dir, hclog.NewNullLogger())
+	stores, err := store.Open(store.Options{Dir: dir, Logger: slog.Default(), RaftLogger: hclog.NewNullLogger()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func almostFill(t *testing.T, dir string) {
 	if err := stores.Log.GetLog(index, &last); err != nil {
 		t.Fatal(err)
 	}
-	for _, batch := range []struct{ entries, size int }{{segmentSize>>20 - 1, 1 << 20}, {248, 4 << 10}} {
+	for _, batch := range []struct{ entries, size int }{{store.SegmentSize>>20 - 1, 1 << 20}, {248, 4 << 10}} {
 		for range batch.entries {
 			index++
 			if err := stores.Log.StoreLog(&raft.Log{Index: index, Term: last.Term, Type: raft.LogNoop, Data: make([]byte, batch.size)}); err != nil {
@@ -131,11 +132,14 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Truncate(filler, info.Size()-segmentSize-1<<20); err != nil {
+	if err := os.Truncate(filler, info.Size()-store.SegmentSize-1<<20); err != nil {
 		t.Fatal(err)
 	}
 	if !readyWithin(r, 5*time.Second) {
 		t.Errorf("still out of service with enough space: %s", r.Status().Reason)
+	}
+	if grace := r.Status().GracePeriod; grace > 0 {
+		t.Errorf("the full disk started a grace period of %v", grace)
 	}
 	stop()
 	if lines := strings.Count(log.String(), "level=ERROR"); lines != 1 {

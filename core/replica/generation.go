@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -42,6 +43,7 @@ type generation struct {
 	began      time.Time // when raft started
 	fsm        *fsm
 	leadership leadership
+	ballots    ballots
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start
@@ -61,6 +63,14 @@ func (g *generation) fail(err error) {
 		g.err = err
 		close(g.stop)
 	})
+}
+
+// failOn ends the generation if err is not nil, and returns err.
+func (g *generation) failOn(err error) error {
+	if err != nil {
+		g.fail(err)
+	}
+	return err
 }
 
 // runGeneration runs one generation and returns why it ended.
@@ -92,6 +102,7 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)
 	g.wg.Go(g.watchPeers)
+	g.wg.Go(g.watchTail)
 	unobserve := g.observe()
 	<-g.stop
 	unobserve()
@@ -116,12 +127,9 @@ func (g *generation) open() error {
 		return err
 	}
 	r.hints.watch(stores)
-	log := &logStore{LogStore: stores.Log, dir: logDir(r.opts.DataDir), onError: g.fail, observer: r.opts.Observer}
-	stable := stableStore{stores.Stable, g.fail}
+	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer}
+	stable := stableStore{stores.Stable, g.stableFailed}
 	if err := g.firstStart(log, stable); err != nil {
-		return err
-	}
-	if err := raftfix.FinishInstall(log, stores.Snapshots); err != nil {
 		return err
 	}
 	if err := g.followPlan(log, stable); err != nil {
@@ -145,7 +153,7 @@ func (g *generation) open() error {
 	go g.forward(notify)
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, g.log, stable, watchedSnapshots{stores.Snapshots, r.snapshotStored},
-		&parallelTransport{g.transport, g.log}, g.fail)
+		&parallelTransport{campaign{g.transport, g}, g.log}, g.fail)
 	close(g.ready)
 	if err != nil {
 		close(g.down)
@@ -155,11 +163,22 @@ func (g *generation) open() error {
 	return nil
 }
 
-func (g *generation) openStores() (*Stores, error) {
-	if g.r.opts.Stores != nil {
-		return g.r.opts.Stores()
+// started reports whether raft has started.
+func (g *generation) started() bool {
+	select {
+	case <-g.ready:
+		return g.raft != nil
+	default:
+		return false
 	}
-	return openStores(g.r.opts.DataDir, newRaftLogger(g.r.log))
+}
+
+// stableFailed ends the generation because raft can't write its term or vote. If no further attempt can
+// succeed, it also ends raft's main loop, which calls it. Raft cleans up in deferred calls.
+func (g *generation) stableFailed(err error) {
+	if g.fail(err); errors.Is(err, ErrDamaged) && g.started() {
+		runtime.Goexit()
+	}
 }
 
 func (g *generation) openTransport() (Transport, error) {
@@ -172,9 +191,9 @@ func (g *generation) openTransport() (Transport, error) {
 	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, g, newRaftLogger(g.r.log)), nil
 }
 
-// MayVote implements Guard: a node without a configuration may not vote.
+// MayVote implements Guard: a node without a configuration or an intact tail may not vote.
 func (g *generation) MayVote() bool {
-	return len(g.servers()) > 0
+	return len(g.servers()) > 0 && g.r.tail() == TailIntact
 }
 
 // servers returns the members in raft's newest configuration.

@@ -121,6 +121,12 @@ func (g *generation) begin(change uint64) error {
 	if err != nil {
 		return err
 	}
+	if epoch, err = g.recoverTail(epoch); err != nil {
+		return err
+	}
+	if err := g.recordSkipped(); err != nil {
+		return err
+	}
 	if err := g.confirmState(); err != nil {
 		return err
 	}

@@ -1,13 +1,17 @@
 package replica
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
@@ -16,6 +20,8 @@ const (
 	lockFile = "lock"
 	// maxNote is the maximum size of a note in bytes.
 	maxNote = 1 << 16
+	// noteSumFormat starts the checksum of a note.
+	noteSumFormat = 1
 )
 
 // note is what a node remembers outside raft's log and snapshots, so that it can detect
@@ -34,6 +40,45 @@ type note struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// Plan is the recovery that the next start carries out.
 	Plan *plan `json:"recovery_plan,omitempty"`
+	// Tail is not TailIntact while this node may lack entries that it acknowledged.
+	Tail Tail `json:"tail,omitempty"`
+	// Skipped is how many tokens were skipped when this node last began to serve.
+	Skipped *uint64 `json:"skipped,omitempty"`
+	// Salvaging is true while Salvage replaces the files.
+	Salvaging bool `json:"salvaging,omitempty"`
+}
+
+// storedNote is a note with its checksum. Older versions write none.
+type storedNote struct {
+	note
+	Checksum *string `json:"checksum,omitempty"`
+}
+
+var errBadNote = errors.New("invalid content or wrong checksum")
+
+// noteSum returns the checksum of the other fields of a note, including those of newer versions.
+func noteSum(data []byte) (string, error) {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(data, &fields); err != nil {
+		return "", err
+	}
+	delete(fields, "checksum")
+	sorted, err := json.Marshal(fields)
+	return fmt.Sprintf("%d %08x", noteSumFormat, crc32.ChecksumIEEE(sorted)), err
+}
+
+// loadNote returns the note, and an error if this node can't start with it.
+func (o *Options) loadNote() (note, error) {
+	switch n, err := readNote(o.Notes); {
+	case errors.Is(err, errBadNote):
+		return n, fmt.Errorf("read %s: %w", noteFile, store.Damaged(filepath.Join(o.DataDir, noteFile), "%v", err))
+	case err != nil:
+		return n, err
+	case n.Salvaging && o.Single:
+		return n, store.Damaged(o.DataDir, "its recovery was interrupted")
+	default:
+		return n, n.check(o.NodeID)
+	}
 }
 
 // check returns an error if a node with this ID can't use the data directory.
@@ -69,14 +114,33 @@ func readNote(from Notes) (n note, err error) {
 	if err != nil || data == nil {
 		return n, err
 	}
-	if err := json.Unmarshal(data, &n); err != nil {
-		return n, fmt.Errorf("read %s: %w", noteFile, err)
+	var stored storedNote
+	sum, err := noteSum(data)
+	if err != nil || json.Unmarshal(data, &stored) != nil {
+		return n, errBadNote
 	}
-	return n, nil
+	strict := json.NewDecoder(bytes.NewReader(data))
+	strict.DisallowUnknownFields() // such as a checksum with a damaged name
+	if stored.Checksum == nil && strict.Decode(new(note)) != nil || stored.Checksum != nil && *stored.Checksum != sum {
+		return n, errBadNote
+	}
+	return stored.note, nil
+}
+
+func (n note) encode() ([]byte, error) {
+	data, err := json.Marshal(n)
+	if err != nil {
+		return nil, err
+	}
+	sum, err := noteSum(data)
+	if err != nil {
+		return nil, err
+	}
+	return json.MarshalIndent(storedNote{n, &sum}, "", "  ")
 }
 
 func (n note) write(to Notes) error {
-	data, err := json.MarshalIndent(n, "", "  ")
+	data, err := n.encode()
 	if err == nil {
 		err = to.Write(append(data, '\n'))
 	}

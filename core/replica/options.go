@@ -79,6 +79,8 @@ type Options struct {
 	Observer Observer
 	// Level is the newest feature level that this node supports; 0 is lock.Level.
 	Level uint32
+
+	segmentSize uint32 // for tests; 0 is store.SegmentSize
 }
 
 // Transport is a raft transport with the optional parts that a Replica needs.

@@ -59,6 +59,8 @@ func healthOf(a answer, minApplied uint64) Health {
 		return Diverged
 	case a.status.Role == Stopped || a.status.Role == Removed:
 		return OutOfService
+	case a.status.Tail != TailIntact:
+		return Behind
 	case a.status.Draining:
 		return Draining
 	case a.status.Role == Waiting:

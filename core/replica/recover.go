@@ -62,7 +62,7 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 	case r.note.Diverged && len(servers) > 1:
 		return 0, refuse("the state of %q differs from that of the other nodes: list either them, or only this node", o.NodeID)
 	}
-	stores, err := (&generation{r: r}).openStores()
+	stores, err := (&generation{r: r, stop: make(chan struct{})}).openStores()
 	if err != nil {
 		return 0, err
 	}
@@ -122,7 +122,11 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 				return fmt.Errorf("recover: %w", err)
 			}
 			r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
-			return r.updateNote(func(n *note) { n.Plan = nil })
+			return r.updateNote(func(n *note) {
+				if n.Plan = nil; len(entries) > 1 { // this recovery also makes up for a torn tail
+					n.Tail = TailIntact
+				}
+			})
 		}
 		if time.Since(reminded) >= askReminder {
 			reminded = time.Now()

@@ -51,7 +51,7 @@ type Replica struct {
 }
 
 // New locks the data directory and returns a replica that does nothing until Start.
-// Its errors include ErrInUse, ErrNotData and ErrRemoved.
+// Its errors include ErrInUse, ErrNotData, ErrDamaged and ErrRemoved.
 func New(o Options) (*Replica, error) {
 	if o.Single {
 		o.asSingle()
@@ -74,10 +74,7 @@ func New(o Options) (*Replica, error) {
 			return nil, err
 		}
 	}
-	n, err := readNote(r.opts.Notes)
-	if err == nil {
-		err = n.check(r.opts.NodeID)
-	}
+	n, err := r.opts.loadNote()
 	if err != nil {
 		return nil, errors.Join(err, r.unlock())
 	}
@@ -154,7 +151,7 @@ func (r *Replica) run() {
 		case errors.Is(err, errDiverged): // the process stays, for status and metrics
 			r.log.Error("node is out of service for good: remove it from the cluster, then add it with a new ID and an empty data directory", "error", err)
 			return
-		case errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
+		case errors.Is(err, ErrDamaged), errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
 			r.fatal(err)
 			return
 		}

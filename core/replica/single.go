@@ -9,16 +9,23 @@ import (
 	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 )
 
 // singleID is the node ID of a durable single server. The IDs of cluster nodes can't
 // contain a space. So neither kind of server starts with the data directory of the other.
 const singleID = "single server"
 
+// singleAddress is its raft address. Raft needs one, but never dials it.
+const singleAddress = "local"
+
+func singleServers() []raft.Server { return []raft.Server{{ID: singleID, Address: singleAddress}} }
+
 // asSingle sets the options that the caller of a durable single server leaves out.
 func (o *Options) asSingle() {
 	o.NodeID = singleID
-	o.Self = Member{ID: singleID, Raft: "local"} // raft needs an address, but never dials it
+	o.Self = Member{ID: singleID, Raft: singleAddress}
 	o.Members = []Member{o.Self}
 	o.Timers = DefaultTimers()
 }
@@ -31,7 +38,7 @@ type singleTransport struct {
 }
 
 func newSingleTransport() singleTransport {
-	_, inmem := raft.NewInmemTransport("local")
+	_, inmem := raft.NewInmemTransport(singleAddress)
 	t := singleTransport{inmem, make(chan raft.RPC, 1)}
 	t.rpcs <- raft.RPC{
 		Command:  &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}},
@@ -45,10 +52,13 @@ func (t singleTransport) Consumer() <-chan raft.RPC { return t.rpcs }
 
 // checkUnused returns ErrNotData if a directory without a note has files of another
 // program. With a mistyped /var, for example, raft's log would be written to /var/log.
-// Hidden files are ignored.
+// Hidden files are ignored. If the files are those of a server, it returns ErrDamaged.
 func checkUnused(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, noteFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
+	}
+	if hasStores(dir) {
+		return store.Damaged(filepath.Join(dir, noteFile), "the file is missing")
 	}
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,9 +68,16 @@ func checkUnused(dir string) error {
 		return fmt.Errorf("read the data directory: %w", err)
 	}
 	for _, e := range entries {
-		if name := e.Name(); name != lockFile && name != "lost+found" && !strings.HasPrefix(name, ".") {
+		if name := e.Name(); name != lockFile && name != noteFile+".new" && name != "lost+found" && !strings.HasPrefix(name, ".") {
 			return fmt.Errorf("%w: %s contains %s", ErrNotData, dir, name)
 		}
 	}
 	return nil
+}
+
+// hasStores reports whether a server has opened its stores in a directory.
+func hasStores(dir string) bool {
+	file, errLock := os.Stat(filepath.Join(dir, lockFile))
+	_, err := os.Stat(store.SnapshotDir(dir))
+	return store.HasLog(dir) || errLock == nil && file.Mode().IsRegular() && err == nil
 }

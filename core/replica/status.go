@@ -57,6 +57,7 @@ type Status struct {
 	Configuration string      `json:"configuration,omitempty"` // digest of raft's newest one, while raft runs
 	Survivor      *Survivor   `json:"survivor,omitempty"`
 	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
+	Tail          Tail        `json:"tail,omitempty"`
 }
 
 // Status returns the node's status. It doesn't contact other nodes.
@@ -64,6 +65,7 @@ func (r *Replica) Status() Status {
 	r.mu.Lock()
 	g, why, waiting := r.generation, r.outage, r.waiting
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
+	st.Tail = r.note.Tail
 	if r.note.Removed {
 		st.Role = Removed
 	}
@@ -138,6 +140,8 @@ func (g *generation) describe(st *Status) {
 		if st.Ready = g.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"
 		}
+	case id == "" && st.Tail == TailTorn:
+		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
 		st.Reason = "no leader"
 	case st.Leader.Client == "":

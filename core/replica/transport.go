@@ -29,7 +29,8 @@ const (
 // Guard connects a transport to its node.
 type Guard interface {
 	// MayVote reports whether this node may answer vote requests. Without a configuration
-	// it may not: it could have lost its data, and with it the votes that it gave.
+	// it may not: it could have lost its data, and with it the votes that it gave. Transports
+	// call it through the function MayVote.
 	MayVote() bool
 	// Heartbeat answers a heartbeat of the leader that this node follows. For all other requests, it does
 	// nothing and returns false. Transports call it when raft's main loop is busy.
@@ -40,7 +41,7 @@ type Guard interface {
 
 var (
 	errForged          = errors.New("raft request does not match the node that sent it")
-	errNoConfiguration = errors.New("this node has no cluster configuration yet and cannot vote")
+	errNoConfiguration = errors.New("this node cannot vote: it has no cluster configuration yet, or a log was torn")
 )
 
 // transport is a raft transport over core/link. One raft.NetworkTransport sends all
@@ -265,7 +266,7 @@ func (t *transport) check(in *incoming, rpc raft.RPC) error {
 	}
 	switch rpc.Command.(type) {
 	case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest, *raft.TimeoutNowRequest:
-		if !t.guard.MayVote() {
+		if !MayVote(t.guard, rpc) {
 			return errNoConfiguration
 		}
 	}

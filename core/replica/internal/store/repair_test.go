@@ -1,9 +1,9 @@
-package replica
+package store
 
 import (
 	"errors"
 	"fmt"
-	"io"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -16,7 +16,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
@@ -57,6 +56,7 @@ type faultyDisk struct {
 	how      fault
 	ops      int
 	dead     bool
+	torn     bool                // an attempt to open the log has reported a torn tail
 	unsynced map[string][]func() // by file: functions that undo the writes since the last sync
 }
 
@@ -169,18 +169,47 @@ func (d *faultyDisk) GetStable([]byte) ([]byte, error) { return nil, nil }
 func (d *faultyDisk) SetStable(_, _ []byte) error      { return nil }
 func (d *faultyDisk) Close() error                     { return nil }
 
-// openedLog is a logStore that can be closed.
+// openedLog is a log with its mark.
 type openedLog struct {
-	logStore
-	Close func() error
+	*Log
+	mark *markFile
+}
+
+func (l *openedLog) Close() error { return errors.Join(l.Log.Close(), l.mark.file.Close()) }
+
+func testOptions(dir string, torn *bool) Options {
+	return Options{
+		Dir: dir, SegmentSize: testSegment, Logger: slog.New(slog.DiscardHandler), RaftLogger: hclog.NewNullLogger(),
+		Torn: func() error { *torn = true; return nil }, Damaged: func(error) {},
+	}
+}
+
+// sector is a file whose writes are never done in part.
+type sector struct{ faultyFile }
+
+func (s sector) WriteAt(b []byte, at int64) (int, error) {
+	if how := &s.disk.how; how.done == 1 {
+		how.done = 0
+		defer func() { how.done = 1 }()
+	}
+	return s.faultyFile.WriteAt(b, at)
 }
 
 func (d *faultyDisk) open() (*openedLog, error) {
-	log, err := openLog(d.dir, testSegment, d, d, hclog.NewNullLogger())
+	o := testOptions("", &d.torn)
+	m, err := openMark(d.dir, o.Logger)
 	if err != nil {
 		return nil, err
 	}
-	return &openedLog{logStore{LogStore: log, onError: func(error) {}}, log.Close}, nil
+	m.file = sector{faultyFile{m.file.(*os.File), d, markName}}
+	if d.how.power {
+		m.mark.Boot = bootID{}
+	}
+	log, err := (&logFiles{Options: o, dir: d.dir, vfs: d, meta: d, mark: m, marked: true}).open(func(*mark) {})
+	if err != nil {
+		return nil, errors.Join(err, m.file.Close())
+	}
+	return &openedLog{log, m}, nil
 }
 
 // contents are the entries of a log by index.
@@ -273,6 +302,7 @@ func use(log *openedLog, has contents, rng *rand.Rand, changes int) (before, aft
 // After any failed disk operation, the log can be opened again. It has all acknowledged entries, accepts new
 // ones, and keeps them over a power cut.
 func TestLogRecoversFromEveryDiskFault(t *testing.T) {
+	t.Parallel()
 	const (
 		seed    = 36
 		changes = 16 // with this seed, they include every kind
@@ -326,6 +356,9 @@ func recoverFrom(disk *faultyDisk, n int, how fault, rng *rand.Rand, changes int
 	if log, err = disk.open(); err != nil {
 		return fmt.Errorf("open the log again: %w", err)
 	}
+	if disk.torn && !how.power && thisBoot() != (bootID{}) {
+		return errors.New("the tail counts as torn without a power cut")
+	}
 	shown, err := read(log)
 	if err != nil {
 		return err
@@ -361,8 +394,8 @@ func recoverFrom(disk *faultyDisk, n int, how fault, rng *rand.Rand, changes int
 // changed to the next segment yet.
 func fillSegment(t *testing.T, log raft.LogStore) (last uint64) {
 	t.Helper()
-	data := make([]byte, 1<<20)
-	for stored := 0; stored < segmentSize; stored += len(data) {
+	data := make([]byte, testSegment/4)
+	for stored := 0; stored < testSegment; stored += len(data) {
 		last++
 		if err := log.StoreLog(&raft.Log{Index: last, Data: data}); err != nil {
 			t.Fatal(err)
@@ -377,7 +410,7 @@ func TestStoresCanBeReopenedAfterTheSegmentIsFull(t *testing.T) {
 	dir := t.TempDir()
 	last := uint64(0)
 	for range 3 {
-		stores, err := openStores(dir, hclog.NewNullLogger())
+		stores, err := Open(testOptions(dir, nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -401,21 +434,22 @@ func TestStoresCanBeReopenedAfterTheSegmentIsFull(t *testing.T) {
 // A failed attempt to open the stores must not leave the metadata locked. Otherwise, the next attempt would hang.
 func TestStoresCanBeOpenedAfterAFailedAttempt(t *testing.T) {
 	dir := t.TempDir()
-	misnamed := filepath.Join(dir, "log", "misnamed.wal") // wal.Open refuses it
-	if err := os.MkdirAll(filepath.Dir(misnamed), 0o700); err != nil {
+	stores, err := Open(testOptions(dir, nil))
+	if err != nil {
 		t.Fatal(err)
 	}
+	stores.Close()
+	misnamed := filepath.Join(dir, "log", "misnamed.wal") // wal.Open refuses it
 	if err := os.WriteFile(misnamed, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openStores(dir, hclog.NewNullLogger()); !errors.Is(err, wal.ErrCorrupt) {
+	if _, err := Open(testOptions(dir, nil)); !errors.Is(err, ErrDamaged) {
 		t.Fatal(err)
 	}
 	if err := os.Remove(misnamed); err != nil {
 		t.Fatal(err)
 	}
-	stores, err := openStores(dir, hclog.NewNullLogger())
-	if err != nil {
+	if stores, err = Open(testOptions(dir, nil)); err != nil {
 		t.Fatal(err)
 	}
 	if err := stores.Close(); err != nil {
@@ -437,7 +471,9 @@ func TestSegmentWithIncompleteFirstBatchIsCreatedAgain(t *testing.T) {
 		}
 		log.Close()
 		// Undo the change to the next segment, and the end of the write.
-		disk.meta.Segments = disk.meta.Segments[:1]
+		disk.meta.Segments, disk.meta.NextSegmentID = disk.meta.Segments[:1], 1
+		disk.how.power = true
+		os.Remove(filepath.Join(disk.dir, markName))
 		disk.meta.Segments[0].SealTime = time.Time{}
 		path := filepath.Join(disk.dir, segment.FileName(disk.meta.Segments[0]))
 		file, err := os.Stat(path)
@@ -461,57 +497,4 @@ func TestSegmentWithIncompleteFirstBatchIsCreatedAgain(t *testing.T) {
 		}
 		log.Close()
 	}
-}
-
-// A changed byte in the middle of the last segment is an error, and the file stays as it is: the entries after
-// that byte were acknowledged.
-func TestCorruptSegmentIsRejected(t *testing.T) {
-	disk := newFaultyDisk(t)
-	log, err := disk.open()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range uint64(3) {
-		if err := log.StoreLog(&raft.Log{Index: i + 1, Data: []byte("entry")}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	log.Close()
-	path := filepath.Join(disk.dir, segment.FileName(disk.meta.Segments[0]))
-	sound, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, at := range []int{0, strings.Index(string(sound), "entry")} {
-		bad := slices.Clone(sound)
-		bad[at]++
-		if err := os.WriteFile(path, bad, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := disk.open(); !errors.Is(err, types.ErrCorrupt) {
-			t.Errorf("byte %d changed: got %v, want ErrCorrupt", at, err)
-		}
-		if after, err := os.ReadFile(path); err != nil || string(after) != string(bad) {
-			t.Errorf("byte %d changed: the file was modified; %v", at, err)
-		}
-	}
-}
-
-// readBatches accepts any bytes. It finds the same complete batches when the rest of the file is missing.
-func FuzzReadBatches(f *testing.F) {
-	f.Add([]byte{})
-	f.Add(make([]byte, 100))
-	f.Add([]byte("\x0d\x6b\xeb\x58\x00\x00\x00\x00aaaaaaaabbbbbbbbcccccccc\x01\x00\x00\x00\x05\x00\x00\x00entry\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00"))
-	f.Fuzz(func(t *testing.T, file []byte) {
-		got, err := readBatches(strings.NewReader(string(file)))
-		if err != nil && !errors.Is(err, types.ErrCorrupt) {
-			t.Fatal(err)
-		}
-		if got.end > int64(len(file)) {
-			t.Fatalf("end of the batches: got %d of %d bytes", got.end, len(file))
-		}
-		if again, err := readBatches(io.NewSectionReader(strings.NewReader(string(file)), 0, got.end)); again != got || err != nil {
-			t.Fatalf("got %+v for the whole file, but %+v, %v without the rest", got, again, err)
-		}
-	})
 }

@@ -1,0 +1,193 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft-wal/metadb"
+	"github.com/hashicorp/raft-wal/types"
+)
+
+// The keys under which raft stores its term and its vote.
+const (
+	termKey      = "CurrentTerm"
+	voteTermKey  = "LastVoteTerm"
+	candidateKey = "LastVoteCand"
+)
+
+// metadata is raft-wal's database with the list of segments, the term and the vote. It answers reads from
+// memory, and verifies the file before each write.
+type metadata struct {
+	path   string
+	mark   *markFile
+	marked bool // when it was opened, the mark described it: no older version has used the log since
+
+	mu      sync.Mutex
+	bolt    metadb.BoltMetaDB
+	content database
+}
+
+// openMetadata verifies and opens the database. It creates one only in a directory that was never used.
+func openMetadata(dir string, mark *markFile, hasSnapshots bool) (*metadata, error) {
+	m := &metadata{path: filepath.Join(dir, metadb.FileName), mark: mark}
+	segments, err := segmentNames(dir)
+	if err != nil {
+		return nil, err
+	}
+	used := hasSnapshots || len(segments) > 0
+	if _, err := os.Stat(m.path); errors.Is(err, fs.ErrNotExist) && !used && mark.get().Transaction == 0 {
+		_, err := m.bolt.Load(dir)
+		if err := errors.Join(err, m.bolt.Close()); err != nil {
+			return nil, err
+		}
+	}
+	if m.content, m.marked, err = m.verify(); err != nil {
+		return nil, err
+	}
+	switch state, err := m.Load(dir); {
+	case err != nil:
+		return nil, err
+	case used && len(state.Segments) == 0:
+		return nil, Damaged(m.path, "it lists no segments")
+	}
+	if err := syncFile(m.path); err != nil { // the mark must never be ahead of the disk
+		return nil, err
+	}
+	if _, err := m.bolt.Load(dir); err != nil {
+		return nil, errors.Join(err, m.bolt.Close())
+	}
+	return m, nil
+}
+
+func syncFile(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// readFile reads a file that must exist.
+func readFile(path string) ([]byte, error) {
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, Damaged(path, "the file is missing")
+	}
+	return data, err
+}
+
+// verify reads the file, and reports whether the mark describes it.
+func (m *metadata) verify() (db database, marked bool, err error) {
+	file, err := readFile(m.path)
+	if err != nil {
+		return db, false, err
+	}
+	if db, err = parseBolt(file); err != nil {
+		return db, false, Damaged(m.path, "%v", err)
+	}
+	switch mark, digest := m.mark.get(), db.digest(); {
+	case db.transaction == mark.Transaction && digest == mark.Digest:
+		return db, true, nil
+	case db.transaction == mark.Transaction:
+		return db, false, Damaged(m.path, "wrong checksum of the term, the vote and the list of segments")
+	case db.transaction < mark.Transaction || db.fellBack:
+		return db, false, Damaged(m.path, "its last change is lost")
+	case db.transaction == mark.Transaction+1 && digest == mark.NextDigest && digest != mark.Digest:
+		return db, true, nil
+	}
+	term, ok := db.number(termKey)
+	if vote, voteOK := db.number(voteTermKey); !ok || !voteOK || vote > term {
+		return db, false, Damaged(m.path, "invalid term or vote")
+	}
+	return db, false, nil
+}
+
+func (db database) number(key string) (n uint64, ok bool) {
+	value, found := db.values[key]
+	if len(value) != 8 {
+		return 0, !found
+	}
+	return le.Uint64(value), true
+}
+
+func (db database) digest() uint32 {
+	var all []byte
+	for _, key := range []string{metadb.MetaKey, termKey, voteTermKey, candidateKey} {
+		all = append(le.AppendUint32(all, uint32(len(db.values[key]))), db.values[key]...)
+	}
+	return checksum(all)
+}
+
+// describe enters the content into a mark.
+func (m *metadata) describe(mark *mark) {
+	digest := m.content.digest()
+	mark.Transaction, mark.Digest, mark.NextDigest = m.content.transaction, digest, digest
+}
+
+// set calls write, which must store the value in one transaction, and updates the mark.
+func (m *metadata) set(key string, value []byte, write func() error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now, _, err := m.verify()
+	if err != nil {
+		return err
+	}
+	next := database{transaction: now.transaction + 1, values: maps.Clone(now.values)}
+	next.values[key] = slices.Clone(value)
+	if err := m.mark.write(func(mark *mark) { mark.NextDigest = next.digest() }); err != nil {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	m.content = next
+	return m.mark.commit(m.describe)
+}
+
+func (m *metadata) get(key string) []byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.content.values[key])
+}
+
+// Load returns the list of segments.
+func (m *metadata) Load(string) (state types.PersistentState, err error) {
+	if value := m.get(metadb.MetaKey); value != nil && json.Unmarshal(value, &state) != nil {
+		return state, Damaged(m.path, "invalid list of segments")
+	}
+	return state, nil
+}
+
+// CommitState stores the list of segments.
+func (m *metadata) CommitState(state types.PersistentState) error {
+	value, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	return m.set(metadb.MetaKey, value, func() error { return m.bolt.CommitState(state) })
+}
+
+// GetStable returns the term or a part of the vote.
+func (m *metadata) GetStable(key []byte) ([]byte, error) { return m.get(string(key)), nil }
+
+// SetStable stores the term or a part of the vote.
+func (m *metadata) SetStable(key, value []byte) error {
+	if !keysOf[metadb.StableBucket][string(key)] {
+		return fmt.Errorf("unknown key %q", key)
+	}
+	return m.set(string(key), value, func() error { return m.bolt.SetStable(key, value) })
+}
+
+// Close closes the database.
+func (m *metadata) Close() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.bolt.Close()
+}

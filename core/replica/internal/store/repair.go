@@ -1,0 +1,238 @@
+package store
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+	wal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/metadb"
+	"github.com/hashicorp/raft-wal/segment"
+	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
+)
+
+// tailReservePart: 1/32 of the last segment must be free to open the log on a disk that has no space
+// for another segment. Otherwise, the next writes would fail again.
+const tailReservePart = 32
+
+// logFiles is a log that is not open yet.
+type logFiles struct {
+	Options
+	dir      string
+	vfs      types.VFS
+	meta     types.MetaStore
+	mark     *markFile
+	marked   bool   // see metadata.marked
+	snapshot uint64 // index of the newest one
+}
+
+// scan is what a segment file contains.
+type scan struct {
+	types.SegmentInfo
+	path       string
+	missing    bool
+	size, used int64    // bytes, with and without the zeros at the end
+	last       batch    // the last valid one
+	sums       []uint32 // of the entries from BaseIndex on
+}
+
+// open verifies all segments, repairs the last one, and opens the log. describe enters the metadata into
+// the mark.
+func (l *logFiles) open(describe func(*mark)) (_ *Log, err error) {
+	defer func() {
+		if err != nil { // wal.Open leaves the metadata open and locked, so the next attempt would hang
+			err = errors.Join(err, l.meta.Close())
+		}
+	}()
+	state, err := l.meta.Load(l.dir)
+	if err != nil {
+		return nil, err
+	}
+	log := &Log{dir: l.dir, meta: l.meta, segmentSize: l.SegmentSize}
+	tail, err := l.verify(state, log)
+	if err == nil && len(state.Segments) > 0 {
+		err = l.repairTail(tail)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := durable.SyncDir(l.dir); err != nil {
+		return nil, err
+	}
+	err = l.mark.commit(func(m *mark) {
+		m.Batch, m.Closed, m.Boot = extent{tail.ID, tail.last.start, tail.last.end}, false, thisBoot()
+		describe(m)
+	})
+	switch {
+	case err != nil:
+	case tail.last.indexStart != 0:
+		err = l.seal(state, tail)
+	case int64(l.SegmentSize)-tail.last.end < int64(l.SegmentSize/tailReservePart):
+		err = checkRoom(l.dir, uint64(l.SegmentSize))
+	}
+	if err != nil {
+		return nil, err
+	}
+	log.WAL, err = wal.Open(l.dir, wal.WithSegmentSize(int(l.SegmentSize)), wal.WithMetaStore(l.meta), wal.WithLogger(l.RaftLogger),
+		wal.WithSegmentFiler(segment.NewFiler(l.dir, markingFiles{l.vfs, l.mark})))
+	if errors.Is(err, types.ErrCorrupt) {
+		return nil, Damaged(l.dir, "%v", err)
+	}
+	return log, err
+}
+
+// verify compares the segments with the metadata, and gives log the checksums of the entries. It returns
+// the last segment, whose end it doesn't judge.
+func (l *logFiles) verify(state types.PersistentState, log *Log) (s scan, err error) {
+	for i, info := range state.Segments {
+		isTail := i == len(state.Segments)-1
+		if info.Codec != wal.CodecBinaryV1 || info.SizeLimit == 0 || info.BaseIndex == 0 || info.MinIndex < info.BaseIndex ||
+			info.SealTime.IsZero() != isTail || isTail && info.ID+1 != state.NextSegmentID ||
+			i > 0 && (info.BaseIndex != s.MaxIndex+1 || info.MinIndex != info.BaseIndex) {
+			return s, Damaged(filepath.Join(l.dir, metadb.FileName), "invalid list of segments")
+		}
+		if s, err = scanSegment(l.dir, info); err != nil {
+			return s, err
+		}
+		from, to := s.MinIndex-s.BaseIndex, uint64(len(s.sums))
+		if !isTail {
+			to = s.MaxIndex + 1 - s.BaseIndex
+		}
+		if from > 0 && from >= to || to > uint64(len(s.sums)) || !isTail && (s.IndexStart == 0 || s.IndexStart != s.last.indexStart) {
+			return s, s.incomplete()
+		}
+		log.first, log.sums = state.Segments[0].MinIndex, append(log.sums, s.sums[from:to]...)
+	}
+	return s, nil
+}
+
+func (s scan) incomplete() error {
+	if s.missing {
+		return Damaged(s.path, "the file is missing")
+	}
+	return Damaged(s.path, "the entries after byte %d are changed or missing", s.last.end)
+}
+
+// scanSegment reads a segment. A crash can't leave a valid batch behind an invalid one, because each is
+// synced before the next is written.
+func scanSegment(dir string, info types.SegmentInfo) (scan, error) {
+	s := scan{SegmentInfo: info, path: filepath.Join(dir, segment.FileName(info))}
+	data, size, err := readSegment(s.path)
+	if s.missing = errors.Is(err, fs.ErrNotExist); err != nil && !s.missing {
+		return s, err
+	}
+	s.size, s.used = size, int64(len(data))
+	var entry raft.Log
+	for b := range batches(data) {
+		if b.start != s.last.end {
+			return s, Damaged(s.path, "wrong checksum between bytes %d and %d", s.last.end, b.start)
+		}
+		for _, frame := range b.entries {
+			if index := s.BaseIndex + uint64(len(s.sums)); decodeEntry(frame, &entry) != nil || entry.Index != index {
+				return s, Damaged(s.path, "entry %d is not at its place", index)
+			}
+			s.sums = append(s.sums, entrySum(&entry))
+		}
+		s.last, s.last.entries = b, nil
+	}
+	if s.last.end > 0 && !bytes.HasPrefix(data, segmentHeader(info)) {
+		return s, Damaged(s.path, "it has the header of another segment")
+	}
+	return s, nil
+}
+
+// judgeTail reports whether the last segment may have lost its last acknowledged batch. It returns
+// ErrDamaged if it has lost more.
+func (l *logFiles) judgeTail(s scan) (torn bool, err error) {
+	m := l.mark.get()
+	acknowledged := m.Batch
+	if acknowledged.Segment != s.ID {
+		acknowledged = extent{}
+	}
+	exact := l.marked && (m.Closed || m.Boot == thisBoot() && m.Boot != bootID{} || acknowledged.End == 0)
+	cut := s.size < int64(s.SizeLimit) && s.size < s.used+frameHeaderLen
+	switch {
+	case s.last.end < acknowledged.Start, s.missing && acknowledged.End > 0:
+		return false, s.incomplete()
+	case exact && s.last.end <= acknowledged.End:
+		return s.last.end < acknowledged.End, nil
+	case cut && (s.last.end > 0 || acknowledged.End > 0 || l.wasCreated(s)):
+		return false, s.incomplete() // a file gets its size before its first batch
+	}
+	return cut || s.used > s.last.end || s.last.end < acknowledged.End || s.last.end == 0 && l.wasCleared(s), nil
+}
+
+// wasCreated reports whether there is a proof, other than the mark, that the last segment has existed.
+func (l *logFiles) wasCreated(s scan) bool {
+	term, _ := l.meta.GetStable([]byte(termKey))
+	names, _ := segmentNames(l.dir)
+	return s.ID == 0 && term != nil || s.missing && slices.ContainsFunc(names, func(name string) bool {
+		id, _ := segmentID(name)
+		return id >= s.ID
+	})
+}
+
+// wasCleared reports whether an empty segment replaced entries that no snapshot has. Older versions
+// cleared their log for a snapshot that arrived late.
+func (l *logFiles) wasCleared(s scan) bool {
+	state, _ := l.meta.Load(l.dir)
+	return len(state.Segments) == 1 && s.BaseIndex > l.snapshot+1
+}
+
+// repairTail repairs the segment that wal.Open appends to:
+//
+//   - It overwrites an incomplete batch with zeros. Otherwise, its end could be read as entries behind a
+//     shorter batch. Truncating the file would free the allocated space.
+//   - It deletes a segment without entries, which may be too short. wal.Open creates it again.
+//   - It syncs the file, because raft treats all entries as durable.
+func (l *logFiles) repairTail(s scan) error {
+	switch torn, err := l.judgeTail(s); {
+	case err != nil:
+		return err
+	case torn:
+		if err := l.Torn(); err != nil {
+			return err
+		}
+		l.Logger.Warn("the end of the log is torn or damaged; removing it", "file", s.path, "offset", s.last.end, "bytes", s.used-s.last.end)
+	case s.used > s.last.end:
+		l.Logger.Warn("removing data that was never acknowledged from the end of the log", "file", s.path, "offset", s.last.end, "bytes", s.used-s.last.end)
+	}
+	if s.missing {
+		return nil
+	}
+	if s.last.end == 0 {
+		if err := l.mark.commit(func(m *mark) { m.Batch = extent{} }); err != nil {
+			return err
+		}
+		return l.vfs.Delete(l.dir, filepath.Base(s.path))
+	}
+	f, err := l.vfs.OpenWriter(l.dir, filepath.Base(s.path))
+	if err != nil {
+		return err
+	}
+	end := s.used
+	if size := int64(min(s.SizeLimit, l.SegmentSize)); s.size < size {
+		end = size
+	}
+	if end > s.last.end {
+		_, err = f.WriteAt(make([]byte, end-s.last.end), s.last.end)
+	}
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+// seal finishes an interrupted change to the next segment. raft-wal would reject all writes otherwise.
+func (l *logFiles) seal(state types.PersistentState, s scan) error {
+	now, next := time.Now(), s.BaseIndex+uint64(len(s.sums))
+	s.SealTime, s.IndexStart, s.MaxIndex = now, s.last.indexStart, next-1
+	state.Segments = append(slices.Clone(state.Segments[:len(state.Segments)-1]), s.SegmentInfo, types.SegmentInfo{
+		ID: state.NextSegmentID, BaseIndex: next, MinIndex: next, SizeLimit: l.SegmentSize, Codec: s.Codec, CreateTime: now,
+	})
+	state.NextSegmentID++
+	return l.meta.CommitState(state)
+}

@@ -1,0 +1,135 @@
+// Package store keeps raft's log, term, vote and snapshots in a data directory, and verifies all that it
+// reads. The files are those of raft-wal and of raft's FileSnapshotStore. What it adds to them is
+// optional, so older versions can use the directory in between. See core/replica/DESIGN.md.
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft-wal/fs"
+	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
+)
+
+// SegmentSize is the size of one log file in bytes. A new file gets all its space at once, so it must
+// be small compared to a small disk. A busy cluster fills one in seconds.
+const SegmentSize = 32 << 20
+
+// ErrDamaged means that a file is missing, or differs from what was written.
+var ErrDamaged = errors.New("damaged data")
+
+// Damaged returns an ErrDamaged that names a file or directory.
+func Damaged(path, format string, args ...any) error {
+	return fmt.Errorf("%w: %s: %s", ErrDamaged, path, fmt.Sprintf(format, args...))
+}
+
+// LogDir returns the directory of the log, which can be a disk of its own.
+func LogDir(dataDir string) string { return filepath.Join(dataDir, "log") }
+
+// SnapshotDir returns the directory of the snapshots.
+func SnapshotDir(dataDir string) string { return filepath.Join(dataDir, "snapshots") }
+
+// HasLog reports whether a directory has a segment of a log.
+func HasLog(dataDir string) bool {
+	names, _ := segmentNames(LogDir(dataDir))
+	return slices.ContainsFunc(names, func(name string) bool { _, ok := segmentID(name); return ok })
+}
+
+// Options configures Open.
+type Options struct {
+	Dir         string // the data directory
+	SegmentSize uint32 // 0 for the constant
+	Logger      *slog.Logger
+	RaftLogger  hclog.Logger
+	// Torn is called if the end of the log is lost and may have been acknowledged. It must record that
+	// durably, because Open then erases the traces.
+	Torn func() error
+	// Damaged is called for a damaged snapshot that is found after Open. Raft only logs such errors.
+	Damaged func(error)
+}
+
+// Store is an open data directory.
+type Store struct {
+	Log       *Log
+	Snapshots *Snapshots
+	mark      *markFile
+}
+
+// Open verifies and opens the log and the snapshots, or creates them. It repairs what a crash can leave
+// behind. For anything else that loses data, it returns ErrDamaged and leaves the damaged file as it is.
+func Open(o Options) (*Store, error) { return open(o, false) }
+
+// open is Open. With rebuilding, it accepts snapshots without a log.
+func open(o Options, rebuilding bool) (_ *Store, err error) {
+	o.SegmentSize = cmp.Or(o.SegmentSize, SegmentSize)
+	if err := makeDirs(o.Dir); err != nil {
+		return nil, err
+	}
+	snapshots, err := inspectSnapshots(SnapshotDir(o.Dir))
+	if err != nil {
+		return nil, err
+	}
+	mark, err := openMark(LogDir(o.Dir), o.Logger)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			mark.file.Close()
+		}
+	}()
+	meta, err := openMetadata(LogDir(o.Dir), mark, len(snapshots) > 0 && !rebuilding)
+	if err != nil {
+		return nil, err
+	}
+	s := &Store{mark: mark}
+	files := logFiles{Options: o, dir: LogDir(o.Dir), vfs: segmentFiles{fs.New()}, meta: meta, mark: mark, marked: meta.marked}
+	if len(snapshots) > 0 {
+		files.snapshot = snapshots[0].Index
+	}
+	if s.Log, err = files.open(meta.describe); err != nil {
+		return nil, err
+	}
+	if s.Snapshots, err = openSnapshots(o, snapshots, s.Log, mark); err != nil {
+		return nil, errors.Join(err, s.Log.Close())
+	}
+	return s, nil
+}
+
+// makeDirs creates the directories. Raft would make them readable for every user.
+func makeDirs(dataDir string) error {
+	return errors.Join(os.MkdirAll(LogDir(dataDir), 0o700), os.MkdirAll(SnapshotDir(dataDir), 0o700), durable.SyncDir(dataDir))
+}
+
+// Close closes the files.
+func (s *Store) Close() error {
+	return errors.Join(s.Log.Close(), s.mark.commit(func(m *mark) { m.Closed = true }), s.mark.file.Close())
+}
+
+// segmentFiles creates log files only if the disk has enough space.
+type segmentFiles struct{ types.VFS }
+
+// Create creates a file and allocates its space. A file that doesn't fit would use up the rest of the disk.
+func (f segmentFiles) Create(dir, name string, size uint64) (types.WritableFile, error) {
+	if err := checkRoom(dir, size); err != nil {
+		return nil, err
+	}
+	return f.VFS.Create(dir, name, size)
+}
+
+// checkRoom returns an error if the disk has less than size bytes available.
+func checkRoom(dir string, size uint64) error {
+	if free, ok := available(dir); ok && free < size {
+		return fmt.Errorf("%w: the next log segment needs %d MiB, but only %d MiB are available in %s", syscall.ENOSPC, size>>20, free>>20, dir)
+	}
+	return nil
+}

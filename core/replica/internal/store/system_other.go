@@ -1,0 +1,9 @@
+//go:build !linux
+
+package store
+
+// available returns false: the free space is unknown on this system.
+func available(string) (bytes uint64, ok bool) { return 0, false }
+
+// thisBoot returns zero: each crash counts as a power cut on this system.
+func thisBoot() (id bootID) { return id }

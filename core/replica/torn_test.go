@@ -1,0 +1,207 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+func oneSegment(o *Options) { o.segmentSize = 64 << 10 }
+
+// tear damages the last batch of stopped nodes.
+func (s *site) tear(nodes ...int) {
+	for _, i := range nodes {
+		s.edit(s.path(i, "log/*.wal"), func(b []byte) []byte {
+			clear(b[len(bytes.TrimRight(b, "\x00"))-20:])
+			return b
+		})
+	}
+}
+
+// mended checks that all nodes soon vote again, and have the leader's state.
+func (s *site) mended() {
+	s.t.Helper()
+	time.Sleep(30 * time.Second)
+	synctest.Wait()
+	want := s.leader(s.t).Status()
+	for _, n := range s.nodes {
+		if st := n.Status(); st.Tail != TailIntact || !st.Ready || st.Next != want.Next || st.Held != want.Held {
+			s.t.Fatalf("got %+v, but the leader has %+v", st, want)
+		}
+	}
+}
+
+func (s *site) noLeaderFor(d time.Duration) {
+	s.t.Helper()
+	time.Sleep(d)
+	for _, n := range s.nodes {
+		if st := n.Status(); st.Role == Leader {
+			s.t.Fatalf("got a leader: %+v", st)
+		}
+	}
+}
+
+// The duty to recover survives a start that only erases the tail, and ends with the recovery.
+func TestASingleServerRecoversFromATornTail(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.hold(3)
+		s.halt(0)
+		s.tear(0)
+		if result, err := Salvage(s.options[0], true); err != nil || result.Damage != nil {
+			s.t.Fatalf("Salvage: got %+v, %v", result, err)
+		}
+		s.boot(0)
+		time.Sleep(GracePeriod - time.Second)
+		s.safe()
+		s.expire()
+		s.hold(1)
+		s.halt(0)
+		s.boot(0)
+		if s.safe() {
+			s.t.Error("a second grace period")
+		}
+	}, oneSegment)
+}
+
+func TestATornFollowerCatchesUpWithoutAGracePeriod(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		leader, one, _ := s.roles()
+		s.hold(3)
+		time.Sleep(time.Second)
+		s.halt(one)
+		s.tear(one)
+		s.boot(one)
+		s.mended()
+		s.halt(leader)
+		if s.safe() {
+			s.t.Error("a grace period")
+		}
+	}, oneSegment)
+}
+
+// loseLastGrant stops the followers, and leaves the last grant only on the leader.
+func (s *site) loseLastGrant() (leader, torn, behind int) {
+	leader, torn, behind = s.roles()
+	s.halt(behind)
+	s.hold(2)
+	s.halt(torn)
+	s.tear(torn)
+	return leader, torn, behind
+}
+
+func TestATornNodeNeitherVotesNorCampaigns(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		leader, torn, behind := s.loseLastGrant()
+		s.halt(leader)
+		s.boot(torn)
+		s.halt(torn)
+		s.boot(torn, behind)
+		s.noLeaderFor(intactTimeout - 2*time.Second)
+		s.boot(leader)
+		if s.mended(); s.safe() {
+			s.t.Error("a grace period, although the intact nodes are a quorum")
+		}
+	}, oneSegment)
+}
+
+func TestNodesRecoverFromAPowerCutByThemselves(t *testing.T) {
+	for _, nodes := range []int{2, 3, 5} {
+		onSite(t, nodes, func(s *site) {
+			s.hold(3)
+			s.halt(s.all()...)
+			s.tear(s.all()...)
+			s.boot(s.all()...)
+			if s.mended(); !s.safe() {
+				s.t.Error("no grace period")
+			}
+		}, oneSegment)
+	}
+}
+
+// A node has applied a grant that the others lose in its absence. It must not continue from that state.
+func TestAnAbsentNodeDropsWhatTheOthersLost(t *testing.T) {
+	for _, inSnapshot := range []bool{false, true} {
+		var away atomic.Value // node ID
+		onSite(t, 3, func(s *site) {
+			leader, torn, behind := s.loseLastGrant()
+			if inSnapshot {
+				s.snapshot(leader, 100)
+			}
+			time.Sleep(time.Second)
+			absent := s.options[leader].Self
+			away.Store(absent.ID)
+			s.mu.Lock()
+			cut := s.transports[absent.Raft]
+			delete(s.transports, absent.Raft)
+			s.mu.Unlock()
+			s.boot(torn, behind)
+			if !s.safe() {
+				s.t.Error("no grace period")
+			}
+			s.mu.Lock()
+			for _, other := range s.transports {
+				other.Connect(cut.LocalAddr(), cut)
+				cut.Connect(other.LocalAddr(), other)
+			}
+			s.mu.Unlock()
+			time.Sleep(20 * time.Second) // the comparison of states must not be what finds it
+			if away.Store(""); !inSnapshot {
+				s.mended()
+			} else if st := s.nodes[leader].Status(); !st.Diverged {
+				s.t.Errorf("got %+v", st)
+			}
+		}, oneSegment, func(o *Options) {
+			ask, self := o.Ask, o.NodeID
+			o.Ask = func(ctx context.Context, m Member) (Status, error) {
+				if id := away.Load(); id == self || id == m.ID {
+					return Status{}, errors.New("no route")
+				}
+				return ask(ctx, m)
+			}
+		})
+	}
+}
+
+// An older version can't apply a recovery, so it doesn't count for one.
+func TestARecoveryWaitsForAQuorumOfNewVersions(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		leader, torn, behind := s.loseLastGrant()
+		lost := s.nodes[leader].Status().Applied
+		s.halt(leader)
+		s.options[torn].Level = lock.Level
+		s.boot(torn, behind)
+		s.noLeaderFor(3 * intactTimeout)
+		s.halt(behind)
+		s.options[behind].Level = lock.Level
+		s.boot(behind)
+		if st := s.leader(s.t).Status(); !s.safe() || st.Level != lock.RecoveryLevel || st.State.Index <= lost+uint64(raft.DefaultConfig().MaxAppendEntries) {
+			s.t.Errorf("got %+v", st)
+		}
+	}, oneSegment, func(o *Options) { o.Level = 1 })
+}
+
+// If a recovering leader fails early, its voters must not elect a node that knows nothing of the recovery.
+func TestElectionsOfRecoveringNodesAreSeparate(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		g, _ := s.nodes[0].current()
+		ordinary := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9}}
+		recovering := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9, Candidate: []byte(recoveringCandidate)}}
+		for _, tail := range []Tail{TailIntact, TailTorn, TailRecovering} {
+			s.must(g.r.updateNote(func(n *note) { n.Tail = tail }))
+			if MayVote(g, ordinary) != (tail == TailIntact) || MayVote(g, recovering) != (tail == TailRecovering) {
+				s.t.Errorf("tail %q: wrong votes", tail)
+			}
+		}
+		if s.must(g.mendTail(8)); g.r.tail() != TailRecovering {
+			s.t.Error("a leader from before the vote has ended the recovery")
+		}
+	})
+}
