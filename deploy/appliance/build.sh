@@ -38,7 +38,7 @@ signing_key() {
 # root writes the root file system to root.squashfs, and the kernel and initrd next to it.
 root() {
   CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -trimpath -ldflags='-s -w' -o "$BUILD/ticketing" ../../cmd/ticketing
-  go run ./service "$BUILD"
+  level=$(go run ./service "$BUILD")
   mmdebstrap --quiet --variant=essential --include="$(IFS=, && echo "${packages[*]}")" \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
     --essential-hook='copy-in initramfs-tools /etc' --customize-hook=./root.sh bookworm "$BUILD/root.tar" < "${APT_SOURCES:-/etc/apt/sources.list.d/debian.sources}"
@@ -53,6 +53,7 @@ kernel_image() {
   id=${hash:0:8}-${hash:8:4}-${hash:12:4}-${hash:16:4}-${hash:20:12}
   echo "root=PARTUUID=$id rootfstype=squashfs ro quiet panic=10 systemd.gpt_auto=0 console=tty0 console=ttyS0,115200" > "$BUILD/cmdline"
   printf 'ID=ticketing\nNAME=Ticketing\nPRETTY_NAME="Ticketing %s"\nVERSION_ID=%s\n' "$VERSION" "$VERSION" > "$BUILD/os-release"
+  echo "TICKETING_LEVEL=$level" >> "$BUILD/os-release" # for files/usr/lib/appliance/fallback
   objcopy \
     --add-section .osrel="$BUILD/os-release" --change-section-vma .osrel=0x20000 \
     --add-section .cmdline="$BUILD/cmdline" --change-section-vma .cmdline=0x30000 \

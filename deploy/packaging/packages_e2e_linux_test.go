@@ -79,7 +79,7 @@ func TestPackageOnASingleServer(t *testing.T) {
 				return
 			}
 			m.run(format.purge)
-			for _, path := range []string{"/etc/ticketing", "/var/lib/ticketing", "/usr/share/ticketing"} {
+			for _, path := range []string{"/etc/ticketing", "/var/lib/ticketing/log", "/usr/share/ticketing"} {
 				if _, err := os.Stat(m.root + path); err == nil {
 					t.Errorf("%s exists after the purge", path)
 				}

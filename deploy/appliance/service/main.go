@@ -1,4 +1,5 @@
-// Command service writes the systemd unit and the system user of the packages to a directory.
+// Command service writes the systemd unit and the system user of the packages to a directory, and prints
+// the feature level of the program.
 package main
 
 import (
@@ -7,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
 )
 
@@ -20,4 +22,5 @@ func main() {
 		fmt.Fprintln(os.Stderr, "service:", err)
 		os.Exit(1)
 	}
+	fmt.Println(lock.Level)
 }

@@ -3,7 +3,18 @@
 set -eu
 
 if [ "$1" = purge ]; then
-  rm -rf /etc/ticketing /var/lib/ticketing
+  rm -rf "${DPKG_ROOT:-}/etc/ticketing"
+  data=${DPKG_ROOT:-}/var/lib/ticketing
+  # Clients may still hold locks. So .granted stays, and a new installation starts with a grace period.
+  if [ -e "$data/node.json" ] && [ "$(cat "$data/.level" 2> /dev/null || echo 1)" = 1 ] && ! [ -e "$data/.granted" ]; then
+    install -m 644 /dev/null "$data/.granted" # release 35354a9 may have served, and doesn't write it
+  fi
+  if [ -e "$data/.granted" ]; then
+    find "$data/" -mindepth 1 ! -path "$data/.granted" -delete
+    echo "ticketing: kept $data/.granted, so that a new server grants no lock that a client still holds"
+  else
+    rm -rf "$data"
+  fi
 fi
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload

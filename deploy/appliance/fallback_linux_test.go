@@ -1,0 +1,50 @@
+package appliance_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestFallbackOnlyToVersionsThatOpenTheData(t *testing.T) {
+	// Version N supports level N. Version 3 is running, and 4 waits for a restart.
+	for _, c := range []struct{ name, file, content, want string }{
+		{"the new program never got to the data", "node.json", "", "1 2 3+2-1 4+3"},
+		{"not finalized", ".level", "1\n", "1 2 3+2-1 4+3"},
+		{"recovered", ".level", "2\n", "2 3+2-1 4+3"},
+		{"finalized", ".level", "3\n", "3+2-1 4+3"},
+		{"unknown level", ".level", "", "3+2-1 4+3"},
+		{"recovery is due", "node.json", `{"tail": "torn"}`, "2 3+2-1 4+3"},
+		{"locks discarded", ".granted", "0\n", "2 3+2-1 4+3"},
+	} {
+		root := t.TempDir()
+		for name, content := range map[string]string{
+			"proc/cmdline":                "root=PARTUUID=cc-3 ro\n",
+			"efi/EFI/Linux/1.efi":         "MZ\x00ID=ticketing\n\x00root=PARTUUID=aa-1 ro\n",
+			"efi/EFI/Linux/2.efi":         "MZ\x00ID=ticketing\nTICKETING_LEVEL=2\n\x00root=PARTUUID=bb-2 ro\n",
+			"efi/EFI/Linux/3+2-1.efi":     "MZ\x00ID=ticketing\nTICKETING_LEVEL=3\n\x00root=PARTUUID=cc-3 ro\n",
+			"efi/EFI/Linux/4+3.efi":       "MZ\x00ID=ticketing\nTICKETING_LEVEL=4\n\x00root=PARTUUID=dd-4 ro\n",
+			"var/lib/ticketing/" + c.file: c.content,
+		} {
+			name = filepath.Join(root, name)
+			os.MkdirAll(filepath.Dir(name), 0o700)
+			if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		// The power fails during the first start.
+		for _, step := range [][2]string{{"hide", "3+2-1 4+3"}, {"hide", "3+2-1 4+3"}, {"show", c.want}, {"show", c.want}} {
+			script := exec.Command("files/usr/lib/appliance/fallback", step[0])
+			script.Env = append(os.Environ(), "DESTDIR="+root)
+			if out, err := script.CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v\n%s", c.name, err, out)
+			}
+			images, _ := filepath.Glob(root + "/efi/EFI/Linux/*.efi")
+			if got := strings.NewReplacer(root+"/efi/EFI/Linux/", "", ".efi", "").Replace(strings.Join(images, " ")); got != step[1] {
+				t.Errorf("%s: after %s, the boot loader sees %s, want %s", c.name, step[0], got, step[1])
+			}
+		}
+	}
+}
