@@ -18,7 +18,7 @@ type Settings struct {
 	// Sample is the ratio of acquires that are recorded (OTEL_TRACES_SAMPLER,
 	// OTEL_TRACES_SAMPLER_ARG).
 	Sample float64
-	// Protocol is ProtocolGRPC, ProtocolHTTP, or "" for no exporter (OTEL_TRACES_EXPORTER,
+	// Protocol is one of the OTLP protocols, or "" for no exporter (OTEL_TRACES_EXPORTER,
 	// OTEL_EXPORTER_OTLP_PROTOCOL).
 	Protocol string
 	// Console writes traces to standard output (OTEL_TRACES_EXPORTER).
@@ -51,6 +51,7 @@ const batchNumberMax = 1_000_000
 const (
 	ProtocolGRPC = "grpc"
 	ProtocolHTTP = "http/protobuf"
+	ProtocolJSON = "http/json"
 )
 
 // ReadSettings reads the environment with lookup. The sample ratio of the configuration is used if
@@ -77,6 +78,10 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 	if s.Console, s.Protocol, err = exporter(env); err != nil {
 		errs = append(errs, err)
 	}
+	if samplerName(env("OTEL_TRACES_SAMPLER")) == "always_off" {
+		// A ratio of 0 would still export slow acquires. The web console keeps showing those.
+		s.Console, s.Protocol = false, ""
+	}
 	if s.Batches, err = batches(env); err != nil {
 		errs = append(errs, err)
 	}
@@ -86,10 +91,15 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 	return s, errors.Join(errs...)
 }
 
-// sampler returns the sample ratio. No request has a parent span, so the parent-based samplers
-// behave like the others.
+// samplerName normalizes the name of a sampler. No request has a parent span, so the parent-based
+// samplers behave like the others.
+func samplerName(name string) string {
+	return strings.TrimPrefix(strings.ToLower(name), "parentbased_")
+}
+
+// sampler returns the sample ratio.
 func sampler(name, arg string, configured float64) (float64, error) {
-	switch strings.TrimPrefix(strings.ToLower(name), "parentbased_") {
+	switch samplerName(name) {
 	case "":
 		return configured, nil
 	case "always_on":
@@ -147,10 +157,10 @@ func exporter(env func(string) string) (console bool, protocol string, err error
 	protocol = ProtocolHTTP
 	switch name, p := first("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL"); strings.ToLower(p) {
 	case "", ProtocolHTTP:
-	case ProtocolGRPC:
-		protocol = ProtocolGRPC
+	case ProtocolGRPC, ProtocolJSON:
+		protocol = strings.ToLower(p)
 	default:
-		errs = append(errs, fmt.Errorf("%s: unknown value %q: use grpc or http/protobuf", name, p))
+		errs = append(errs, fmt.Errorf("%s: unknown value %q: use grpc, http/protobuf or http/json", name, p))
 	}
 	return console, protocol, errors.Join(errs...)
 }

@@ -1,11 +1,14 @@
 package trace
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
 	"regexp"
+	"strconv"
 	"sync/atomic"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -23,7 +26,7 @@ import (
 // scope names the package that created the spans.
 const scope = "github.com/ticketing-io/ticketing/telemetry/trace"
 
-// Service describes the process that exports traces.
+// Service describes the process that exports traces. An empty Instance is replaced by a random ID.
 type Service struct {
 	Name, Version, Instance string
 }
@@ -37,6 +40,7 @@ type Exporter struct {
 	capacity  int64
 	queued    atomic.Int64 // spans in batches, at most capacity
 	failing   bool         // the last export failed; only used by ExportSpans
+	warned    bool         // a warning of the collector was logged; only used by ExportSpans
 	lost      atomic.Uint64
 	failures  atomic.Uint64
 }
@@ -50,7 +54,9 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 	case ProtocolGRPC:
 		client = otlptracegrpc.NewClient()
 	case ProtocolHTTP:
-		client = otlptracehttp.NewClient()
+		client = otlptracehttp.NewClient(otlptracehttp.WithEncoding(otlptracehttp.EncodingProtobuf))
+	case ProtocolJSON:
+		client = otlptracehttp.NewClient(otlptracehttp.WithEncoding(otlptracehttp.EncodingJSON))
 	default:
 		return nil, fmt.Errorf("export traces: unknown protocol: %q", protocol)
 	}
@@ -71,11 +77,11 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 // describe returns the attributes of the process. The environment overrides them. With an error, the
 // resource has all valid attributes.
 func describe(ctx context.Context, s Service) (*resource.Resource, error) {
-	list := []attribute.KeyValue{attribute.String("service.name", s.Name), attribute.String("service.version", s.Version)}
-	if s.Instance != "" {
-		list = append(list, attribute.String("service.instance.id", s.Instance))
+	list := []attribute.KeyValue{
+		attribute.String("service.name", s.Name), attribute.String("service.version", s.Version),
+		attribute.String("service.instance.id", cmp.Or(s.Instance, rand.Text())),
 	}
-	return resource.New(ctx, resource.WithAttributes(list...), resource.WithTelemetrySDK(), resource.WithFromEnv())
+	return resource.New(ctx, resource.WithAttributes(list...), resource.WithHost(), resource.WithTelemetrySDK(), resource.WithFromEnv())
 }
 
 // export queues traces. It drops a trace if the queue has no room for all its spans.
@@ -120,9 +126,14 @@ func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	e.queued.Add(-int64(len(spans)))
 	err := e.collector.ExportSpans(ctx, spans)
-	if err != nil {
+	if lost := rejected(err, len(spans)); lost > 0 {
 		e.failures.Add(1)
-		e.lost.Add(uint64(len(spans)))
+		e.lost.Add(uint64(lost))
+	} else if err != nil {
+		if !e.warned {
+			e.log.Warn("the collector accepts traces with a warning", "warning", reason(err))
+		}
+		e.warned, err = true, nil
 	}
 	switch {
 	case err != nil && !e.failing:
@@ -132,6 +143,23 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 	}
 	e.failing = err != nil
 	return nil // the failure is logged and counted
+}
+
+// partialSuccess matches the SDK's error for a batch that the collector accepted in part, or with a
+// warning. The type of that error is internal.
+var partialSuccess = regexp.MustCompile(`(?s)OTLP partial success: .* \((\d+) spans rejected\)$`)
+
+// rejected returns how many of the spans sent were lost by an export that returned err.
+func rejected(err error, sent int) int {
+	if err == nil {
+		return 0
+	}
+	if m := partialSuccess.FindStringSubmatch(err.Error()); m != nil {
+		if n, err := strconv.Atoi(m[1]); err == nil {
+			return min(n, sent)
+		}
+	}
+	return sent
 }
 
 // Shutdown closes the connection to the collector and cancels an export in progress.

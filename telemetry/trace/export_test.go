@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -30,7 +31,8 @@ type receiver struct {
 	mu       sync.Mutex
 	spans    []*otlp.Span
 	resource map[string]string
-	hangs    chan struct{} // closed: it answers; nil: it never hangs
+	partial  *collector.ExportTracePartialSuccess // part of each response
+	hangs    chan struct{}                        // closed: it answers; nil: it never hangs
 }
 
 // Export takes spans over gRPC.
@@ -53,7 +55,7 @@ func (r *receiver) Export(ctx context.Context, req *collector.ExportTraceService
 			r.spans = append(r.spans, ss.Spans...)
 		}
 	}
-	return &collector.ExportTraceServiceResponse{}, nil
+	return &collector.ExportTraceServiceResponse{PartialSuccess: r.partial}, nil
 }
 
 // ServeHTTP takes spans over HTTP.
@@ -68,7 +70,11 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	if err != nil {
 		w.WriteHeader(http.StatusBadRequest)
+		return
 	}
+	w.Header().Set("Content-Type", "application/x-protobuf")
+	body, _ = proto.Marshal(&collector.ExportTraceServiceResponse{PartialSuccess: r.partial})
+	w.Write(body)
 }
 
 // start has the receiver serve a protocol, and points the environment to it.
@@ -272,5 +278,57 @@ func TestACollectorThatRefusesIsToldOfOnce(t *testing.T) {
 func TestAnUnknownProtocol(t *testing.T) {
 	if _, err := NewExporter(t.Context(), "carrier pigeon", DefaultBatches(), Service{}, slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("it is taken")
+	}
+}
+
+// exportThree exports the traces of three acquires in one batch.
+func exportThree(t *testing.T, protocol string) *Exporter {
+	t.Helper()
+	tracer := exporting(t, protocol)
+	for range 3 {
+		_, answered := tracer.Acquire(&service.AcquireEvent{Key: "k", Result: service.AcquireUnknown, At: start})
+		answered()
+	}
+	if err := tracer.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return tracer.Exporter()
+}
+
+func TestPartialSuccessLosesOnlyRejectedSpans(t *testing.T) {
+	for _, protocol := range []string{ProtocolHTTP, ProtocolGRPC} {
+		for n := range uint64(2) {
+			r := receiver{partial: &collector.ExportTracePartialSuccess{RejectedSpans: int64(n), ErrorMessage: "deprecated attribute"}}
+			r.start(t, protocol)
+			if e := exportThree(t, protocol); e.Lost() != n || e.Failures() != n {
+				t.Errorf("%s, %d rejected: got %d lost spans and %d failures", protocol, n, e.Lost(), e.Failures())
+			}
+		}
+	}
+}
+
+func TestExporterSendsTheEncodingOfItsProtocol(t *testing.T) {
+	var got atomic.Value
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got.Store(r.Header.Get("Content-Type")) }))
+	defer server.Close()
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
+	for protocol, want := range map[string]string{ProtocolHTTP: "application/x-protobuf", ProtocolJSON: "application/json"} {
+		if exportThree(t, protocol); got.Load() != want {
+			t.Errorf("%s: got %v, want %s", protocol, got.Load(), want)
+		}
+	}
+}
+
+func TestSingleServersHaveHostAndDistinctInstance(t *testing.T) {
+	host, _ := os.Hostname()
+	seen := map[string]bool{"": true}
+	for range 2 {
+		r, err := describe(t.Context(), Service{Name: "ticketing"})
+		id, _ := r.Set().Value("service.instance.id")
+		name, _ := r.Set().Value("host.name")
+		if err != nil || seen[id.AsString()] || name.AsString() != host {
+			t.Errorf("got resource %v, error %v", r, err)
+		}
+		seen[id.AsString()] = true
 	}
 }
