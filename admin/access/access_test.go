@@ -344,15 +344,15 @@ func TestOneTimeLink(t *testing.T) {
 			t.Error("a HEAD request used the link")
 		}
 		answer := w.ask("GET", path, "")
-		if answer.Code != http.StatusSeeOther || answer.Header().Get("Location") != "/" || !w.signedIn(answer.Result().Cookies()[0]) {
+		if answer.Code != http.StatusSeeOther || answer.Header().Get("Location") != "./" || !w.signedIn(answer.Result().Cookies()[0]) {
 			t.Errorf("%d %v", answer.Code, answer.Header())
 		}
 		if answer := w.ask("GET", path, ""); len(answer.Result().Cookies()) > 0 {
 			t.Error("the link worked twice")
 		}
 		again := w.ask("GET", path, "", withCookie(answer.Result().Cookies()[0]))
-		if again.Header().Get("Location") != "/" || len(again.Result().Cookies()) > 0 {
-			t.Errorf("opening the link again while signed in redirects to %q, want /", again.Header().Get("Location"))
+		if again.Header().Get("Location") != "./" || len(again.Result().Cookies()) > 0 {
+			t.Errorf("opening the link again while signed in redirects to %q, want ./", again.Header().Get("Location"))
 		}
 		late := strings.TrimPrefix(w.access.Link("http://localhost:5280"), "http://localhost:5280")
 		time.Sleep(linkTime + time.Second)

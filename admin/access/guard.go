@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -17,6 +18,12 @@ import (
 // can't run, even if the console fails to escape it.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; " +
 	"frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
+
+// probeHeader carries the origin of a console that asks why its WebSocket was rejected. Browsers hide
+// the response to a failed handshake, and send no Origin with an ordinary GET.
+const probeHeader = "Ticketing-Origin"
+
+const proxyHint = "A reverse proxy must pass the Host header unchanged. In nginx: proxy_set_header Host $http_host;"
 
 // Handler authenticates requests. It rejects unknown host names, requests from other websites, and
 // wrong tokens after too many failed attempts.
@@ -42,8 +49,12 @@ func (a *Access) Handler(next http.Handler) http.Handler {
 		if err := a.cross.Check(r); err != nil {
 			answer.Refuse(w, &answer.Problem{
 				Status: http.StatusForbidden, Code: answer.Forbidden,
-				Message: "cross-origin request rejected", Hint: "Use this server's own console.",
+				Message: "cross-origin request rejected", Hint: "Use this server's own console. " + proxyHint,
 			})
+			return
+		}
+		if origin := r.Header.Get(probeHeader); origin != "" && !a.ownOrigin(origin, r.Host) {
+			answer.Refuse(w, a.foreignOrigin(origin, r.Host))
 			return
 		}
 		p, blocked := a.authenticate(r)
@@ -108,11 +119,33 @@ func (a *Access) CheckOrigin(r *http.Request) bool {
 	if origin == "" {
 		return Of(r.Context()).Via != ViaSession
 	}
+	if !a.ownOrigin(origin, r.Host) {
+		p := a.foreignOrigin(origin, r.Host)
+		a.log.Warn("console WebSocket rejected", "reason", p.Message, "hint", p.Hint, "remote", addressOf(r))
+		return false
+	}
+	return true
+}
+
+// foreignOrigin explains why a page may not open a WebSocket.
+func (a *Access) foreignOrigin(origin, host string) *answer.Problem {
+	p := &answer.Problem{
+		Status: http.StatusForbidden, Code: answer.Forbidden,
+		Message: fmt.Sprintf("the page is at %.100q, but the server received the host %.100q", origin, host), Hint: proxyHint,
+	}
+	if a.config.TLS && strings.HasPrefix(origin, "http:") {
+		p.Message, p.Hint = "the server uses TLS, but the page doesn't", "Let the reverse proxy serve the console over HTTPS."
+	}
+	return p
+}
+
+// ownOrigin reports whether an origin is this server, reached under host.
+func (a *Access) ownOrigin(origin, host string) bool {
 	u, err := url.Parse(origin)
 	// With TLS, an http page is not from this server: an attacker on the network could have changed
 	// it. Without TLS, a proxy in front of this server may add it.
 	own := err == nil && (u.Scheme == "https" || u.Scheme == "http" && !a.config.TLS)
-	return own && strings.EqualFold(u.Host, r.Host)
+	return own && strings.EqualFold(u.Host, host)
 }
 
 // Require rejects requests whose user doesn't have at least the given role.

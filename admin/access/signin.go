@@ -135,18 +135,25 @@ func (a *Access) followLink(w http.ResponseWriter, r *http.Request) {
 	address := addressOf(r)
 	if h := a.redeem(r.URL.Query().Get("code")); h == nil || !a.begin(w, h) {
 		if Of(r.Context()).Role != None { // the link was opened twice: its first use has already signed in this browser
-			http.Redirect(w, r, "/", http.StatusSeeOther)
+			toConsole(w, "")
 			return
 		}
 		if a.limiter.failed(address) {
 			tooMany(w)
 			return
 		}
-		http.Redirect(w, r, "/#/signin", http.StatusSeeOther) // the console explains that the link is invalid
+		toConsole(w, "#/signin") // the console explains that the link is invalid
 		return
 	}
 	a.log.Info("signed in to the console with the one-time link", "remote", address)
-	http.Redirect(w, r, "/", http.StatusSeeOther)
+	toConsole(w, "")
+}
+
+// toConsole redirects to a page of the console. The address is relative, because a reverse proxy may
+// serve the console under a path. http.Redirect would make it absolute.
+func toConsole(w http.ResponseWriter, page string) {
+	w.Header().Set("Location", "./"+page)
+	w.WriteHeader(http.StatusSeeOther)
 }
 
 // redeem checks the code of the one-time link and invalidates it. It returns nil if the code is not

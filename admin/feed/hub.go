@@ -146,13 +146,6 @@ func (h *Hub) exit() {
 
 // ServeHTTP opens a feed and returns when it has ended.
 func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !websocket.IsWebSocketUpgrade(r) {
-		answer.Refuse(w, &answer.Problem{
-			Status: http.StatusBadRequest, Code: answer.BadRequest,
-			Message: "this endpoint needs a WebSocket", Hint: "Use the subprotocol " + Protocol + ", or read /api/v1/events instead.",
-		})
-		return
-	}
 	user := access.Of(r.Context())
 	if !h.enter(user.Role) {
 		answer.Refuse(w, &answer.Problem{
@@ -162,6 +155,14 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer h.exit()
+	// This check is last: a console sends a plain request to learn why its WebSocket was rejected.
+	if !websocket.IsWebSocketUpgrade(r) {
+		answer.Refuse(w, &answer.Problem{
+			Status: http.StatusBadRequest, Code: answer.BadRequest,
+			Message: "this endpoint needs a WebSocket", Hint: "Use the subprotocol " + Protocol + ", or read /api/v1/events instead.",
+		})
+		return
+	}
 	socket, err := h.upgrader.Upgrade(w, r, nil)
 	if err != nil {
 		return // Upgrade has sent an error

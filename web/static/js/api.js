@@ -21,11 +21,12 @@ const unanswered = { code: 'unanswered', message: 'no response from the server',
 /**
  * @template T
  * @param {string} method @param {string} path @param {(response: Response) => T | Promise<T>} read @param {object} [body]
+ * @param {Record<string, string>} [headers] for a request without a body
  * @returns {Promise<T>}
  */
-async function ask(method, path, read, body) {
+async function ask(method, path, read, body, headers) {
   /** @type {RequestInit} */
-  const init = { method, credentials: 'same-origin', cache: 'no-store', signal: AbortSignal.timeout(body instanceof Blob ? uploadTime : answerTime) };
+  const init = { method, headers, credentials: 'same-origin', cache: 'no-store', signal: AbortSignal.timeout(body instanceof Blob ? uploadTime : answerTime) };
   if (body instanceof Blob) {
     init.body = body;
     init.headers = { 'Content-Type': 'application/octet-stream' };
@@ -35,7 +36,7 @@ async function ask(method, path, read, body) {
   }
   let response;
   try {
-    response = await fetch(`/api/v1${path}`, init);
+    response = await fetch(`api/v1${path}`, init);
     if (response.ok) return await read(response);
   } catch { // also if the response is incomplete
     throw new Problem(0, method === 'GET' ? unreachable : unanswered);
@@ -65,6 +66,22 @@ export async function post(path, body) {
 /** @param {string} path @param {object} body */
 export async function download(path, body) {
   return ask('POST', path, (r) => r.blob(), body);
+}
+
+const blocked = {
+  message: 'the WebSocket does not reach the server',
+  hint: 'A reverse proxy must use HTTP/1.1 and pass the headers Upgrade and Connection.',
+};
+
+/**
+ * Returns why the feed's WebSocket fails, or null if the server is unreachable. Browsers hide the response
+ * to a failed handshake, so this sends a plain request. Status 400 means that only the upgrade is missing.
+ */
+export async function probeFeed() {
+  const err = await ask('GET', '/feed', () => null, undefined, { 'Ticketing-Origin': location.origin }).catch((e) => e);
+  if (!(err instanceof Problem) || !err.status) return null;
+  const { message, hint } = err.status === 400 ? blocked : err;
+  return new Problem(0, { code: 'no_feed', message: `no live updates: ${message}`, hint });
 }
 
 export async function signOut() {

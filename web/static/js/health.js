@@ -10,8 +10,9 @@ const shownProblems = 3;
 export function Notices() {
   const health = overview.value?.data.health;
   if (stale.value && !serverProblem.value) return html`<${Lost}/>`;
-  if (health && health.state !== 'healthy') return html`<${Problems} of=${health}/>`;
-  return serverProblem.value && html`<${Trouble} of=${serverProblem.value}/>`;
+  const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value}/>`;
+  if (!health || health.state === 'healthy') return trouble;
+  return html`<${Problems} of=${health}/>${serverProblem.value?.code === 'no_feed' && trouble}`;
 }
 
 /** @param {{of: {state: string, problems: {message: string, hint: string}[]}}} props */

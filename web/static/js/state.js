@@ -1,7 +1,7 @@
 // The state that all pages share: session, feed, node and current page.
 import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocol } from './feed.js';
-import { get, Problem } from './api.js';
+import { get, probeFeed, Problem } from './api.js';
 
 /** @typedef {{user: string, role: string, via: string, expires_in_ms: number}} Session */
 
@@ -38,9 +38,12 @@ export function hasRole(role) {
 
 export const stale = computed(() => feedState.value === 'lost' || feedState.value === 'stopped');
 
+/** How often in a row the feed has failed although the server answered. An election can cause two. */
+let feedFailures = 0;
+
 export const feed = new Feed({
   open: () => {
-    const at = new URL('api/v1/feed', location.origin + '/');
+    const at = new URL('api/v1/feed', location.href);
     at.protocol = at.protocol === 'https:' ? 'wss:' : 'ws:';
     return new WebSocket(at, protocol);
   },
@@ -53,6 +56,7 @@ export const feed = new Feed({
     const opened = feed.state === 'open' && feedState.value !== 'open';
     feedState.value = feed.state;
     if (!opened) return;
+    feedFailures = 0;
     serverProblem.value = null;
     refreshHealth(); // the leader may have changed
   },
@@ -66,8 +70,10 @@ export const feed = new Feed({
       const s = await get('/session');
       session.value = s;
       await get('/admission');
-      serverProblem.value = null;
+      const problem = ++feedFailures > 2 ? await probeFeed() : null;
+      serverProblem.value = feed.state === 'open' ? null : problem;
     } catch (err) {
+      feedFailures = 0;
       if (!(err instanceof Problem)) throw err;
       if (err.status === 401) {
         feed.stop();
