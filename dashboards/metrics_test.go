@@ -18,6 +18,7 @@ type panel struct {
 	dashboard string // file name
 	page      string // title of the dashboard without "Ticketing / "
 	title     string
+	kind      string
 	exprs     []string
 }
 
@@ -47,7 +48,7 @@ func panels(t *testing.T) (list []panel) {
 			if p.Type == "row" {
 				continue
 			}
-			one := panel{dashboard: file, page: strings.TrimPrefix(d.Title, "Ticketing / "), title: p.Title}
+			one := panel{dashboard: file, page: strings.TrimPrefix(d.Title, "Ticketing / "), title: p.Title, kind: p.Type}
 			for _, target := range p.Targets {
 				one.exprs = append(one.exprs, target.Expr)
 			}

@@ -37,14 +37,10 @@ func TestClusterHasDataForAllPanels(t *testing.T) {
 
 func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
 	need.Tool(t, "prometheus")
+	needGrafanaData(t)
 	c := startSingle(t)
 	p := startPrometheus(t, c.admin)
-	eventually(t, func() string {
-		if got := p.value(panelNamed(t, "Overview", "Leader")); got != "-1" {
-			return "panel Leader: want -1, got " + got
-		}
-		return ""
-	})
+	p.awaitTiles(healthySingle)
 	c.load()
 	ofNodes := slices.DeleteFunc(panels(t), func(one panel) bool { return one.page == "Cluster" })
 	p.awaitData(ofNodes)
@@ -52,9 +48,11 @@ func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
 	p.awaitAlerts("TicketingAcquiresRejected")
 }
 
-// After the leader was killed, the dashboards show one failed node and a new leader.
+// After the leader was killed, the dashboards show one failed node and a new leader. After all
+// nodes were killed, no tile is green.
 func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
 	need.Tool(t, "prometheus")
+	needGrafanaData(t)
 	c := startCluster(t)
 	p := startPrometheus(t, c.admin)
 	figures := func(want map[string]string) {
@@ -70,9 +68,17 @@ func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
 		})
 	}
 	figures(map[string]string{"Overview: Nodes not ready": "0", "Overview: Leader": "1", "Cluster: Tolerated failures": "1"})
-	c.kill(p.labelOf("instance", "ticketing_raft_serving == 1"))
+	p.awaitTiles(healthyCluster)
+	leader := p.labelOf("instance", "ticketing_raft_serving == 1")
+	c.kill(leader)
 	figures(map[string]string{"Overview: Nodes not ready": "1", "Overview: Leader": "1", "Cluster: Tolerated failures": "0", "Overview: Worst alert": "2"})
 	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
+	for _, node := range c.admin {
+		if node != leader {
+			c.kill(node)
+		}
+	}
+	p.awaitTiles(deadCluster)
 }
 
 // panelNamed returns the first query of a panel.

@@ -33,11 +33,11 @@ type prometheus struct {
 }
 
 // startPrometheus starts Prometheus with the provisioned configuration, but with shorter intervals
-// and the given targets.
+// and the given targets. Native histograms are on, which must not empty any panel.
 func startPrometheus(t *testing.T, targets []string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
-	config := strings.ReplaceAll(read(t, "provisioning/prometheus.yml"), "15s", tick)
+	config := strings.NewReplacer("15s", tick, "5s", tick).Replace(read(t, "provisioning/prometheus.yml"))
 	const target = "          - 127.0.0.1:5280"
 	if !strings.Contains(config, target) {
 		t.Fatal("no target 127.0.0.1:5280 in the provisioned configuration")
@@ -51,7 +51,7 @@ func startPrometheus(t *testing.T, targets []string) *prometheus {
 	}
 	p := &prometheus{t, loopback(freePorts(t, 0))}
 	log := run(t, exec.Command("prometheus", "--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"),
-		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage", "--log.level=warn"), os.Interrupt)
+		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage,native-histograms", "--log.level=warn"), os.Interrupt)
 	eventually(t, func() string {
 		if err := p.get("/api/v1/status/runtimeinfo", nil, nil); err != nil {
 			return fmt.Sprintf("prometheus doesn't respond: %v\n%s", err, log)
@@ -155,7 +155,8 @@ func (p *prometheus) awaitData(of []panel) {
 // awaitAlerts waits until the expected alerts fire, and no other alert about nodes or the cluster.
 func (p *prometheus) awaitAlerts(expected ...string) {
 	p.t.Helper()
-	ofNodes := []string{"TicketingScrapeDown", "TicketingAllDown", "TicketingNotReady", "TicketingNoLeader", "TicketingQuorumAtRisk", "TicketingSnapshotFailing"}
+	ofNodes := []string{"TicketingScrapeDown", "TicketingAllDown", "TicketingNotReady", "TicketingNoLeader", "TicketingQuorumAtRisk", "TicketingSnapshotFailing",
+		"TicketingAllTargetsMissing", "TicketingTargetMissing", "TicketingHistogramBucketsMissing"}
 	eventually(p.t, func() string {
 		names := p.firing()
 		missing := func(name string) bool { return !slices.Contains(names, name) }

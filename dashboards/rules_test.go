@@ -15,7 +15,7 @@ import (
 
 const rulesFile = "prometheus/ticketing.rules.yml"
 
-var rulesTests = []string{"prometheus/ticketing_test.yml", "prometheus/ticketing_days_test.yml"}
+var rulesTests = []string{"prometheus/ticketing_test.yml", "prometheus/ticketing_days_test.yml", "prometheus/ticketing_scrape_test.yml"}
 
 // alert is an alert in the rules file.
 type alert struct{ name, text string }
@@ -78,6 +78,9 @@ func TestAlertRangesAreShorterThanFor(t *testing.T) {
 		if m == nil {
 			continue // fires at once
 		}
+		if a.name == "TicketingAllTargetsMissing" {
+			continue // its range remembers the job, not the problem
+		}
 		for _, w := range window.FindAllStringSubmatch(a.text, -1) {
 			if back := w[1] + w[2]; duration(t, back) >= duration(t, m[1]) {
 				t.Errorf("%s: for is %s, but the range is %s", a.name, m[1], back)
@@ -99,7 +102,7 @@ func duration(t *testing.T, text string) time.Duration {
 func TestEveryAlertHasUnitTests(t *testing.T) {
 	expected := regexp.MustCompile(`alertname: (\w+)\s*,?\s+exp_alerts:( \[\])?`)
 	fires, silent := make(map[string]bool), make(map[string]bool)
-	for _, m := range expected.FindAllStringSubmatch(read(t, rulesTests[0])+read(t, rulesTests[1]), -1) {
+	for _, m := range expected.FindAllStringSubmatch(read(t, rulesTests[0])+read(t, rulesTests[1])+read(t, rulesTests[2]), -1) {
 		if m[2] != "" {
 			silent[m[1]] = true
 		} else {
@@ -157,5 +160,17 @@ func TestProvisionedPrometheusConfigurationIsValid(t *testing.T) {
 	}
 	if said, err := promtool(t, "check", "config", filepath.Join(dir, "prometheus.yml")); err != nil || !strings.Contains(said, "rules found") {
 		t.Errorf("%v\n%s", err, said)
+	}
+}
+
+// Grafana's provisioning fails if a data source is a second default, or shares only its name or
+// only its uid with an existing one. Earlier releases installed the two uids below.
+func TestDataSourcesFitIntoAnExistingGrafana(t *testing.T) {
+	text := read(t, "provisioning/grafana/datasources/ticketing.yml")
+	if found := regexp.MustCompile(`isDefault|ticketing-prometheus|ticketing-traces`).FindString(text); found != "" {
+		t.Errorf("the data sources contain %s", found)
+	}
+	if all, own := strings.Count(text, "\n  - name: "), strings.Count(text, "\n  - name: Ticketing "); all == 0 || own != all {
+		t.Errorf("%d of %d names begin with Ticketing", own, all)
 	}
 }

@@ -48,8 +48,7 @@ func clusterState() []*dashboard.Panel {
 		})),
 		number(small(panel{
 			title: "Certificates expire in", unit: seconds, limits: limits(bad, from(2*day, warning), from(14*day, good)),
-			about:   "Time until the first certificate on any node expires. Renew it, then reload the node with SIGHUP.",
-			empty:   "none",
+			about:   "Time until the first certificate on any node expires. Renew it, then reload the node with SIGHUP. No data without TLS.",
 			queries: []query{{expr: "min(" + series("ticketing_certificate_expiration_timestamp_seconds") + ") - time()"}},
 		})),
 	}

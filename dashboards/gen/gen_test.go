@@ -189,7 +189,7 @@ var clusterMetrics = []string{
 func checkSelectors(t *testing.T, place, expr string) {
 	t.Helper()
 	// The panel "Leader" uses this expression to detect a single server.
-	single := regexp.MustCompile(`0 \* sum\(ticketing_ready\{job="\$job"\}\) - 1`).ReplaceAllString(expr, "")
+	single := regexp.MustCompile(`0 \* sum\(ticketing_ready\{job="\$job"\}\) - 1`).ReplaceAllString(strings.ReplaceAll(expr, anyNodeUp, ""), "")
 	for _, m := range regexp.MustCompile(`(\w+)\{([^}]*)\}`).FindAllStringSubmatch(single, -1) {
 		ofNodes, wanted := strings.Contains(m[2], `instance=~"$instance"`), !slices.Contains(clusterMetrics, m[1])
 		if !strings.Contains(m[2], `job="$job"`) || ofNodes != wanted {
@@ -292,5 +292,16 @@ func TestWaitPanelsHaveExemplars(t *testing.T) {
 	}
 	if shown < 3 {
 		t.Errorf("got %d panels with waiting times, want at least 3", shown)
+	}
+}
+
+// Grafana's state timeline ignores value mappings if it colors by threshold.
+func TestTimelinesDoNotColorByThreshold(t *testing.T) {
+	for name, d := range committed(t) {
+		for _, p := range panels(d) {
+			if mode := p.FieldConfig.Defaults.Color.Mode; p.Type == "state-timeline" && mode != dashboard.FieldColorModeIdFixed {
+				t.Errorf("%s: %s: got color mode %s, want fixed", name, *p.Title, mode)
+			}
+		}
 	}
 }

@@ -17,7 +17,7 @@ func overview() board {
 func now() []*dashboard.Panel {
 	small := func(p panel) panel { p.width, p.height = 3, 4; return p }
 	return []*dashboard.Panel{
-		withStates(number(small(panel{
+		withStates(tile(small(panel{
 			title: "Nodes not ready", unit: count, more: clusterUID, limits: limits(good, from(1, bad)),
 			about:   "Nodes that Prometheus can't scrape, or that are not ready for clients.",
 			queries: []query{{expr: "count(" + series("up") + ") - (" + total("ticketing_ready") + " or vector(0))"}},
@@ -50,10 +50,10 @@ func now() []*dashboard.Panel {
 			about:   "Acquires that are waiting now.",
 			queries: []query{{expr: total("ticketing_waiters")}},
 		})),
-		withStates(number(small(panel{
+		withStates(tile(small(panel{
 			title: "Worst alert", unit: count, limits: limits(good, from(1, warning), from(2, bad)),
 			about:   "Highest severity of the alerts that are firing for this cluster, without info. The list is below.",
-			queries: []query{{expr: "2 * " + severest("critical") + " or " + severest("warning") + " or vector(0)"}},
+			queries: []query{{expr: "2 * " + severest("critical") + " or " + severest("warning") + " or 0 * " + anyNodeUp}},
 		})), state{0, "none", good}, state{1, "warning", warning}, state{2, "critical", bad}),
 	}
 }

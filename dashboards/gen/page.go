@@ -91,7 +91,13 @@ func variables() []dashboard.VariableModel {
 		Value:    dashboard.StringOrArrayOfString{String: new("$__all")},
 	}
 	return []dashboard.VariableModel{
-		{Type: dashboard.VariableTypeDatasource, Name: "datasource", Label: new("Data source"), Query: &dashboard.StringOrMap{String: new("prometheus")}},
+		{
+			Type: dashboard.VariableTypeDatasource, Name: "datasource", Label: new("Data source"), Query: &dashboard.StringOrMap{String: new("prometheus")},
+			Current: &dashboard.VariableOption{ // the provisioned one, which is not Grafana's default
+				Text:  dashboard.StringOrArrayOfString{String: new("Ticketing metrics")},
+				Value: dashboard.StringOrArrayOfString{String: new("ticketing-metrics")},
+			},
+		},
 		selector("job", "Cluster (job)", "label_values(ticketing_build_info, job)"),
 		instance,
 	}

@@ -21,6 +21,7 @@ const (
 	bad     = "red"
 	quiet   = "blue"
 	grey    = "text"
+	unknown = "#808080" // for backgrounds, where "text" would be almost white or black
 )
 
 // Grafana's names of units.
@@ -89,10 +90,17 @@ func (q query) target(ref string) variants.Dataquery {
 	}
 }
 
-// number shows a single large value. The background has its color if there are limits. It queries
+// number is a tile for a value that the nodes report. It has no data while none of them can be
+// scraped: a value over a range, such as the last hour, would otherwise stay green.
+func number(p panel) *dashboard.Panel {
+	p.queries = []query{{expr: "(" + p.queries[0].expr + ") and on () " + anyNodeUp}}
+	return tile(p)
+}
+
+// tile shows a single large value. The background has its color if there are limits. It queries
 // only the current time, because Grafana would otherwise show the last value of a node that no
 // longer exists.
-func number(p panel) *dashboard.Panel {
+func tile(p panel) *dashboard.Panel {
 	options := stat.NewOptions()
 	options.ReduceOptions.Calcs = []string{"lastNotNull"}
 	options.Orientation = common.VizOrientationAuto
@@ -101,6 +109,11 @@ func number(p panel) *dashboard.Panel {
 		options.ColorMode = common.BigValueColorModeValue
 	}
 	built := p.build("stat", options, nil)
+	// Without this mapping, Grafana gives a missing value the color of the lowest threshold.
+	missing := dashboard.NewSpecialValueMap()
+	missing.Options.Match = dashboard.SpecialValueMatchNullAndNan
+	missing.Options.Result = dashboard.ValueMappingResult{Text: built.FieldConfig.Defaults.NoValue, Color: new(unknown)}
+	built.FieldConfig.Defaults.Mappings = []dashboard.ValueMapping{{SpecialValueMap: missing}}
 	for i, target := range built.Targets {
 		built.Targets[i] = instant(target)
 	}
@@ -126,7 +139,8 @@ func withStates(b *dashboard.Panel, states ...state) *dashboard.Panel {
 	for i, s := range states {
 		names[strconv.Itoa(s.value)] = dashboard.ValueMappingResult{Text: &s.text, Color: &s.color, Index: new(int32(i))}
 	}
-	b.FieldConfig.Defaults.Mappings = []dashboard.ValueMapping{{ValueMap: &dashboard.ValueMap{Type: dashboard.MappingTypeValueToText, Options: names}}}
+	b.FieldConfig.Defaults.Mappings = append(b.FieldConfig.Defaults.Mappings,
+		dashboard.ValueMapping{ValueMap: &dashboard.ValueMap{Type: dashboard.MappingTypeValueToText, Options: names}})
 	return b
 }
 
@@ -137,7 +151,10 @@ func timeline(p panel, states ...state) *dashboard.Panel {
 	options.Tooltip = common.VizTooltipOptions{Mode: common.TooltipDisplayModeSingle, Sort: common.SortOrderNone}
 	custom := statetimeline.NewFieldConfig()
 	custom.FillOpacity = new(uint32(70))
-	return withStates(p.build("state-timeline", options, custom), states...)
+	built := p.build("state-timeline", options, custom)
+	// With colors by threshold, Grafana shows ranges such as "2+" instead of the states.
+	built.FieldConfig.Defaults.Color = &dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(unknown)}
+	return withStates(built, states...)
 }
 
 // heat shows a histogram over time. The panel has one query, which sums over all labels except le.

@@ -8,6 +8,9 @@ import (
 // selected are the matchers for the nodes selected at the top.
 const selected = `job="$job",instance=~"$instance"`
 
+// anyNodeUp is 1 if any node of the cluster can be scraped, and has no value otherwise.
+const anyNodeUp = `max(up{job="$job"} == 1)`
+
 // window is the range that Grafana chooses for rates. It covers at least four scrapes.
 const window = "[$__rate_interval]"
 

@@ -41,6 +41,39 @@ groups:
           description: "All nodes of {{ $labels.job }} are down or unreachable from Prometheus. Other alerts can't detect problems in this cluster until a node is back."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingalldown
 
+      - alert: TicketingAllTargetsMissing
+        # Service discovery removes the target of a deleted pod, so its "up" is not 0 but gone.
+        expr: |
+          group by (job) (last_over_time(up{job=~"ticketing.*"}[1d])) unless on (job) up{job=~"ticketing.*"}
+          or on () absent(up{job=~"ticketing.*"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus has no target for {{ or $labels.job `Ticketing` }}"
+          description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingalltargetsmissing
+
+      - alert: TicketingTargetMissing
+        expr: max by (job) (ticketing_raft_voters) - count by (job) (up{job=~"ticketing.*"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node of {{ $labels.job }} is not monitored"
+          description: "For 5 minutes, Prometheus has had no target for {{ $value }} of the voters of {{ $labels.job }}."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingtargetmissing
+
+      - alert: TicketingHistogramBucketsMissing
+        expr: count by (job) (ticketing_build_info unless on (job, instance) ticketing_acquire_wait_seconds_bucket)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Prometheus drops the histogram buckets of {{ $labels.job }}"
+          description: "Without classic buckets, the alerts for long waits, late expiries, lagging followers and slow disks can't fire."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinghistogrambucketsmissing
+
       - alert: TicketingNotReady
         # Without a leader no node is ready. TicketingNoLeader covers that.
         expr: |

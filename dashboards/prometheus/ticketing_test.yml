@@ -134,6 +134,9 @@ tests:
   - name: elections while a voter and another node are missing don't delay the alerts
     interval: 15s
     input_series:
+      - {series: 'up{job="ticketing", instance="a"}', values: 1x120}
+      - {series: 'up{job="ticketing", instance="b"}', values: 1x120}
+      - {series: 'up{job="ticketing", instance="c"}', values: 1x120}
       - {series: 'ticketing_raft_healthy_voters{job="ticketing", instance="a"}', values: 3x8 2x11 0x11 2x30}
       - {series: 'ticketing_raft_healthy_voters{job="ticketing", instance="b"}', values: 0x20 2x10 0x30}
       - {series: 'ticketing_raft_quorum{job="ticketing", instance="a"}', values: 2x60}
@@ -471,6 +474,9 @@ tests:
   - name: trouble of half a minute, which is over when somebody is awake
     interval: 15s
     input_series:
+      - {series: 'up{job="ticketing", instance="a"}', values: 1x120}
+      - {series: 'up{job="ticketing", instance="b"}', values: 1x120}
+      - {series: 'up{job="ticketing", instance="c"}', values: 1x120}
       - {series: 'ticketing_acquires_total{job="ticketing", instance="a", outcome="granted"}', values: 0+100x120}
       - {series: 'ticketing_acquires_total{job="ticketing", instance="a", outcome="busy"}', values: 0x40 5000 9000 10000x78}
       - {series: 'ticketing_admission_rejections_total{job="ticketing", instance="a", resource="waiters", reason="at_limit"}', values: 0x40 5000 9000 10000x78}

@@ -12,6 +12,9 @@ rule_files:
 #         - targets: [127.0.0.1:9093]
 scrape_configs:
   - job_name: ticketing
+    scrape_interval: 5s # so that TicketingStateDiverged fires within 10 seconds
+    params:
+      histograms: [classic] # dashboards and alerts need these buckets, also with native histograms on
     static_configs:
       - targets:
           - 127.0.0.1:5280 # admin.listen of each node; uncomment the next lines for "make cluster"

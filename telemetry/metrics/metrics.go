@@ -3,6 +3,7 @@ package metrics
 import (
 	"log/slog"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -107,13 +108,23 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) {
 
 // Handler returns the handler for scrapes. It supports OpenMetrics, the Prometheus text format,
 // and protobuf, the only format with native histograms.
+//
+// With the parameter histograms=classic, it avoids protobuf. A Prometheus that receives native
+// histograms drops the classic buckets, and the setting that keeps them depends on its version.
 func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(prometheus.GathererFunc(m.gatherWithOldNames), promhttp.HandlerOpts{
+	scrape := promhttp.HandlerFor(prometheus.GathererFunc(m.gatherWithOldNames), promhttp.HandlerOpts{
 		Registry:            m.registry,
 		ErrorLog:            slog.NewLogLogger(m.log.Handler(), slog.LevelError),
 		ErrorHandling:       promhttp.ContinueOnError, // return the other metrics
 		EnableOpenMetrics:   true,
 		MaxRequestsInFlight: scrapesMax,
 		Timeout:             scrapeTimeout,
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("histograms") == "classic" && strings.Contains(r.Header.Get("Accept"), "protobuf") {
+			r = r.Clone(r.Context())
+			r.Header.Set("Accept", "application/openmetrics-text;version=1.0.0")
+		}
+		scrape.ServeHTTP(w, r)
 	})
 }

@@ -1,21 +1,21 @@
 # Data sources for metrics and traces. Change the two addresses if Prometheus or Jaeger run
-# elsewhere. Keep the uids: dashboards and exemplars refer to them.
+# elsewhere. Provisioning fails with two default data sources, or if only one of a name and its
+# uid changes.
 apiVersion: 1
 datasources:
-  - name: Prometheus
-    uid: ticketing-prometheus
+  - name: Ticketing metrics
+    uid: ticketing-metrics
     type: prometheus
     access: proxy
     url: http://127.0.0.1:9090
-    isDefault: true
     jsonData:
-      timeInterval: 15s # scrape_interval in prometheus.yml
+      timeInterval: 15s # at least the scrape_interval in prometheus.yml
       httpMethod: POST
       exemplarTraceIdDestinations:
         - name: trace_id
-          datasourceUid: ticketing-traces
-  - name: Traces
-    uid: ticketing-traces
+          datasourceUid: ticketing-jaeger
+  - name: Ticketing traces
+    uid: ticketing-jaeger
     type: jaeger
     access: proxy
     url: http://127.0.0.1:16686
