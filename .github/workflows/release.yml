@@ -26,7 +26,8 @@ jobs:
           grep -q . build/notes.md
       - uses: actions/setup-go@v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x # go.mod names the oldest patch, which lacks security fixes
+          check-latest: true
           cache: false # a release uses nothing from earlier runs
       - run: make dist
       - run: make test-all
