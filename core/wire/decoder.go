@@ -53,6 +53,9 @@ type framer struct {
 	err  error  // the first error; nothing is decoded after it
 	n    int    // length of the incomplete frame in part
 	part [MaxFrame]byte
+
+	body *body  // the last extended frame; nil while the extension is off
+	long []byte // an incomplete extended frame, which may not fit into part
 }
 
 // feed provides the next input. It is dropped after an error.
@@ -72,6 +75,9 @@ func (f *framer) next(header func(Op) int) ([]byte, bool) {
 	if f.n > 0 {
 		return f.resume(header)
 	}
+	if f.body != nil && (len(f.long) > 0 || len(f.data) > 0 && Op(f.data[0]) == OpExtended) {
+		return f.nextExtended()
+	}
 	frame, used, err := cut(f.data, header)
 	if err != nil {
 		f.fail(err)
@@ -85,6 +91,33 @@ func (f *framer) next(header func(Op) int) ([]byte, bool) {
 	f.data = f.data[used:]
 	return frame, true
 }
+
+// nextExtended returns a frame whose header has its length.
+func (f *framer) nextExtended() ([]byte, bool) {
+	data, before := f.data, len(f.long)
+	if before > 0 {
+		f.long = append(f.long, data[:min(len(data), extendedHeader+MaxBody+1-before)]...)
+		data = f.long
+	}
+	size := MaxBody
+	if len(data) >= extendedHeader {
+		size = int(binary.BigEndian.Uint16(data[1:]))
+	}
+	switch end := extendedHeader + size; {
+	case size > MaxBody:
+		f.fail(LineTooLong)
+	case size < bodyHeader || len(data) > end && data[end] != '\n':
+		f.fail(BadRequest)
+	case len(data) <= end:
+		f.long, f.data = append(f.long[:0], data...), nil
+	default:
+		f.long, f.data = nil, f.data[end+1-before:]
+		return data[:end], true
+	}
+	return nil, false
+}
+
+func (f *framer) partial() bool { return f.n > 0 || len(f.long) > 0 }
 
 // resume continues the incomplete frame in part.
 func (f *framer) resume(header func(Op) int) ([]byte, bool) {
@@ -170,6 +203,9 @@ func (d *RequestDecoder) Next() (Request, bool) {
 		if len(frame) == 0 {
 			continue
 		}
+		if Op(frame[0]) == OpExtended {
+			return d.f.body.request(frame), true
+		}
 		req, err := parseRequest(frame, d.key)
 		if err != nil {
 			d.f.fail(err)
@@ -188,7 +224,10 @@ func (d *RequestDecoder) Err() error { return d.f.err }
 
 // Partial reports whether the decoder has an incomplete frame. If the stream ends now, that
 // is a BadRequest. FrameTimeout applies while it is true.
-func (d *RequestDecoder) Partial() bool { return d.f.n > 0 }
+func (d *RequestDecoder) Partial() bool { return d.f.partial() }
+
+// Extend makes the decoder accept extended frames. A server calls it after Hello.
+func (d *RequestDecoder) Extend() { d.f.body = new(body) }
 
 // parseRequest checks the fields in the order that the protocol defines: lease, key. lastKey is a
 // valid key or empty.
@@ -242,7 +281,7 @@ func (d *ReplyDecoder) Next() (Reply, bool) {
 	if !ok {
 		return Reply{}, false
 	}
-	reply, err := parseReply(frame)
+	reply, err := d.parse(frame)
 	if err != nil {
 		d.f.fail(err)
 		return Reply{}, false
@@ -255,13 +294,19 @@ func (d *ReplyDecoder) Next() (Reply, bool) {
 func (d *ReplyDecoder) Err() error { return d.f.err }
 
 // Partial reports whether the decoder has an incomplete frame.
-func (d *ReplyDecoder) Partial() bool { return d.f.n > 0 }
+func (d *ReplyDecoder) Partial() bool { return d.f.partial() }
 
-func parseReply(frame []byte) (Reply, error) {
+// Extend makes the decoder accept extended frames. A client calls it if it sends Hello.
+func (d *ReplyDecoder) Extend() { d.f.body = new(body) }
+
+func (d *ReplyDecoder) parse(frame []byte) (Reply, error) {
 	if len(frame) == 0 {
 		return Reply{Op: OpEmpty}, nil
 	}
 	r := Reply{Op: Op(frame[0])}
+	if r.Op == OpExtended {
+		return d.f.body.reply(frame)
+	}
 	text := frame[1+replyHeader(r.Op):]
 	switch r.Op {
 	case OpAcquire:

@@ -48,6 +48,9 @@ type Request struct {
 	Owner uint64 // acquire: a number that the reply repeats; cancel: the owner of the acquire
 	Token uint64 // release, renew: token of the grant; a release of token 0 is a probe
 	Key   string // the key; identify: the name
+	// Ext makes this an extended frame. Owner is then its ID, and Wait and Lease are unused. A decoder
+	// reuses the Fields for its next frame.
+	Ext *Fields
 }
 
 // Reply is a frame from a server to a client.
@@ -56,11 +59,16 @@ type Reply struct {
 	Token uint64 // OpAcquire, OpRelease, OpRenew, OpNotCurrent
 	Owner uint64 // OpAcquire, OpTimeout, OpBusy
 	Text  string // the key; OpMoved, OpLeader: the leader's host:port; OpError: the Reason
+	// Ext makes this an extended frame, as in a Request.
+	Ext *Fields
 }
 
 // Append appends the frame with its newline to dst. The request must be valid; Append does
 // not check it.
 func (r Request) Append(dst []byte) []byte {
+	if r.Ext != nil {
+		return (&body{r.Op, r.Owner, r.Token, r.Key, *r.Ext}).append(dst)
+	}
 	dst = append(dst, byte(r.Op))
 	switch r.Op {
 	case OpAcquire:
@@ -81,6 +89,9 @@ func (r Request) Append(dst []byte) []byte {
 // Append appends the frame with its newline to dst. The reply must be valid; Append does
 // not check it.
 func (r Reply) Append(dst []byte) []byte {
+	if r.Ext != nil {
+		return (&body{r.Op, r.Owner, r.Token, r.Text, *r.Ext}).append(dst)
+	}
 	if r.Op == OpEmpty {
 		return append(dst, '\n')
 	}

@@ -31,7 +31,7 @@ const (
 const (
 	// BadToken: a reply grants, releases or renews token 0, which is never granted.
 	BadToken Reason = "bad_token"
-	// BadText: an address or a reason is empty.
+	// BadText: an address or a reason is empty, or a field of an extended reply is invalid.
 	BadText Reason = "bad_text"
 )
 

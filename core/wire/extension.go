@@ -1,0 +1,83 @@
+package wire
+
+import "time"
+
+// Hello is the name with which OpIdentify asks for the extension (docs/PROTOCOL.md, section 6). A
+// server without it takes this for a name, and doesn't answer.
+const Hello = "\x00ticketing extension"
+
+// Ops of the extension.
+const (
+	// OpExtended starts a frame of the extension. Its kind is another op.
+	OpExtended Op = 'X'
+	// OpState tells whether the node serves, and its feature level.
+	OpState Op = 'S'
+	// OpQueued gives a waiting acquire its stamp. The answer follows later.
+	OpQueued Op = 'Q'
+	// OpFailed means that one request had no effect. The session continues.
+	OpFailed Op = 'F'
+)
+
+// Limits of the extension.
+const (
+	// MaxBody is the longest body of an extended frame in bytes.
+	MaxBody = 2048
+	// MaxLongWait is the longest wait of an extended acquire.
+	MaxLongWait = 365 * 24 * time.Hour
+	// MaxCooldown is the longest cooldown and the longest minimum.
+	MaxCooldown = 7 * 24 * time.Hour
+	// MaxMessage is the longest code or message of a reply in bytes.
+	MaxMessage = 256
+	// CrowdedPercent is the share of the connections above which no further one may start to wait with
+	// a claim. The rest is for holders that reconnect.
+	CrowdedPercent = 90
+	// ClaimLevel is the feature level that claims, minimums and cooldowns need.
+	ClaimLevel = 3
+)
+
+// Codes of OpFailed.
+const (
+	// CodeInvalid means that a field is missing, malformed or out of range.
+	CodeInvalid = "invalid"
+	// CodeUnsupported means that the server doesn't know the kind or a critical field.
+	CodeUnsupported = "unsupported"
+	// CodeLevel means that the request needs a higher feature level.
+	CodeLevel = "level"
+	// CodeSuperseded means that the claim was sent with a later attempt, or was cancelled.
+	CodeSuperseded = "superseded"
+)
+
+// CodeCrowded is the code of OpBusy if the waiter would occupy one of the last connections.
+const CodeCrowded = "crowded"
+
+// Claim is the random secret that makes an acquire safe to send again.
+type Claim [16]byte
+
+// String hides the secret.
+func (Claim) String() string { return "(claim)" }
+
+// Stamp is a waiter's place in its queue. Lower ones, compared as bytes, go first.
+type Stamp [16]byte
+
+// Trace is a W3C trace context: trace ID (16), span ID (8) and flags (1).
+type Trace [25]byte
+
+// Fields are what an extended frame has beside its ID, key and token. A zero field is not sent.
+// Durations are rounded up to milliseconds.
+type Fields struct {
+	Lease    time.Duration // acquire, renew
+	Wait     time.Duration // acquire
+	Claim    Claim         // acquire, cancel
+	Attempt  uint64        // acquire with a claim: 1, and higher with each send
+	Stamp    Stamp         // acquire with a claim; OpQueued, OpBusy
+	Minimum  time.Duration // acquire with a claim: the key stays unavailable this long after the grant
+	Cooldown time.Duration // release; OpTimeout: how long the key still cools down
+	Level    uint64        // OpState
+	Serving  bool          // OpState
+	Waited   time.Duration // acquire: since its first attempt
+	Trace    Trace         // acquire, release
+
+	// Code and Message are the reason of OpFailed and OpBusy. In a decoded request, a Code means that
+	// the request is invalid, and must be answered with OpFailed.
+	Code, Message string
+}

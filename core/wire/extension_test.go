@@ -1,0 +1,128 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+)
+
+type extensionVector struct {
+	Name, Side, Hex, Kind, Failed, Error string
+	ID                                   uint64
+	DecodeOnly                           bool `json:"decode_only"`
+	Fields                               struct {
+		Key, Claim, Stamp, Trace, Code, Message string
+		Token, Attempt, Level, Serving          uint64
+		Lease, Wait, Minimum, Cooldown, Waited  time.Duration // in milliseconds
+	}
+}
+
+func extensionVectors(t testing.TB) (list []extensionVector) {
+	data, err := os.ReadFile("testdata/extension.json")
+	if err == nil {
+		err = json.Unmarshal(data, &list)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+func (v *extensionVector) body() body {
+	const ms = time.Millisecond
+	f := v.Fields
+	b := body{Op(v.Kind[0]), v.ID, f.Token, f.Key, Fields{
+		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
+		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message,
+	}}
+	hex.Decode(b.Claim[:], []byte(f.Claim))
+	hex.Decode(b.Stamp[:], []byte(f.Stamp))
+	hex.Decode(b.Trace[:], []byte(f.Trace))
+	return b
+}
+
+// decodeExtended returns the extended frames of a stream that arrives in pieces of the given size.
+func decodeExtended(data []byte, request bool, size int) (list []body, err error) {
+	var requests RequestDecoder
+	var replies ReplyDecoder
+	requests.Extend()
+	replies.Extend()
+	for piece := range slices.Chunk(data, size) {
+		requests.Feed(piece)
+		for r, ok := requests.Next(); ok; r, ok = requests.Next() {
+			if request && r.Ext != nil {
+				list = append(list, body{r.Op, r.Owner, r.Token, r.Key, *r.Ext})
+			}
+		}
+		replies.Feed(piece)
+		for r, ok := replies.Next(); ok; r, ok = replies.Next() {
+			if !request && r.Ext != nil {
+				list = append(list, body{r.Op, r.Owner, r.Token, r.Text, *r.Ext})
+			}
+		}
+	}
+	if request {
+		return list, requests.Err()
+	}
+	return list, replies.Err()
+}
+
+func TestExtensionVectors(t *testing.T) {
+	for _, v := range extensionVectors(t) {
+		frame, _ := hex.DecodeString(v.Hex)
+		between := Request{Op: OpRelease, Token: 1, Key: "X"}.Append(nil)
+		for _, size := range []int{1, 2, 7, ReadBuffer} {
+			got, err := decodeExtended(slices.Concat(frame, between, frame), v.Side == "request", size)
+			switch {
+			case v.Error != "":
+				if fmt.Sprint(err) != v.Error || len(got) > 0 {
+					t.Errorf("%s: got %v, %v, want %s", v.Name, got, err, v.Error)
+				}
+			case err != nil || len(got) != 2 || got[0] != got[1]:
+				t.Errorf("%s: got %v, %v, want the frame twice", v.Name, got, err)
+			case v.Failed != "":
+				if got[0].Code != v.Failed || got[0].id != v.ID {
+					t.Errorf("%s: got %+v, want %s", v.Name, got[0], v.Failed)
+				}
+			case got[0] != v.body() || !v.DecodeOnly && !bytes.Equal(got[0].append(nil), frame):
+				t.Errorf("%s: got %+v, encoded as %x", v.Name, got[0], got[0].append(nil))
+			}
+		}
+	}
+}
+
+func TestExtendedFrameNeedsTheHello(t *testing.T) {
+	var d RequestDecoder
+	d.Feed(Request{Op: OpAcquire, Key: "k", Ext: &Fields{Lease: time.Second}}.Append(nil))
+	if _, ok := d.Next(); ok || d.Err() != BadOp || !ValidName(Hello) {
+		t.Errorf("got %v, want %v", d.Err(), BadOp)
+	}
+}
+
+// The result doesn't depend on how the input is split, survives encoding, and has no lease above the limit.
+func FuzzExtension(f *testing.F) {
+	for _, v := range extensionVectors(f) {
+		frame, _ := hex.DecodeString(v.Hex)
+		f.Add(frame, v.Side == "request", uint8(2))
+	}
+	f.Fuzz(func(t *testing.T, data []byte, request bool, size uint8) {
+		whole, err := decodeExtended(data, request, len(data)+1)
+		if split, splitErr := decodeExtended(data, request, int(size)+1); err != splitErr || !slices.Equal(whole, split) {
+			t.Fatalf("whole: %v, %v; split: %v, %v", whole, err, split, splitErr)
+		}
+		for _, b := range whole {
+			if request && b.Code != "" {
+				continue
+			}
+			again, err := decodeExtended(b.append(nil), request, ReadBuffer)
+			if !slices.Equal(again, []body{b}) || b.Lease < 0 || b.Lease > MaxLease*time.Second {
+				t.Errorf("%+v: decoded again as %+v, %v", b, again, err)
+			}
+		}
+	})
+}

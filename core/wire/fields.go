@@ -1,0 +1,200 @@
+package wire
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	extendedHeader = 1 + 2 // OpExtended, length of the body
+	bodyHeader     = 1 + 8 // kind, ID
+	fieldHeader    = 1 + 2 // tag, length of the value
+	// firstAdvisory is the first tag that a server may ignore. The ones below affect granting.
+	firstAdvisory = 128
+)
+
+// body is the content of an extended frame.
+type body struct {
+	op        Op
+	id, token uint64
+	key       string
+	Fields
+}
+
+// field describes one tag.
+type field struct {
+	tag      byte
+	name     string
+	requests string // the kinds of requests that may have it
+	limit    uint64 // the highest number, the longest duration, or the longest text
+}
+
+// fields is sorted by tag.
+var fields = [...]field{
+	{1, "key", "ARKC", MaxKey},
+	{2, "token", "RK", math.MaxUint64},
+	{3, "lease", "AK", uint64(MaxLease * time.Second)},
+	{4, "wait", "A", uint64(MaxLongWait)},
+	{5, "claim", "AC", 0},
+	{6, "attempt", "A", math.MaxUint32},
+	{7, "stamp", "A", 0},
+	{8, "minimum", "A", uint64(MaxCooldown)},
+	{9, "cooldown", "R", uint64(MaxCooldown)},
+	{128, "waited", "A", uint64(MaxLongWait)},
+	{129, "trace", "AR", 0},
+	{130, "level", "", math.MaxUint32},
+	{131, "serving", "", 1},
+	{132, "code", "", MaxMessage},
+	{133, "message", "", MaxMessage},
+}
+
+// values returns pointers to the values, in the order of fields.
+func (b *body) values() [len(fields)]any {
+	return [...]any{
+		&b.key, &b.token, &b.Lease, &b.Wait, (*[16]byte)(&b.Claim), &b.Attempt, (*[16]byte)(&b.Stamp), &b.Minimum, &b.Cooldown,
+		&b.Waited, &b.Trace, &b.Level, &b.Serving, &b.Code, &b.Message,
+	}
+}
+
+// append appends the whole frame.
+func (b *body) append(dst []byte) []byte {
+	start := len(dst)
+	dst = binary.BigEndian.AppendUint64(append(dst, byte(OpExtended), 0, 0, byte(b.op)), b.id)
+	for i, value := range b.values() {
+		var number uint64
+		switch tag := fields[i].tag; v := value.(type) {
+		case *string:
+			dst = appendField(dst, tag, *v, *v != "")
+		case *[16]byte:
+			dst = appendField(dst, tag, v[:], *v != [16]byte{})
+		case *Trace:
+			dst = appendField(dst, tag, v[:], *v != Trace{})
+		case *uint64:
+			number = *v
+		case *time.Duration:
+			number = uint64((*v + time.Millisecond - 1) / time.Millisecond)
+		case *bool:
+			if *v {
+				number = 1
+			}
+		}
+		if number != 0 {
+			dst = binary.BigEndian.AppendUint64(append(dst, fields[i].tag, 0, 8), number)
+		}
+	}
+	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
+	return append(dst, '\n')
+}
+
+func appendField[T string | []byte](dst []byte, tag byte, value T, present bool) []byte {
+	if !present {
+		return dst
+	}
+	return append(binary.BigEndian.AppendUint16(append(dst, tag), uint16(len(value))), value...)
+}
+
+// parse decodes a frame without its newline. If a field is wrong, it returns the code and the message
+// for OpFailed.
+func (b *body) parse(frame []byte, request bool) (code, message string) {
+	data := frame[extendedHeader:]
+	*b = body{op: Op(data[0]), id: binary.BigEndian.Uint64(data[1:])}
+	if request && strings.IndexByte(fields[0].requests, byte(b.op)) < 0 {
+		return CodeUnsupported, fmt.Sprintf("unknown kind of request 0x%02x: upgrade the server", byte(b.op))
+	}
+	values, i, last := b.values(), 0, byte(0)
+	for data = data[bodyHeader:]; len(data) > 0; {
+		if len(data) < fieldHeader || len(data) < fieldHeader+int(binary.BigEndian.Uint16(data[1:])) || data[0] <= last {
+			return CodeInvalid, "fields must be complete, and their tags must rise"
+		}
+		tag, value := data[0], data[fieldHeader:][:binary.BigEndian.Uint16(data[1:])]
+		data, last = data[fieldHeader+len(value):], tag
+		for i < len(fields)-1 && fields[i].tag < tag {
+			i++
+		}
+		switch f := &fields[i]; {
+		case f.tag == tag && (!request || strings.IndexByte(f.requests, byte(b.op)) >= 0):
+			if !f.decode(value, values[i]) {
+				return CodeInvalid, "invalid " + f.name + ": wrong length, or out of range"
+			}
+		case request && tag < firstAdvisory:
+			return CodeUnsupported, fmt.Sprintf("unknown field %d in this kind of request: upgrade the server", tag)
+		}
+	}
+	return "", ""
+}
+
+// decode stores a value, and reports whether it is valid.
+func (f *field) decode(value []byte, into any) bool {
+	switch v := into.(type) {
+	case *string:
+		*v = string(value)
+		return uint64(len(value)) <= f.limit && utf8.Valid(value)
+	case *[16]byte:
+		return copy(v[:], value) == len(v) && len(value) == len(v)
+	case *Trace:
+		return copy(v[:], value) == len(v) && len(value) == len(v)
+	}
+	if len(value) != 8 {
+		return false
+	}
+	n := binary.BigEndian.Uint64(value)
+	switch v := into.(type) {
+	case *uint64:
+		*v = n
+	case *bool:
+		*v = n == 1
+	case *time.Duration:
+		*v = time.Duration(n) * time.Millisecond
+		return n <= f.limit/uint64(time.Millisecond)
+	}
+	return n <= f.limit
+}
+
+// missing returns what a request lacks, or "".
+func (b *body) missing() string {
+	claimed := b.Claim != Claim{}
+	switch {
+	case !ValidKey(b.key):
+		return "a key of 1 to 128 bytes without spaces or newlines"
+	case b.Lease == 0 && (b.op == OpAcquire || b.op == OpRenew):
+		return "a lease"
+	case b.token == 0 && (b.op == OpRelease || b.op == OpRenew):
+		return "a token"
+	case !claimed && (b.op == OpCancel || b.Attempt != 0 || b.Stamp != Stamp{} || b.Minimum != 0):
+		return "a claim"
+	case claimed && b.op == OpAcquire && b.Attempt == 0:
+		return "an attempt"
+	}
+	return ""
+}
+
+// request decodes an extended request. An invalid one has only its ID, a code and a message.
+func (b *body) request(frame []byte) Request {
+	code, message := b.parse(frame, true)
+	if missing := b.missing(); code == "" && missing != "" {
+		code, message = CodeInvalid, "the request needs "+missing
+	}
+	if code != "" {
+		*b = body{id: b.id, Fields: Fields{Code: code, Message: message}}
+	}
+	return Request{Op: b.op, Owner: b.id, Token: b.token, Key: b.key, Ext: &b.Fields}
+}
+
+// reply decodes an extended reply.
+func (b *body) reply(frame []byte) (Reply, error) {
+	switch code, _ := b.parse(frame, false); {
+	case code != "":
+		return Reply{}, BadText
+	case strings.IndexByte("ATBRKNQFS", byte(b.op)) < 0:
+		return Reply{}, BadOp
+	case b.op != OpState && b.op != OpFailed && !ValidKey(b.key):
+		return Reply{}, BadKey
+	case b.token == 0 && (b.op == OpAcquire || b.op == OpRelease || b.op == OpRenew):
+		return Reply{}, BadToken
+	}
+	return Reply{Op: b.op, Owner: b.id, Token: b.token, Text: b.key, Ext: &b.Fields}, nil
+}
