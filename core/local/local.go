@@ -24,7 +24,8 @@ type Proposer struct {
 // was set back (docs/PROTOCOL.md, section 3).
 func New(first uint64) *Proposer {
 	p := &Proposer{machine: lock.New()}
-	p.machine.Apply(&lock.Entry{First: max(first, 1)}, &p.outcome) // token 0 is never granted
+	level := []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}
+	p.machine.Apply(&lock.Entry{First: max(first, 1), Commands: level}, &p.outcome) // token 0 is never granted
 	return p
 }
 
@@ -57,3 +58,6 @@ func (p *Proposer) Oldest(limit int) []string { return p.machine.Oldest(limit) }
 
 // NextDeadline returns the elapsed time at which the next lease expires.
 func (p *Proposer) NextDeadline() (time.Duration, bool) { return p.machine.NextDeadline() }
+
+// Summary implements service.Summarizer.
+func (p *Proposer) Summary() lock.Summary { return p.machine.Summary() }

@@ -15,6 +15,7 @@ type clock struct {
 	epoch    uint64        // the latest; 0 before the first
 	elapsed  time.Duration // at the latest entry of that epoch
 	graceEnd time.Duration // end of the grace period; 0 if there is none
+	doubtEnd time.Duration // grants that expire by then can't be renewed; see Machine.doubt
 }
 
 // begin starts an epoch. Its first entry does not advance the time.

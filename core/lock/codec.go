@@ -58,6 +58,21 @@ func appendLease(dst []byte, d time.Duration) []byte {
 	return appendTime(dst, d)
 }
 
+// appendWall appends a Unix time. A wall clock can show anything, so it is clamped.
+func appendWall(dst []byte, d time.Duration) []byte { return appendTime(dst, min(max(d, 0), maxTime)) }
+
+func appendClaim(dst []byte, c Claim, attempt uint32) []byte {
+	return appendUint32(append(dst, c[:]...), attempt)
+}
+
+func appendTerms(dst []byte, t *terms) []byte {
+	if dst = appendBool(dst, t != nil); t == nil {
+		return dst
+	}
+	dst = append(appendClaim(dst, t.claim, t.attempt), byte(t.phase))
+	return appendTime(appendTime(dst, t.minimum), t.wallEnd)
+}
+
 func appendBool(dst []byte, b bool) []byte {
 	if b {
 		return append(dst, 1)
@@ -162,6 +177,22 @@ func (d *decoder) holder() Holder {
 		return Holder{}
 	}
 	return Holder{Name: both[:name], Addr: both[name:]}
+}
+
+func (d *decoder) claim() (c Claim) {
+	copy(c[:], d.take(len(c)))
+	return c
+}
+
+func (d *decoder) terms() *terms {
+	if !d.bool() {
+		return nil
+	}
+	t := &terms{d.claim(), d.uint32(), phase(d.byte()), d.time(maxTime + maxLease), d.time(maxTime + maxLease)}
+	if t.phase > afterExpiry || t.phase != holding && t.minimum != 0 {
+		d.fail()
+	}
+	return t
 }
 
 func (d *decoder) text() string { return string(d.take(int(d.uint16()))) }

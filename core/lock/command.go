@@ -50,8 +50,17 @@ const (
 	KindStage Kind = 7
 	// KindRestore adopts the staged backup if nothing was ever granted, and then acts like KindRecover.
 	KindRestore Kind = 8
+	// KindClaim is KindGrant with a claim, and optionally a minimum.
+	KindClaim Kind = 9
+	// KindRevoke ends the grant or the cooldown that has the token or the claim, and voids its minimum.
+	// With an attempt, it does so only if no later one has received the grant.
+	KindRevoke Kind = 10
+	// KindCool is KindRelease with a cooldown.
+	KindCool Kind = 11
+	// KindOverdue ends the cooldowns whose wall-clock end has passed.
+	KindOverdue Kind = 12
 
-	lastKind = KindRestore
+	lastKind = KindOverdue
 )
 
 // Command is one operation of an entry.
@@ -64,6 +73,11 @@ type Command struct {
 	Holder Holder        // KindGrant
 	Member *Member       // KindMember
 	Level  uint32        // KindLevel
+
+	Attempt  uint32        // KindClaim, KindRevoke
+	Claim    Claim         // KindClaim, KindRevoke
+	Cooldown time.Duration // KindCool; KindClaim: the minimum
+	Wall     time.Duration // KindClaim, KindCool, KindOverdue: the leader's Unix time
 
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
@@ -109,7 +123,7 @@ const (
 	// NotCurrent: the key has no current grant with this token.
 	NotCurrent
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
-	// Releases and renewals still work.
+	// Releases still work.
 	InGracePeriod
 	// Done: the command for a member, the level, a restore or a recovery was applied.
 	Done
@@ -117,18 +131,26 @@ const (
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
 	// granted before the restore.
 	Refused
+	// Reclaimed: the claim already had the grant. It was renewed, and belongs to this attempt now.
+	Reclaimed
+	// Superseded: the same or a later attempt of the claim has the grant. Nothing has changed.
+	Superseded
+	// Cooling: an earlier release of this token has started the cooldown. Nothing has changed.
+	Cooling
+	// CooldownEnded: KindRevoke has ended a cooldown.
+	CooldownEnded
 )
 
 // Result is the outcome of one command with its details.
 type Result struct {
 	Status Status
-	Token  uint64 // Granted
+	Token  uint64 // Granted, Reclaimed, and what KindRevoke has ended
 
 	// The grant that was released or renewed.
 	Owner    uint64
 	Holder   Holder
 	Held     time.Duration // since the grant
-	Left     time.Duration // Renewed: until the deadline
+	Left     time.Duration // Renewed, Reclaimed: until the deadline; Released: the cooldown
 	Renewals uint64        // how often the grant was renewed
 }
 
@@ -145,9 +167,11 @@ type Outcome struct {
 	Results []Result
 	// Ended has the expired grants that this entry removed from the table.
 	Ended []Grant
+	// Cooled has the keys whose cooldown has passed with this entry.
+	Cooled []string
 }
 
-// Grant is a lock that a client holds.
+// Grant is a lock that a client holds, or the last grant of a key that is cooling down.
 type Grant struct {
 	Key      string
 	Token    uint64
@@ -157,4 +181,8 @@ type Grant struct {
 	Deadline time.Duration // machine time at which the lease expires
 	Lease    time.Duration // as requested last, by the acquire or a renewal
 	Renewals uint64        // how often the grant was renewed
+
+	Claim   Claim
+	Cooling bool          // nobody holds the key, and Deadline is the end of the cooldown
+	WallEnd time.Duration // Unix time at which its minimum or cooldown ends; 0 without one
 }

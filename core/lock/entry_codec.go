@@ -23,6 +23,13 @@ import (
 //	recover  grace (8), jump (8), skipped (8)
 //	stage    length (4), part
 //	restore  as recover
+//
+// Format 3 adds:
+//
+//	claim    as grant, then claim (16), attempt (4), minimum (8), wall (8)
+//	revoke   key, token (8), claim (16), attempt (4)
+//	cool     key, token (8), cooldown (8), wall (8)
+//	overdue  wall (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -51,11 +58,20 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 func appendCommand(dst []byte, c *Command) []byte {
 	dst = append(dst, byte(c.Kind))
 	switch c.Kind {
-	case KindGrant:
+	case KindGrant, KindClaim:
 		dst = appendKey(dst, c.Key)
 		dst = appendUint64(dst, c.Owner)
 		dst = appendLease(dst, c.Lease)
-		return appendHolder(dst, &c.Holder)
+		if dst = appendHolder(dst, &c.Holder); c.Kind == KindGrant {
+			return dst
+		}
+		return appendWall(appendLease(appendClaim(dst, c.Claim, c.Attempt), c.Cooldown), c.Wall)
+	case KindRevoke:
+		return appendClaim(appendUint64(appendKey(dst, c.Key), c.Token), c.Claim, c.Attempt)
+	case KindCool:
+		return appendWall(appendLease(appendUint64(appendKey(dst, c.Key), c.Token), c.Cooldown), c.Wall)
+	case KindOverdue:
+		return appendWall(dst, c.Wall)
 	case KindRelease:
 		return appendUint64(appendKey(dst, c.Key), c.Token)
 	case KindRenew:
@@ -108,8 +124,17 @@ func DecodeEntry(src []byte, e *Entry) error {
 func (d *decoder) command(c *Command) error {
 	*c = Command{Kind: Kind(d.byte())}
 	switch c.Kind {
-	case KindGrant:
+	case KindGrant, KindClaim:
 		c.Key, c.Owner, c.Lease, c.Holder = d.key(), d.uint64(), d.time(maxLease), d.holder()
+		if c.Kind == KindClaim {
+			c.Claim, c.Attempt, c.Cooldown, c.Wall = d.claim(), d.uint32(), d.time(maxLease), d.time(maxTime)
+		}
+	case KindRevoke:
+		c.Key, c.Token, c.Claim, c.Attempt = d.key(), d.uint64(), d.claim(), d.uint32()
+	case KindCool:
+		c.Key, c.Token, c.Cooldown, c.Wall = d.key(), d.uint64(), d.time(maxLease), d.time(maxTime)
+	case KindOverdue:
+		c.Wall = d.time(maxTime)
 	case KindRelease:
 		c.Key, c.Token = d.key(), d.uint64()
 	case KindRenew:

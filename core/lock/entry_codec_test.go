@@ -212,6 +212,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Add(AppendEntry(nil, &Entry{}))
 	f.Add([]byte{2, 0})
 	f.Add(AppendEntry(nil, &recoveryEntry))
+	f.Add(AppendEntry(nil, &claimEntry))
 	var e Entry
 	f.Fuzz(func(t *testing.T, src []byte) {
 		err := DecodeEntry(src, &e)

@@ -14,7 +14,9 @@ func (h *hasher) of(g *grant) uint64 {
 	if !h.on {
 		return 0
 	}
-	h.buf = appendGrant(h.buf[:0], g)
+	if h.buf = appendGrant(h.buf[:0], g); g.terms != nil {
+		h.buf = appendTerms(h.buf, g.terms)
+	}
 	return xxhash.Sum64(h.buf)
 }
 

@@ -53,7 +53,7 @@ func (m *Machine) checkAges() error {
 			return fmt.Errorf("the grant of %q is listed before that of %q", before.key, g.key)
 		}
 	}
-	if n != len(m.grants) || m.ages.newest != before {
+	if n+m.cooldowns.ends.Len() != len(m.grants) || m.ages.newest != before {
 		return fmt.Errorf("%d grants in the list by age, %d in the table", n, len(m.grants))
 	}
 	return nil

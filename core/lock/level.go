@@ -3,18 +3,21 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 2
+const Level = 3
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
 	firstLevel = 1
 	// RecoveryLevel adds KindRecover, KindStage and KindRestore. Each of them raises the level to it.
 	RecoveryLevel = 2
+	// ClaimLevel adds KindClaim, KindRevoke, KindCool and KindOverdue.
+	ClaimLevel = 3
 )
 
 // features says for operators what each level adds.
 var features = [Level + 1]string{
 	RecoveryLevel: "restore and recovery through the log",
+	ClaimLevel:    "waiters that keep their place, and exact cooldowns",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -28,7 +31,10 @@ func Features(from, to uint32) []string {
 
 // Level returns the feature level that a command of this kind needs.
 func (k Kind) Level() uint32 {
-	if k >= KindRecover {
+	switch {
+	case k >= KindClaim:
+		return ClaimLevel
+	case k >= KindRecover:
 		return RecoveryLevel
 	}
 	return firstLevel

@@ -18,15 +18,17 @@ const MaxToken = math.MaxUint64
 // Machine is the replicated state: the current grants, the token counter, the members and
 // the feature level. It is not safe for concurrent use.
 type Machine struct {
-	clock   clock
-	tokens  tokens
-	level   uint32
-	members members
-	grants  map[string]*grant
-	leases  due.Queue[*grant]
-	ages    ages
-	hasher  hasher
-	staged  []byte // the parts of a backup so far
+	clock     clock
+	tokens    tokens
+	level     uint32
+	members   members
+	grants    map[string]*grant
+	leases    due.Queue[*grant]
+	ages      ages
+	hasher    hasher
+	cooldowns cooldowns
+	overdue   time.Duration // set by KindOverdue for the rest of its entry
+	staged    []byte        // the parts of a backup so far
 }
 
 // grant is a row of the lock table. Snapshots share it with the machine, so it never
@@ -39,6 +41,7 @@ type grant struct {
 	since    time.Duration // time of the grant
 	lease    time.Duration // as requested last
 	renewals uint64
+	terms    *terms // may be nil
 
 	older, newer *grant // links of Machine.ages
 }
@@ -53,7 +56,7 @@ func New() *Machine {
 // Apply applies an entry and stores the results in out, whose slices it reuses. Leases that
 // have expired at the entry's time end before the commands run.
 func (m *Machine) Apply(e *Entry, out *Outcome) {
-	out.Results, out.Ended = out.Results[:0], out.Ended[:0]
+	out.Results, out.Ended, out.Cooled = out.Results[:0], out.Ended[:0], out.Cooled[:0]
 	if e.First != 0 {
 		m.tokens.seed(e.First)
 		m.clock.begin(e.Elapsed)
@@ -65,6 +68,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
 	}
+	m.overdue = 0
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)
 		m.staged, out.Now = nil, m.clock.now
@@ -83,29 +87,52 @@ func (m *Machine) sweep(out *Outcome) {
 		if m.grants[g.key] != g {
 			panic("lock: the heap contains a grant that is not in the table")
 		}
-		m.remove(g)
-		out.Ended = append(out.Ended, g.export())
+		m.expire(g, out)
 	}
 }
 
+// expire ends a lease or a cooldown whose time is over.
+func (m *Machine) expire(g *grant, out *Outcome) {
+	if g.cooling() {
+		out.Cooled = append(out.Cooled, g.key)
+	} else {
+		out.Ended = append(out.Ended, g.export())
+	}
+	m.end(g, afterExpiry, 0, 0)
+}
+
+// row returns the key's current grant or cooldown, or nil. It first ends what has expired.
+func (m *Machine) row(key string, out *Outcome) *grant {
+	g := m.grants[key]
+	for g != nil && m.expired(g) {
+		m.expire(g, out)
+		g = m.grants[key]
+	}
+	return g
+}
+
 func (m *Machine) apply(c *Command, out *Outcome) Result {
+	m.level = max(m.level, c.Kind.Level())
 	switch c.Kind {
-	case KindGrant:
+	case KindGrant, KindClaim:
 		return m.grant(c, out)
-	case KindRelease:
+	case KindRelease, KindCool:
 		return m.release(c)
 	case KindRenew:
 		return m.renew(c)
+	case KindRevoke:
+		return m.revoke(c, out)
+	case KindOverdue:
+		m.endOverdue(c.Wall, out)
+		return Result{Status: Done}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:
 		m.level = max(m.level, c.Level)
 		return Result{Status: Done}
-	}
-	m.level = max(m.level, RecoveryLevel)
-	switch c.Kind {
 	case KindRecover:
 		m.recover(c.Recovery)
+		m.doubt(c.Recovery)
 		return Result{Status: Done}
 	case KindStage:
 		return Result{Status: m.stage(c.Part)}
@@ -119,18 +146,22 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	if m.clock.graceEnd != 0 {
 		return Result{Status: InGracePeriod}
 	}
-	if g := m.grants[c.Key]; g != nil {
-		if !m.expired(g) {
-			return Result{Status: Held}
-		}
+	switch g := m.row(c.Key, out); {
+	case g == nil:
+	case !g.claimedBy(c.Claim):
+		return Result{Status: Held}
+	case c.Attempt <= g.terms.attempt:
+		return Result{Status: Superseded}
+	case !g.cooling():
+		return m.reclaim(g, c)
+	default: // the grant has expired without arriving, so its minimum is void
 		m.remove(g)
-		out.Ended = append(out.Ended, g.export())
 	}
 	token, ok := m.tokens.take()
 	if !ok {
 		return Result{Status: Exhausted}
 	}
-	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease}
+	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease, terms: m.termsOf(c)}
 	m.add(g, m.clock.now+c.Lease, token)
 	return Result{Status: Granted, Token: token}
 }
@@ -138,35 +169,50 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 func (m *Machine) release(c *Command) Result {
 	g := m.current(c.Key, c.Token)
 	if g == nil {
+		if g = m.grants[c.Key]; c.Kind == KindCool && g != nil && g.token() == c.Token && g.allTerms().phase == afterRelease {
+			return Result{Status: Cooling}
+		}
 		return Result{Status: NotCurrent}
 	}
-	m.remove(g)
-	return m.result(g, Released)
+	r := m.result(g, Released)
+	r.Left = m.end(g, afterRelease, c.Cooldown, c.Wall)
+	return r
 }
 
 func (m *Machine) renew(c *Command) Result {
 	old := m.current(c.Key, c.Token)
-	if old == nil {
+	if old == nil || old.DueAt() <= m.clock.doubtEnd {
 		return Result{Status: NotCurrent}
 	}
-	g := &grant{
-		key: old.key, owner: old.owner, holder: old.holder, since: old.since, lease: c.Lease, renewals: old.renewals + 1,
-	}
-	m.grants[g.key] = g
-	m.ages.replace(old, g)
-	m.hasher.remove(old)
-	m.leases.Remove(old)
-	m.leases.Add(g, max(old.DueAt(), m.clock.now+c.Lease), old.token())
-	m.hasher.add(g)
+	return m.extend(old, old.with(old.terms), c.Lease)
+}
+
+// extend replaces a grant by its copy g, with a new lease.
+func (m *Machine) extend(old, g *grant, lease time.Duration) Result {
+	g.lease = lease
+	g.renewals++
+	m.replace(old, g, max(old.DueAt(), m.clock.now+lease))
 	r := m.result(g, Renewed)
 	r.Left = g.DueAt() - m.clock.now
 	return r
 }
 
+// replace puts a row in the place of one with the same key, token and phase.
+func (m *Machine) replace(old, g *grant, deadline time.Duration) {
+	m.grants[g.key] = g
+	if !g.cooling() {
+		m.ages.replace(old, g)
+	}
+	m.hasher.remove(old)
+	m.leases.Remove(old)
+	m.leases.Add(g, deadline, old.token())
+	m.hasher.add(g)
+}
+
 // current returns the grant of the key if it has this token and has not expired, or nil.
 func (m *Machine) current(key string, token uint64) *grant {
 	g := m.grants[key]
-	if g == nil || g.token() != token || m.expired(g) {
+	if g == nil || g.token() != token || g.cooling() || m.expired(g) {
 		return nil
 	}
 	return g
@@ -177,28 +223,40 @@ func (m *Machine) result(g *grant, s Status) Result {
 	return Result{Status: s, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals}
 }
 
-// add adds a grant to the table. Its token must be higher than all others there.
+// add adds a row to the table. The token of a grant must be higher than those of all other grants.
 func (m *Machine) add(g *grant, deadline time.Duration, token uint64) {
 	m.grants[g.key] = g
-	m.ages.add(g)
 	m.leases.Add(g, deadline, token)
 	m.hasher.add(g)
+	if g.cooling() {
+		m.cooldowns.add(g)
+	} else {
+		m.ages.add(g)
+	}
 }
 
 func (m *Machine) remove(g *grant) {
 	m.hasher.remove(g)
 	m.leases.Remove(g)
-	m.ages.remove(g)
 	delete(m.grants, g.key)
+	if g.cooling() {
+		m.cooldowns.remove(g)
+	} else {
+		m.ages.remove(g)
+	}
 }
 
-// expired reports whether the lease is over. The grant is not current then, even if it is
-// still in the table.
-func (m *Machine) expired(g *grant) bool { return g.DueAt() <= m.clock.now }
+// expired reports whether the lease or the cooldown is over. The row is not current then, even if it
+// is still in the table.
+func (m *Machine) expired(g *grant) bool {
+	return g.DueAt() <= m.clock.now || g.cooling() && g.terms.wallEnd <= m.overdue
+}
 
 func (g *grant) export() Grant {
+	t := g.allTerms()
 	return Grant{
 		Key: g.key, Token: g.token(), Owner: g.owner, Holder: g.holder,
 		Since: g.since, Deadline: g.DueAt(), Lease: g.lease, Renewals: g.renewals,
+		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd,
 	}
 }

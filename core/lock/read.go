@@ -44,9 +44,6 @@ func read(from io.Reader) (*Machine, error) {
 	if err := r.end(); err != nil {
 		return nil, err
 	}
-	if m.level > Level {
-		return nil, fmt.Errorf("unknown feature level %d: %w", m.level, ErrTooNew)
-	}
 	return m, nil
 }
 
@@ -97,7 +94,7 @@ func (r *snapshotReader) head() (h head, err error) {
 			return
 		}
 		h.version = d.byte()
-		if h.version > snapshotVersion {
+		if h.version > Level {
 			return // the format of the rest is unknown
 		}
 		h.level = d.uint32()
@@ -105,13 +102,16 @@ func (r *snapshotReader) head() (h head, err error) {
 		h.clock.elapsed = d.time(math.MaxInt64)
 		h.clock.now = d.time(maxTime)
 		h.clock.graceEnd = d.time(maxTime + maxLease)
+		if h.level >= RecoveryLevel {
+			h.clock.doubtEnd = d.time(maxTime + maxLease)
+		}
 		h.tokens = tokens{seeded: d.bool(), granted: d.bool(), reseed: d.bool(), skipped: d.uint64(), last: d.uint64()}
 		h.members, h.removed, h.grants = int(d.uint16()), int(d.uint16()), int(d.uint32())
-		if h.version == 0 || !h.valid() {
+		if uint32(h.version) != h.level || !h.valid() {
 			d.fail()
 		}
 	})
-	if err == nil && h.version > snapshotVersion {
+	if err == nil && h.version > Level {
 		err = fmt.Errorf("unknown format %d: %w", h.version, ErrTooNew)
 	}
 	return h, err
@@ -150,6 +150,7 @@ func (r *snapshotReader) members(m *Machine, current, removed int) error {
 }
 
 func (r *snapshotReader) grants(m *Machine, count int) error {
+	var last uint64 // token
 	for range count {
 		err := r.record("grant", func(d *decoder) {
 			g := grant{key: d.key()}
@@ -157,11 +158,15 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 			g.owner, g.holder, g.since = d.uint64(), d.holder(), d.time(m.clock.now)
 			deadline := d.time(maxTime + maxLease)
 			g.lease, g.renewals = d.time(maxLease), d.uint64()
-			if d.bad || !m.validGrant(&g, deadline, token) {
+			if m.level >= ClaimLevel {
+				g.terms = d.terms()
+			}
+			if d.bad || token <= last || !m.validGrant(&g, deadline, token) {
 				d.fail()
 				return
 			}
 			m.add(&g, deadline, token)
+			last = token
 		})
 		if err != nil {
 			return err
@@ -179,6 +184,9 @@ func (m *Machine) validGrant(g *grant, deadline time.Duration, token uint64) boo
 	}
 	if last := m.ages.newest; last != nil && (token <= last.token() || g.since < last.since) {
 		return false
+	}
+	if g.cooling() {
+		return deadline <= m.clock.now+maxLease
 	}
 	if g.renewals == 0 {
 		return deadline == g.since+g.lease

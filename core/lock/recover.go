@@ -15,6 +15,10 @@ const TokenJump = 1 << 46
 // backup from before them still restores to higher ones.
 const TailJump = 1 << 24
 
+// tailTime is how much time the end of the log can cover. A leader commits the time every second, and
+// gives up after a commit of 5 s.
+const tailTime = 6 * time.Second
+
 const (
 	// MaxPart is the largest part of a backup in bytes. Raft sends up to 64 entries in a request,
 	// which must arrive in time on a slow link too.
@@ -48,6 +52,7 @@ type Recovery struct {
 func (m *Machine) Recover(grace time.Duration) { m.recover(&Recovery{Grace: grace, Jump: TokenJump}) }
 
 func (m *Machine) recover(r *Recovery) {
+	m.eraseClaims()
 	lost := r.Skipped - min(r.Skipped, m.tokens.skipped)
 	m.tokens.skip(addTokens(lost, r.Jump))
 	if r.Grace <= 0 {
@@ -57,11 +62,21 @@ func (m *Machine) recover(r *Recovery) {
 	m.clock.graceEnd = max(m.clock.graceEnd, m.clock.now+min(r.Grace, maxLease))
 }
 
+// doubt ends the renewals of grants that may have expired in the lost part of the log. Another client
+// may hold their keys, and a late renewal must not make a second holder.
+func (m *Machine) doubt(r *Recovery) {
+	end := m.clock.graceEnd
+	if r.Jump < TokenJump {
+		end = min(end, max(m.clock.doubtEnd, m.clock.now+tailTime))
+	}
+	m.clock.doubtEnd = end
+}
+
 // Adopt restores a backup into m, the state of a cluster. The grants and the time come from
 // the backup, and the grants of m are lost. The token counter continues above both.
 // Members, level and epoch stay those of m, so the next entry of the epoch advances the
 // time as usual. The longer of the two remaining grace periods applies. The backup must not
-// be used afterwards.
+// be used afterwards, and m needs the level of the features that it uses.
 func (m *Machine) Adopt(backup *Machine) {
 	grace := max(m.clock.graceEnd-m.clock.now, backup.clock.graceEnd-backup.clock.now)
 	m.clock.now, m.clock.graceEnd = backup.clock.now, 0
@@ -70,6 +85,7 @@ func (m *Machine) Adopt(backup *Machine) {
 	}
 	m.tokens.adopt(&backup.tokens)
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
+	m.cooldowns = backup.cooldowns
 }
 
 func (m *Machine) stage(part string) Status {
@@ -90,5 +106,6 @@ func (m *Machine) restore(r *Recovery) Status {
 	}
 	m.Adopt(backup)
 	m.recover(r)
+	m.doubt(r)
 	return Done
 }

@@ -11,7 +11,7 @@ import (
 	"slices"
 )
 
-// A snapshot starts with snapshotMagic and snapshotVersion. Then follow:
+// A snapshot starts with snapshotMagic and its format (1), which equals its level. Then follow:
 //
 //	level (4), epoch (8), elapsed (8), time (8), end of the grace period (8)
 //	tokens: seeded (1), granted (1), reseed (1), skipped (8), last (8)
@@ -21,11 +21,11 @@ import (
 //	  lease (8), renewals (8)
 //	the SHA-256 of everything before it (32)
 //
-// Later versions must read this format, and write it while the level is 1 or 2.
-const (
-	snapshotMagic   = "ticketing snapshot"
-	snapshotVersion = 1
-)
+// From format 2 on, the end of the doubt (8) follows that of the grace period.
+//
+// From format 3 on, each grant continues with whether it has terms (1), and if so: claim (16), attempt (4),
+// phase (1), minimum (8), wall-clock end (8).
+const snapshotMagic = "ticketing snapshot"
 
 const (
 	// maxGrants is how many grants Read accepts. It is the most that a server can have
@@ -77,7 +77,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 	w.buf = s.appendMembers(s.appendHead(w.buf))
 	slices.SortFunc(s.grants, func(a, b *grant) int { return cmp.Compare(a.token(), b.token()) })
 	for _, g := range s.grants {
-		w.buf = appendGrant(w.buf, g)
+		if w.buf = appendGrant(w.buf, g); s.level >= ClaimLevel {
+			w.buf = appendTerms(w.buf, g.terms)
+		}
 		if len(w.buf) >= snapshotChunk {
 			w.flush()
 		}
@@ -86,12 +88,15 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 }
 
 func (s *Snapshot) appendHead(b []byte) []byte {
-	b = append(append(b, snapshotMagic...), snapshotVersion)
+	b = append(append(b, snapshotMagic...), byte(s.level))
 	b = appendUint32(b, s.level)
 	b = appendUint64(b, s.clock.epoch)
 	b = appendTime(b, s.clock.elapsed)
 	b = appendTime(b, s.clock.now)
 	b = appendTime(b, s.clock.graceEnd)
+	if s.level >= RecoveryLevel {
+		b = appendTime(b, s.clock.doubtEnd)
+	}
 	b = appendBool(b, s.tokens.seeded)
 	b = appendBool(b, s.tokens.granted)
 	b = appendBool(b, s.tokens.reseed)

@@ -125,7 +125,7 @@ func TestReadRejectsDamagedSnapshots(t *testing.T) {
 			b := bytes.Clone(good)
 			b[i] ^= 1 << bit
 			want := ErrCorrupt
-			if i == version && b[i] > snapshotVersion {
+			if i == version && b[i] > Level {
 				want = ErrTooNew
 			}
 			rejects(fmt.Sprintf("bit %d of byte %d flipped", bit, i), b, want)

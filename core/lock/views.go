@@ -6,16 +6,21 @@ import (
 	"time"
 )
 
-// Current returns the current grant of the key.
+// Current returns the current grant of the key, or its cooldown.
 func (m *Machine) Current(key string) (Grant, bool) {
 	g := m.grants[key]
+	if g != nil && m.expired(g) && g.allTerms().minimum > m.clock.now { // no entry has removed it yet
+		rest := g.export()
+		rest.Cooling, rest.Deadline = true, g.terms.minimum
+		return rest, true
+	}
 	if g == nil || m.expired(g) {
 		return Grant{}, false
 	}
 	return g.export(), true
 }
 
-// Len returns the number of grants in the table. It includes expired grants that no entry
+// Len returns the number of grants and cooldowns. It includes expired grants that no entry
 // has removed yet.
 func (m *Machine) Len() int { return len(m.grants) }
 
@@ -91,3 +96,26 @@ func (m *Machine) Level() uint32 { return m.level }
 
 // Members returns the current and the removed members, sorted by ID.
 func (m *Machine) Members() []Member { return m.members.list() }
+
+// Summary is what a leader must know about the state as a whole.
+type Summary struct {
+	Level uint32
+	// Era is higher at the start of each epoch than ever before, even after a restore.
+	Era uint64
+	// Cooling is the number of keys that cool down, and WallEnd the Unix time at which the first ends.
+	Cooling int
+	WallEnd time.Duration
+	// OnlyCooling means that cooldowns run, but no lease and no grace period.
+	OnlyCooling bool
+	// Grace means that the grace period is not over.
+	Grace bool
+}
+
+// Summary takes constant time.
+func (m *Machine) Summary() Summary {
+	s := Summary{Level: m.level, Era: addTokens(m.tokens.last, m.clock.epoch), Cooling: m.cooldowns.ends.Len()}
+	s.WallEnd, _ = m.cooldowns.ends.Next()
+	s.Grace = m.clock.graceEnd != 0
+	s.OnlyCooling = s.Cooling > 0 && s.Cooling == len(m.grants) && !s.Grace
+	return s
+}

@@ -296,6 +296,12 @@ func (r *Replica) Len() (n int) {
 	return n
 }
 
+// Summary implements service.Summarizer.
+func (r *Replica) Summary() (s lock.Summary) {
+	r.view(func(m *lock.Machine) { s = m.Summary() })
+	return s
+}
+
 // Oldest returns the keys with the oldest grants, oldest first, at most limit.
 func (r *Replica) Oldest(limit int) (keys []string) {
 	r.view(func(m *lock.Machine) { keys = m.Oldest(limit) })

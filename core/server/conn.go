@@ -117,6 +117,10 @@ func (c *conn) consume(data []byte) {
 }
 
 func (c *conn) handle(req *wire.Request) {
+	if req.Ext != nil {
+		c.handleExtended(req)
+		return
+	}
 	s := c.server.service
 	lease := time.Duration(req.Lease) * time.Second
 	switch req.Op {
@@ -131,7 +135,11 @@ func (c *conn) handle(req *wire.Request) {
 	case wire.OpCancel:
 		s.Cancel(c.session, req.Key, req.Owner)
 	case wire.OpIdentify:
-		c.identify(req.Key)
+		if req.Key == wire.Hello {
+			c.extend()
+		} else {
+			c.identify(req.Key)
+		}
 	}
 }
 
@@ -306,7 +314,7 @@ func (c *conn) finish() {
 	c.waitForWriter()
 	for _, a := range undelivered {
 		if a.Outcome == service.Granted {
-			c.server.service.Abandon(a.Key, a.Token)
+			c.server.abandon(&a)
 		}
 		if a.Sent != nil {
 			a.Sent()

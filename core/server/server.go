@@ -50,6 +50,8 @@ type Config struct {
 // Server accepts and serves connections.
 type Server struct {
 	service  Service
+	extended extendedService // the service, or nil
+	crowded  atomic.Bool
 	max      int
 	durable  bool
 	tls      *tls.Config
@@ -85,6 +87,7 @@ func New(service Service, cfg Config) *Server {
 
 		processors: uint64(runtime.GOMAXPROCS(0)),
 	}
+	s.extended, _ = service.(extendedService)
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -184,6 +187,7 @@ func (s *Server) register(c *conn) (displaced *conn, refused CloseReason) {
 		return displaced, ClosedLimit
 	}
 	s.conns[c] = struct{}{}
+	s.updateCrowded()
 	c.handshaking = s.unauthenticated.PushBack(c)
 	s.wg.Add(1)
 	return displaced, ""
@@ -220,6 +224,7 @@ func (s *Server) unregister(c *conn, reason CloseReason) {
 	s.removeUnauthenticated(c)
 	delete(s.conns, c)
 	delete(s.displaced, c)
+	s.updateCrowded()
 	s.addTraffic(c)
 	s.closedConns.put(ClosedConnection{c.view(c.token), reason, time.Now()})
 	s.mu.Unlock()

@@ -31,13 +31,16 @@ var ops = [...]wire.Op{
 	service.Released:   wire.OpRelease,
 	service.Renewed:    wire.OpRenew,
 	service.NotCurrent: wire.OpNotCurrent,
+	service.Queued:     wire.OpQueued,
+	service.Failed:     wire.OpFailed,
+	service.State:      wire.OpState,
 }
 
 func reply(a *service.Answer) wire.Reply {
 	if a.Outcome == leaderOutcome && a.Key == "" {
 		return wire.Reply{Op: wire.OpEmpty} // a single server's ready frame
 	}
-	return wire.Reply{Op: ops[a.Outcome], Token: a.Token, Owner: a.Owner, Text: a.Key}
+	return wire.Reply{Op: ops[a.Outcome], Token: a.Token, Owner: a.Owner, Text: a.Key, Ext: a.Ext}
 }
 
 // Deliver implements service.Sink. It queues a reply.

@@ -79,17 +79,26 @@ func (s *Service) updateGates() {
 const admitted Outcome = 255
 
 // admit checks an acquire against the limits. It returns admitted, or the answer and the reason.
-func (s *Service) admit(c *Session, q *queue, held bool, wait bool) (Outcome, Refusal) {
+// own means that its claim has the key.
+func (s *Service) admit(a *arrival, q *queue, held, own bool) (Outcome, Refusal) {
 	taken := held || q != nil
 	switch {
-	case c.closed:
+	case a.session.closed:
 		return gone, 0
 	case s.draining:
 		return Busy, RefusedDraining
+	case own && a.attempt == 1:
+		return Failed, 0
+	case own:
+		return admitted, 0
 	case s.gates[GateAcquires].closed:
 		return Busy, RefusedAcquires
-	case taken && !wait:
+	case a.attempt > 1 && s.summary.Grace: // the key may be held by its own grant, whose claim is erased
+		return Busy, RefusedGracePeriod
+	case taken && a.Wait == 0:
 		return TimedOut, 0
+	case taken && a.Crowded && a.claimed() && a.session.waiters.len == 0:
+		return Busy, RefusedCrowded
 	case taken && s.gates[GateWaiters].closed:
 		return Busy, RefusedWaiters
 	case taken && q != nil && q.parked >= s.limits.WaitersPerKey:

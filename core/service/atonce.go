@@ -1,8 +1,6 @@
 package service
 
 import (
-	"time"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -23,29 +21,34 @@ func (s *Service) applyAtOnce(cmd *lock.Command) *lock.Result {
 }
 
 // grantAtOnce grants a free key. If it returns false, it has done nothing.
-func (s *Service) grantAtOnce(c *Session, a Acquire, parsedAt time.Duration) bool {
-	r := s.applyAtOnce(&lock.Command{Kind: lock.KindGrant, Key: a.Key, Owner: a.Owner, Lease: a.Lease, Holder: c.holder})
+func (s *Service) grantAtOnce(a *arrival) bool {
+	cmd := lock.Command{Kind: lock.KindGrant, Key: a.Key, Owner: a.Owner, Lease: a.Lease, Holder: a.session.holder}
+	s.addTerms(&cmd, &a.terms)
+	r := s.applyAtOnce(&cmd)
 	if r == nil || r.Status != lock.Granted {
 		return false // a grant that fails changes nothing
 	}
 	s.mark(a.Key)
-	sent := s.observeArrival(c, a, AcquireGranted, 0, r.Token, parsedAt)
-	s.deliver(c, Answer{Outcome: Granted, Key: a.Key, Token: r.Token, Owner: a.Owner, Sent: sent})
+	s.answerArrival(a, Granted, 0, r.Token)
 	return true
 }
 
 // releaseAtOnce handles a release if the key has no waiters. If it returns false, it has done
 // nothing.
 func (s *Service) releaseAtOnce(r *tokenRequest) bool {
-	if r.renew != 0 || s.queues[r.key] != nil {
+	if r.renew != 0 || r.revoke || s.queues[r.key] != nil {
 		return false
 	}
-	cmd := lock.Command{Kind: lock.KindRelease, Key: r.key, Token: r.token}
+	cmd := s.commandOf(r)
 	result := s.applyAtOnce(&cmd)
 	if result == nil {
 		return false
 	}
 	s.takeReleaseSlot(kindRelease)
-	s.settleRelease(&proposal{session: r.session, since: r.since}, &cmd, result)
+	s.settleRelease(r, result)
+	if result.Left > 0 { // the key cools down
+		s.summarize()
+		s.arm()
+	}
 	return true
 }

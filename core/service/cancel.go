@@ -25,12 +25,19 @@ func (s *Service) Cancel(c *Session, key string, owner uint64) {
 	if !ok {
 		return
 	}
-	w := same.oldest
+	s.cancel(same.oldest)
+}
+
+func (s *Service) cancel(w *waiter) {
 	s.removeCancelable(w)
 	w.cancelled = true
 	if w.state != proposed {
 		s.refuse(w, TimedOut, 0)
+		return
 	}
+	// It stays in the session's list, but must not separate the others of its group.
+	w.session.waiters.remove(&w.inSession)
+	w.session.waiters.insert(&w.inSession, w, nil)
 }
 
 // addToSession adds an undecided acquire to its session, where Cancel and Leave find it.
@@ -46,6 +53,9 @@ func (s *Service) addToSession(w *waiter) {
 	w.session.waiters.insert(&w.inSession, w, place)
 	same.newest = w
 	s.cancelable[id] = same
+	if w.claimed() {
+		s.claims[w.claim] = w
+	}
 }
 
 // removeFromSession removes an acquire from its session, if it was added.
@@ -57,6 +67,9 @@ func (s *Service) removeFromSession(w *waiter) {
 		s.removeCancelable(w)
 	}
 	w.session.waiters.remove(&w.inSession)
+	if w.claimed() && s.claims[w.claim] == w {
+		delete(s.claims, w.claim)
+	}
 }
 
 // removeCancelable hides an acquire from later cancels.

@@ -35,3 +35,8 @@ func (c *clock) now() time.Duration {
 	}
 	return awake + c.slept
 }
+
+// wall converts the last result of now to Unix time, to within wallJump.
+func (c *clock) wall(now time.Duration) time.Duration {
+	return time.Duration(c.start.UnixNano()) + now - c.slept + c.wallOffset
+}

@@ -20,11 +20,7 @@ const Tick = time.Second
 type proposal struct {
 	waiter *waiter
 	done   func(lock.Result, error)
-
-	// See tokenRequest.
-	session *Session
-	forced  func(bool, error)
-	since   time.Duration
+	tokenRequest
 }
 
 // proposeNext proposes the next entry if it has work and no entry is in flight.
@@ -58,13 +54,19 @@ func (s *Service) needsEntryNow() bool {
 	return len(s.tokenRequests) > 0 || s.ready.len > 0 || len(s.orders) > 0 || s.outcomeLost
 }
 
-// nextEntry returns when an entry is due even without commands: when the next lease or the grace
-// period ends, and in a cluster at most one Tick after the last entry. It returns false if there is
-// neither a lease nor a grace period.
+// nextEntry returns when an entry is due even without commands: when the next lease, cooldown, grace
+// period or Regroup ends, and in a cluster at most one Tick after the last entry. It returns false if
+// none of them runs.
 func (s *Service) nextEntry() (at time.Duration, ok bool) {
 	at, ok = s.proposer.NextDeadline()
-	if s.clustered {
+	if s.clustered && !s.summary.OnlyCooling { // cooldowns have their wall-clock end instead
 		at = min(at, s.sealedAt+Tick)
+	}
+	if s.summary.Cooling > 0 {
+		at = min(at, s.overdueAt(s.summary.WallEnd))
+	}
+	if s.regroupDue && (!ok || s.regroupEnd < at) {
+		return s.regroupEnd, true
 	}
 	return at, ok
 }
@@ -77,6 +79,7 @@ func (s *Service) seal() {
 	s.entry.Elapsed = s.now
 	s.entry.Commands = s.entry.Commands[:0]
 	s.proposals = s.proposals[:0]
+	s.sealOverdue()
 	s.sealOrders()
 	s.sealTokenRequests()
 	s.readyExpired()
@@ -88,6 +91,7 @@ func (s *Service) readyExpired() {
 	for range s.maxGrants {
 		q, ok := s.blocked.First()
 		if !ok || q.DueAt() > s.now {
+			s.regroupDue = s.regroupDue && s.now < s.regroupEnd
 			return
 		}
 		s.markReady(q)
@@ -99,7 +103,12 @@ func (s *Service) sealGrants() {
 	for range min(s.ready.len, maxCommands-len(s.entry.Commands), s.maxGrants) {
 		q := s.ready.first()
 		s.ready.remove(&q.inReady)
-		s.proposeGrant(q.waiters.first())
+		if w := q.waiters.first(); s.regrouping(w) {
+			s.block(q, 0, s.regroupEnd)
+			s.regroupDue = true
+		} else {
+			s.proposeGrant(w)
+		}
 	}
 }
 
@@ -114,6 +123,7 @@ func (s *Service) proposeGrant(w *waiter) {
 	s.entry.Commands = append(s.entry.Commands, lock.Command{
 		Kind: lock.KindGrant, Key: q.key, Owner: w.owner, Lease: w.lease, Holder: w.session.holder,
 	})
+	s.addTerms(&s.entry.Commands[len(s.entry.Commands)-1], &w.terms)
 	s.proposals = append(s.proposals, proposal{waiter: w})
 }
 

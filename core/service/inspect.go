@@ -60,11 +60,11 @@ func (s *Service) EachKey(each func(Key)) {
 	}
 	for key := range s.proposer.Keys() {
 		k := s.view(key)
-		add(k, k.Held)
+		add(k, k.Token != 0)
 	}
 	for key := range s.queues {
 		k := s.view(key)
-		add(k, !k.Held && k.Active())
+		add(k, k.Token == 0 && k.Active())
 	}
 	report()
 }
@@ -75,7 +75,9 @@ func (s *Service) view(key string) Key {
 	if s.servingState != serving {
 		return k
 	}
-	if g, held := s.proposer.Current(key, s.now); held {
+	if g, held := s.current(key, s.now); g.Cooling {
+		k.Token, k.Cooldown = g.Token, s.cooldownLeft(&g)
+	} else if held {
 		k.Held, k.Token, k.Owner, k.Holder, k.Lease, k.Renewals = true, g.Token, g.Owner, g.Holder, g.Lease, g.Renewals
 		k.HeldFor, k.Left = max(0, s.now-g.Since), g.Deadline-s.now
 	}

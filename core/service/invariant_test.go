@@ -70,6 +70,7 @@ func (s *Service) check() error {
 		{"acquires in flight", s.acquiring, c.inFlight},
 		{"releases and renewals in flight", s.releasing, c.releases},
 		{"renewals in flight", s.renewing, c.renewals},
+		{"waiting claims", len(s.claims), c.claims},
 		{"cancelable acquires", countCancelable(s.cancelable), c.cancelable},
 	} {
 		if n.got != n.want {
@@ -101,7 +102,7 @@ func (s *Service) checkSessionList() error {
 // census recounts everything that the service counts.
 type census struct {
 	unheld, blocked, ready, listed, parked, waits, inFlight, releases, renewals int
-	longest, arrived, wereParked, cancelable                                    int
+	longest, arrived, wereParked, cancelable, claims                            int
 
 	waiters []*waiter
 	pending map[*Session]int // proposed grants
@@ -131,7 +132,7 @@ func (c *census) countQueue(q *queue) error {
 		if w.state == proposed || w.state == arriving && w.inQueue.prev() != nil || w.queue != q {
 			return fmt.Errorf("owner %d has the wrong state %d or queue", w.owner, w.state)
 		}
-		if waits := w.waitEnd > w.waitStart; waits != w.Queued() {
+		if waits := w.waitEnd > w.waitStart && !w.reclaims; waits != w.Queued() {
 			return fmt.Errorf("owner %d can wait: %v, but has a timeout: %v", w.owner, waits, w.Queued())
 		}
 		c.parked += count(w.state == parked)
@@ -158,6 +159,7 @@ func (c *census) countWaiter(w *waiter) {
 	c.waiters = append(c.waiters, w)
 	c.waits += count(w.Queued())
 	c.wereParked += count(w.inArrivals.listed())
+	c.claims += count(w.inSession.listed() && w.claimed())
 	c.inFlight += count(w.inFlight)
 	c.cancelable += count(w.inSession.listed() && !w.cancelled)
 }

@@ -10,24 +10,24 @@ import (
 func (s *Service) at(t time.Duration) time.Time { return s.clock.start.Add(t) }
 
 // observeRedirected reports an acquire that the node did not serve.
-func (s *Service) observeRedirected(c *Session, a Acquire, parsedAt time.Duration) {
+func (s *Service) observeRedirected(a *arrival) {
 	result := AcquireRedirected
-	if c.closed {
+	if a.session.closed {
 		result = AcquireGone
 	}
-	if sent := s.observeArrival(c, a, result, 0, 0, parsedAt); sent != nil {
+	if sent := s.observeArrival(a, result, 0, 0); sent != nil {
 		sent()
 	}
 }
 
 // observeArrival reports an acquire that never joined a queue.
-func (s *Service) observeArrival(c *Session, a Acquire, result AcquireResult, why Refusal, token uint64, parsedAt time.Duration) (sent func()) {
+func (s *Service) observeArrival(a *arrival, result AcquireResult, why Refusal, token uint64) (sent func()) {
 	if s.observer == nil {
 		return nil
 	}
 	s.acquireEvent = AcquireEvent{
-		Key: a.Key, Owner: a.Owner, Holder: c.holder, Result: result, Refused: why, Token: token,
-		Wait: a.Wait, Lease: a.Lease, At: s.at(parsedAt), Waited: s.now - parsedAt,
+		Key: a.Key, Owner: a.Owner, Holder: a.session.holder, Result: result, Refused: why, Token: token,
+		Wait: a.Wait + a.waited(), Lease: a.Lease, At: s.at(a.parsedAt), Waited: s.now - a.parsedAt, Trace: a.trace, Attempt: a.attempt,
 	}
 	return s.observer.AcquireDecided(&s.acquireEvent)
 }
@@ -51,6 +51,7 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 		Key: q.key, Owner: w.owner, Holder: w.session.holder, Result: result, Refused: why, Token: token,
 		Wait: w.waitEnd - w.waitStart, Lease: w.lease,
 		At: s.at(w.parsedAt), Waited: s.now - w.parsedAt, Position: w.position,
+		Trace: w.trace, Attempt: w.attempt, Reclaimed: w.reclaims && token != 0,
 	}
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
@@ -62,8 +63,11 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 		}
 		q.lastEnd = End{}
 	} else if e.Wait > 0 {
-		if g, held := s.proposer.Current(q.key, s.now); held {
+		if g, held := s.current(q.key, s.now); held {
 			e.Behind = End{Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Held: max(0, s.now-g.Since)}
+			if g.Cooling {
+				e.Behind.Held, e.Behind.Cooldown = 0, s.cooldownLeft(&g)
+			}
 		}
 	}
 	return s.observer.AcquireDecided(e)
@@ -71,17 +75,20 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 
 // observeRelease reports the end of a release. It returns the end of the grant for grantEnded, or nil
 // without an observer.
-func (s *Service) observeRelease(p *proposal, cmd *lock.Command, r *lock.Result) *End {
+func (s *Service) observeRelease(p *tokenRequest, r *lock.Result) *End {
 	if s.observer == nil {
 		return nil
 	}
 	e := &s.releaseEvent
 	*e = ReleaseEvent{
-		Key: cmd.Key, Current: r.Status == lock.Released,
+		Key: p.key, Current: r.Status == lock.Released,
 		End: End{
-			Token: cmd.Token, Owner: r.Owner, Holder: r.Holder, Renewals: r.Renewals, Forced: p.forced != nil && r.Status == lock.Released,
-			At: s.at(s.now), Took: s.now - p.since, Held: r.Held, Entry: s.settledEntry,
+			Token: p.token, Owner: r.Owner, Holder: r.Holder, Renewals: r.Renewals, Forced: p.forced != nil && r.Status == lock.Released,
+			At: s.at(s.now), Took: s.now - p.since, Held: r.Held, Entry: s.settledEntry, Cooldown: r.Left,
 		},
+	}
+	if p.ext != nil {
+		e.Trace = p.ext.trace
 	}
 	s.observer.ReleaseDecided(e)
 	return &e.End

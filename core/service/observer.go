@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Observer receives an event for each decision, for metrics and traces. The service's lock is held,
@@ -26,7 +27,7 @@ const (
 	AcquireGranted    AcquireResult = iota + 1
 	AcquireTimedOut                 // also if an immediate attempt found the key taken
 	AcquireBusy                     // rejected; AcquireEvent.Refused is the reason
-	AcquireCancelled                // by its client
+	AcquireCancelled                // by its client, also with a later attempt of its claim
 	AcquireGone                     // the connection closed first
 	AcquireExhausted                // the tokens are used up
 	AcquireUnknown                  // its entry was lost, or the node stopped serving meanwhile
@@ -66,7 +67,7 @@ type AcquireEvent struct {
 	Token    uint64        // only if the key was granted
 	Wait     time.Duration // as requested
 	Lease    time.Duration // as requested
-	At       time.Time     // when it was parsed
+	At       time.Time     // when its first attempt was parsed
 	Waited   time.Duration // from At to the decision
 	Proposed time.Duration // from At to the last proposal of its grant, or 0
 	Position int           // number of acquires ahead of it when it joined the queue
@@ -74,6 +75,10 @@ type AcquireEvent struct {
 	// the key's current grant, and Behind.At is zero.
 	Behind End
 	Entry  EntryInfo // the entry that granted it
+
+	Trace     wire.Trace // the caller's; may be zero
+	Attempt   uint32     // of its claim; 0 without one
+	Reclaimed bool       // an earlier attempt got this grant, so it is not a new one
 }
 
 // standbyWait is the shortest wait of a standby. Clients that wait without a limit request 255 s
@@ -105,6 +110,7 @@ type End struct {
 	Took     time.Duration // for a release: from parsing it to the decision
 	Held     time.Duration // from the grant to its end, or 0 if unknown
 	Lag      time.Duration // for an expired lease: from its deadline to the decision
+	Cooldown time.Duration // how long the key stays unavailable
 	Entry    EntryInfo
 }
 
@@ -120,17 +126,19 @@ const (
 	RefusedGracePeriod                    // the grace period after a restore is not over
 	RefusedNotProposed                    // raft did not accept the entry
 	RefusedDropped                        // an operator removed the waiter
+	RefusedCrowded                        // the waiter would occupy one of the last connections
 )
 
 var refusalNames = [...]string{
 	RefusedAcquires: "acquires", RefusedKeys: "keys", RefusedWaiters: "waiters", RefusedKeyWaiters: "key_waiters",
 	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: "dropped",
+	RefusedCrowded: wire.CodeCrowded,
 }
 
 // Refusals returns all reasons.
 func Refusals() []Refusal {
 	var list []Refusal
-	for r := RefusedAcquires; r <= RefusedDropped; r++ {
+	for r := RefusedAcquires; r <= RefusedCrowded; r++ {
 		list = append(list, r)
 	}
 	return list
@@ -147,8 +155,9 @@ func (r Refusal) String() string {
 // ReleaseEvent is the end of one release. Probes (token 0) are not reported.
 type ReleaseEvent struct {
 	Key     string
-	Current bool // the token was current, so the grant has ended
-	End          // Held is only set if Current is true
+	Current bool       // the token was current, so the grant has ended
+	End                // Held is only set if Current is true
+	Trace   wire.Trace // the caller's; may be zero
 }
 
 // RenewEvent is the end of one renewal. Renewals of token 0 are not reported.
@@ -178,4 +187,4 @@ type LeaseEvent struct {
 // gone is the outcome of an acquire whose session has left. It gets no answer.
 const gone Outcome = 0
 
-var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy}
+var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireCancelled}

@@ -85,9 +85,9 @@ func TestObserverEvents(t *testing.T) {
 			t.Errorf("got %d acquires and the duplicates %v, want 6 and none", len(rec.acquires), rec.duplicates)
 		}
 		if want := []ReleaseEvent{
-			{"a", true, released},
-			{"a", false, End{Token: 1, At: at(5)}},
-			{"a", false, End{Token: 2, At: at(15)}},
+			{Key: "a", Current: true, End: released},
+			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}},
+			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}},
 		}; !slices.Equal(rec.releases, want) {
 			t.Errorf("releases: got %+v, want %+v", rec.releases, want)
 		}

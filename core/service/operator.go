@@ -35,7 +35,7 @@ func (s *Service) DropWaiter(key string, id uint64) error {
 	return ErrNoWaiter
 }
 
-// ForceRelease releases a grant by its exact token for an operator. It does not count towards the
+// ForceRelease ends a grant or a cooldown by its exact token for an operator. It does not count towards the
 // limit of releases in flight. It calls done exactly once, like ProposeCommand. released is false if the
 // token was not current. err can be ErrUnknown, ErrNotServing or ErrTooManyCommands.
 func (s *Service) ForceRelease(key string, token uint64, done func(released bool, err error)) {
@@ -48,7 +48,8 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 	case s.forcedReleases > maxOrders:
 		s.answerForced(done, false, ErrTooManyCommands)
 	default:
-		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done})
+		g, _ := s.proposer.Current(key, s.now)
+		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0})
 		s.proposeNext()
 		s.arm()
 	}

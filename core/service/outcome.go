@@ -14,6 +14,7 @@ func (s *Service) Applied(out *lock.Outcome) {
 		return
 	}
 	s.settle(out)
+	s.cond.Broadcast()
 	s.arm()
 }
 
@@ -57,6 +58,7 @@ func (s *Service) Refused() {
 		}
 	}
 	s.answerProbes()
+	s.cond.Broadcast()
 	s.endScheduled(len(s.toEnd), s.otherLeader())
 	s.arm()
 }
@@ -79,9 +81,9 @@ func (s *Service) QueuedCommands() int { return int(s.queuedCommands.Load()) }
 
 // ownReleases returns the releases of undelivered grants in the entry in flight.
 func (s *Service) ownReleases() (own []tokenRequest) {
-	for i, p := range s.proposals {
-		if c := &s.entry.Commands[i]; c.Kind == lock.KindRelease && p.session == nil && p.forced == nil {
-			own = append(own, tokenRequest{key: c.Key, token: c.Token, since: p.since})
+	for _, p := range s.proposals {
+		if p.token != 0 && p.session == nil && p.forced == nil {
+			own = append(own, p.tokenRequest)
 		}
 	}
 	return own

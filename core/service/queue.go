@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // state is the state of an undecided acquire.
 type state uint8
 
 const (
-	// arriving: the key was free, so the grant goes into the next entry.
+	// arriving: the key was free or has its claim, so the grant goes into the next entry.
 	arriving state = iota
 	// parked: it waits in the key's queue until it is granted or times out.
 	parked
@@ -32,15 +33,14 @@ type waiter struct {
 	proposedAt time.Duration // when its grant was last put into an entry, or 0
 	id         uint64        // unique in this process
 	position   int           // number of acquires ahead of it when it joined the queue
-	state      state
-	inFlight   bool // it counts as an acquire in flight
-	cancelled  bool // by its client; it may still be granted if it is proposed
+	terms
+	state     state
+	reclaims  bool // its claim has the key, so it goes first
+	inFlight  bool // it counts as an acquire in flight
+	cancelled bool // by its client; it may still be granted if it is proposed
 
 	inQueue, inSession, inArrivals link[waiter]
 }
-
-// decided reports whether the outcome of its entry has decided the acquire.
-func (w *waiter) decided() bool { return w.state == proposed && w.queue.proposed != w }
 
 // queue holds the undecided acquires of a key. It exists only while it has any. The first acquire
 // waits for exactly one of three events: the end of the key's grant (the queue is in
@@ -119,24 +119,50 @@ func (s *Service) markReady(q *queue) {
 	}
 }
 
-// arrive puts an acquire of a free key into the next entry. If that entry does not decide it at
-// once, the caller must add it to its session.
+// arrive puts an acquire of a free key into the next entry.
 func (s *Service) arrive(q *queue, w *waiter) {
 	w.queue, w.state, w.inFlight = q, arriving, true
 	s.assignID(w)
 	s.mark(q.key)
 	s.acquiring++
-	q.waiters.pushBack(&w.inQueue, w)
+	s.enqueue(w)
 	s.markReady(q)
 }
 
-// park appends an acquire to the queue of its key.
+// park adds an acquire to the queue of its key.
 func (s *Service) park(q *queue, w *waiter) {
 	w.queue, w.position = q, q.len()
 	s.assignID(w)
 	s.addToSession(w)
-	q.waiters.pushBack(&w.inQueue, w)
 	s.setParked(w)
+	s.enqueue(w)
+}
+
+// enqueue puts an acquire in the place of its stamp. That is the end, unless it has waited before.
+func (s *Service) enqueue(w *waiter) {
+	waiters := &w.queue.waiters
+	place := waiters.tail
+	if place != nil && w.precedes(place.element) {
+		w.position, place = 0, nil
+		for next := waiters.head; !w.precedes(next.element); next = next.after {
+			w.position, place = w.position+1, next
+		}
+	}
+	waiters.insert(&w.inQueue, w, place)
+	switch overtaken := w.inQueue.next(); {
+	case overtaken == nil || overtaken.state != arriving:
+	case overtaken.waitEnd <= s.now:
+		s.refuse(overtaken, TimedOut, 0)
+	default:
+		s.waits.Remove(overtaken)
+		s.freeAcquireSlot(overtaken)
+		overtaken.reclaims = false
+		s.setParked(overtaken)
+	}
+}
+
+func (w *waiter) precedes(other *waiter) bool {
+	return w.reclaims || !other.reclaims && before(w.stamp, other.stamp)
 }
 
 func (s *Service) assignID(w *waiter) {
@@ -152,6 +178,9 @@ func (s *Service) setParked(w *waiter) {
 	s.parked++
 	s.addArrival(w)
 	s.waits.Add(w, w.waitEnd, uint64(w.waitStart))
+	if w.claimed() {
+		s.deliver(w.session, Answer{Outcome: Queued, Key: w.queue.key, Owner: w.owner, Ext: &wire.Fields{Stamp: w.stamp}})
+	}
 }
 
 // unpark removes an acquire from the counts of parked waiters and stops its timeout.

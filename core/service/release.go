@@ -25,6 +25,39 @@ type tokenRequest struct {
 	renew   time.Duration     // the new lease; 0 for a release
 	since   time.Duration     // when it was parsed or created
 	forced  func(bool, error) // receives the result of a forced release; otherwise nil
+	ext     *tokenTerms       // of an extended request; otherwise nil
+	attempt uint32            // of an undelivered grant with a claim
+	revoke  bool              // the release voids a minimum, and ends a cooldown
+}
+
+func (r *tokenRequest) kind() lock.Kind {
+	switch {
+	case r.renew != 0:
+		return lock.KindRenew
+	case r.revoke:
+		return lock.KindRevoke
+	case r.ext != nil && r.ext.cooldown > 0:
+		return lock.KindCool
+	}
+	return lock.KindRelease
+}
+
+func (s *Service) commandOf(r *tokenRequest) lock.Command {
+	cmd := lock.Command{Kind: r.kind(), Key: r.key, Token: r.token, Lease: r.renew, Attempt: r.attempt}
+	if r.ext != nil {
+		cmd.Claim, cmd.Cooldown, cmd.Wall = r.ext.claim, r.ext.cooldown, s.wall()
+	}
+	return cmd
+}
+
+// answerToken answers a release or renewal of a session.
+func (s *Service) answerToken(r *tokenRequest, outcome Outcome) {
+	s.freeReleaseSlot(r.renew != 0)
+	a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
+	if r.ext != nil {
+		a.Owner, a.Ext = r.ext.id, noFields
+	}
+	s.deliver(r.session, a)
 }
 
 // Release handles a release of session c. It blocks while the limit of releases in flight is
@@ -45,15 +78,19 @@ func (s *Service) submit(r tokenRequest, kind requestKind) {
 	s.lock(r.session)
 	defer s.unlock()
 	r.since = s.now
-	if r.token == 0 {
+	if r.token == 0 && r.ext == nil {
 		kind = kindProbe
 	}
 	switch {
 	case !s.await(r.session, kind):
 	case kind == kindProbe:
 		s.probe(r.session, r.key)
+	case r.ext != nil && !s.hasLevel(r.session, r.ext.id, r.kind()):
 	case s.releaseAtOnce(&r):
 	default:
+		if r.revoke {
+			s.withdraw(r.ext.claim)
+		}
 		s.takeReleaseSlot(kind)
 		s.addTokenRequest(r)
 		s.proposeNext()
@@ -64,15 +101,23 @@ func (s *Service) submit(r tokenRequest, kind requestKind) {
 // Abandon releases a grant whose connection closed before the grant was written to it
 // (docs/PROTOCOL.md, section 3, undelivered grants). It does nothing if the node no longer serves.
 // It never blocks, because it does not count towards the limit of releases in flight.
-func (s *Service) Abandon(key string, token uint64) {
+func (s *Service) Abandon(key string, token uint64) { s.AbandonAttempt(key, token, 0) }
+
+// AbandonAttempt is Abandon for an answer with an attempt. The grant stays if a later attempt has it.
+func (s *Service) AbandonAttempt(key string, token uint64, attempt uint32) {
 	s.lock(nil)
 	defer s.unlock()
 	if s.servingState != serving {
 		return
 	}
-	s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now})
+	s.addTokenRequest(s.undelivered(key, token, attempt))
 	s.proposeNext()
 	s.arm()
+}
+
+// undelivered returns the release of a grant that never reached its client.
+func (s *Service) undelivered(key string, token uint64, attempt uint32) tokenRequest {
+	return tokenRequest{key: key, token: token, attempt: attempt, revoke: attempt != 0, since: s.now}
 }
 
 // hasRoom reports whether the limits in flight allow another request of this kind.
@@ -121,13 +166,9 @@ func (s *Service) sealTokenRequests() {
 	s.handovers = 0
 	n := min(len(s.tokenRequests), maxCommands-len(s.entry.Commands))
 	for _, r := range s.tokenRequests[:n] {
-		s.proposals = append(s.proposals, proposal{session: r.session, forced: r.forced, since: r.since})
-		if r.renew != 0 {
-			s.entry.Commands = append(s.entry.Commands, lock.Command{Kind: lock.KindRenew, Key: r.key, Token: r.token, Lease: r.renew})
-			continue
-		}
-		s.entry.Commands = append(s.entry.Commands, lock.Command{Kind: lock.KindRelease, Key: r.key, Token: r.token})
-		if q := s.queues[r.key]; q != nil {
+		s.proposals = append(s.proposals, proposal{tokenRequest: r})
+		s.entry.Commands = append(s.entry.Commands, s.commandOf(&r))
+		if q := s.queues[r.key]; q != nil && r.kind() == lock.KindRelease {
 			if g, held := s.proposer.Current(r.key, s.now); held && g.Token == r.token {
 				s.markReady(q)
 			}
@@ -136,19 +177,25 @@ func (s *Service) sealTokenRequests() {
 	s.tokenRequests = drop(s.tokenRequests, n)
 }
 
-func (s *Service) settleRelease(p *proposal, cmd *lock.Command, r *lock.Result) {
-	outcome := NotCurrent
-	end := s.observeRelease(p, cmd, r)
-	if r.Status == lock.Released {
-		outcome = Released
-		s.grantEnded(cmd.Key, end)
+func (s *Service) settleRelease(p *tokenRequest, r *lock.Result) {
+	p.token = max(p.token, r.Token) // a cancel has none
+	outcome := Released
+	switch r.Status {
+	case lock.Released:
+		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
+		s.grantEnded(p.key, s.observeRelease(p, r))
+	case lock.CooldownEnded:
+		s.grantEnded(p.key, nil)
+	case lock.NotCurrent:
+		if outcome = NotCurrent; !p.revoke {
+			s.observeRelease(p, r)
+		}
 	}
 	if p.forced != nil {
-		s.answerForced(p.forced, r.Status == lock.Released, nil)
+		s.answerForced(p.forced, outcome == Released, nil)
 	}
 	if p.session != nil {
-		s.freeReleaseSlot(false)
-		s.deliver(p.session, Answer{Outcome: outcome, Key: cmd.Key, Token: cmd.Token})
+		s.answerToken(p, outcome)
 	}
 }
 
@@ -159,8 +206,7 @@ func (s *Service) settleRenewal(p *proposal, cmd *lock.Command, r *lock.Result) 
 		outcome = Renewed
 		s.extend(cmd.Key, cmd.Token, s.entry.Elapsed+r.Left)
 	}
-	s.freeReleaseSlot(true)
-	s.deliver(p.session, Answer{Outcome: outcome, Key: cmd.Key, Token: cmd.Token})
+	s.answerToken(&p.tokenRequest, outcome)
 }
 
 // extend makes the waiters of a renewed key wait for the new deadline. If the first waiter is

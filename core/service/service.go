@@ -62,12 +62,13 @@ func DefaultLimits() Limits {
 // Service grants, queues or rejects the requests of all sessions. Its methods can be called from
 // any goroutine.
 type Service struct {
-	limits    Limits
-	proposer  Proposer
-	observer  Observer // may be nil
-	clustered bool
-	immediate bool // the proposer applies each entry at once
-	maxGrants int  // per entry
+	limits     Limits
+	proposer   Proposer
+	summarizer Summarizer // the proposer, or nil
+	observer   Observer   // may be nil
+	clustered  bool
+	immediate  bool // the proposer applies each entry at once
+	maxGrants  int  // per entry
 
 	// stateMu serializes changes of the serving state. A change takes and releases mu many times.
 	stateMu sync.Mutex
@@ -82,8 +83,7 @@ type Service struct {
 	waits    due.Queue[*waiter]
 	lengths  lengths      // of the queues
 	arrivals list[waiter] // undecided acquires that have been parked, oldest first
-	// cancelable finds the undecided acquires that a cancel can name. An acquire that is decided
-	// in its own call is never added.
+	// cancelable finds the undecided acquires that a cancel can name.
 	cancelable map[cancelID]cancelGroup
 	gates      [gateCount]gate
 	marks      marks  // keys that changed, for the console
@@ -91,10 +91,19 @@ type Service struct {
 	draining   bool
 	sessions   list[Session] // those that know the latest leader are at the end
 	// cond wakes blocked calls when a release slot is free, the serving state changes, a session
-	// ends or the node starts to drain.
+	// ends, the node starts to drain or an entry is settled.
 	cond sync.Cond
 
+	// Claims and stamps.
+	claims         map[lock.Claim]*waiter // like cancelable
+	attempts       attempts
+	era, lastStamp uint64
+	regroupEnd     time.Duration
+	regroupDue     bool // a queue is blocked until regroupEnd
+
 	// Serving state.
+	summary         lock.Summary // as of the last outcome
+	announcedLevel  uint32       // to extended sessions; 0 while the node doesn't serve
 	servingState    servingState
 	leader          string        // the leader's client address, or "" if unknown
 	leaderVersion   uint64        // incremented when sessions must receive the leader's address
@@ -165,6 +174,8 @@ func newService(p Proposer, c Config) *Service {
 		clock:        newClock(bootclock.Suspended),
 		queues:       make(map[string]*queue),
 		cancelable:   make(map[cancelID]cancelGroup),
+		claims:       make(map[lock.Claim]*waiter),
+		summary:      lock.New().Summary(),
 		wakeAt:       never,
 		wake:         make(chan struct{}, 1),
 		stop:         make(chan struct{}),
@@ -174,6 +185,9 @@ func newService(p Proposer, c Config) *Service {
 		s.servingState = following
 		s.maxGrants = maxCommands
 	}
+	s.summarizer, _ = p.(Summarizer)
+	s.summarize()
+	s.era = s.summary.Era
 	s.cond.L = &s.mu
 	s.gates[GateAcquires].limit = c.Limits.Acquires
 	s.gates[GateKeys].limit = c.Limits.Keys
@@ -186,65 +200,6 @@ func (s *Service) Now() time.Duration {
 	s.lock(nil)
 	defer s.mu.Unlock()
 	return s.now
-}
-
-// Acquire is an acquire request.
-type Acquire struct {
-	Key   string
-	Owner uint64        // opaque; returned in the answer
-	Wait  time.Duration // the longest time in the queue; 0 means one immediate attempt
-	Lease time.Duration
-}
-
-// Acquire handles an acquire of session c. The answer is delivered during the call or later.
-// If the node does not serve, Acquire ends the session instead. It blocks while the node is
-// elected and does not serve yet.
-func (s *Service) Acquire(c *Session, a Acquire) {
-	s.lock(c)
-	defer s.unlock()
-	parsedAt := s.now
-	if s.servingState != serving || c.ended {
-		if !s.await(c, kindAcquire) {
-			s.observeRedirected(c, a, parsedAt)
-			return
-		}
-	}
-	q := s.queues[a.Key]
-	current, held := s.proposer.Current(a.Key, s.now)
-	if outcome, why := s.admit(c, q, held, a.Wait > 0); outcome != admitted {
-		s.refuseArrival(c, a, outcome, why, parsedAt)
-		return
-	}
-	if q == nil && !held && s.grantAtOnce(c, a, parsedAt) {
-		s.arm()
-		return
-	}
-	w := &waiter{session: c, owner: a.Owner, lease: a.Lease, parsedAt: parsedAt, waitStart: s.now, waitEnd: s.now + a.Wait}
-	switch {
-	case q != nil:
-		s.park(q, w)
-	case held:
-		q = s.addQueue(a.Key, true)
-		s.park(q, w)
-		s.block(q, current.Token, current.Deadline)
-	default:
-		s.arrive(s.addQueue(a.Key, false), w)
-		s.proposeNext()
-		if w.decided() {
-			break
-		}
-		s.addToSession(w)
-		if w.state == arriving && a.Wait > 0 {
-			s.waits.Add(w, w.waitEnd, uint64(w.waitStart)) // it can time out until its grant is proposed
-		}
-	}
-	s.arm()
-}
-
-// refuseArrival answers an acquire that admit rejected.
-func (s *Service) refuseArrival(c *Session, a Acquire, outcome Outcome, why Refusal, parsedAt time.Duration) {
-	sent := s.observeArrival(c, a, acquireResults[outcome], why, 0, parsedAt)
-	s.deliver(c, Answer{Outcome: outcome, Key: a.Key, Owner: a.Owner, Sent: sent})
 }
 
 // Drain rejects all unproposed acquires, and all later ones, with Busy. This works in every serving
@@ -268,7 +223,7 @@ func (s *Service) refuseRound() (more bool) {
 			return false
 		}
 		if !ok {
-			w = s.ready.first().waiters.first() // an immediate attempt, which has no deadline
+			w = s.ready.first().waiters.first() // an immediate attempt or a reclaim, which has no deadline
 		}
 		s.refuse(w, Busy, RefusedDraining)
 	}
@@ -278,6 +233,7 @@ func (s *Service) refuseRound() (more bool) {
 // Stats is a summary of the service's load.
 type Stats struct {
 	Held         int // keys with a grant
+	Cooling      int // keys that cool down
 	Waiters      int
 	LongestQueue int           // the largest number of waiters of one key
 	OldestWait   time.Duration // age of the oldest waiter, or 0
@@ -293,8 +249,12 @@ type Stats struct {
 func (s *Service) Stats() Stats {
 	s.lock(nil)
 	defer s.mu.Unlock()
+	cooling := 0
+	if s.summarizer != nil {
+		cooling = s.summarizer.Summary().Cooling // also on a follower
+	}
 	st := Stats{
-		Held: s.proposer.Len(), Waiters: s.parked, LongestQueue: s.lengths.longest,
+		Held: max(0, s.proposer.Len()-cooling), Cooling: cooling, Waiters: s.parked, LongestQueue: s.lengths.longest,
 		Acquires: s.acquiring, Releases: s.releasing, Renewals: s.renewing, Limits: s.limits, Draining: s.draining,
 	}
 	if w := s.arrivals.first(); w != nil {

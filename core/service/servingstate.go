@@ -151,6 +151,7 @@ func (s *Service) finishChange(at servingState, leader string) {
 		s.leaderVersion++
 	}
 	s.servingState, s.leader = at, leader
+	s.summarize()
 	if at == elected {
 		s.electedDeadline = s.now + ElectedTimeout
 	}
@@ -164,10 +165,12 @@ func (s *Service) startServing(addr string) {
 	if s.retired || s.servingState == serving && s.leader == addr {
 		return
 	}
-	if s.servingState != serving {
-		s.sealedAt = s.now // the first entry of the epoch has replicated the time
-	}
+	starts := s.servingState != serving
 	s.servingState, s.leader = serving, addr
+	if s.summarize(); starts {
+		s.sealedAt = s.now // the first entry of the epoch has replicated the time
+		s.era, s.regroupEnd = s.summary.Era, s.now+Regroup
+	}
 	s.marks.missed = true
 	s.leaderVersion++
 	s.cond.Broadcast()
@@ -249,9 +252,14 @@ func (s *Service) await(c *Session, kind requestKind) bool {
 			s.lock(c)
 			flushed = true
 		default:
-			s.caller = nil // other calls run while this one waits
-			s.cond.Wait()
-			s.caller, s.now = c, s.clock.now()
+			s.wait(c)
 		}
 	}
+}
+
+// wait lets other calls run until cond wakes the call of session c.
+func (s *Service) wait(c *Session) {
+	s.caller = nil
+	s.cond.Wait()
+	s.caller, s.now = c, s.clock.now()
 }

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Outcome is the result of a request.
@@ -24,14 +25,22 @@ const (
 	Renewed
 	// NotCurrent means that the token is not the key's current one. Nothing has changed.
 	NotCurrent
+	// Queued gives a waiting claim its stamp. Its answer follows later.
+	Queued
+	// Failed means that an extended request had no effect.
+	Failed
+	// State tells a session after Extend whether the node serves.
+	State
 )
 
 // Answer is the answer to one request.
 type Answer struct {
 	Outcome Outcome
+	Attempt uint32 // only for Granted with a claim, for AbandonAttempt
 	Key     string
-	Token   uint64 // only for Granted, Released, Renewed and NotCurrent
-	Owner   uint64 // only for Granted, TimedOut and Busy: the owner of the acquire
+	Token   uint64       // only for Granted, Released, Renewed and NotCurrent
+	Owner   uint64       // the owner of an acquire, or the ID of an extended request
+	Ext     *wire.Fields // set for an extended request; it must not be changed
 	// Sent must be called once the answer has been written, or when it never will be. It may be
 	// nil. It does not block and does not call the service.
 	Sent func()
@@ -73,15 +82,16 @@ const (
 
 // Session is a client connection after its handshake.
 type Session struct {
-	sink    Sink
-	holder  lock.Holder  // shown to operators as the holder of its grants
-	waiters list[waiter] // undecided acquires; those with the same cancelID are adjacent
-	ended   bool         // Sink.End was called; only releases and renewals are still processed
-	closed  bool         // Leave was called
-	dirty   bool         // in Service.dirty
-	toEnd   bool         // in Service.toEnd
-	pending int          // its proposed grants
-	probes  atomic.Int32 // its probes that wait for them
+	sink     Sink
+	holder   lock.Holder  // shown to operators as the holder of its grants
+	waiters  list[waiter] // undecided acquires; those with the same cancelID are adjacent
+	ended    bool         // Sink.End was called; only releases and renewals are still processed
+	extended bool         // Extend was called
+	closed   bool         // Leave was called
+	dirty    bool         // in Service.dirty
+	toEnd    bool         // in Service.toEnd
+	pending  int          // its proposed grants
+	probes   atomic.Int32 // its probes that wait for them
 
 	inSessions    link[Session]
 	leaderVersion uint64 // Service.leaderVersion when it last received the address

@@ -9,11 +9,15 @@ import (
 // settle applies the outcome of the entry in flight and answers its requests.
 func (s *Service) settle(out *lock.Outcome) {
 	s.inFlight = false
+	s.summarize()
 	if s.clustered {
 		s.settledEntry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.entry.Commands)}
 	}
 	for i := range out.Ended {
 		s.settleExpired(&out.Ended[i], out.Now)
+	}
+	for _, key := range out.Cooled {
+		s.grantEnded(key, nil)
 	}
 	for i := range out.Results {
 		p, cmd, r := &s.proposals[i], &s.entry.Commands[i], &out.Results[i]
@@ -25,7 +29,7 @@ func (s *Service) settle(out *lock.Outcome) {
 		case cmd.Kind == lock.KindRenew:
 			s.settleRenewal(p, cmd, r)
 		default:
-			s.settleRelease(p, cmd, r)
+			s.settleRelease(&p.tokenRequest, r)
 		}
 	}
 	s.answerProbes()
@@ -52,7 +56,7 @@ func (s *Service) grantEnded(key string, end *End) {
 
 func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 	q := w.queue
-	q.proposed = nil
+	q.proposed, w.reclaims = nil, r.Status == lock.Reclaimed
 	s.mark(q.key)
 	w.session.pending--
 	s.freeAcquireSlot(w)
@@ -63,6 +67,13 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 		if q.waiters.len > 0 {
 			s.block(q, r.Token, s.entry.Elapsed+w.lease)
 		}
+	case lock.Reclaimed:
+		s.deliverGrant(w, r.Token)
+		s.reschedule(q)
+	case lock.Superseded:
+		s.removeFromSession(w)
+		s.answerAcquire(w, Answer{Outcome: Failed, Key: q.key, Owner: w.owner}, 0)
+		s.reschedule(q)
 	case lock.Held:
 		// The key still has a grant, for example because a renewal was in flight when its lease
 		// ended.
@@ -84,7 +95,7 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 // reschedule looks up the key's current grant to find out what the first waiter waits for: the end
 // of that grant, or the next entry. It is needed when the outcome of an entry doesn't say.
 func (s *Service) reschedule(q *queue) {
-	g, held := s.proposer.Current(q.key, s.entry.Elapsed)
+	g, held := s.current(q.key, s.entry.Elapsed)
 	s.setHeld(q, held)
 	if q.waiters.len == 0 || q.inReady.listed() || q.proposed != nil {
 		return
@@ -100,7 +111,7 @@ func (s *Service) reschedule(q *queue) {
 // deliverGrant delivers a grant. If the session has left, it releases the grant instead.
 func (s *Service) deliverGrant(w *waiter, token uint64) {
 	if w.session.closed {
-		s.tokenRequests = append(s.tokenRequests, tokenRequest{key: w.queue.key, token: token, since: s.now})
+		s.tokenRequests = append(s.tokenRequests, s.undelivered(w.queue.key, token, w.attempt))
 		s.observeUnanswered(w, token, AcquireGone, 0)
 		return
 	}
@@ -108,7 +119,7 @@ func (s *Service) deliverGrant(w *waiter, token uint64) {
 	s.answerAcquire(w, Answer{Outcome: Granted, Key: w.queue.key, Token: token, Owner: w.owner}, 0)
 }
 
-// requeue returns a waiter whose key has another grant to the head of its queue. It answers the
+// requeue returns a waiter whose key has another grant to its place. It answers the
 // waiter instead if it can't wait any longer.
 func (s *Service) requeue(w *waiter) {
 	q := w.queue
@@ -123,8 +134,8 @@ func (s *Service) requeue(w *waiter) {
 		s.removeFromSession(w)
 		s.answerAcquire(w, Answer{Outcome: outcome, Key: q.key, Owner: w.owner}, why)
 	default:
-		q.waiters.insert(&w.inQueue, w, nil)
 		s.setParked(w)
+		s.enqueue(w)
 	}
 }
 
@@ -136,5 +147,6 @@ func (s *Service) answerAcquire(w *waiter, a Answer, why Refusal) {
 		a.Outcome, result, why = TimedOut, AcquireCancelled, 0
 	}
 	a.Sent = s.observeAcquire(w, a.Token, result, why)
+	s.addFields(&a, &w.terms, why)
 	s.deliver(w.session, a)
 }

@@ -20,10 +20,12 @@ type Key struct {
 	Waiters    int           // parked acquires
 	Oldest     time.Duration // how long the first waiter has waited, or 0
 	InProgress bool          // a grant of the key is in progress
+	// Cooldown is how long the key still cools down. It has no holder then, and Token is its last one.
+	Cooldown time.Duration
 }
 
-// Active reports whether the key has a grant, a grant in progress, or a waiter.
-func (k *Key) Active() bool { return k.Held || k.InProgress || k.Waiters > 0 }
+// Active reports whether the key has a grant, a grant in progress, a cooldown or a waiter.
+func (k *Key) Active() bool { return k.Held || k.Cooldown > 0 || k.InProgress || k.Waiters > 0 }
 
 // Waiter is a snapshot of an undecided acquire.
 type Waiter struct {

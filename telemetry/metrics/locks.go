@@ -18,7 +18,7 @@ type Locks struct {
 	waits    [service.AcquireRedirected + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
-	refusals [service.RefusedDropped + 1]prometheus.Counter
+	refusals [service.RefusedCrowded + 1]prometheus.Counter
 
 	released, notCurrent       prometheus.Counter
 	expiries, forced           prometheus.Counter
@@ -49,6 +49,7 @@ var refusals = map[service.Refusal][2]string{
 	service.RefusedGracePeriod: {service.GateAcquires.String(), "grace_period"},
 	service.RefusedNotProposed: {service.GateAcquires.String(), "not_proposed"},
 	service.RefusedDropped:     {service.GateWaiters.String(), "dropped"},
+	service.RefusedCrowded:     {service.GateWaiters.String(), "crowded"},
 }
 
 var gates = []service.Gate{service.GateAcquires, service.GateKeys, service.GateWaiters}

@@ -12,6 +12,7 @@ const reasons = {
   key_waiters: ['Waiters per key', 'A single key has reached max_waiters.'],
   draining: ['Draining', 'The node is stopping or transferring its leadership. Clients switch to another node.'],
   grace_period: ['Grace period', 'No locks are granted for 250 s after a snapshot is restored.'],
+  crowded: ['Few connections left', 'The last connections are kept for holders. The waiter returns later, and keeps its place.'],
   not_proposed: ['Not replicated', 'The cluster did not accept the request. Check that it has a leader.'],
   dropped: ['Dropped', 'An operator dropped the waiter. See the audit log.'],
 };

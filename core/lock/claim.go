@@ -1,0 +1,96 @@
+package lock
+
+import (
+	"crypto/sha256"
+	"time"
+)
+
+// Claim identifies an acquire that may be sent again. It is a hash of the client's secret, so logs
+// and backups don't reveal that. The zero Claim means none.
+type Claim [16]byte
+
+// NewClaim returns the claim for a client's secret and the key to which it belongs.
+func NewClaim(key string, secret [16]byte) Claim {
+	var buf [len(secret) + MaxKey]byte
+	sum := sha256.Sum256(append(append(buf[:0], secret[:]...), key...))
+	return Claim(sum[:len(Claim{})])
+}
+
+// phase says whether a row of the table still has a holder.
+type phase uint8
+
+const (
+	holding      phase = iota
+	afterRelease       // cooling down
+	afterExpiry        // cooling down for the rest of its minimum
+)
+
+// terms are what ClaimLevel adds to a row. Plain grants have none. Like a row, they never change.
+type terms struct {
+	claim   Claim
+	attempt uint32 // the last one that received the grant
+	phase   phase
+	minimum time.Duration // machine time until which the key is unavailable anyway; 0 for none
+	wallEnd time.Duration // Unix time at which the minimum or the cooldown ends
+}
+
+// allTerms returns a copy of the row's terms, which are zero if it has none.
+func (g *grant) allTerms() terms {
+	if g.terms == nil {
+		return terms{}
+	}
+	return *g.terms
+}
+
+// with returns a copy of the row with other terms.
+func (g *grant) with(t *terms) *grant {
+	return &grant{key: g.key, owner: g.owner, holder: g.holder, since: g.since, lease: g.lease, renewals: g.renewals, terms: t}
+}
+
+func (g *grant) claimedBy(c Claim) bool { return g.terms != nil && g.terms.claim == c && c != Claim{} }
+
+// termsOf returns the terms of a new grant.
+func (m *Machine) termsOf(c *Command) *terms {
+	if c.Kind != KindClaim {
+		return nil
+	}
+	t := &terms{claim: c.Claim, attempt: c.Attempt}
+	if c.Cooldown > 0 {
+		t.minimum, t.wallEnd = m.clock.now+c.Cooldown, c.Wall+c.Cooldown
+	}
+	return t
+}
+
+// reclaim hands a current grant to a later attempt of its claim.
+func (m *Machine) reclaim(old *grant, c *Command) Result {
+	g := old.with(new(*old.terms))
+	g.terms.attempt, g.owner, g.holder = c.Attempt, c.Owner, c.Holder
+	r := m.extend(old, g, c.Lease)
+	r.Status, r.Token = Reclaimed, g.token()
+	return r
+}
+
+// revoke ends a grant or a cooldown, without regard to a minimum.
+func (m *Machine) revoke(c *Command, out *Outcome) Result {
+	g := m.row(c.Key, out)
+	if g == nil || g.token() != c.Token && !g.claimedBy(c.Claim) || c.Attempt != 0 && c.Attempt != g.allTerms().attempt {
+		return Result{Status: NotCurrent}
+	}
+	m.remove(g)
+	r := m.result(g, Released)
+	if r.Token = g.token(); g.cooling() {
+		r.Status = CooldownEnded
+	}
+	return r
+}
+
+// eraseClaims makes sure that no grant is handed over again. Its release may be lost, and another
+// client may have held the key since.
+func (m *Machine) eraseClaims() {
+	for _, old := range m.grants {
+		if t := old.allTerms(); t.claim != (Claim{}) {
+			t.claim, t.attempt = Claim{}, 0
+			m.replace(old, old.with(&t), old.DueAt())
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package server
+
+import (
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// extendedService is a Service with the extension (docs/PROTOCOL.md, section 6).
+type extendedService interface {
+	Service
+	Extend(*service.Session)
+	ReleaseWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
+	RenewWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
+	CancelClaim(c *service.Session, id uint64, key string, secret wire.Claim)
+	AbandonAttempt(key string, token uint64, attempt uint32)
+}
+
+var _ extendedService = (*service.Service)(nil)
+
+// extend answers the hello, if the service has the extension.
+func (c *conn) extend() {
+	if s := c.server.extended; s != nil {
+		c.decoder.Extend()
+		s.Extend(c.session)
+	}
+}
+
+func (c *conn) handleExtended(req *wire.Request) {
+	s, x := c.server.extended, req.Ext
+	switch req.Op {
+	case wire.OpAcquire:
+		s.Acquire(c.session, service.Acquire{Key: req.Key, Owner: req.Owner, Wait: x.Wait, Lease: x.Lease, Ext: x, Crowded: c.server.crowded.Load()})
+	case wire.OpRelease:
+		s.ReleaseWith(c.session, req.Owner, req.Key, req.Token, x)
+	case wire.OpRenew:
+		s.RenewWith(c.session, req.Owner, req.Key, req.Token, x)
+	case wire.OpCancel:
+		s.CancelClaim(c.session, req.Owner, req.Key, x.Claim)
+	default: // the decoder has found a mistake
+		c.Deliver(service.Answer{Outcome: service.Failed, Owner: req.Owner, Ext: new(*x)})
+	}
+}
+
+// abandon releases an undelivered grant.
+func (s *Server) abandon(a *service.Answer) {
+	if a.Attempt == 0 {
+		s.service.Abandon(a.Key, a.Token)
+	} else {
+		s.extended.AbandonAttempt(a.Key, a.Token, a.Attempt)
+	}
+}
+
+// updateCrowded is called with mu held, when the number of connections has changed.
+func (s *Server) updateCrowded() { s.crowded.Store(100*len(s.conns) > wire.CrowdedPercent*s.max) }

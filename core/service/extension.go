@@ -1,0 +1,125 @@
+package service
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// Summarizer is a Proposer that supports the features above the first level.
+type Summarizer interface {
+	// Summary describes the table as of the last applied entry.
+	Summary() lock.Summary
+}
+
+// terms are what the extension adds to an acquire (docs/PROTOCOL.md, section 6).
+type terms struct {
+	stamp    wire.Stamp // every waiter has one
+	claim    lock.Claim
+	minimum  time.Duration
+	attempt  uint32
+	trace    wire.Trace
+	extended bool
+}
+
+func termsOf(a *Acquire) (t terms) {
+	if x := a.Ext; x != nil {
+		t.extended, t.trace = true, x.Trace
+		if x.Claim != (wire.Claim{}) {
+			t.claim, t.attempt, t.stamp, t.minimum = lock.NewClaim(a.Key, x.Claim), uint32(x.Attempt), x.Stamp, x.Minimum
+		}
+	}
+	return t
+}
+
+func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
+
+// tokenTerms are what the extension adds to a release or renewal.
+type tokenTerms struct {
+	id       uint64
+	claim    lock.Claim // of a cancel
+	cooldown time.Duration
+	trace    wire.Trace
+}
+
+// Extend makes the service deliver its State to a session, now and at each change.
+func (s *Service) Extend(c *Session) {
+	s.lock(c)
+	defer s.unlock()
+	c.extended = true
+	s.deliver(c, s.stateAnswer())
+}
+
+// ReleaseWith is Release for an extended request.
+func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.submit(tokenRequest{session: c, key: key, token: token, ext: &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace}}, kindRelease)
+}
+
+// RenewWith is Renew for an extended request.
+func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.submit(tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: &tokenTerms{id: id}}, kindRenewal)
+}
+
+// noFields marks an answer as extended.
+var noFields = new(wire.Fields)
+
+var superseded = &wire.Fields{Code: wire.CodeSuperseded, Message: "the claim was cancelled, or sent with the same or a later attempt"}
+
+// addFields completes the answer to an acquire if that was extended.
+func (s *Service) addFields(a *Answer, t *terms, why Refusal) {
+	if !t.extended {
+		return
+	}
+	a.Ext = noFields
+	switch a.Outcome {
+	case Granted:
+		a.Attempt = t.attempt
+	case Failed:
+		a.Ext = superseded
+	case Busy:
+		if a.Ext = (&wire.Fields{Code: why.String()}); t.claimed() {
+			a.Ext.Stamp = s.stampOf(t.stamp)
+		}
+	case TimedOut:
+		if g, _ := s.current(a.Key, s.now); g.Cooling {
+			a.Ext = &wire.Fields{Cooldown: s.cooldownLeft(&g)}
+		}
+	}
+}
+
+// hasLevel reports whether the feature level allows a kind of command. If not, it fails the request.
+func (s *Service) hasLevel(c *Session, id uint64, kind lock.Kind) bool {
+	if kind.Level() <= s.summary.Level {
+		return true
+	}
+	s.deliver(c, Answer{Outcome: Failed, Owner: id, Ext: &wire.Fields{Code: wire.CodeLevel, Message: fmt.Sprintf(
+		"this needs feature level %d, but the level is %d: upgrade all nodes, then run \"ticketing upgrade finalize\"", kind.Level(), s.summary.Level)}})
+	return false
+}
+
+// summarize reads the summary of the table, and announces a new state to the sessions that asked for it.
+func (s *Service) summarize() {
+	if s.summarizer != nil && s.servingState == serving {
+		s.summary = s.summarizer.Summary()
+	}
+	level := s.summary.Level
+	if s.servingState != serving {
+		level = 0
+	}
+	if level == s.announcedLevel {
+		return
+	}
+	s.announcedLevel = level
+	state := s.stateAnswer()
+	for c := s.sessions.first(); c != nil; c = c.inSessions.next() {
+		if c.extended && !c.ended {
+			s.deliver(c, state)
+		}
+	}
+}
+
+func (s *Service) stateAnswer() Answer {
+	return Answer{Outcome: State, Ext: &wire.Fields{Level: uint64(s.announcedLevel), Serving: s.announcedLevel > 0}}
+}
