@@ -17,22 +17,28 @@ import (
 // anySpec is a cluster.toml of any release: a Spec, and the keys that have other names today.
 type anySpec struct {
 	Spec
-	NoMetrics   bool     `toml:"no_metrics" json:"no_metrics"`
-	Acknowledge []string `toml:"acknowledge" json:"acknowledge"`
-	Limits      struct {
-		Waiters      int64 `toml:"max_waiters" json:"max_waiters"`
-		TotalWaiters int64 `toml:"max_total_waiters" json:"max_total_waiters"`
-		Connections  int64 `toml:"max_connections" json:"max_connections"`
-	} `toml:"limits" json:"limits"`
+	NoMetrics   bool      `toml:"no_metrics" json:"no_metrics"`
+	Acknowledge []string  `toml:"acknowledge" json:"acknowledge"`
+	Limits      oldLimits `toml:"limits" json:"limits"`
 	// ClientTLS and Nodes hide the fields of Spec.
-	ClientTLS struct {
-		ClientTLS
-		AllowPlaintext *bool `toml:"allow_plaintext" json:"allow_plaintext"`
-	} `toml:"client_tls" json:"client_tls"`
-	Nodes []struct {
-		Node
-		Joins bool `toml:"joins" json:"joins"` // not needed: a node finds out whether its cluster runs
-	} `toml:"node" json:"node"`
+	ClientTLS anyClientTLS `toml:"client_tls" json:"client_tls"`
+	Nodes     []anyNode    `toml:"node" json:"node"`
+}
+
+type oldLimits struct {
+	Waiters      int64 `toml:"max_waiters" json:"max_waiters"`
+	TotalWaiters int64 `toml:"max_total_waiters" json:"max_total_waiters"`
+	Connections  int64 `toml:"max_connections" json:"max_connections"`
+}
+
+type anyClientTLS struct {
+	ClientTLS
+	AllowPlaintext *bool `toml:"allow_plaintext" json:"allow_plaintext"` // nil if it is not set
+}
+
+type anyNode struct {
+	Node
+	Joins bool `toml:"joins" json:"joins"` // not needed: a node finds out whether its cluster runs
 }
 
 // current returns the Spec with today's keys, which win over the old ones.
@@ -71,11 +77,16 @@ func (a *anySpec) current() Spec {
 	limit("max_waiters", a.Limits.Waiters)
 	limit("max_total_waiters", a.Limits.TotalWaiters)
 	limit("max_connections", a.Limits.Connections)
-	if s.Targets != nil {
-		uses("targets", "target")
-	}
 	if s.Target != "" {
 		s.Targets = nil
+	}
+	s.chooseTarget()
+	if a.Targets != nil && s.Targets == nil {
+		current := fmt.Sprintf("target = %q", s.Target)
+		if s.Image != a.Image {
+			current += fmt.Sprintf(" and image = %q", s.Image)
+		}
+		uses("targets", current)
 	}
 	return s
 }

@@ -253,9 +253,13 @@ func TestNodesStillRequestCertificates(t *testing.T) {
 
 func TestTargetsStay(t *testing.T) {
 	withFiles(t, released.First, func(t *testing.T) {
-		for _, dir := range []string{"several", "several", "pods", "provided"} {
-			change(t, dir, deploy.Renew)
+		for dir, want := range map[string]string{"pods": `target = "kubernetes" and image = "ticketing:latest"`, "provided": `target = "deb"`} {
+			if notes := deploy.Faults(change(t, dir, deploy.Renew).Bundle.Notes).Error(); !strings.Contains(notes, "targets with "+want) {
+				t.Errorf("notes for %s: %s", dir, notes)
+			}
 		}
+		change(t, "several", deploy.Renew)
+		change(t, "several", deploy.Renew) // from the converted cluster.toml
 		contains(t, "several/nodes/a/ticketing.service", "ExecStart", true)
 		contains(t, "several/nodes/a/ticketing.toml", "a.example.com:5226", true)
 		contains(t, "several/compose.yaml", "ticketing:latest", true)
