@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -90,6 +91,13 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 				time.Sleep(3 * time.Second)
 				noError(t, leader.AddMember(t.Context(), added))
 				time.Sleep(15 * time.Second)
+				behind := func(n *meshNode) bool { return n.Status().State.Index != leader.Status().State.Index }
+				for range 1000 { // an idle leader also appends entries
+					if synctest.Wait(); !slices.ContainsFunc(m.nodes, behind) {
+						break
+					}
+					time.Sleep(10 * time.Millisecond)
+				}
 				var want [32]byte
 				leader.view(func(m *lock.Machine) { want = lock.Digest(m) })
 				for _, n := range m.nodes {
