@@ -1,0 +1,227 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+const rollbackEnded = "rollback to an older version is no longer possible"
+
+// startLoad lets workers compete for one key until stop is called, and counts their grants. It fails the
+// test if a token doesn't rise.
+func startLoad(t *testing.T, all servers) (grants *atomic.Int64, stop func()) {
+	var addrs []string
+	for _, s := range all {
+		addrs = append(addrs, s.client)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	var workers sync.WaitGroup
+	var last atomic.Uint64
+	grants = new(atomic.Int64)
+	for range 3 {
+		workers.Go(func() {
+			broker, err := client.New(client.Config{Addrs: addrs})
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			defer broker.Close()
+			for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+				before := last.Load()
+				ticket, err := broker.Acquire(ctx, "load", time.Second, 2*time.Second, 0)
+				if err != nil {
+					continue
+				}
+				if token := ticket.Token(); token <= before || last.Swap(token) == token {
+					t.Errorf("got token %d twice, or after %d", token, before)
+				}
+				grants.Add(1)
+				ticket.Release(ctx)
+			}
+		})
+	}
+	stop = func() { cancel(); workers.Wait() }
+	t.Cleanup(stop)
+	return grants, stop
+}
+
+// startJob starts a job under "ticketing run". finish waits until the job has outlived its first lease, ends
+// it, and checks that it never lost its lock.
+func startJob(t *testing.T, all servers, program, key string) (finish func()) {
+	const lease = 20 * time.Second
+	file := filepath.Join(t.TempDir(), "running")
+	job := background(t, program, all.args("run", key, "--wait", "60s", "--lease", lease.String(), "--",
+		"sh", "-c", `touch "$0"; while [ -e "$0" ]; do sleep 0.3; done`, file)...)
+	await(t, "the job", func() bool { _, err := os.Stat(file); return err == nil })
+	renewed := time.After(lease)
+	return func() {
+		<-renewed
+		if _, err := try(t, current, all.args("acquire", key, "--try")...); err == nil || job.exited.Load() {
+			t.Errorf("%s has lost its lock", key)
+		}
+		check(t, os.Remove(file))
+		if code := job.exitCode(t); code != 0 {
+			t.Errorf("%s: exit code %d", key, code)
+		}
+	}
+}
+
+func TestUpgradeRollBackAndFinalize(t *testing.T) {
+	t.Parallel()
+	for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			old := released.Program(t, released.Second)
+			all := create(t, t.TempDir())
+			all.start(t, old)
+			finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
+			grants, stopLoad := startLoad(t, all)
+			held := []grant{all.acquire(t, old)}
+			change := func(some servers, program string) {
+				for _, s := range some {
+					s.stop(t, syscall.SIGTERM)
+					s.start(t, program)
+					all.awaitReady(t)
+					goal := grants.Load() + 100
+					await(t, "grants", func() bool { return grants.Load() >= goal })
+					held = append(held, all.acquire(t, program))
+				}
+			}
+
+			change(all[:1], current)
+			if len(all) > 1 { // a new leader with old followers
+				await(t, "n0 to lead", func() bool {
+					try(t, current, "members", "transfer-leader", "n0", "--config", all[0].config)
+					return strings.Contains(all[0].output(), "this node is now the leader")
+				})
+				all.awaitAdmin(t, "upgrade that node first", "upgrade", "finalize")
+			}
+			change(all[1:], current)
+			all.awaitAdmin(t, "ticketing upgrade finalize", "status")
+			all.awaitAdmin(t, `"enables"`, "status", "--json")
+			change(all, old)
+			change(all, current)
+
+			all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
+			if status := all.awaitAdmin(t, "healthy: locks are granted", "status"); strings.Contains(status, "finalize") {
+				t.Errorf("status after finalizing:\n%s", status)
+			}
+			stopLoad()
+			finishOld()
+			finishNew()
+
+			s := all[0]
+			s.stop(t, syscall.SIGTERM)
+			s.start(t, old)
+			if s.exitCode(t) == 0 || !strings.Contains(s.output(), "newer version") {
+				t.Error("the old program didn't refuse the finalized data")
+			}
+			all[:1].start(t, current)
+			for _, g := range append(held, all.acquire(t, current)) {
+				all.release(t, current, g)
+			}
+		})
+	}
+}
+
+func TestUpgradeFromTheFirstRelease(t *testing.T) {
+	t.Parallel()
+	old := released.Program(t, released.First)
+	all := newCluster(t, t.TempDir())
+	all.start(t, old)
+	held := []grant{all.acquire(t, old)}
+	try(t, old, all.args("bench", "--workers", "1", "--count", "50")...) // enough for a snapshot
+	// checkApart checks that a node stays out, and that the new node with the log says why.
+	checkApart := func(outside, logging *server) {
+		await(t, "a rejected stream", func() bool { return strings.Contains(logging.output(), ": it runs release 98929e1") })
+		for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+			if outside.ready() || outside.exited.Load() {
+				t.Fatalf("%s has talked to the other release", outside.client)
+			}
+		}
+	}
+
+	all[0].stop(t, syscall.SIGKILL)
+	for delay := 10 * time.Millisecond; delay < 300*time.Millisecond; delay += delay / 2 {
+		all[0].start(t, current)
+		time.Sleep(delay)
+		all[0].stop(t, syscall.SIGKILL)
+	}
+	all[0].start(t, current)
+	checkApart(all[0], all[0])
+	held = append(held, all[1:].acquire(t, old))
+
+	all[1].stop(t, syscall.SIGKILL)
+	all[1].start(t, current)
+	held = append(held, all[:2].acquire(t, current))
+	checkApart(all[2], all[1])
+
+	all[2].stop(t, syscall.SIGKILL)
+	all[2:].start(t, current)
+	all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
+	all.awaitAdmin(t, "healthy: locks are granted", "status")
+	for _, g := range held {
+		all.release(t, current, g)
+	}
+}
+
+func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
+	t.Parallel()
+	all := newSingle(t, t.TempDir())
+	all.start(t, released.Program(t, released.Second))
+	all[0].stop(t, syscall.SIGTERM)
+	all.start(t, current)
+	files := released.Files(t, released.First, "backup", "held")
+	restore := background(t, current, "snapshot", "restore", files+"/backup", "--config", all[0].config)
+	if restore.exitCode(t) != 0 || !strings.Contains(restore.output(), rollbackEnded) {
+		t.Error("the restore failed, or didn't say that rollback has ended")
+	}
+	held, err := os.ReadFile(files + "/held")
+	check(t, err)
+	for line := range strings.Lines(string(held)) {
+		fields := strings.Fields(line)
+		all.release(t, current, grant{fields[0], fields[1]})
+	}
+}
+
+func TestClientsAndServersOfDifferentVersions(t *testing.T) {
+	t.Parallel()
+	first, second := released.Program(t, released.First), released.Program(t, released.Second)
+	for server, clients := range map[string][]string{current: {first, second}, second: {current}} {
+		all := newCluster(t, t.TempDir())
+		all.start(t, server)
+		for _, program := range clients {
+			for i := range all {
+				from := append(servers{}, all[i:]...) // some clients start at a follower
+				from = append(from, all[:i]...)
+				g := from.acquire(t, program)
+				if _, err := try(t, program, from.args("acquire", g.key, "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
+					t.Errorf("acquire of a held key: got %v, want exit code 3", err)
+				}
+				if program != first {
+					must(t, program, from.args("renew", g.key, g.token)...)
+				}
+				waiter := background(t, program, from.args("run", g.key, "--wait", "60s", "--", "sh", "-c", "exit 42")...)
+				from.release(t, program, g)
+				if code := waiter.exitCode(t); code != 42 {
+					t.Errorf("%s run: got exit code %d, want the job's", program, code)
+				}
+			}
+			if program != first {
+				must(t, program, "members", "list", "--config", all[0].config)
+			}
+		}
+	}
+}
