@@ -82,6 +82,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
         bench.errors.lock().unwrap(),
     );
     bench.broker.close().await?;
+    if samples.is_empty() && pairs > 0 {
+        return Err("no lock was acquired".into());
+    }
     if double_grants > 0 { Err("a lock was granted twice".into()) } else { Ok(()) }
 }
 

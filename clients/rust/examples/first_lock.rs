@@ -6,8 +6,6 @@ use ticketing::TicketBroker;
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let broker = TicketBroker::connect(["127.0.0.1:5225"]);
-    broker.wait_ready(Duration::from_secs(5)).await;
-
     let ticket = broker.acquire("key", Duration::from_secs(5), Duration::from_secs(30), Duration::from_secs(2)).await?;
     let token = ticket.token();
     ticket.release().await?;

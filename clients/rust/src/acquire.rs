@@ -14,7 +14,7 @@ use tracing::{Instrument, debug_span, field::Empty};
 use crate::{
     Error, ErrorKind, Ticket, TicketBroker,
     broker::{ANSWER_TIME, FIRST_PAUSE, LONGEST_PAUSE, check_key, check_lease, place},
-    requests::{Acquire, Granted},
+    requests::{Acquire, Failed, Grant},
     session::{Session, seconds},
     wire,
 };
@@ -105,11 +105,19 @@ impl TicketBroker {
             let session = broker.cluster.session(deadline, true).await?;
             *node = Some(session.addr.clone());
             let (answer, answered) = oneshot::channel();
-            let (key, broker) = (key.clone(), self.clone());
-            let call = Acquire { key, immediate, lease, deadline, answer, broker, place, sent: None, withdrawn: false };
+            let broker = self.clone();
+            let answer = Box::new(move |outcome: Result<Grant, Failed>| {
+                // A ticket that is late, or that nobody receives, releases its lock.
+                drop(answer.send(outcome.and_then(|grant| {
+                    let ticket = Ticket::new(broker, grant.key, grant.token, grant.durable, grant.lease_end);
+                    if grant.late { Err(Failed::Late) } else { Ok(ticket) }
+                })));
+            });
+            let call =
+                Acquire { key: key.clone(), immediate, lease, deadline, answer, place, sent: None, withdrawn: false };
             session.acquire(owner, call);
             match (Pending { session: &session, owner, answered, decided: false }).wait(wait, deadline).await {
-                Granted::Ticket(ticket) => {
+                Ok(ticket) => {
                     let left = ticket.remaining();
                     if left.is_zero() || left < min_work {
                         let why = format!(
@@ -119,26 +127,25 @@ impl TicketBroker {
                     }
                     return Ok(ticket);
                 }
-                Granted::Late => {
+                Err(Failed::Late) => {
                     let why = "granted too late; the lock is being released";
                     return Err(Error::new(ErrorKind::Indeterminate, why));
                 }
-                Granted::Timeout => {
+                Err(Failed::Timeout(queued)) => {
                     // A broker that is being closed cancels its acquires.
-                    let held = || Error::new(ErrorKind::Timeout, "another client holds the lock");
-                    return Err(self.0.cluster.problem().unwrap_or_else(held));
+                    return Err(self.0.cluster.problem().unwrap_or_else(|| Error::held(queued)));
                 }
-                Granted::Busy => return Err(Error::new(ErrorKind::Busy, "try again later")),
-                Granted::Lost(why) => {
+                Err(Failed::Busy) => return Err(Error::new(ErrorKind::Busy, "try again later")),
+                Err(Failed::Lost(why)) => {
                     let text = format!("the connection closed before the answer: {}", why.why());
                     let err = Error::new(ErrorKind::Indeterminate, text);
                     return Err(if why.is(ErrorKind::Protocol) { err.because(ErrorKind::Protocol) } else { err });
                 }
-                Granted::Unsent if Instant::now() >= deadline => {
+                Err(Failed::Unsent) if Instant::now() >= deadline => {
                     let why = "the request could not be sent in time";
                     return Err(Error::new(ErrorKind::Timeout, why).because(ErrorKind::NotConnected));
                 }
-                Granted::Unsent => sleep(pause).await,
+                Err(Failed::Unsent) => sleep(pause).await,
             }
             pause = (2 * pause).min(LONGEST_PAUSE);
         }
@@ -149,24 +156,24 @@ impl TicketBroker {
 struct Pending<'a> {
     session: &'a Session,
     owner: u64,
-    answered: oneshot::Receiver<Granted>,
+    answered: oneshot::Receiver<Result<Ticket, Failed>>,
     decided: bool,
 }
 
 impl Pending<'_> {
-    async fn wait(mut self, wait: Duration, deadline: Instant) -> Granted {
+    async fn wait(mut self, wait: Duration, deadline: Instant) -> Result<Ticket, Failed> {
         let answer = self.answer(wait, deadline).await;
         self.decided = answer.is_some();
-        answer.unwrap_or_else(|| Granted::Lost(Error::new(ErrorKind::NotConnected, "no answer in time")))
+        answer.unwrap_or_else(|| Err(Failed::Lost(Error::new(ErrorKind::NotConnected, "no answer in time"))))
     }
 
     /// Returns the answer, or `None` if it didn't come in time.
-    async fn answer(&mut self, wait: Duration, deadline: Instant) -> Option<Granted> {
+    async fn answer(&mut self, wait: Duration, deadline: Instant) -> Option<Result<Ticket, Failed>> {
         if let Ok(answer) = timeout_at(deadline, &mut self.answered).await {
             return answer.ok();
         }
         if self.session.take_back(self.owner) {
-            return Some(Granted::Unsent);
+            return Some(Err(Failed::Unsent));
         }
         // The server counts whole seconds, so its own answer is on its way.
         if wait.subsec_nanos() == 0

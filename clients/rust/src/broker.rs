@@ -12,10 +12,10 @@ use tokio::{
 };
 
 use crate::{
-    Builder, Error, ErrorKind, Hold, Lock, Token,
-    cluster::{self, Cluster},
+    Error, ErrorKind, Lock, Token,
+    cluster::{Cluster, Leases},
     config::Config,
-    session::seconds,
+    session::{Router, seconds},
     wire,
 };
 
@@ -57,26 +57,6 @@ pub(crate) struct Broker {
 }
 
 impl TicketBroker {
-    /// Connects to a single server or to the nodes of a cluster, with the default settings. This
-    /// doesn't wait for a connection: see [`wait_ready`](Self::wait_ready). The default port is 5225.
-    ///
-    /// If an address is invalid, every call of the broker fails with [`ErrorKind::Config`].
-    ///
-    /// # Panics
-    ///
-    /// Panics outside of a tokio runtime.
-    pub fn connect<I: IntoIterator<Item: Into<String>>>(addrs: I) -> Self {
-        Self::builder().addrs(addrs).connect().unwrap_or_else(|err| {
-            tracing::error!(error = %err, "cannot connect");
-            Builder::default().fail(err)
-        })
-    }
-
-    /// Returns a builder, for TLS, client tokens and other settings.
-    pub fn builder() -> Builder {
-        Builder::default()
-    }
-
     pub(crate) fn start(config: Config, max_pending: usize) -> Self {
         let runtime = Handle::current();
         Self(Arc::new_cyclic(|this: &Weak<Broker>| Broker {
@@ -109,12 +89,6 @@ impl TicketBroker {
         if self.0.cluster.is_serving() { Ok(()) } else { Err(self.0.cluster.why_not()) }
     }
 
-    /// Holds one or more locks while work is done: `broker.hold(["nightly-report"]).run(work)`. This
-    /// is what most programs should use.
-    pub fn hold<I: IntoIterator<Item: Into<String>>>(&self, keys: I) -> Hold {
-        Hold::new(self.clone(), keys.into_iter().map(Into::into).collect())
-    }
-
     pub(crate) fn held(&self) -> MutexGuard<'_, HashMap<Token, Lock>> {
         self.0.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -142,7 +116,7 @@ impl TicketBroker {
     /// `close` again.
     pub async fn close(&self) -> Result<(), Error> {
         let broker = &*self.0;
-        broker.cluster.refuse(cluster::closed());
+        broker.cluster.refuse(Error::closed());
         let all = broker.acquires.acquire_many(broker.max_pending);
         drop(timeout(ANSWER_TIME, all).await); // until the cancelled acquires are answered
         let mut background = broker.background.subscribe();
@@ -186,10 +160,14 @@ impl TicketBroker {
     }
 }
 
-impl Broker {
+impl Leases for Broker {
+    fn is_renewing(&self) -> bool {
+        self.renewals.available_permits() < MAX_CHANGES
+    }
+
     /// Releases a lock that was granted to no acquire, unless a ticket holds it: a server may answer
     /// twice.
-    pub fn release_stray(self: Arc<Self>, key: Arc<str>, token: Token) {
+    fn release_stray(self: Arc<Self>, key: Arc<str>, token: Token) {
         let broker = TicketBroker(self);
         let known = broker.held().contains_key(&token);
         if !known {

@@ -10,15 +10,14 @@ use tokio::{
     runtime::Handle,
     sync::{Notify, watch},
     task::JoinSet,
-    time::{Instant, sleep, timeout, timeout_at},
+    time::{Instant, sleep, timeout_at},
 };
 
 use crate::{
     Error, ErrorKind, Token,
-    broker::Broker,
     config::{Config, MAX_NODES, parse_address},
-    connect::{self, Connection, Ready},
-    session::Session,
+    connect::{self, Connection, REDIAL_PAUSE, Ready},
+    session::{Router, Session},
 };
 
 /// The first and the longest pause before another attempt to connect.
@@ -31,10 +30,18 @@ const RETIRE_TIME: Duration = Duration::from_secs(1);
 /// The same if another session to the same node took over: the longest wait of an acquire.
 const REPLACE_TIME: Duration = Duration::from_secs(256);
 
+/// What the connections need from the broker that has the locks.
+pub(crate) trait Leases: Send + Sync {
+    /// Reports whether a renewal waits for its answer.
+    fn is_renewing(&self) -> bool;
+    /// Releases a lock that was granted to no acquire.
+    fn release_stray(self: Arc<Self>, key: Arc<str>, token: Token);
+}
+
 pub(crate) struct Cluster {
     config: Config,
     runtime: Handle,
-    broker: Weak<Broker>,
+    broker: Weak<dyn Leases>,
     nodes: Mutex<Vec<Node>>,
     serving: watch::Sender<Serving>,
     tasks: Mutex<JoinSet<()>>,
@@ -62,7 +69,7 @@ struct Serving {
 }
 
 impl Cluster {
-    pub fn new(config: Config, runtime: Handle, broker: Weak<Broker>) -> Arc<Self> {
+    pub fn new(config: Config, runtime: Handle, broker: Weak<dyn Leases>) -> Arc<Self> {
         let cluster = Arc::new(Self {
             config,
             runtime,
@@ -75,10 +82,6 @@ impl Cluster {
             cluster.add_node(&mut cluster.nodes(), addr.clone(), true);
         }
         cluster
-    }
-
-    pub fn name(&self) -> &str {
-        &self.config.name
     }
 
     fn nodes(&self) -> MutexGuard<'_, Vec<Node>> {
@@ -108,7 +111,7 @@ impl Cluster {
         loop {
             let connection = match next.take() {
                 Some(connection) => Ok(connection),
-                None => connect::open(&self.config, &addr).await,
+                None => connect::open(&self.config, &addr, || self.lease_at_risk(&addr)).await,
             };
             let opened = Instant::now();
             let end = match connection.and_then(|c| self.open_session(&addr, configured, &probes, c)) {
@@ -126,9 +129,13 @@ impl Cluster {
                 }
             };
             let stable = opened.elapsed() >= LONGEST_PAUSE;
-            fails = if stable { 0 } else { fails + 1 };
-            if fails <= 1 && !end.is(ErrorKind::Closed) {
+            if (stable || fails == 0) && !end.is(ErrorKind::Closed) {
                 tracing::warn!(node = %addr, error = %end, "no connection");
+            }
+            if stable {
+                fails = 0;
+            } else if fails == 0 || !self.lease_at_risk(&addr) {
+                fails += 1; // quick attempts don't count, or the node would soon be forgotten
             }
             if !configured && fails >= FORGET_AFTER {
                 self.nodes().retain(|node| node.addr != addr);
@@ -141,9 +148,34 @@ impl Cluster {
             } else {
                 // Other nodes can shorten the pause, but not below the first one.
                 sleep(FIRST_PAUSE).await;
-                drop(timeout(backoff(fails).saturating_sub(FIRST_PAUSE), kick.notified()).await);
+                tokio::select! {
+                    () = sleep(backoff(fails).saturating_sub(FIRST_PAUSE)) => {}
+                    () = kick.notified() => {}
+                    () = self.until_at_risk(&addr) => {}
+                }
             }
         }
+    }
+
+    /// Reports whether a renewal may need a new session to this node. Each pause before connecting
+    /// then shortens the outage that the holder survives.
+    fn lease_at_risk(&self, addr: &str) -> bool {
+        let renewing = self.broker.upgrade().is_some_and(|broker| broker.is_renewing());
+        renewing && self.serving.borrow().session.as_ref().is_none_or(|session| *session.addr == *addr)
+    }
+
+    async fn until_at_risk(&self, addr: &str) {
+        loop {
+            sleep(backoff(0)).await;
+            if self.lease_at_risk(addr) {
+                return;
+            }
+        }
+    }
+
+    /// Reports whether both are configured with the same servers.
+    pub fn same_servers(&self, other: &Self) -> bool {
+        self.config.addrs.iter().any(|addr| other.config.addrs.contains(addr))
     }
 
     /// Starts a session on a new connection. The future runs until its end.
@@ -184,10 +216,14 @@ impl Cluster {
     async fn replacement(&self, session: &Session) -> Connection {
         loop {
             session.suspect.notified().await;
-            if let Ok(connection) = connect::open(&self.config, &session.addr).await {
-                return connection;
+            let at_risk = || self.lease_at_risk(&session.addr);
+            while at_risk() && session.is_silent_for(REDIAL_PAUSE) {
+                match connect::open(&self.config, &session.addr, at_risk).await {
+                    Ok(connection) => return connection,
+                    Err(err) if err.is(ErrorKind::AuthenticationFailed) => sleep(LONGEST_PAUSE).await,
+                    Err(_) => sleep(REDIAL_PAUSE).await,
+                }
             }
-            sleep(LONGEST_PAUSE).await;
         }
     }
 
@@ -208,20 +244,8 @@ impl Cluster {
         });
     }
 
-    /// Takes an `L`. Only an `L` that names the session's own node makes it serve.
-    pub fn leader_named(self: &Arc<Self>, session: &Arc<Session>, leader: &str) {
-        if *session.addr == *leader {
-            self.serve(session);
-            return;
-        }
-        if self.stop_serving(session) {
-            session.retire(RETIRE_TIME, self);
-        }
-        self.hint(&session.addr, leader);
-    }
-
     /// Sends all requests to this session from now on.
-    fn serve(self: &Arc<Self>, session: &Arc<Session>) {
+    fn serve(&self, session: &Arc<Session>) {
         if !session.is_open() {
             return;
         }
@@ -236,52 +260,16 @@ impl Cluster {
         });
         if let Some(before) = before {
             let same = before.addr == session.addr;
-            before.retire(if same { REPLACE_TIME } else { RETIRE_TIME }, self);
+            before.retire(if same { REPLACE_TIME } else { RETIRE_TIME });
         }
         tracing::debug!(node = %session.addr, "the node is serving");
-    }
-
-    /// Sends no more requests to this session. Returns whether it was serving.
-    pub fn stop_serving(&self, session: &Arc<Session>) -> bool {
-        self.serving.send_if_modified(|serving| {
-            let old = serving.session.take_if(|s| Arc::ptr_eq(s, session));
-            old.is_some()
-        })
-    }
-
-    pub fn is_serving(&self) -> bool {
-        self.serving.borrow().session.is_some()
-    }
-
-    /// Looks for the leader where another node says that it is.
-    pub fn hint(self: &Arc<Self>, from: &Arc<str>, addr: &str) {
-        if **from == *addr {
-            return; // a node that names itself must not make its clients hurry
-        }
-        let mut nodes = self.nodes();
-        if let Some(node) = nodes.iter().find(|node| *node.addr == *addr) {
-            match &node.session {
-                Some(session) if !self.is_serving() => session.expect_leader(),
-                Some(_) => {}
-                None => node.kick.notify_one(),
-            }
-        } else if nodes.len() < MAX_NODES && parse_address(addr).is_ok_and(|full| full == addr) {
-            self.add_node(&mut nodes, addr.into(), false);
-        }
-    }
-
-    /// Releases a lock that was granted to no acquire of this broker.
-    pub fn release_stray(&self, key: Arc<str>, token: Token) {
-        if let Some(broker) = self.broker.upgrade() {
-            broker.release_stray(key, token);
-        }
     }
 
     /// Waits for a session that serves. New acquires are `strict`: they fail at once if the client
     /// token is rejected or the broker is closing.
     pub async fn session(&self, deadline: Instant, strict: bool) -> Result<Arc<Session>, Error> {
         let known = |serving: &Serving| match (&serving.session, &serving.problem) {
-            (_, problem) if serving.stopped => Some(Err(problem.clone().unwrap_or_else(closed))),
+            (_, problem) if serving.stopped => Some(Err(problem.clone().unwrap_or_else(Error::closed))),
             (_, Some(problem)) if strict => Some(Err(problem.clone())),
             (session, _) => session.clone().map(Ok),
         };
@@ -328,10 +316,10 @@ impl Cluster {
     }
 
     /// Fails new acquires with this error, and cancels those in progress.
-    pub fn refuse(self: &Arc<Self>, problem: Error) {
+    pub fn refuse(&self, problem: Error) {
         self.serving.send_modify(|serving| serving.problem = Some(problem));
         let sessions: Vec<_> = self.nodes().iter().filter_map(|node| node.session.clone()).collect();
-        sessions.iter().for_each(|session| session.withdraw_all(self));
+        sessions.iter().for_each(|session| session.withdraw_all());
     }
 
     /// Closes all connections. Await the result to know that they are closed.
@@ -343,8 +331,54 @@ impl Cluster {
     }
 }
 
-pub(crate) fn closed() -> Error {
-    Error::new(ErrorKind::Closed, "")
+impl Router for Cluster {
+    fn name(&self) -> &str {
+        &self.config.name
+    }
+
+    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, leader: &str) {
+        if *session.addr == *leader {
+            self.serve(session);
+            return;
+        }
+        if self.stop_serving(session) {
+            session.retire(RETIRE_TIME);
+        }
+        self.hint(&session.addr, leader);
+    }
+
+    fn stop_serving(&self, session: &Arc<Session>) -> bool {
+        self.serving.send_if_modified(|serving| {
+            let old = serving.session.take_if(|s| Arc::ptr_eq(s, session));
+            old.is_some()
+        })
+    }
+
+    fn is_serving(&self) -> bool {
+        self.serving.borrow().session.is_some()
+    }
+
+    fn hint(self: &Arc<Self>, from: &Arc<str>, addr: &str) {
+        if **from == *addr {
+            return; // a node that names itself must not make its clients hurry
+        }
+        let mut nodes = self.nodes();
+        if let Some(node) = nodes.iter().find(|node| *node.addr == *addr) {
+            match &node.session {
+                Some(session) if !self.is_serving() => session.expect_leader(),
+                Some(_) => {}
+                None => node.kick.notify_one(),
+            }
+        } else if nodes.len() < MAX_NODES && parse_address(addr).is_ok_and(|full| full == addr) {
+            self.add_node(&mut nodes, addr.into(), false);
+        }
+    }
+
+    fn release_stray(&self, key: Arc<str>, token: Token) {
+        if let Some(broker) = self.broker.upgrade() {
+            broker.release_stray(key, token);
+        }
+    }
 }
 
 /// The reason of each node.

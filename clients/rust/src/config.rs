@@ -1,16 +1,12 @@
 use std::{
-    fmt, fs, io,
+    io,
     net::{IpAddr, Ipv6Addr},
     path::PathBuf,
     sync::Arc,
 };
 
-use crate::{Error, ErrorKind, TicketBroker, wire};
+use crate::wire;
 
-/// The default limit of pending acquires.
-const DEFAULT_PENDING: usize = 1024;
-/// The highest limit of pending acquires. It equals a server's default limit for all waiters.
-const MAX_PENDING: usize = 16384;
 /// The highest number of nodes, including those that other nodes named.
 pub(crate) const MAX_NODES: usize = 32;
 
@@ -33,15 +29,6 @@ pub enum TlsMode {
 /// Returns the client token, for each new connection.
 type TokenSource = Arc<dyn Fn() -> io::Result<Vec<u8>> + Send + Sync>;
 
-/// Configures a broker. See [`TicketBroker::builder`].
-#[must_use]
-pub struct Builder {
-    addrs: Vec<String>,
-    max_pending: usize,
-    name: Option<String>,
-    config: Config,
-}
-
 /// What connections need to know.
 #[derive(Clone)]
 pub(crate) struct Config {
@@ -53,163 +40,6 @@ pub(crate) struct Config {
     pub certificate: Option<(PathBuf, PathBuf)>,
     #[cfg(test)]
     pub dial: Option<crate::tests::lab::Dial>,
-}
-
-impl Default for Builder {
-    fn default() -> Self {
-        Self {
-            addrs: Vec::new(),
-            max_pending: DEFAULT_PENDING,
-            name: None,
-            config: Config {
-                addrs: Vec::new(),
-                name: String::new(),
-                token: Arc::new(|| Ok(Vec::new())),
-                tls: TlsMode::Off,
-                server_name: None,
-                certificate: None,
-                #[cfg(test)]
-                dial: None,
-            },
-        }
-    }
-}
-
-impl Builder {
-    /// Sets the addresses of the servers. One address means a single server, two or more mean the
-    /// nodes of one cluster. The default port is 5225. Spell the addresses exactly as in the
-    /// servers' configuration. Each address must always lead to the same server.
-    pub fn addrs<I: IntoIterator<Item: Into<String>>>(mut self, addrs: I) -> Self {
-        self.addrs = addrs.into_iter().map(Into::into).collect();
-        self
-    }
-
-    /// Sets the client token. The default is the empty one.
-    pub fn token(self, token: impl Into<String>) -> Self {
-        let token = token.into().into_bytes();
-        self.token_fn(move || Ok(token.clone()))
-    }
-
-    /// Reads the client token from a file, for each new connection. A line break at its end is ignored.
-    pub fn token_file(self, path: impl Into<PathBuf>) -> Self {
-        let path = path.into();
-        self.token_fn(move || {
-            let mut token = fs::read(&path)?;
-            while token.pop_if(|last| b"\r\n".contains(last)).is_some() {}
-            Ok(token)
-        })
-    }
-
-    /// Calls a function for the client token, for each new connection.
-    pub fn token_fn(mut self, token: impl Fn() -> io::Result<Vec<u8>> + Send + Sync + 'static) -> Self {
-        self.config.token = Arc::new(token);
-        self
-    }
-
-    /// Sets the encryption. The default is plain TCP.
-    pub fn tls(mut self, mode: TlsMode) -> Self {
-        self.config.tls = mode;
-        self
-    }
-
-    /// Sets the name that the server's certificate must contain. The default is the host of the
-    /// server's address.
-    pub fn server_name(mut self, name: impl Into<String>) -> Self {
-        self.config.server_name = Some(name.into());
-        self
-    }
-
-    /// Sets the PEM files of a client certificate and its private key.
-    pub fn client_certificate(mut self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
-        self.config.certificate = Some((certificate.into(), key.into()));
-        self
-    }
-
-    /// Sets the name that operators see as the holder of a lock. The default contains the host, the
-    /// program and the process ID.
-    pub fn name(mut self, name: impl Into<String>) -> Self {
-        self.name = Some(name.into());
-        self
-    }
-
-    /// Sets the highest number of pending acquires, 1 to 16384. The default is 1024. More acquires
-    /// wait in the client, within their deadline.
-    pub fn max_pending(mut self, limit: usize) -> Self {
-        self.max_pending = limit;
-        self
-    }
-
-    #[cfg(test)]
-    pub(crate) fn dial(mut self, dial: crate::tests::lab::Dial) -> Self {
-        self.config.dial = Some(dial);
-        self
-    }
-
-    /// Starts a broker. It doesn't wait for a connection: see [`TicketBroker::wait_ready`].
-    ///
-    /// # Errors
-    ///
-    /// Fails with [`ErrorKind::Config`] if the configuration is invalid. The text lists all faults.
-    ///
-    /// # Panics
-    ///
-    /// Panics outside of a tokio runtime.
-    pub fn connect(mut self) -> Result<TicketBroker, Error> {
-        let faults = self.complete();
-        if !faults.is_empty() {
-            return Err(Error::new(ErrorKind::Config, faults.join("; ")));
-        }
-        Ok(TicketBroker::start(self.config, self.max_pending))
-    }
-
-    /// Returns a broker that sends nothing. All its calls fail with this error.
-    pub(crate) fn fail(self, why: Error) -> TicketBroker {
-        let broker = TicketBroker::start(self.config, self.max_pending);
-        broker.stop(why);
-        broker
-    }
-
-    /// Fills in the defaults, and returns everything that is wrong.
-    fn complete(&mut self) -> Vec<String> {
-        let mut faults = Vec::new();
-        for addr in &self.addrs {
-            match parse_address(addr) {
-                Err(why) => faults.push(format!("invalid address {addr:?}: {why}")),
-                Ok(full) if self.config.addrs.iter().any(|a| **a == *full) => {
-                    faults.push(format!("duplicate address {addr:?}"));
-                }
-                Ok(full) => self.config.addrs.push(full.into()),
-            }
-        }
-        if !(1..=MAX_NODES).contains(&self.addrs.len()) {
-            faults.push(format!("1 to {MAX_NODES} addresses are required, not {}", self.addrs.len()));
-        }
-        if !(1..=MAX_PENDING).contains(&self.max_pending) {
-            faults.push(format!("max_pending must be 1 to {MAX_PENDING}, not {}", self.max_pending));
-        }
-        let name = self.name.take().unwrap_or_else(process_name);
-        if name.is_empty() || name.len() > wire::MAX_KEY || name.contains('\n') {
-            faults.push(format!("the name must have 1 to {} bytes and no line break", wire::MAX_KEY));
-        }
-        self.config.name = name;
-        if let Err(err) = (self.config.token)() {
-            faults.push(format!("read client token: {err}"));
-        }
-        if self.config.tls == TlsMode::Off {
-            if self.config.server_name.is_some() || self.config.certificate.is_some() {
-                faults.push("TLS is off, but a certificate or server name is set".into());
-            }
-        } else if let Err(err) = crate::tls::client(&self.config) {
-            faults.push(err.to_string());
-        }
-        faults
-    }
-}
-
-impl fmt::Debug for Builder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Builder").field("addrs", &self.addrs).finish_non_exhaustive()
-    }
 }
 
 /// Checks the address of a server, and adds the default port if it has none. It changes nothing else,
@@ -235,20 +65,4 @@ pub(crate) fn parse_address(addr: &str) -> Result<String, &'static str> {
         _ if full.len() >= wire::MAX_FRAME => Err("it is too long"),
         _ => Ok(full),
     }
-}
-
-/// The default name, such as `web-3 report[4121]`.
-fn process_name() -> String {
-    #[cfg(unix)]
-    let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    #[cfg(not(unix))]
-    let host = std::env::var("COMPUTERNAME").unwrap_or_else(|_| "unknown-host".into());
-    let program = std::env::args_os().next().map(PathBuf::from);
-    let program = program.as_deref().and_then(|p| p.file_name()).unwrap_or_default().to_string_lossy();
-    let process = format!(" {}[{}]", clean(&program, wire::MAX_KEY / 2), std::process::id());
-    clean(&host, wire::MAX_KEY - process.len()) + &process
-}
-
-fn clean(text: &str, most: usize) -> String {
-    text[..text.floor_char_boundary(most)].replace('\n', "?")
 }

@@ -1,16 +1,17 @@
 //! Opens connections: TCP, TLS, and the handshake of docs/PROTOCOL.md, section 1.
 
-use std::{future::Future, io, time::Duration};
+use std::{future::Future, io, pin::pin, time::Duration};
 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
     net::TcpStream,
-    time::timeout,
+    task::JoinSet,
+    time::{sleep, timeout},
 };
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::{Error, ErrorKind, TlsMode, config::Config, wire};
+use crate::{Error, ErrorKind, TlsMode, config::Config, input::token_hint, wire};
 
 /// The longest handshake, TLS included.
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
@@ -18,6 +19,10 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 const READY_TIME: Duration = Duration::from_secs(60);
 /// The system closes a connection whose peer is gone after this time.
 const PEER_TIME: Duration = Duration::from_secs(10);
+/// While a lease is at risk: the time between two attempts to connect to a node that doesn't answer.
+pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
+/// The limit of each additional attempt, so at most four are in progress.
+const REDIAL_TIME: Duration = Duration::from_secs(1);
 
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
@@ -40,11 +45,11 @@ pub(crate) enum Ready {
     Moved(String),
 }
 
-pub(crate) async fn open(config: &Config, addr: &str) -> Result<Connection, Error> {
+pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
     let mut input = Vec::new();
-    let mut stream =
+    let (mut stream, hint) =
         within(HANDSHAKE_TIME, "no answer to the handshake; one side may use TLS and the other not", async {
-            let mut stream = dial(config, addr).await?;
+            let mut stream = dial(config, addr, at_risk).await?;
             let line = read_line(&mut stream, &mut input).await?;
             let token = (config.token)().map_err(|err| not_connected("read client token", &err))?;
             let Some(answer) = wire::answer_challenge(&line, &token) else {
@@ -52,11 +57,16 @@ pub(crate) async fn open(config: &Config, addr: &str) -> Result<Connection, Erro
             };
             stream.write_all(answer.as_bytes()).await.map_err(|err| not_connected("handshake", &err))?;
             stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
-            Ok(stream)
+            Ok((stream, token_hint(&String::from_utf8_lossy(&token))))
         })
         .await?;
     let waiting = "the server is not ready; a cluster node waits until it knows the leader";
-    let ready = within(READY_TIME, waiting, read_ready(&mut stream, &mut input)).await?;
+    let ready = within(READY_TIME, waiting, read_ready(&mut stream, &mut input)).await.map_err(|err| match hint {
+        Some(hint) if err.is(ErrorKind::AuthenticationFailed) => {
+            Error::new(err.kind(), format!("{}; check the client token: {hint}", err.why()))
+        }
+        _ => err,
+    })?;
     Ok(Connection { stream, input, ready })
 }
 
@@ -72,12 +82,38 @@ fn not_connected(what: &str, err: &io::Error) -> Error {
     Error::new(ErrorKind::NotConnected, format!("{what}: {err}"))
 }
 
-async fn dial(config: &Config, addr: &str) -> Result<Box<dyn Stream>, Error> {
+/// Returns the first connection, or the error of the first attempt. If packets are dropped, TCP backs off
+/// for seconds. So while a lease is at risk, more attempts start beside the first.
+pub(crate) async fn redial<T, F>(connect: impl Fn() -> F, at_risk: impl Fn() -> bool) -> io::Result<T>
+where
+    T: Send + 'static,
+    F: Future<Output = io::Result<T>> + Send + 'static,
+{
+    let (mut first, mut more) = (pin!(connect()), JoinSet::new());
+    let mut pause = pin!(sleep(REDIAL_PAUSE));
+    loop {
+        tokio::select! {
+            result = &mut first => return result,
+            Some(result) = more.join_next() => if let Ok(Ok(Ok(connection))) = result {
+                return Ok(connection);
+            },
+            () = &mut pause => {
+                pause.set(sleep(REDIAL_PAUSE));
+                if at_risk() {
+                    more.spawn(timeout(REDIAL_TIME, connect()));
+                }
+            }
+        }
+    }
+}
+
+async fn dial(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Box<dyn Stream>, Error> {
     #[cfg(test)]
     if let Some(dial) = &config.dial {
         return dial(addr).map_err(|err| not_connected("connect", &err));
     }
-    let tcp = TcpStream::connect(addr).await.map_err(|err| not_connected("connect", &err))?;
+    let tcp =
+        redial(|| TcpStream::connect(addr.to_owned()), at_risk).await.map_err(|err| not_connected("connect", &err))?;
     set_options(&tcp).map_err(|err| not_connected("set socket options", &err))?;
     if config.tls == TlsMode::Off {
         return Ok(Box::new(tcp));

@@ -5,7 +5,8 @@ use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 #[non_exhaustive]
 pub enum ErrorKind {
     /// The time is up. An acquire did not get the lock. If nothing was sent, the error also has the
-    /// kind `ClientCapacity`, `NotConnected` or `AuthenticationFailed`.
+    /// kind `ClientCapacity`, `NotConnected` or `AuthenticationFailed`. Only `Held` shows that another
+    /// client has the lock.
     Timeout,
     /// The server rejected the acquire, because a limit is reached or the server is stopping. Try
     /// again later.
@@ -38,6 +39,13 @@ pub enum ErrorKind {
     Protocol,
     /// The configuration is invalid.
     Config,
+    /// A server answered that the lock was not free within the wait. It is the only error after which
+    /// a program may leave its job to another process. Test for it with [`Error::is`]: the error's
+    /// [`kind`](Error::kind) is `Timeout`.
+    Held,
+    /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
+    /// would wait for its own caller. Nothing was sent.
+    Nested,
 }
 
 impl fmt::Display for ErrorKind {
@@ -57,6 +65,8 @@ impl fmt::Display for ErrorKind {
             Self::NotCurrent => "token not current",
             Self::Protocol => "protocol error",
             Self::Config => "invalid configuration",
+            Self::Held => "another client holds the lock",
+            Self::Nested => "the caller already holds this lock",
         })
     }
 }
@@ -69,6 +79,8 @@ pub struct Error {
     cause: Option<ErrorKind>,
     why: Cow<'static, str>,
     call: Option<Call>,
+    /// With `Held`: how long the request was on the server.
+    pub(crate) queued: Duration,
 }
 
 /// What the caller asked for.
@@ -82,7 +94,15 @@ struct Call {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, why: impl Into<Cow<'static, str>>) -> Self {
-        Self { kind, cause: None, why: why.into(), call: None }
+        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO }
+    }
+
+    pub(crate) fn closed() -> Self {
+        Self::new(ErrorKind::Closed, "")
+    }
+
+    pub(crate) fn held(queued: Duration) -> Self {
+        Self { queued, ..Self::new(ErrorKind::Timeout, "").because(ErrorKind::Held) }
     }
 
     /// Adds a second kind: what lies behind the first one.
@@ -128,7 +148,7 @@ impl Error {
         match self.kind {
             ErrorKind::Indeterminate => true,
             ErrorKind::InsufficientLease => call.node.is_some(), // else nothing was sent
-            ErrorKind::NotCurrent | ErrorKind::Lost => false,
+            ErrorKind::NotCurrent | ErrorKind::Lost | ErrorKind::Nested => false,
             _ => call.operation != "acquire",
         }
     }

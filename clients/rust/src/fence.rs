@@ -24,17 +24,32 @@
 //! Read all data that the writes depend on inside the transaction: an earlier holder may have committed
 //! since a read before it. Commit or roll back before you release the lock.
 
-use std::fmt;
+#[cfg(feature = "postgres")]
+mod frozen;
+
+use std::{fmt, time::Duration};
 
 use sqlx::{Database, Pool, Transaction};
 
 use crate::{Domain, Lock, Token};
 
+/// The default of `Fence::frozen_after`.
+const FROZEN_AFTER: Duration = Duration::from_secs(10);
+
 /// Protects the transactions of one database.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct Fence<DB: Database> {
     pool: Pool<DB>,
     allow_single_process: bool,
+    frozen_after: Option<Duration>,
+    idle_timeout: Option<Duration>,
+}
+
+// A derived `Clone` would require it of `DB`, which no database of sqlx has.
+impl<DB: Database> Clone for Fence<DB> {
+    fn clone(&self) -> Self {
+        Self { pool: self.pool.clone(), ..*self }
+    }
 }
 
 /// Why a transaction did not begin. Nothing was written.
@@ -98,6 +113,7 @@ mod private {
         /// Compares the token with the stored one and stores it, in one step. With `again`, an equal one
         /// is accepted too. Returns the stored token if it was not accepted.
         fn check(
+            fence: &super::Fence<Self>,
             connection: &mut Self::Connection,
             key: &str,
             token: u64,
@@ -109,7 +125,7 @@ mod private {
 impl<DB: Dialect> Fence<DB> {
     /// Returns a fence for the databases of a pool.
     pub fn new(pool: Pool<DB>) -> Self {
-        Self { pool, allow_single_process: false }
+        Self { pool, allow_single_process: false, frozen_after: Some(FROZEN_AFTER), idle_timeout: None }
     }
 
     /// Accepts tokens of a server without a data directory. After a restart, such a server can grant a
@@ -117,6 +133,23 @@ impl<DB: Dialect> Fence<DB> {
     #[must_use]
     pub fn allow_single_process(mut self) -> Self {
         self.allow_single_process = true;
+        self
+    }
+
+    /// Bounds the wait for a frozen holder in PostgreSQL. If a transaction with a smaller token of the same
+    /// key blocks this one and has been idle for this long, the fence ends its session. That needs a second
+    /// connection from the pool, and the same database role. The default is 10 s. `None` turns it off.
+    #[must_use]
+    pub fn frozen_after(mut self, idle: Option<Duration>) -> Self {
+        self.frozen_after = idle;
+        self
+    }
+
+    /// Sets PostgreSQL's `idle_in_transaction_session_timeout` for fenced transactions. It needs no
+    /// successor, but also ends a healthy holder that pauses for this long between two statements.
+    #[must_use]
+    pub fn idle_timeout(mut self, idle: Duration) -> Self {
+        self.idle_timeout = Some(idle).filter(|idle| !idle.is_zero());
         self
     }
 
@@ -155,12 +188,19 @@ impl<DB: Dialect> Fence<DB> {
         }
         let mut tx = self.pool.begin().await?;
         // Before any read, so that the transaction sees all that earlier holders committed.
-        match DB::check(&mut *tx, lock.key(), lock.token().get(), again).await? {
+        match DB::check(self, &mut *tx, lock.key(), lock.token().get(), again).await? {
             None => Ok(tx),
             Some(stored) if Token::new(stored) == Some(lock.token()) => Err(FenceError::Applied),
             Some(_) => Err(FenceError::Stale),
         }
     }
+}
+
+#[cfg(any(feature = "postgres", feature = "sqlite"))]
+fn parse_stored(key: &str, stored: &str) -> sqlx::Result<u64> {
+    stored.parse().map_err(|_| {
+        sqlx::Error::Decode(format!("invalid token {stored:?} for key {key:?} in the table ticketing_fences").into())
+    })
 }
 
 #[cfg(feature = "postgres")]
@@ -178,16 +218,26 @@ mod postgres {
             query(table).execute(connection).await.map(drop)
         }
 
-        async fn check(db: &mut PgConnection, key: &str, token: u64, again: bool) -> sqlx::Result<Option<u64>> {
+        async fn check(
+            fence: &super::Fence<Self>,
+            db: &mut PgConnection,
+            key: &str,
+            token: u64,
+            again: bool,
+        ) -> sqlx::Result<Option<u64>> {
             let check = "INSERT INTO ticketing_fences (lock_key, token) VALUES ($1, $2::text::numeric)
                 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
                 WHERE ticketing_fences.token < excluded.token OR $3 AND ticketing_fences.token = excluded.token";
-            let result = query(check).bind(key).bind(token.to_string()).bind(again).execute(&mut *db).await?;
+            let pid = fence.mark_holder(db, key, token).await?;
+            let result = tokio::select! {
+                result = query(check).bind(key).bind(token.to_string()).bind(again).execute(&mut *db) => result?,
+                never = fence.end_frozen_blockers(pid) => match never {},
+            };
             if result.rows_affected() == 1 {
                 return Ok(None);
             }
             let stored = query_scalar::<_, String>("SELECT token::text FROM ticketing_fences WHERE lock_key = $1");
-            Ok(stored.bind(key).fetch_one(db).await?.parse().ok())
+            super::parse_stored(key, &stored.bind(key).fetch_one(db).await?).map(Some)
         }
     }
 }
@@ -208,7 +258,13 @@ mod sqlite {
             query(table).execute(connection).await.map(drop)
         }
 
-        async fn check(db: &mut SqliteConnection, key: &str, token: u64, again: bool) -> sqlx::Result<Option<u64>> {
+        async fn check(
+            _: &super::Fence<Self>,
+            db: &mut SqliteConnection,
+            key: &str,
+            token: u64,
+            again: bool,
+        ) -> sqlx::Result<Option<u64>> {
             let check = "INSERT INTO ticketing_fences (lock_key, token) VALUES (?1, ?2)
                 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
                 WHERE ticketing_fences.token < excluded.token OR ?3 AND ticketing_fences.token = excluded.token";
@@ -217,7 +273,7 @@ mod sqlite {
                 return Ok(None);
             }
             let stored = query_scalar::<_, String>("SELECT token FROM ticketing_fences WHERE lock_key = ?1");
-            Ok(stored.bind(key).fetch_one(db).await?.parse().ok())
+            super::parse_stored(key, &stored.bind(key).fetch_one(db).await?).map(Some)
         }
     }
 }
@@ -239,7 +295,13 @@ mod mysql {
             query(table).execute(connection).await.map(drop)
         }
 
-        async fn check(db: &mut MySqlConnection, key: &str, token: u64, again: bool) -> sqlx::Result<Option<u64>> {
+        async fn check(
+            _: &super::Fence<Self>,
+            db: &mut MySqlConnection,
+            key: &str,
+            token: u64,
+            again: bool,
+        ) -> sqlx::Result<Option<u64>> {
             let check = "INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
                 ON DUPLICATE KEY UPDATE accepted = token < VALUES(token) OR ? AND token = VALUES(token),
                 token = GREATEST(token, VALUES(token))";

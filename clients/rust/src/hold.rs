@@ -37,6 +37,11 @@ const NEXT_REPORT: Duration = Duration::from_mins(1);
 /// Renewals within this time are sent together.
 const GROUP: Duration = Duration::from_millis(100);
 
+tokio::task_local! {
+    /// The locks of the holds whose work is being polled.
+    static HELD: Vec<(TicketBroker, Lock)>;
+}
+
 /// Holds locks while work is done. See [`TicketBroker::hold`].
 #[must_use = "nothing happens before `run`"]
 pub struct Hold {
@@ -48,8 +53,16 @@ pub struct Hold {
     waiting: Box<dyn Fn(&str) + Send + Sync>,
 }
 
+impl TicketBroker {
+    /// Holds one or more locks while work is done: `broker.hold(["nightly-report"]).run(work)`. This
+    /// is what most programs should use.
+    pub fn hold<I: IntoIterator<Item: Into<String>>>(&self, keys: I) -> Hold {
+        Hold::new(self.clone(), keys.into_iter().map(Into::into).collect())
+    }
+}
+
 impl Hold {
-    pub(crate) fn new(broker: TicketBroker, keys: Vec<String>) -> Self {
+    fn new(broker: TicketBroker, keys: Vec<String>) -> Self {
         Self { broker, keys, lease: DEFAULT_LEASE, wait: None, once: false, waiting: Box::new(|_| {}) }
     }
 
@@ -90,7 +103,10 @@ impl Hold {
     ///
     /// # Errors
     ///
-    /// - [`ErrorKind::Timeout`]: the wait is over, or a lock is held and `try_once` is set.
+    /// - [`ErrorKind::Held`]: another client holds a lock, and the wait is over or `try_once` is set.
+    /// - [`ErrorKind::Timeout`]: the wait is over for any reason, such as a full server or none.
+    /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks. Locks are
+    ///   not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
     /// - `AuthenticationFailed`, `InvalidKey`, `UnsupportedDuration` or `Closed`.
     ///
@@ -99,12 +115,15 @@ impl Hold {
     /// If the future is dropped, `work` is dropped, and the locks are released in the background.
     pub async fn run<F: Future>(self, work: impl FnOnce(Vec<Lock>) -> F) -> Result<F::Output, Error> {
         let keys = self.check()?;
+        let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
+        self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
         let kept = self.acquire_all(&keys).await?;
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
+        held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
         let result = tokio::select! { biased;
-            output = work(locks) => match kept.iter().find(|kept| kept.ticket.remaining().is_zero()) {
+            output = HELD.scope(held, work(locks)) => match kept.iter().find(|kept| kept.ticket.remaining().is_zero()) {
                 None => Ok(output),
                 Some(kept) => Err(self.lost(&kept.ticket)),
             },
@@ -123,6 +142,16 @@ impl Hold {
             return Err(Error::new(ErrorKind::InvalidKey, "hold needs one or more different keys"));
         }
         Ok(keys)
+    }
+
+    fn check_nested(&self, keys: &[Arc<str>], held: &[(TicketBroker, Lock)]) -> Result<(), Error> {
+        for (broker, lock) in held {
+            if keys.contains(lock.shared_key()) && broker.cluster().same_servers(self.broker.cluster()) {
+                let why = "locks are not reentrant; call the inner function directly, or use another key";
+                return Err(Error::new(ErrorKind::Nested, why).during("hold", lock.shared_key(), None, Duration::ZERO));
+            }
+        }
+        Ok(())
     }
 
     /// Acquires all locks. If one is lost before the last is granted, all are released, and it starts again.
@@ -196,24 +225,36 @@ impl Hold {
         let mut pause = FIRST_PAUSE;
         // With `try_once`: how long an attempt of ours may hold the lock.
         let mut behind = Duration::ZERO;
-        let mut last = None;
+        // An attempt with an unknown result may hold the lock.
+        let mut may_be_own = false;
+        let lease = check_lease(self.lease)?;
+        let mut last: Option<Error> = None;
         loop {
             let mut wait = left(*until).min(longest);
             if wait.is_zero() {
-                let why = last.map_or_else(|| "no time was left for this key".into(), |err: Error| err.to_string());
-                return Err(Error::new(ErrorKind::Timeout, why).during("acquire", key, None, Duration::ZERO));
+                let err = match last {
+                    Some(err) if err.kind() == ErrorKind::Timeout => err,
+                    Some(err) => Error::new(ErrorKind::Timeout, err.why().to_owned()).because(err.kind()),
+                    None => Error::new(ErrorKind::Timeout, "no time was left for this key"),
+                };
+                return Err(err.during("acquire", key, None, Duration::ZERO));
             }
             if self.once {
                 wait = wait.min(behind);
             }
             let began = Instant::now();
-            let result = self.broker.acquire_once(key, wait, check_lease(self.lease)?, Duration::ZERO).await;
-            let err = match result {
+            let result = self.broker.acquire_once(key, wait, lease, Duration::ZERO).await;
+            let mut err = match result {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,
             };
-            let unsent = [ErrorKind::NotConnected, ErrorKind::ClientCapacity, ErrorKind::AuthenticationFailed];
-            let held = err.kind() == ErrorKind::Timeout && !unsent.iter().any(|kind| err.is(*kind));
+            let held = err.is(ErrorKind::Held);
+            // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
+            may_be_own = err.is(ErrorKind::Indeterminate) || may_be_own && err.queued.as_secs() < lease.into();
+            if held && may_be_own {
+                let why = "the key is locked, possibly by an earlier attempt of this call whose answer was lost";
+                err = Error::new(ErrorKind::Timeout, why).during("acquire", key, None, began.elapsed());
+            }
             match err.kind() {
                 ErrorKind::Timeout if held && self.once => return Err(err),
                 ErrorKind::Timeout if held && began.elapsed() >= wait => {
@@ -247,7 +288,15 @@ impl Hold {
     }
 
     fn lost(&self, lock: &Lock) -> Error {
-        let lost = || Error::new(ErrorKind::Lost, "the lease was not renewed in time");
+        // Only as text: to callers, the kinds of these reasons mean that no work was done.
+        let reason = match self.broker.ready() {
+            Ok(()) => String::new(),
+            Err(err) if err.is(ErrorKind::AuthenticationFailed) => {
+                format!(": the server no longer accepts the client token: {}", err.why())
+            }
+            Err(err) => format!(": {}", err.why()),
+        };
+        let lost = || Error::new(ErrorKind::Lost, format!("the lease was not renewed in time{reason}"));
         let why = self.broker.cluster().problem().filter(|problem| problem.is(ErrorKind::Closed));
         why.unwrap_or_else(lost).during("hold", lock.shared_key(), None, Duration::ZERO)
     }

@@ -4,6 +4,7 @@
 
 mod acquire;
 mod broker;
+mod builder;
 mod clock;
 mod cluster;
 mod config;
@@ -12,6 +13,8 @@ mod error;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 pub mod fence;
 mod hold;
+mod input;
+mod lock;
 mod release;
 mod requests;
 mod session;
@@ -20,10 +23,12 @@ mod tls;
 mod wire;
 
 pub use broker::TicketBroker;
-pub use config::{Builder, TlsMode};
+pub use builder::Builder;
+pub use config::TlsMode;
 pub use error::{Error, ErrorKind};
 pub use hold::Hold;
-pub use ticket::{Domain, Lock, Ticket, Token};
+pub use lock::{Domain, Lock, Token};
+pub use ticket::Ticket;
 
 #[cfg(test)]
 mod tests;

@@ -12,10 +12,7 @@ use tokio::{
     time::Instant,
 };
 
-use crate::{
-    Error, ErrorKind, Ticket, TicketBroker, Token, clock::Moment, cluster::Cluster, connect::closed_by_server,
-    session::Session, wire::Reply,
-};
+use crate::{Error, ErrorKind, Token, clock::Moment, connect::closed_by_server, wire::Reply};
 
 /// The longest pause between probes.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
@@ -66,21 +63,30 @@ pub(crate) struct Acquire {
     pub immediate: bool,
     pub lease: u8,
     pub deadline: Instant,
-    pub answer: oneshot::Sender<Granted>,
-    /// A late grant still needs the broker, to release the lock.
-    pub broker: TicketBroker,
+    /// Is called once, also if the caller has given up: it must release a late grant.
+    pub answer: Box<dyn FnOnce(Result<Grant, Failed>) + Send>,
     #[expect(dead_code, reason = "it is held until the answer")]
     pub place: OwnedSemaphorePermit,
     pub sent: Option<Moment>,
     pub withdrawn: bool,
 }
 
-/// The outcome of an acquire.
-pub(crate) enum Granted {
-    Ticket(Ticket),
+/// What an `A` says.
+pub(crate) struct Grant {
+    pub key: Arc<str>,
+    pub token: Token,
+    pub lease_end: Moment,
+    pub durable: bool,
+    /// It came after the deadline or a cancel.
+    pub late: bool,
+}
+
+/// Why an acquire gives no ticket.
+pub(crate) enum Failed {
     /// Granted after the deadline or a cancel. The lock is being released.
     Late,
-    Timeout,
+    /// A `T`, this long after the request was sent.
+    Timeout(Duration),
     Busy,
     /// Certainly not sent.
     Unsent,
@@ -115,38 +121,28 @@ pub(crate) enum Changed {
 
 /// What follows from a reply. It is done without the session's lock.
 pub(crate) enum Event {
-    Granted {
-        call: Acquire,
-        token: Token,
-        lease_end: Moment,
-        durable: bool,
-    },
-    Acquired(Acquire, Granted),
-    Changed(Change, Changed),
+    Answer(Answer),
     /// A grant that no acquire waits for.
     Stray(Arc<str>, Token),
     Leader(String),
     Moved(String),
 }
 
-impl Event {
-    pub fn handle(self, session: &Arc<Session>, cluster: &Arc<Cluster>) {
+/// A request with its outcome. It is delivered without the session's lock.
+pub(crate) enum Answer {
+    Acquired(Acquire, Result<Grant, Failed>),
+    Changed(Change, Changed),
+}
+
+impl Answer {
+    pub fn deliver(self) {
         match self {
-            Self::Granted { call, token, lease_end, durable } => {
-                let late = call.withdrawn || Instant::now() > call.deadline;
-                let ticket = Ticket::new(call.broker, call.key, token, durable, lease_end);
-                let granted = if late { Granted::Late } else { Granted::Ticket(ticket) };
-                drop(call.answer.send(granted)); // a ticket that nobody receives releases its lock
-            }
-            Self::Acquired(call, outcome) => drop(call.answer.send(outcome)),
+            Self::Acquired(call, outcome) => (call.answer)(outcome),
             Self::Changed(change, outcome) => {
                 if let Some(answer) = change.answer {
                     drop(answer.send(outcome));
                 }
             }
-            Self::Stray(key, token) => cluster.release_stray(key, token),
-            Self::Leader(addr) => cluster.leader_named(session, &addr),
-            Self::Moved(addr) => cluster.hint(&session.addr, &addr),
         }
     }
 }
@@ -183,11 +179,13 @@ impl State {
                     }
                     return Err(unexpected(reply));
                 };
-                events.push(match reply.op {
-                    b'A' => self.granted(call, reply),
-                    b'T' => Event::Acquired(call, Granted::Timeout),
-                    _ => Event::Acquired(call, Granted::Busy),
-                });
+                let sent = call.sent.expect("only sent acquires are answered");
+                let outcome = match reply.op {
+                    b'A' => Ok(self.grant(&call, sent, reply)),
+                    b'T' => Err(Failed::Timeout(sent.timer.elapsed())),
+                    _ => Err(Failed::Busy),
+                };
+                events.push(Event::Answer(Answer::Acquired(call, outcome)));
             }
             b'N' if reply.token == 0 && self.probe.key.as_deref() == Some(reply.text) => {
                 self.probe.key = None;
@@ -207,7 +205,7 @@ impl State {
                     Some(sent) if reply.op != b'N' => Changed::Done(sent),
                     _ => Changed::NotCurrent,
                 };
-                events.push(Event::Changed(change, outcome));
+                events.push(Event::Answer(Answer::Changed(change, outcome)));
             }
             b'L' => {
                 self.named = None;
@@ -228,12 +226,12 @@ impl State {
         Ok(())
     }
 
-    fn granted(&self, call: Acquire, reply: &Reply<'_>) -> Event {
-        let sent = call.sent.expect("only sent acquires are answered");
+    fn grant(&self, call: &Acquire, sent: Moment, reply: &Reply<'_>) -> Grant {
         let start = self.probe.floor.map_or(sent, |floor| sent.max(floor));
         let lease_end = start.after(Duration::from_secs(call.lease.into()));
         let token = Token::new(reply.token).expect("the decoder rejects token 0");
-        Event::Granted { call, token, lease_end, durable: self.durable }
+        let late = call.withdrawn || Instant::now() > call.deadline;
+        Grant { key: call.key.clone(), token, lease_end, durable: self.durable, late }
     }
 
     /// Asks for a probe if an acquire has waited for longer than the pause between probes.
@@ -253,13 +251,13 @@ impl State {
         self.probe.key.is_some()
     }
 
-    pub fn take_unsent(&mut self) -> Vec<Event> {
-        let mut events = Vec::new();
+    pub fn take_unsent(&mut self) -> Vec<Answer> {
+        let mut answers = Vec::new();
         for owner in self.queue.drain(..) {
-            events.extend(self.acquires.remove(&owner).map(|call| Event::Acquired(call, Granted::Unsent)));
+            answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(Failed::Unsent))));
         }
-        events.extend(self.unsent.drain(..).map(|change| Event::Changed(change, Changed::Lost { sent: false })));
-        events
+        answers.extend(self.unsent.drain(..).map(|change| Answer::Changed(change, Changed::Lost { sent: false })));
+        answers
     }
 }
 

@@ -18,11 +18,10 @@ use tokio::{
 };
 
 use crate::{
-    Error, ErrorKind,
+    Error, ErrorKind, Token,
     clock::Moment,
-    cluster::{self, Cluster},
     connect::{Stream, malformed},
-    requests::{Acquire, Change, Changed, Event, Granted, Phase, State, stray},
+    requests::{Acquire, Answer, Change, Changed, Event, Failed, Phase, State, stray},
     wire::{self, Request},
 };
 
@@ -34,6 +33,22 @@ const MAX_WRITE: usize = 32 << 10;
 const TICK: Duration = Duration::from_millis(100);
 /// How long a server may owe an answer, or accept no data, before the session is closed.
 const SILENT_TIME: Duration = Duration::from_secs(10);
+
+/// What a session needs from the set of all nodes.
+pub(crate) trait Router {
+    /// The client's name.
+    fn name(&self) -> &str;
+    /// Reports whether any session serves.
+    fn is_serving(&self) -> bool;
+    /// Sends no more requests to this session. Returns whether it was serving.
+    fn stop_serving(&self, session: &Arc<Session>) -> bool;
+    /// Takes an `L`. Only an `L` that names the session's own node makes it serve.
+    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, leader: &str);
+    /// Looks for the leader where another node says that it is.
+    fn hint(self: &Arc<Self>, from: &Arc<str>, addr: &str);
+    /// Releases a lock that was granted to no acquire of this broker.
+    fn release_stray(&self, key: Arc<str>, token: Token);
+}
 
 pub(crate) struct Session {
     pub addr: Arc<str>,
@@ -64,7 +79,7 @@ impl Session {
             self.wake.notify_one();
         } else {
             drop(state);
-            drop(call.answer.send(Granted::Unsent));
+            (call.answer)(Err(Failed::Unsent));
         }
     }
 
@@ -94,12 +109,12 @@ impl Session {
     }
 
     /// Withdraws all acquires, when the broker is closed.
-    pub fn withdraw_all(self: &Arc<Self>, cluster: &Arc<Cluster>) {
+    pub fn withdraw_all(&self) {
         let mut state = self.state();
-        let events = state.take_unsent();
+        let answers = state.take_unsent();
         let sent: Vec<u64> = state.acquires.keys().copied().collect();
         drop(state);
-        events.into_iter().for_each(|event| event.handle(self, cluster));
+        answers.into_iter().for_each(Answer::deliver);
         sent.into_iter().for_each(|owner| self.withdraw(owner));
     }
 
@@ -119,19 +134,19 @@ impl Session {
     }
 
     /// Takes no more requests. Unsent requests and unanswered renewals can move to another session.
-    pub fn retire(self: &Arc<Self>, within: Duration, cluster: &Arc<Cluster>) {
+    pub fn retire(&self, within: Duration) {
         let mut state = self.state();
         if !matches!(state.phase, Phase::Open) {
             return;
         }
         state.phase = Phase::Retiring(Instant::now() + within);
-        let mut events = state.take_unsent();
+        let answers = state.take_unsent();
         let mut renewals = Vec::new();
         for renewal in state.sent.iter_mut().filter(|change| change.op == b'K') {
             renewals.extend(renewal.answer.take());
         }
         drop(state);
-        events.drain(..).for_each(|event| event.handle(self, cluster));
+        answers.into_iter().for_each(Answer::deliver);
         for answer in renewals {
             drop(answer.send(Changed::Lost { sent: true }));
         }
@@ -154,19 +169,26 @@ impl Session {
     }
 
     /// Reads and writes until the session ends. Returns the reason.
-    pub async fn run(self: Arc<Self>, cluster: Arc<Cluster>, stream: Box<dyn Stream>, mut input: Vec<u8>) -> Error {
+    pub async fn run(self: Arc<Self>, router: Arc<impl Router>, stream: Box<dyn Stream>, mut input: Vec<u8>) -> Error {
         let (mut reader, mut writer) = tokio::io::split(stream);
         let mut output = Cursor::new(Vec::new());
-        Request { op: b'I', key: cluster.name(), ..Request::default() }.append(output.get_mut());
+        Request { op: b'I', key: router.name(), ..Request::default() }.append(output.get_mut());
         let mut write_began = Instant::now();
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut busy = true;
         let mut events = Vec::new();
-        let mut last = LastWord { session: self.clone(), cluster: cluster.clone(), why: cluster::closed() };
+        let mut last = LastWord { session: self.clone(), router: router.clone(), why: Error::closed() };
         let mut end = self.receive(&mut input, &mut events);
         loop {
-            events.drain(..).for_each(|event| event.handle(&self, &cluster));
+            for event in events.drain(..) {
+                match event {
+                    Event::Answer(answer) => answer.deliver(),
+                    Event::Stray(key, token) => router.release_stray(key, token),
+                    Event::Leader(addr) => router.leader_named(&self, &addr),
+                    Event::Moved(addr) => router.hint(&self.addr, &addr),
+                }
+            }
             if let Some(end) = end {
                 last.why = end.clone();
                 return end;
@@ -193,11 +215,11 @@ impl Session {
                 () = self.wake.notified(), if !writing => {
                     yield_now().await; // other callers are about to send too: one write for all
                     write_began = Instant::now();
-                    self.fill(output.get_mut(), &mut events);
+                    self.fill(output.get_mut()).into_iter().for_each(Answer::deliver);
                     busy = true;
                 }
                 _ = ticks.tick(), if busy || writing => {
-                    (busy, end) = self.check(cluster.is_serving());
+                    (busy, end) = self.check(router.is_serving());
                     if writing && write_began.elapsed() > SILENT_TIME {
                         end = Some(Error::new(ErrorKind::NotConnected, "the server does not accept data"));
                     }
@@ -206,8 +228,10 @@ impl Session {
         }
     }
 
-    /// Puts what is to be sent into a buffer. From here on, it may have been sent.
-    fn fill(&self, out: &mut Vec<u8>, events: &mut Vec<Event>) {
+    /// Puts what is to be sent into a buffer. From here on, it may have been sent. Returns the requests
+    /// that are no longer worth sending.
+    fn fill(&self, out: &mut Vec<u8>) -> Vec<Answer> {
+        let mut answers = Vec::new();
         let now = Moment::now(); // no lease starts earlier
         let mut state = self.state();
         let state = &mut *state;
@@ -217,7 +241,7 @@ impl Session {
         }
         while let Some(mut change) = state.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
             if change.answer.as_ref().is_some_and(oneshot::Sender::is_closed) {
-                events.push(Event::Changed(change, Changed::Lost { sent: false })); // its caller gave up
+                answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
                 continue;
             }
             let (token, key) = (change.token.get(), &*change.key);
@@ -231,7 +255,7 @@ impl Session {
             };
             let left = call.deadline.saturating_duration_since(now.timer);
             if left.is_zero() {
-                events.extend(state.acquires.remove(&owner).map(|call| Event::Acquired(call, Granted::Unsent)));
+                answers.extend(state.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(Failed::Unsent))));
                 continue;
             }
             let wait = if call.immediate { 0 } else { seconds(left) as u8 };
@@ -246,6 +270,7 @@ impl Session {
         if !(state.unsent.is_empty() && state.queue.is_empty()) {
             self.wake.notify_one();
         }
+        answers
     }
 
     /// Takes the replies that arrived. Returns the reason if they end the session.
@@ -303,29 +328,29 @@ impl Session {
     }
 
     /// Answers everything that is left. Acquires that may have been sent are indeterminate.
-    fn end(self: &Arc<Self>, why: &Error, cluster: &Arc<Cluster>) {
+    fn end(&self, why: &Error) {
         let mut state = self.state();
         state.phase = Phase::Ended;
-        let mut events = state.take_unsent();
-        let lost = state.acquires.drain().map(|(_, call)| Event::Acquired(call, Granted::Lost(why.clone())));
-        events.extend(lost);
-        events.extend(state.sent.drain(..).map(|change| Event::Changed(change, Changed::Lost { sent: true })));
+        let mut answers = state.take_unsent();
+        let lost = state.acquires.drain().map(|(_, call)| Answer::Acquired(call, Err(Failed::Lost(why.clone()))));
+        answers.extend(lost);
+        answers.extend(state.sent.drain(..).map(|change| Answer::Changed(change, Changed::Lost { sent: true })));
         drop(state);
-        events.into_iter().for_each(|event| event.handle(self, cluster));
+        answers.into_iter().for_each(Answer::deliver);
     }
 }
 
 /// Answers what is left when a session ends, also when its task is aborted.
-struct LastWord {
+struct LastWord<R: Router> {
     session: Arc<Session>,
-    cluster: Arc<Cluster>,
+    router: Arc<R>,
     why: Error,
 }
 
-impl Drop for LastWord {
+impl<R: Router> Drop for LastWord<R> {
     fn drop(&mut self) {
-        self.cluster.stop_serving(&self.session);
-        self.session.end(&self.why, &self.cluster);
+        self.router.stop_serving(&self.session);
+        self.session.end(&self.why);
     }
 }
 

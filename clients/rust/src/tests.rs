@@ -4,7 +4,9 @@ mod acquire;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
 mod hold;
+mod input;
 pub(crate) mod lab;
+mod outcomes;
 mod sessions;
 mod tickets;
 
@@ -13,4 +15,39 @@ mod tickets;
 fn the_readme_shows_the_first_program() {
     let program = include_str!("../README.md").split("```").find_map(|block| block.strip_prefix("rust,no_run\n"));
     assert!(include_str!("../../../README.md").contains(program.unwrap()));
+}
+
+#[test]
+fn modules_import_only_those_before_them() {
+    // Each module, with the types that lib.rs exports from it.
+    let order = [
+        "wire",
+        "clock",
+        "input",
+        "error Error ErrorKind",
+        "lock Lock Token Domain",
+        "config TlsMode",
+        "tls",
+        "connect",
+        "requests",
+        "session",
+        "cluster",
+        "broker TicketBroker",
+        "release",
+        "ticket Ticket",
+        "acquire",
+        "hold Hold",
+        "builder Builder",
+        "fence",
+    ];
+    for (at, names) in order.iter().enumerate() {
+        let module = names.split(' ').next().unwrap();
+        let source = std::fs::read_to_string(format!("src/{module}.rs")).unwrap();
+        for import in source.split("\nuse crate::").skip(1).filter_map(|rest| rest.split(';').next()) {
+            for later in order[at + 1..].iter().flat_map(|names| names.split(' ')) {
+                let mut words = import.split(|c: char| !c.is_alphanumeric() && c != '_');
+                assert!(words.all(|word| word != later), "{module} imports {later}");
+            }
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! TLS, as the configuration asks for it.
 
-use std::sync::Arc;
+use std::{io, path::Path, sync::Arc};
 
 use tokio_rustls::{
     TlsConnector,
@@ -12,7 +12,7 @@ use tokio_rustls::{
     },
 };
 
-use crate::{Error, ErrorKind, TlsMode, config::Config};
+use crate::{Error, ErrorKind, TlsMode, config::Config, input::read_pem};
 
 /// Reads the files of the configuration as they are now.
 pub(crate) fn client(config: &Config) -> Result<TlsConnector, Error> {
@@ -23,7 +23,6 @@ pub(crate) fn client(config: &Config) -> Result<TlsConnector, Error> {
         .with_safe_default_protocol_versions()
         .map_err(|err| fault("select versions", &err))?;
     let mut roots = RootCertStore::empty();
-    let certificates = |path| CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     match &config.tls {
         TlsMode::SystemRoots => {
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
@@ -47,11 +46,16 @@ pub(crate) fn client(config: &Config) -> Result<TlsConnector, Error> {
         None => builder.with_no_client_auth(),
         Some((certificate, key)) => {
             let chain = certificates(certificate).map_err(|err| fault("read client certificate", &err))?;
-            let key = PrivateKeyDer::from_pem_file(key).map_err(|err| fault("read client key", &err))?;
+            let key = read_pem(key).map_err(|err| fault("read client key", &err))?;
+            let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|err| fault("read client key", &err))?;
             builder.with_client_auth_cert(chain, key).map_err(|err| fault("load client certificate", &err))?
         }
     };
     Ok(TlsConnector::from(Arc::new(client)))
+}
+
+fn certificates(path: &Path) -> io::Result<Vec<CertificateDer<'static>>> {
+    CertificateDer::pem_slice_iter(read_pem(path)?.as_bytes()).collect::<Result<_, _>>().map_err(io::Error::other)
 }
 
 /// Accepts every certificate.

@@ -1,4 +1,5 @@
-//! With SQLite, and with the databases that `TEST_POSTGRES` and `TEST_MYSQL` name.
+//! With SQLite, and with the databases that `TEST_POSTGRES` and `TEST_MYSQL` name. client/fence/fencetest
+//! starts those and runs these tests.
 
 use super::lab::{open, secs};
 use crate::{
@@ -10,7 +11,7 @@ use sqlx::{Pool, pool::PoolOptions};
 
 fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
     let end = Moment::now().after(secs(30));
-    Ticket::new(broker.clone(), "order-42".into(), Token::new(token).unwrap(), durable, end)
+    Ticket::new(broker.clone(), "rust-42".into(), Token::new(token).unwrap(), durable, end)
 }
 
 async fn check<DB: Dialect>(pool: Pool<DB>) {
@@ -37,24 +38,59 @@ async fn check<DB: Dialect>(pool: Pool<DB>) {
     assert!(matches!(fence.begin_once(&weak).await, Err(FenceError::Stale)));
 }
 
+#[cfg(any(feature = "postgres", feature = "sqlite"))]
+async fn check_invalid_row<DB: Dialect>(pool: Pool<DB>) {
+    let (broker, _node, _peer) = open().await;
+    let err = Fence::new(pool).begin_once(&ticket(&broker, 9, true)).await.expect_err("the token was accepted");
+    assert!(matches!(err, FenceError::Database(_)) && err.to_string().contains("invalid token"), "{err}");
+}
+
+#[cfg(any(feature = "postgres", feature = "sqlite"))]
+const STORE_INVALID: &str = "UPDATE ticketing_fences SET token = '99999999999999999999' WHERE lock_key = 'rust-42'";
+
 #[cfg(feature = "sqlite")]
 #[tokio::test]
 async fn sqlite_rejects_old_tokens() {
-    check::<sqlx::Sqlite>(PoolOptions::new().max_connections(1).connect("sqlite::memory:").await.unwrap()).await;
+    let pool: sqlx::SqlitePool = PoolOptions::new().max_connections(1).connect("sqlite::memory:").await.unwrap();
+    check(pool.clone()).await;
+    sqlx::query(STORE_INVALID).execute(&pool).await.unwrap();
+    check_invalid_row(pool).await;
 }
 
 #[cfg(feature = "postgres")]
 #[tokio::test]
-async fn postgresql_rejects_old_tokens() {
-    if let Ok(url) = std::env::var("TEST_POSTGRES") {
-        check::<sqlx::Postgres>(PoolOptions::new().connect(&url).await.unwrap()).await;
+#[ignore = "needs TEST_POSTGRES"]
+async fn postgresql_ends_frozen_holders_and_rejects_old_tokens() {
+    let pool: sqlx::PgPool = PoolOptions::new().connect(&std::env::var("TEST_POSTGRES").unwrap()).await.unwrap();
+    let (broker, _node, _peer) = open().await;
+    let quick = Fence::new(pool.clone()).frozen_after(Some(secs(1) / 20));
+    quick.migrate().await.unwrap();
+    let begin = async |fence: &Fence<_>, token| {
+        tokio::time::timeout(secs(60), fence.begin_once(&ticket(&broker, token, true))).await.expect("still blocked")
+    };
+
+    let slow = begin(&quick, 2).await.unwrap();
+    let commit = async {
+        tokio::time::sleep(secs(1) / 3).await;
+        slow.commit().await
+    };
+    assert!(matches!(tokio::join!(begin(&quick, 1), commit), (Err(FenceError::Stale), Ok(()))));
+
+    let idle = quick.clone().frozen_after(None).idle_timeout(secs(1));
+    for (holder, token) in [(&quick, 3), (&idle, 5)] {
+        let frozen = begin(holder, token).await.unwrap();
+        begin(&quick, token + 1).await.unwrap().commit().await.unwrap();
+        frozen.commit().await.unwrap_err();
     }
+
+    check(pool.clone()).await;
+    sqlx::query(STORE_INVALID).execute(&pool).await.unwrap();
+    check_invalid_row(pool).await;
 }
 
 #[cfg(feature = "mysql")]
 #[tokio::test]
+#[ignore = "needs TEST_MYSQL"]
 async fn mysql_rejects_old_tokens() {
-    if let Ok(url) = std::env::var("TEST_MYSQL") {
-        check::<sqlx::MySql>(PoolOptions::new().connect(&url).await.unwrap()).await;
-    }
+    check::<sqlx::MySql>(PoolOptions::new().connect(&std::env::var("TEST_MYSQL").unwrap()).await.unwrap()).await;
 }

@@ -1,0 +1,181 @@
+//! What a holder knows about its lock: the fencing token and the lease.
+
+use std::{
+    fmt,
+    num::{NonZeroU64, ParseIntError},
+    pin::pin,
+    str::FromStr,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use tokio::{sync::Notify, time::sleep};
+
+use crate::clock::Moment;
+
+/// How often a lock is checked against the clock that counts while the machine sleeps.
+const CHECK_TIME: Duration = Duration::from_secs(1);
+
+/// A fencing token. It is greater than all tokens granted before: see [`Lock::domain`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Token(NonZeroU64);
+
+impl Token {
+    /// Returns the token with this number, or `None` for 0, which is never granted.
+    pub fn new(number: u64) -> Option<Self> {
+        NonZeroU64::new(number).map(Self)
+    }
+
+    /// Returns the number.
+    pub fn get(self) -> u64 {
+        self.0.get()
+    }
+}
+
+impl fmt::Display for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl FromStr for Token {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIntError> {
+        text.parse().map(Self)
+    }
+}
+
+/// Tells which tokens can be compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Domain {
+    /// The token is of a cluster, or of a single server with a data directory. Such tokens always
+    /// increase, also across restarts and changes of the leader.
+    Cluster,
+    /// The token is of a single server without a data directory. After a restart, tokens usually
+    /// continue to increase, but not if the clock was set back.
+    SingleProcess,
+}
+
+/// A view of a held lock, which [`Ticket`](crate::Ticket) and [`Hold::run`](crate::Hold::run) give. Clones show the
+/// same lock. Dropping one doesn't release the lock.
+#[derive(Clone)]
+pub struct Lock(Arc<Shared>);
+
+struct Shared {
+    key: Arc<str>,
+    token: Token,
+    domain: Domain,
+    lease: Mutex<Lease>,
+    over: Notify,
+}
+
+struct Lease {
+    end: Moment,
+    /// Released, lost, or expired by this client's count. It never comes back.
+    over: bool,
+    /// A [`Hold`](crate::Hold) releases this lock itself.
+    kept: bool,
+}
+
+impl Lock {
+    pub(crate) fn new(key: Arc<str>, token: Token, durable: bool, end: Moment) -> Self {
+        let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
+        let lease = Mutex::new(Lease { end, over: false, kept: false });
+        Self(Arc::new(Shared { key, token, domain, lease, over: Notify::new() }))
+    }
+
+    /// The key of the lock.
+    pub fn key(&self) -> &str {
+        &self.0.key
+    }
+
+    /// The fencing token.
+    pub fn token(&self) -> Token {
+        self.0.token
+    }
+
+    /// Tells which tokens the token can be compared with.
+    pub fn domain(&self) -> Domain {
+        self.0.domain
+    }
+
+    /// How much of the lease is left. It is never more than on the server, and 0 after the end.
+    pub fn remaining(&self) -> Duration {
+        let mut lease = self.lease();
+        let left = if lease.over { Duration::ZERO } else { lease.end.remaining() };
+        // The caller may stop because of this, so no renewal may bring the lock back.
+        lease.over |= left.is_zero();
+        left
+    }
+
+    /// Waits until the lock is released, or until its lease expires or is lost. If the machine sleeps
+    /// meanwhile, this returns within a second after it wakes.
+    ///
+    /// # Cancellation safety
+    ///
+    /// Dropping the future has no effect.
+    pub async fn expired(&self) {
+        self.ending(Duration::ZERO).await;
+    }
+
+    /// Waits until no more than `margin` of the lease is left.
+    pub(crate) async fn ending(&self, margin: Duration) {
+        loop {
+            let mut over = pin!(self.0.over.notified());
+            over.as_mut().enable();
+            let left = self.remaining().saturating_sub(margin);
+            if left.is_zero() {
+                return;
+            }
+            tokio::select! {
+                () = over => {}
+                () = sleep(left.min(CHECK_TIME)) => {}
+            }
+        }
+    }
+
+    fn lease(&self) -> MutexGuard<'_, Lease> {
+        self.0.lease.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn shared_key(&self) -> &Arc<str> {
+        &self.0.key
+    }
+
+    pub(crate) fn end(&self) -> Moment {
+        self.lease().end
+    }
+
+    /// Extends the lease, unless the lock is over.
+    pub(crate) fn extend(&self, end: Moment) -> bool {
+        let alive = !self.remaining().is_zero();
+        if alive {
+            let mut lease = self.lease();
+            lease.end = lease.end.max(end);
+        }
+        alive
+    }
+
+    /// Ends the lock for everybody who looks at it.
+    pub(crate) fn finish(&self) {
+        self.lease().over = true;
+        self.0.over.notify_waiters();
+    }
+
+    /// Leaves the release to a `Hold`.
+    pub(crate) fn keep(&self) {
+        self.lease().kept = true;
+    }
+
+    pub(crate) fn is_kept(&self) -> bool {
+        self.lease().kept
+    }
+}
+
+impl fmt::Debug for Lock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Lock").field("key", &self.key()).field("token", &self.token()).finish_non_exhaustive()
+    }
+}
