@@ -35,6 +35,8 @@ type dialect struct {
 	result string
 	// countsRows means that once and many change one row if they accept the token, otherwise none.
 	countsRows bool
+	// endsSessions means that the statements of frozen.go work.
+	endsSessions bool
 }
 
 var postgreSQL = dialect{
@@ -47,6 +49,7 @@ ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token <= excluded.token`,
 	result:     `SELECT token, FALSE FROM ticketing_fences WHERE lock_key = $1`,
 	countsRows: true,
+	endsSessions: true,
 }
 
 // mySQL stores whether the token was accepted. ON DUPLICATE KEY UPDATE has no WHERE, and the

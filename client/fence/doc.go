@@ -19,7 +19,8 @@
 //
 // Both begin a transaction, check the token, call the function, and commit. After an error or
 // a panic they roll back. Other holders of the same key wait at the check until the
-// transaction ends.
+// transaction ends. In PostgreSQL, they end the transaction of a frozen holder that lost its
+// lock; see [Fence.FrozenAfter].
 //
 // The function must follow three rules:
 //

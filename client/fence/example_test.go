@@ -36,8 +36,8 @@ func ExampleFence_Once() {
 	})
 	switch {
 	case errors.Is(err, fence.ErrStale):
-		log.Print("another holder took over")
+		log.Panic("not paid here, because another holder took over: ", err)
 	case err != nil: // you can call Once again with the same ticket
-		log.Print(err)
+		log.Panic(err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 )
@@ -46,6 +47,15 @@ type Fence struct {
 	// such a server can grant a lock that is still in use. If its clock was also set back, new
 	// tokens are smaller than old ones, and the fence rejects the new holders.
 	AllowSingleProcess bool
+	// FrozenAfter bounds the wait for a frozen holder in PostgreSQL. If a transaction with a
+	// smaller token of the same key blocks this one and has been idle for this long, the fence
+	// ends its session. That needs a second connection from the pool, and the same database role.
+	// 0 means DefaultFrozenAfter. A negative value turns it off.
+	FrozenAfter time.Duration
+	// IdleTimeout, if positive, is PostgreSQL's idle_in_transaction_session_timeout for fenced
+	// transactions. It needs no successor, but also ends a healthy holder that pauses for this
+	// long between two statements.
+	IdleTimeout time.Duration
 
 	db      *sql.DB
 	dialect dialect
@@ -117,8 +127,15 @@ func (f *Fence) check(ctx context.Context, tx *sql.Tx, statement, key string, to
 	failed := func(err error) error {
 		return fmt.Errorf("fence: check token: key %q, token %d: %w", key, token, err)
 	}
+	stopWatching, err := f.watchPredecessors(ctx, tx, key, token)
+	if err != nil {
+		return failed(err)
+	}
 	// Pass the token as text, because database/sql rejects a uint64 above 2^63.
 	result, err := tx.ExecContext(ctx, statement, key, strconv.FormatUint(token, 10))
+	if watchErr := stopWatching(); err != nil && watchErr != nil {
+		err = fmt.Errorf("%w; cannot end a frozen holder: %w", err, watchErr)
+	}
 	if err != nil {
 		return failed(err)
 	}

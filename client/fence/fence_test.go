@@ -45,3 +45,15 @@ func TestDocumentationContainsStatements(t *testing.T) {
 		}
 	}
 }
+
+func TestRustLibraryMarksHoldersTheSameWay(t *testing.T) {
+	text, err := os.ReadFile("../../clients/rust/src/fence/frozen.rs")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, statement := range []string{markHolder, endFrozen, limitIdle} {
+		if !strings.Contains(string(text), statement) {
+			t.Errorf("frozen.rs does not contain\n%s", statement)
+		}
+	}
+}

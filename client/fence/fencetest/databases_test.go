@@ -3,13 +3,18 @@
 package fencetest
 
 import (
+	"bytes"
 	"database/sql"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	_ "github.com/mattn/go-sqlite3"
 
 	"github.com/ticketing-io/ticketing/client/fence"
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // database is one driver and configuration of a database.
@@ -36,8 +41,11 @@ func TestPostgreSQL(t *testing.T) {
 				waitDSN: dsn, noWaitDSN: dsn + " lock_timeout=20",
 				levels: allLevels, lostUpdates: true,
 			})
+			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})
 	}
+	socketDir := strings.TrimPrefix(strings.Fields(dsn)[0], "host=")
+	testRust(t, "postgresql", "TEST_POSTGRES=postgres://postgres@localhost/postgres?host="+socketDir)
 }
 
 func TestMariaDB(t *testing.T) {
@@ -56,9 +64,24 @@ func TestMariaDB(t *testing.T) {
 			})
 		})
 	}
+	socket := dsn[strings.Index(dsn, "(")+1 : strings.Index(dsn, ")")]
+	testRust(t, "mysql", "TEST_MYSQL=mysql://root@localhost/test?socket="+socket)
+}
+
+// testRust runs the Rust library's tests of one database, on the table that the Go tests have left.
+func testRust(t *testing.T, database string, env ...string) {
+	t.Run("Rust", func(t *testing.T) {
+		cmd := exec.CommandContext(t.Context(), need.Tool(t, "cargo"), "test", "--locked", "--all-features", "--lib", "fence::"+database, "--", "--include-ignored")
+		cmd.Dir, cmd.Env = "../../../clients/rust", append(os.Environ(), env...)
+		if out, err := cmd.CombinedOutput(); err != nil || bytes.Contains(out, []byte(" 0 passed")) {
+			t.Errorf("cargo test: %v\n%s", err, out)
+		}
+	})
 }
 
 func TestSQLite(t *testing.T) {
+	need.Tool(t, "gcc")
+	testRust(t, "sqlite")
 	for _, journal := range []string{"DELETE", "WAL"} {
 		t.Run(journal, func(t *testing.T) {
 			dsn := "file:" + filepath.Join(t.TempDir(), "db") + "?_journal_mode=" + journal
