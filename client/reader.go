@@ -178,6 +178,10 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		f = maybeReleasedEarlier
 	case c.op == wire.OpRenew && c.ticket != nil:
 		f = s.b.applyRenewal(c, r.Op, now)
+	case c.op == wire.OpRenew && f != nil && c.purpose == forCaller: // Broker.Renew
+		if t := s.b.heldTicket(c.key, c.token); t != nil && t.currentState() == ticketHeld {
+			s.b.markLost(t)
+		}
 	}
 	s.b.finish(c, f, now.mono)
 }
@@ -216,12 +220,7 @@ func (s *session) handleError(reason string, now time.Duration) {
 // compensateStray releases a grant that matches no acquire. If a ticket holds the same grant,
 // the server repeated its reply, and the lock stays held.
 func (b *Broker) compensateStray(r wire.Reply, now time.Duration) {
-	for i := range b.held {
-		for t := b.held[i].head; t != nil; t = t.next {
-			if t.token == r.Token && t.key == r.Text {
-				return
-			}
-		}
+	if b.heldTicket(r.Text, r.Token) == nil {
+		b.compensate(r.Text, r.Token, now)
 	}
-	b.compensate(r.Text, r.Token, now)
 }

@@ -24,7 +24,8 @@ func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
 
 // Renew extends the lease of the lock on key that was granted with token. The lock may have
 // been acquired by another process (see [Ticket.Detach]). Renew takes at most 5 s. For the
-// lease and the errors, see [Ticket.Renew].
+// lease and the errors, see [Ticket.Renew]. After ErrNotCurrent, a ticket of this broker with
+// the same token has ended.
 func (b *Broker) Renew(ctx context.Context, key string, token uint64, lease time.Duration) error {
 	return b.renew(ctx, key, token, lease, nil)
 }

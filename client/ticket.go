@@ -318,6 +318,18 @@ func (b *Broker) track(t *Ticket, now instant) {
 	b.sweepBy(now.mono + leaseCheckInterval)
 }
 
+// heldTicket searches all held tickets for a grant. It returns nil if none has it.
+func (b *Broker) heldTicket(key string, token uint64) *Ticket {
+	for i := range b.held {
+		for t := b.held[i].head; t != nil; t = t.next {
+			if t.token == token && t.key == key {
+				return t
+			}
+		}
+	}
+	return nil
+}
+
 // untrack removes t from the held tickets. It returns false if t was not among them.
 func (b *Broker) untrack(t *Ticket) bool {
 	l := t.list

@@ -19,30 +19,31 @@ const module = "github.com/ticketing-io/ticketing"
 // this project. The longest matching name applies. Every package needs an entry. The order is: cmd,
 // then admin, telemetry, deploy and core/node, then the other packages of the core, then wire and lock.
 var layers = map[string][]string{
-	"cmd":              {"cmd", "client", "core", "telemetry", "admin", "web", "deploy"},
-	"admin":            {"admin", "core", "web"},
-	"telemetry":        {"core", "telemetry"},
-	"deploy":           {"core/config", "core/link", "core/loopback", "core/wire", "dashboards"},
-	"deploy/packaging": {"deploy"},
-	"deploy/appliance": {"deploy", "core/lock"},
-	"web":              {},
-	"dashboards":       {},
-	"client":           {"client", "core/wire"},
-	"core/node":        {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock"},
-	"core/server":      {"core/service", "core/wire", "core/lock", "core/internal"},
-	"core/service":     {"core/wire", "core/lock", "core/internal"},
-	"core/local":       {"core/service", "core/lock", "core/internal"},
-	"core/replica":     {"core/replica/internal", "core/service", "core/link", "core/wire", "core/lock", "core/internal"},
-	"core/control":     {"core/replica", "core/internal"},
-	"core/link":        {"core/internal"},
-	"core/config":      {"core/link", "core/loopback", "core/wire"},
-	"core/loopback":    {},
-	"core/wire":        {},
-	"core/display":     {},
-	"core/lock":        {"core/internal"},
-	"core/internal":    {},
-	"core/coretest":    {"core"},
-	"internal":         {},
+	"cmd":               {"cmd", "client", "core", "telemetry", "admin", "web", "deploy"},
+	"admin":             {"admin", "core", "web"},
+	"telemetry":         {"core", "telemetry"},
+	"deploy":            {"core/config", "core/link", "core/loopback", "core/wire", "dashboards"},
+	"deploy/packaging":  {"deploy"},
+	"deploy/appliance":  {"deploy", "core/lock"},
+	"web":               {},
+	"dashboards":        {},
+	"client":            {"client", "core/wire"},
+	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
+	"core/node":         {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock"},
+	"core/server":       {"core/service", "core/wire", "core/lock", "core/internal"},
+	"core/service":      {"core/wire", "core/lock", "core/internal"},
+	"core/local":        {"core/service", "core/lock", "core/internal"},
+	"core/replica":      {"core/replica/internal", "core/service", "core/link", "core/wire", "core/lock", "core/internal"},
+	"core/control":      {"core/replica", "core/internal"},
+	"core/link":         {"core/internal"},
+	"core/config":       {"core/link", "core/loopback", "core/wire"},
+	"core/loopback":     {},
+	"core/wire":         {},
+	"core/display":      {},
+	"core/lock":         {"core/internal"},
+	"core/internal":     {},
+	"core/coretest":     {"core"},
+	"internal":          {},
 }
 
 // allowed returns what a package may import under an entry of layers. The root internal/ reads clocks
@@ -131,7 +132,7 @@ func checkAlone(p pkg) (found []finding) {
 		standard := !strings.Contains(strings.Split(path, "/")[0], ".")
 		switch {
 		case within(p.name(), "core/wire") && (!standard && !within(inProject(path), "core/wire") || path == "net"):
-		case within(p.name(), "client") && within(path, module) && !withinAny(inProject(path), allowed(p, "client")):
+		case within(p.name(), "client") && p.name() != "client/clienttest" && within(path, module) && !withinAny(inProject(path), allowed(p, "client")):
 		default:
 			continue
 		}

@@ -1,0 +1,115 @@
+// Package clienttest runs a real lock server inside an application's test:
+//
+//	broker, server := clienttest.Start(t)
+//
+// [Server.Revoke] takes a lock away, to test how the application handles a lost lock.
+package clienttest
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/local"
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// timeout limits each wait for the server. It is long for busy machines.
+const timeout = time.Minute
+
+// maxConnections is the default of a real server.
+const maxConnections = 1024
+
+// Server is a lock server on a loopback port, with its locks in memory and without client tokens.
+// It never restarts, so its tickets have client.DomainCluster and work with package fence. It is
+// safe for concurrent use.
+type Server struct {
+	t       testing.TB
+	addr    string
+	service *service.Service
+
+	mu      sync.Mutex
+	brokers []*client.Broker
+}
+
+// Start returns a connected broker and its own new server. Both stop when the test ends.
+func Start(t testing.TB) (*client.Broker, *Server) {
+	t.Helper()
+	listener, err := server.Listen(t.Context(), "127.0.0.1:0")
+	if err != nil {
+		t.Fatalf("clienttest: %v", err)
+	}
+	// Tokens start at the time, so a database that outlives one test accepts those of the next.
+	locks := service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: service.DefaultLimits()})
+	port := server.New(locks, server.Config{MaxConnections: maxConnections, Logger: slog.New(slog.DiscardHandler), Durable: true})
+	served := make(chan error, 1)
+	go func() { served <- port.Serve(listener) }()
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
+		defer cancel()
+		if err := errors.Join(port.Shutdown(ctx), <-served); err != nil {
+			t.Errorf("clienttest: stop the server: %v", err)
+		}
+		locks.Close()
+	})
+	s := &Server{t: t, addr: listener.Addr().String(), service: locks}
+	return s.NewBroker(), s
+}
+
+// Addr returns the server's address, for code that creates its own broker.
+func (s *Server) Addr() string { return s.addr }
+
+// NewBroker returns another connected broker, which can stand for a second process. Call it from
+// the test's goroutine.
+func (s *Server) NewBroker() *client.Broker {
+	s.t.Helper()
+	broker, err := client.Connect(s.addr)
+	if err != nil {
+		s.t.Fatalf("clienttest: %v", err)
+	}
+	s.t.Cleanup(func() { broker.Close() })
+	ctx, cancel := context.WithTimeout(s.t.Context(), timeout)
+	defer cancel()
+	if err := broker.WaitReady(ctx); err != nil {
+		s.t.Fatalf("clienttest: %v", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.brokers = append(s.brokers, broker)
+	return broker
+}
+
+// Held reports whether a client holds the lock.
+func (s *Server) Held(key string) bool { return s.service.Key(key).Held }
+
+// Revoke takes a lock from its holder, as an operator can, and the next waiter gets it. The test
+// fails if the lock is not held.
+//
+// Brokers from Start and NewBroker notice at once: the ticket ends, and Hold cancels its work and
+// returns client.ErrLost. Other brokers notice at their next renewal or release.
+func (s *Server) Revoke(key string) {
+	s.t.Helper()
+	grant := s.service.Key(key)
+	done := make(chan bool, 1)
+	if grant.Held {
+		s.service.ForceRelease(key, grant.Token, func(released bool, _ error) { done <- released })
+	}
+	if !grant.Held || !<-done {
+		s.t.Errorf("clienttest: revoke %q: the lock is not held", key)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, broker := range s.brokers {
+		// The rejected renewal ends the ticket.
+		err := broker.Renew(context.Background(), key, grant.Token, time.Second)
+		if !errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrClosed) {
+			s.t.Errorf("clienttest: revoke %q: %v", key, err)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package clienttest_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/client/clienttest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestRevokeStopsTheWorkAndFreesTheKey(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	var token uint64
+	err := broker.Hold(t.Context(), []string{"job"}, client.HoldOptions{}, func(ctx context.Context, locks []*client.Ticket) error {
+		token = locks[0].Token()
+		server.Revoke("job")
+		if locks[0].Remaining() > 0 || server.Held("job") {
+			t.Error("the lock is still held")
+		}
+		<-ctx.Done()
+		return nil
+	})
+	if !errors.Is(err, client.ErrLost) {
+		t.Errorf("got %v, want ErrLost", err)
+	}
+	next, err := server.NewBroker().Acquire(t.Context(), "job", 0, time.Minute, 0)
+	if err != nil || next.Token() <= token || next.Domain() != client.DomainCluster || !server.Held("job") {
+		t.Errorf("next holder: %+v, %v", next, err)
+	}
+}
+
+func TestOnlyBrokersOfOneServerShareLocks(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	second := server.NewBroker()
+	separate, _ := clienttest.Start(t)
+	try := func(ctx context.Context, b *client.Broker, want error) {
+		t.Helper()
+		err := b.Hold(ctx, []string{"job"}, client.HoldOptions{Try: true}, func(context.Context, []*client.Ticket) error { return nil })
+		if !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+	ticket, err := broker.Acquire(t.Context(), "job", 0, time.Minute, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	try(t.Context(), second, client.ErrHeld)
+	try(ticket.Context(), second, client.ErrNested)
+	try(ticket.Context(), separate, nil)
+}
+
+type failures struct {
+	testing.TB
+	count int
+}
+
+func (f *failures) Errorf(string, ...any) { f.count++ }
+
+func TestRevokingFreeLockFailsTheTest(t *testing.T) {
+	f := &failures{TB: t}
+	_, server := clienttest.Start(f)
+	if server.Revoke("misspelled"); f.count != 1 {
+		t.Errorf("%d failures, want 1", f.count)
+	}
+}
