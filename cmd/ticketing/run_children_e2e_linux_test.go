@@ -50,6 +50,8 @@ func TestRunSupervisesScripts(t *testing.T) {
 	t.Parallel()
 	s, other := startServer(t), startServer(t)
 	term := toProcess(unix.SIGTERM)
+	cases := make(overlapping, 4)
+	defer cases.wait()
 	for _, c := range []struct {
 		name, line, want string
 		act              func(*testing.T, int)
@@ -81,8 +83,7 @@ func TestRunSupervisesScripts(t *testing.T) {
 		{"cooldown shorter than the lease", `$LOCK --try --cooldown 1s -- true`, `exit=0 err=.*--cooldown 1s is shorter than --lease 15s.*`, nil},
 		{"cooldown as long as the lease", `$LOCK --try --cooldown 15s -- true`, `exit=0`, nil},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
+		cases.run(t, c.name, func(t *testing.T) {
 			if got := observe(t, s, "ticketing run KEY", c.line, c.act); !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
 				t.Errorf("\n got %s\nwant %s", got, c.want)
 			}

@@ -203,6 +203,24 @@ var comparisons = []comparison{
 	{name: "closed input", line: `$LOCK sh -c '[ /dev/stdin -ef /dev/null ]' <&-`, flock: "exit=1", run: "exit=0", why: "stdin, stdout or stderr is closed"},
 }
 
+// overlapping runs as many subtests at once as its capacity. They mostly wait, and t.Parallel would run only
+// one per processor.
+type overlapping chan struct{}
+
+func (o overlapping) run(t *testing.T, name string, test func(*testing.T)) {
+	o <- struct{}{}
+	go func() {
+		defer func() { <-o }()
+		t.Run(name, test)
+	}()
+}
+
+func (o overlapping) wait() {
+	for range cap(o) {
+		o <- struct{}{}
+	}
+}
+
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
@@ -211,9 +229,10 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := startServer(t)
+	cases := make(overlapping, 4)
+	defer cases.wait()
 	for _, c := range comparisons {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
+		cases.run(t, c.name, func(t *testing.T) {
 			for lock, want := range map[string]string{underFlock: c.flock, underRun: cmp.Or(c.run, c.flock)} {
 				if got := observe(t, s, lock, c.line, c.act); got != want {
 					t.Errorf("%s\n got %q\nwant %q", lock, got, want)
