@@ -33,7 +33,7 @@ func TestDivergedNodeGoesOutOfService(t *testing.T) {
 				m.reboot(t, bad)
 			}
 			for range 2 {
-				time.Sleep(10 * time.Second)
+				m.run(10 * time.Second)
 				leader := m.leader(t, bad)
 				if st := bad.Status(); st.Ready || !st.Diverged || bad.serving.Load() || bad.Stats().Diverged != 1 || leader.Stats().Diverged != 1 {
 					t.Fatalf("%s: %+v", role, st)
@@ -63,7 +63,7 @@ func TestUnconfirmedLeaderNeverServes(t *testing.T) {
 			if i == 3000 {
 				m.reboot(t, old)
 			}
-			if time.Sleep(10 * time.Millisecond); bad.serving.Load() || i < 3000 && good.serving.Load() {
+			if m.run(10 * time.Millisecond); bad.serving.Load() || i < 3000 && good.serving.Load() {
 				t.Fatalf("after %d steps, an unconfirmed node serves:\n%+v\n%+v", i, bad.Status(), good.Status())
 			}
 		}

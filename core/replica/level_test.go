@@ -89,7 +89,7 @@ func TestNewClusterHasTheNewestLevelAndRejectsOlderNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.reboot(t, c)
-		time.Sleep(5 * time.Second)
+		m.run(5 * time.Second)
 		wantRefusal(t, leader.PromoteMember(t.Context(), "c"), "upgrade that node")
 	})
 }

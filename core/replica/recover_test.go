@@ -17,6 +17,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
+// run lets the cluster run for a while, in fake time.
+func (*mesh) run(d time.Duration) { time.Sleep(d) }
+
 // reboot stops the nodes that run, and starts all of them from their disks.
 func (m *mesh) reboot(t *testing.T, nodes ...*meshNode) {
 	t.Helper()
