@@ -99,7 +99,7 @@ func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	d := NewDisk(c.config.Seed<<8 + uint64(len(c.nodes)))
-	n := &Node{Name: name, Disk: d, cluster: c, founders: founders}
+	n := &Node{Name: name, Disk: d, cluster: c, founders: &founders}
 	d.stored = func(l *raft.Log) { c.Ledger.stored.note(l); c.Network.rules.stored(l) }
 	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
 	d.deleted = func(logs []raft.Log) { c.Ledger.deleted(name, logs) }
@@ -241,7 +241,10 @@ func (c *Cluster) agrees() error {
 			return fmt.Errorf("%s: %w", n.Name, errDown)
 		}
 		st := r.Status()
-		if first = cmp.Or(first, st.State); !st.Ready || *st.State != *first {
+		if st.Diverged { // checkAlarms decides whether it may
+			continue
+		}
+		if first = cmp.Or(first, st.State); !st.Ready || st.Tail != replica.TailIntact || *st.State != *first {
 			return fmt.Errorf("%s is not ready with the state %v of the others: %v, %+v", n.Name, *first, *st.State, st)
 		}
 	}
@@ -259,7 +262,7 @@ func (c *Cluster) checkAlarms() {
 			continue
 		}
 		for _, m := range r.Members() {
-			if m.Health == replica.Diverged {
+			if m.Health == replica.Diverged && !c.lostToDamage() {
 				c.Ledger.Violation("%s reports that the state hash of %s differs", n.Name, m.ID)
 			}
 		}

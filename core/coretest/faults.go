@@ -108,6 +108,30 @@ var Faults = []Fault{
 	}},
 }
 
+// tailFaults destroy entries that nodes may have acknowledged. Only some runs have them, because a recovery
+// after them ends the stricter checks.
+var tailFaults = []Fault{
+	{"damaged last batch of", func(c *Cluster, n *Node, _ *rand.Rand) func() { return c.damageTails(n) }},
+	{"damaged last batch of another node and", func(c *Cluster, n *Node, random *rand.Rand) func() {
+		return c.damageTails(n, c.other(n, random))
+	}},
+}
+
+// damageTails crashes nodes and damages the last batches of their logs.
+func (c *Cluster) damageTails(nodes ...*Node) (undo func()) {
+	c.Ledger.expectLoss()
+	for _, n := range nodes {
+		if n.Crash(); n.Disk.damageTail() {
+			c.Network.events.count("damaged last batches")
+		}
+	}
+	return func() {
+		for _, n := range nodes {
+			n.Start()
+		}
+	}
+}
+
 // lateTransfer makes another node start an election although n may lead. Until the undo, n hears of the new
 // leader only by heartbeats, because the other requests are late.
 func lateTransfer(c *Cluster, n *Node, random *rand.Rand) (undo func()) {

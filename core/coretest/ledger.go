@@ -176,7 +176,6 @@ func (l *Ledger) Applied(node string, index uint64, e *lock.Entry, out *lock.Out
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first := l.entries[index]
-	l.forked = l.forked || l.mayLose && isRecovery(e)
 	switch {
 	case l.forked:
 		l.appliedAfterFork(node, index, e, out)
@@ -204,7 +203,7 @@ func (l *Ledger) deleted(node string, logs []raft.Log) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, gone := range logs {
-		if l.outcomes[position{gone.Index, gone.Term}] != nil && !l.mayLose && !l.forked {
+		if l.outcomes[position{gone.Index, gone.Term}] != nil && !l.forked {
 			l.violation("%s deleted the committed entry %d", node, gone.Index)
 			return
 		}

@@ -1,7 +1,6 @@
 package coretest
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -11,8 +10,8 @@ import (
 // A restore or a recovery may lose committed entries, so there is no single history any more. This file has
 // the checks that must hold even then.
 
-// expectLoss announces that the next recovery may lose committed entries. Until a node applies one, all
-// checks stay in force.
+// expectLoss announces that disks lose entries which nodes have acknowledged. All checks stay in force until
+// a node also calls an election for a recovery.
 func (l *Ledger) expectLoss() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -35,8 +34,27 @@ func (l *Ledger) hasForked() bool {
 	return l.forked
 }
 
-func isRecovery(e *lock.Entry) bool {
-	return slices.ContainsFunc(e.Commands, func(c lock.Command) bool { return c.Kind == lock.KindRecover })
+// recovering records that a node asks for the votes of nodes with torn tails.
+func (l *Ledger) recovering() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.forked = l.forked || l.mayLose
+}
+
+// lostToDamage reports whether damage has destroyed an entry, and a recovery has replaced it. Only then
+// may states differ: an absent node may still have the entry.
+func (c *Cluster) lostToDamage() bool {
+	for _, n := range c.Nodes() {
+		n.Disk.mu.Lock()
+		damaged := n.Disk.damaged
+		n.Disk.mu.Unlock()
+		for _, l := range damaged {
+			if c.Ledger.hasForked() && c.Network.rules.replaced(position{l.Index, l.Term}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // appliedAfterFork checks that an entry has the same outcome on all nodes, and that no token is granted twice.

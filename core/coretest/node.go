@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -21,8 +23,8 @@ type Node struct {
 	Disk *Disk
 
 	cluster   *Cluster
-	founders  []replica.Member // the members at the first start; nil for a node that was added
-	stopped   atomic.Bool      // by the operator: Start does nothing
+	founders  *[]replica.Member // the members at the first start; none for a node that was added
+	stopped   atomic.Bool       // by the operator: Start does nothing
 	destroyed atomic.Bool
 	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
@@ -94,7 +96,7 @@ func (n *Node) Start() {
 func (n *Node) options() replica.Options {
 	notes := n.Disk.OpenNote()
 	return replica.Options{
-		NodeID: n.Name, Members: n.founders, Self: n.member(),
+		NodeID: n.Name, Members: *n.founders, Self: n.member(),
 		Timers: n.cluster.config.Timers,
 		Logger: n.cluster.config.Logger.With("node", n.Name),
 		Stores: func() (*replica.Stores, error) { return n.openStores(notes.run) },
@@ -115,6 +117,9 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 		return nil, err
 	}
 	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: &StableStore{d, run}, Snapshots: &SnapshotStore{d, run}, Close: closed}
+	if s.Repair = d.repair(run); s.Repair != nil {
+		n.cluster.Network.events.count("starts with a torn tail")
+	}
 	n.cluster.Network.rules.opened(n.raftAddr(), s.Stable)
 	return s, nil
 }
@@ -126,7 +131,21 @@ func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
 	if r.dead.Load() {
 		return nil, errCrashed
 	}
-	return r.node.cluster.Network.Join(r.node.raftAddr(), g), nil
+	return candidate{r.node.cluster.Network.Join(r.node.raftAddr(), g), r}, nil
+}
+
+// candidate is a transport that tells the ledger about elections for a recovery.
+type candidate struct {
+	replica.Transport
+	run *run
+}
+
+func (c candidate) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	if cluster := c.run.node.cluster; c.run.replica.Status().Tail == replica.TailRecovering {
+		cluster.Ledger.recovering()
+		cluster.Network.events.count("vote requests for an automatic recovery")
+	}
+	return c.Transport.RequestVote(id, a, args, resp)
 }
 
 // exit ends a process that can't continue.

@@ -22,6 +22,7 @@ type rules struct {
 	commands  map[position][]byte
 	snapshots map[sentSnapshot]int
 	voters    map[string][]string // the voters of every configuration so far, by its encoding
+	terms     map[uint64]uint64   // the highest of each index
 	broken    []error
 }
 
@@ -43,7 +44,7 @@ func (r *rules) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.leaders, r.campaigns, r.commands = map[uint64]string{}, map[campaign]bool{}, map[position][]byte{}
-	r.snapshots, r.voters = map[sentSnapshot]int{}, map[string][]string{}
+	r.snapshots, r.voters, r.terms = map[sentSnapshot]int{}, map[string][]string{}, map[uint64]uint64{}
 }
 
 func (r *rules) violation(format string, args ...any) {
@@ -90,6 +91,7 @@ func (r *rules) installed(to string, q *raft.InstallSnapshotRequest) {
 func (r *rules) stored(l *raft.Log) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.terms[l.Index] = max(r.terms[l.Index], l.Term)
 	switch at := (position{l.Index, l.Term}); l.Type {
 	case raft.LogCommand:
 		if other, ok := r.commands[at]; ok && !bytes.Equal(other, l.Data) {
@@ -105,6 +107,13 @@ func (r *rules) stored(l *raft.Log) {
 		}
 		r.voters[string(l.Data)] = voters
 	}
+}
+
+// replaced reports whether a node has stored an entry of a later term at an index.
+func (r *rules) replaced(at position) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.terms[at.index] > at.term
 }
 
 func (r *rules) configurations() map[string][]string {

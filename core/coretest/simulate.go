@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -39,13 +40,17 @@ const (
 
 // DefaultSimulation returns a simulation of three or five nodes, depending on the seed.
 func DefaultSimulation(seed uint64) Simulation {
+	faults := Faults
+	if seed/2%4 == 0 {
+		faults = slices.Concat(faults, tailFaults)
+	}
 	return Simulation{
 		Config: Config{Seed: seed, Nodes: 3 + 2*int(seed%2)},
 		Workload: Workload{
 			Clients: 8, Keys: 6,
 			MaxWait: 6 * time.Second, MaxLease: 5 * time.Second, MaxHold: 6 * time.Second, MaxPause: time.Second,
 		},
-		Schedule: Schedule{Faults: Faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
+		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
 		Length:   time.Minute,
 	}
 }
@@ -102,6 +107,10 @@ func (s Simulation) Run() (r Result) {
 	clients.Wait()
 	if r.Err == nil {
 		r.Err = s.checkRecovery(c)
+	}
+	if slices.ContainsFunc(c.existing(), func(n *Node) bool { return n.Runs() && n.Replica().Status().Diverged }) && c.lostToDamage() {
+		c.Network.events.count("runs in which damage to a majority took a node out of service")
+		r.Err = nil // the cluster may need an operator; the checks below still apply
 	}
 	operations := c.History.Operations()
 	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()

@@ -59,21 +59,13 @@ func (w Workload) run(ctx context.Context, c *Client) {
 	}
 }
 
-// renew renews a grant a few times, usually before it expires. A loss of entries can revive an expired grant. If
-// that may have happened, a client must not renew late (docs/guarantees.md).
+// renew renews a grant a few times, usually before it expires.
 func (w Workload) renew(ctx context.Context, c *Client, o *Operation, lease time.Duration) {
-	until := o.call.at + lease
 	for range 1 + c.random.IntN(6) {
 		pause(ctx, time.Duration(c.random.Int64N(int64(lease))))
-		if c.connect(ctx) == nil || c.cluster.Ledger.hasForked() && time.Since(c.cluster.History.began) > until {
-			return
-		}
 		r := c.Renew(ctx, o.Key, o.Token, max(time.Second, time.Duration(c.random.Int64N(int64(w.MaxLease)))))
 		if r == nil || r.Outcome == NotCurrent {
 			return
-		}
-		if r.Outcome == Renewed {
-			until = max(until, r.call.at+r.Lease)
 		}
 	}
 }
