@@ -19,6 +19,9 @@ var releases = []string{released.First, released.Second}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
+
+	root + "/clients/rust/tests/api_35354a9.rs": "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
+
 	"testdata/35354a9/names.txt":     "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
 	"testdata/35354a9/stored.tar.gz": "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
 	"testdata/98929e1/client.go":     "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
