@@ -44,7 +44,7 @@ func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
 		if err := a.Update(r.Body); err != nil {
 			return &answer.Problem{
 				Status: http.StatusBadRequest, Code: answer.BadRequest,
-				Message: err.Error(), Hint: "Nothing was changed. Use the complete file of a release for this appliance.",
+				Message: err.Error(), Hint: "Nothing was changed. Use the complete update file that was signed for this appliance.",
 			}
 		}
 		return nil

@@ -22,7 +22,7 @@ func newApplianceUpdate(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update FILE",
 		Short: "Update an appliance and restart it",
-		Long: `Update an appliance to a newer version. FILE is the update file of a release. The appliance
+		Long: `Update an appliance to a newer version. FILE is the update file from "make appliance". The appliance
 verifies its signature, installs it next to the running version and restarts. If the new version
 doesn't start, the appliance returns to the old one after three attempts.
 

@@ -44,7 +44,7 @@ By default each worker has its own key, so no worker waits. With --keys N, all w
 the same N keys and wait for each other.
 
 All workers share one client, as the goroutines of an application do. With --connections N,
-they are spread over N clients, each with two or more connections. With --pipeline N, each
+they are spread over N clients, each with one connection per node. With --pipeline N, each
 worker has N pairs in flight.`,
 		Example: `  ticketing bench
   ticketing bench --workers 64 --keys 32 --count 40000
