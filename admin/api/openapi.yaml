@@ -7,7 +7,8 @@ info:
     The API behind the web console, `ticketing status` and `ticketing watch`.
 
     **Clusters.** Any node accepts any request. A follower forwards it to the leader, except for /node,
-    /audit, /session, /actions/drain and /deploy. With `local=1` the node answers from its own state instead. The
+    /audit, /session, /actions/drain, /actions/install-update and /deploy.
+    With `local=1` the node answers from its own state instead. The
     response header `Ticketing-Node` names the node that answered.
 
     **Format.** Tokens, owners and ids are 64-bit numbers and therefore strings. Fields that end in `_ms` are

@@ -31,11 +31,13 @@ var needs = map[string]string{
 	"cmd/ticketing":          "root, ip, curl, prometheus, cargo",
 	"core/internal/lint":     "shellcheck",
 	"core/node":              "python3-venv",
-	"dashboards":             "prometheus",
+	"dashboards":             "prometheus, npm",
 	"deploy":                 "cargo",
 	"deploy/packaging":       "root, podman, runc, gcc",
+	"internal/compat":        "the git history",
+	"internal/released":      "the git history",
 	"web":                    "npm",
-	"web/browser":            "chromium, npm",
+	"web/browser":            "chromium, npm, nginx",
 }
 
 // goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child
