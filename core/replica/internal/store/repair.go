@@ -168,11 +168,11 @@ func (l *logFiles) judgeTail(s scan) (torn bool, err error) {
 	return cut || s.used > s.last.end || s.last.end < acknowledged.End || s.last.end == 0 && l.wasCleared(s), nil
 }
 
-// wasCreated reports whether there is a proof, other than the mark, that the last segment has existed.
+// wasCreated reports whether there is a proof, other than a batch in the mark, that the last segment has existed.
 func (l *logFiles) wasCreated(s scan) bool {
 	term, _ := l.meta.GetStable([]byte(termKey))
 	names, _ := segmentNames(l.dir)
-	return s.ID == 0 && term != nil || s.missing && slices.ContainsFunc(names, func(name string) bool {
+	return s.ID == 0 && term != nil && l.mark.get().Transaction == 0 || s.missing && slices.ContainsFunc(names, func(name string) bool {
 		id, _ := segmentID(name)
 		return id >= s.ID
 	})

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
@@ -281,4 +282,28 @@ func FuzzParseBolt(f *testing.F) {
 			t.Errorf("got %q, want %q", after.values, db.values)
 		}
 	})
+}
+
+// BenchmarkStoreLog writes in turn with raft-wal alone and with the mark and the checksums, and reports the
+// median time of each.
+func BenchmarkStoreLog(b *testing.B) {
+	o := testOptions(b.TempDir(), nil)
+	o.SegmentSize = SegmentSize
+	s, plain := must(Open(o)), must(wal.Open(b.TempDir(), wal.WithSegmentSize(SegmentSize)))
+	defer s.Close()
+	defer plain.Close()
+	took := map[string][]time.Duration{}
+	for b.Loop() {
+		for unit, log := range map[string]raft.LogStore{"ns/plain": plain, "ns/verified": s.Log} {
+			for range 50 {
+				start := time.Now()
+				appendEntries(log, 1)
+				took[unit] = append(took[unit], time.Since(start))
+			}
+		}
+	}
+	for unit, times := range took {
+		slices.Sort(times)
+		b.ReportMetric(float64(times[len(times)/2]), unit)
+	}
 }
