@@ -53,9 +53,9 @@ type markFile struct {
 		Sync() error
 	}
 
-	mu     sync.Mutex
-	mark   mark
-	buffer [maxMark]byte
+	mu      sync.Mutex
+	mark    mark
+	encoded []byte // without the checksum
 }
 
 // openMark opens or creates the file. If it has no valid mark, the directory is like that of an older
@@ -91,15 +91,31 @@ func (f *markFile) get() mark {
 }
 
 // write changes the mark. The change survives the end of the process, but maybe not a power cut.
-func (f *markFile) write(change func(*mark)) error {
+func (f *markFile) write(change func(*mark)) (err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.mark.Format = markFormat
 	change(&f.mark)
-	data, err := binary.Append(f.buffer[:0], le, &f.mark)
-	if err == nil {
-		_, err = f.file.WriteAt(le.AppendUint32(data, checksum(data)), 0)
+	if f.encoded, err = binary.Append(make([]byte, 0, maxMark), le, &f.mark); err != nil {
+		return err
 	}
+	return f.flush()
+}
+
+// advance is a write that changes only the batch. Each commit waits for it, so it avoids reflection.
+func (f *markFile) advance(b extent) error {
+	const offset = 4 // of mark.Batch
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.mark.Batch = b
+	for i, field := range [...]uint64{b.Segment, uint64(b.Start), uint64(b.End)} {
+		le.PutUint64(f.encoded[offset+8*i:], field)
+	}
+	return f.flush()
+}
+
+func (f *markFile) flush() error {
+	_, err := f.file.WriteAt(le.AppendUint32(f.encoded, checksum(f.encoded)), 0)
 	return err
 }
 
@@ -148,9 +164,8 @@ func (f *markingFile) Sync() error {
 	if err := f.WritableFile.Sync(); err != nil {
 		return err
 	}
-	record := func(m *mark) { m.Batch = f.batch }
 	if f.batch.Start == 0 { // from now on, a missing file is damage
-		return f.mark.commit(record)
+		return f.mark.commit(func(m *mark) { m.Batch = f.batch })
 	}
-	return f.mark.write(record)
+	return f.mark.advance(f.batch)
 }
