@@ -147,11 +147,15 @@ func (s *site) roles() (leader, one, other int) {
 	return leader, (leader + 1) % len(s.nodes), (leader + 2) % len(s.nodes)
 }
 
-func (s *site) acquire(key string) (result lock.Result) {
+func (s *site) acquire(key string) lock.Result {
+	s.t.Helper()
+	return s.run(lock.Command{Kind: lock.KindGrant, Key: key, Owner: 1, Lease: GracePeriod})
+}
+
+func (s *site) run(c lock.Command) (result lock.Result) {
 	s.t.Helper()
 	done := make(chan error, 1)
-	s.leader(s.t).service.ProposeCommand(lock.Command{Kind: lock.KindGrant, Key: key, Owner: 1, Lease: GracePeriod},
-		func(r lock.Result, err error) { result = r; done <- err })
+	s.leader(s.t).service.ProposeCommand(c, func(r lock.Result, err error) { result = r; done <- err })
 	s.must(<-done)
 	return result
 }

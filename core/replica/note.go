@@ -42,6 +42,8 @@ type note struct {
 	Plan *plan `json:"recovery_plan,omitempty"`
 	// Tail is not TailIntact while this node may lack entries that it acknowledged.
 	Tail Tail `json:"tail,omitempty"`
+	// LongTail is true if those may be more than one write.
+	LongTail bool `json:"long_tail,omitempty"`
 	// Skipped is how many tokens were skipped when this node last began to serve.
 	Skipped *uint64 `json:"skipped,omitempty"`
 	// Salvaging is true while Salvage replaces the files.

@@ -114,13 +114,15 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 		return err
 	}
 	recovery := r.opts.Timers.operatorRecovery(waive)
-	recovery.Jump, recovery.Skipped = 0, skipped // so a repetition skips no more
+	if recovery.Skipped = skipped - lock.TokenJump; m.Skipped() >= skipped {
+		recovery.Jump = 0 // m has the recovery of an interrupted attempt
+	}
 	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{{Kind: lock.KindRecover, Recovery: recovery}}}
 	next := &raft.Log{Index: remains.Index + 1, Term: remains.Term + 1, Type: raft.LogCommand, Data: lock.AppendEntry(nil, &e)}
 	if err := store.Rebuild(r.storeOptions(func(error) {}), aside, m.Snapshot(), raft.Configuration{Servers: singleServers()}, next); err != nil {
 		return err
 	}
-	return r.updateNote(func(n *note) { n.Salvaging, n.Tail = false, TailIntact })
+	return r.updateNote(func(n *note) { n.Salvaging, n.Tail, n.LongTail = false, TailIntact, false })
 }
 
 // skippedBefore returns how many tokens were skipped, from outside the log: the damage may hide recoveries.

@@ -58,6 +58,7 @@ type Status struct {
 	Survivor      *Survivor   `json:"survivor,omitempty"`
 	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
 	Tail          Tail        `json:"tail,omitempty"`
+	LongTail      bool        `json:"long_tail,omitempty"` // more than one write may be lost
 }
 
 // Status returns the node's status. It doesn't contact other nodes.
@@ -65,7 +66,7 @@ func (r *Replica) Status() Status {
 	r.mu.Lock()
 	g, why, waiting := r.generation, r.outage, r.waiting
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
-	st.Tail = r.note.Tail
+	st.Tail, st.LongTail = r.note.Tail, r.note.LongTail
 	if r.note.Removed {
 		st.Role = Removed
 	}

@@ -1,9 +1,11 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -43,15 +45,18 @@ type ballots struct {
 	mu         diskMutex
 	ordinary   uint64 // the last term in which this node asked for ordinary votes
 	recovering uint64 // the last term in which it sent or admitted the request of a recovering candidate
+
+	outdone atomic.Pointer[time.Time] // since when another voter has a newer log; nil if none has
 }
 
 func (r *Replica) tail() Tail { return r.currentNote().Tail }
 
-// recordTorn records durably that this node may have lost entries that it acknowledged.
-func (r *Replica) recordTorn() error {
+// recordTorn records durably that this node may have lost entries that it acknowledged. With long, they
+// may be more than one write.
+func (r *Replica) recordTorn(long bool) error {
 	return r.updateNote(func(n *note) {
-		if bootstrapping := n.Prepared != "" && !n.HadState; !bootstrapping && n.Tail == TailIntact {
-			n.Tail = TailTorn
+		if bootstrapping := n.Prepared != "" && !n.HadState; !bootstrapping {
+			n.Tail, n.LongTail = cmp.Or(n.Tail, TailTorn), n.LongTail || long
 		}
 	})
 }
@@ -89,6 +94,9 @@ type campaign struct {
 // mayAsk reports whether this node may ask another one. An older version would vote for a recovering node
 // without knowing what that means.
 func (c campaign) mayAsk(id raft.ServerID, tail Tail) bool {
+	if since := c.g.ballots.outdone.Load(); tail != TailIntact && since != nil && time.Since(*since) < 2*intactTimeout {
+		return false // with the newer log, less is lost
+	}
 	p, _ := c.g.r.lastSeen(string(id))
 	return tail == TailIntact || tail == TailRecovering && p.status.Tail == TailRecovering
 }
@@ -187,20 +195,28 @@ func (g *generation) mendTail(term uint64) error {
 		return nil
 	}
 	g.r.log.Info("this node has caught up and votes again")
-	return g.r.updateNote(func(n *note) { n.Tail = TailIntact })
+	return g.r.updateNote(func(n *note) { n.Tail, n.LongTail = TailIntact, false })
 }
 
 // seekQuorum makes this node recovering if the voters have a quorum only together with torn ones. It takes
 // and returns since when that is so.
 func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
-	answers := g.r.askAll(g.otherMembers())
+	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
+	if slices.ContainsFunc(answers, func(a answer) bool {
+		newer := cmp.Or(cmp.Compare(a.status.LastTerm, own.LastTerm), cmp.Compare(a.status.Last, own.Last)) > 0
+		return a.err == nil && newer && a.status.Supports >= lock.RecoveryLevel && g.votes(a.member.ID)
+	}) && own.Tail != TailIntact {
+		g.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
+	} else {
+		g.ballots.outdone.Store(nil)
+	}
 	for _, a := range answers {
 		if a.err == nil {
 			g.r.recordAnswer(a, 0) // for mayAsk
 		}
 	}
 	var voters, intact, torn, able int
-	for _, a := range append(answers, answer{member: g.r.Self(), status: g.r.Status()}) {
+	for _, a := range append(answers, answer{member: g.r.Self(), status: own}) {
 		if a.err == nil && a.status.Leader.ID != "" {
 			return time.Time{}, nil
 		}
@@ -255,6 +271,14 @@ func (g *generation) recoverTail(epoch uint64) (uint64, error) {
 	recovery := lock.Recovery{Grace: g.r.opts.Timers.gracePeriod(false), Jump: lock.TailJump}
 	if n.Skipped != nil {
 		recovery.Skipped = *n.Skipped
+	}
+	long := n.LongTail || slices.ContainsFunc(st.Voters, func(id string) bool {
+		p, _ := g.r.lastSeen(id)
+		return p.status.LongTail
+	})
+	g.r.view(func(m *lock.Machine) { long = long || recovery.Skipped >= m.Skipped()+lock.TokenJump })
+	if long { // or an operator's recovery is lost: any lease may have expired meanwhile
+		recovery.Jump = lock.TokenJump
 	}
 	e := g.epochEntry(lock.Command{Kind: lock.KindRecover, Recovery: &recovery})
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"os"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -204,4 +205,49 @@ func TestElectionsOfRecoveringNodesAreSeparate(t *testing.T) {
 			s.t.Error("a leader from before the vote has ended the recovery")
 		}
 	})
+}
+
+func TestARecoveryPrefersTheNewestLog(t *testing.T) {
+	for range 3 {
+		onSite(t, 3, func(s *site) {
+			_, one, other := s.roles()
+			s.hold(2)
+			synctest.Wait()
+			s.halt(s.all()...)
+			s.tear(one, other)
+			s.boot(s.all()...)
+			if st := s.leader(s.t).Status(); st.Held != 2 {
+				s.t.Errorf("got %+v", st)
+			}
+		}, oneSegment)
+	}
+}
+
+// If more than one write is lost, a lease may have expired in it, and another client may hold the key.
+func TestNoRenewalAfterALongLoss(t *testing.T) {
+	for name, lose := range map[string]func(s *site){
+		"salvaged": func(s *site) { s.salvage() },
+		"salvaged, then torn": func(s *site) {
+			_, err := Salvage(s.options[0], false)
+			s.must(err)
+			s.tear(0)
+			s.boot(0)
+		},
+		"from an older version": func(s *site) {
+			s.must(os.Remove(s.path(0, "log/mark")))
+			s.boot(0)
+		},
+	} {
+		onSite(t, 1, func(s *site) {
+			s.hold(1)
+			renew := lock.Command{Kind: lock.KindRenew, Key: s.held[0], Token: s.highest, Lease: time.Minute}
+			s.hold(14)
+			s.halt(0)
+			s.must(os.Remove(s.path(0, "log/*.wal")))
+			lose(s)
+			if r := s.run(renew); r.Status != lock.NotCurrent || s.nodes[0].Status().Held == 0 {
+				s.t.Errorf("%s: got %+v", name, r)
+			}
+		})
+	}
 }

@@ -196,7 +196,7 @@ func (l *logFiles) repairTail(s scan) error {
 	case err != nil:
 		return err
 	case torn:
-		if err := l.Torn(); err != nil {
+		if err := l.Torn(!l.marked && s.last.end == 0); err != nil {
 			return err
 		}
 		l.Logger.Warn("the end of the log is torn or damaged; removing it", "file", s.path, "offset", s.last.end, "bytes", s.used-s.last.end)

@@ -180,7 +180,7 @@ func (l *openedLog) Close() error { return errors.Join(l.Log.Close(), l.mark.fil
 func testOptions(dir string, torn *bool) Options {
 	return Options{
 		Dir: dir, SegmentSize: testSegment, Logger: slog.New(slog.DiscardHandler), RaftLogger: hclog.NewNullLogger(),
-		Torn: func() error { *torn = true; return nil }, Damaged: func(error) {},
+		Torn: func(bool) error { *torn = true; return nil }, Damaged: func(error) {},
 	}
 }
 

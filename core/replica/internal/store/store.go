@@ -51,8 +51,8 @@ type Options struct {
 	Logger      *slog.Logger
 	RaftLogger  hclog.Logger
 	// Torn is called if the end of the log is lost and may have been acknowledged. It must record that
-	// durably, because Open then erases the traces.
-	Torn func() error
+	// durably, because Open then erases the traces. With long, a whole segment may be lost.
+	Torn func(long bool) error
 	// Damaged is called for a damaged snapshot that is found after Open. Raft only logs such errors.
 	Damaged func(error)
 }
