@@ -34,6 +34,9 @@ func checkGrants(operations []Operation, grants []Grant) error {
 			if t == nil || t.Token != o.Token || t.Key != o.Key || t.Begun > o.end.at {
 				return fmt.Errorf("%v: no node had applied the grant", o)
 			}
+			if t.revoked {
+				return fmt.Errorf("an accepted grant was taken away: %v", o)
+			}
 		case TimedOut, Busy:
 			if t != nil {
 				return fmt.Errorf("%v: it was granted with token %d at %v", o, t.Token, t.Begun)
@@ -52,7 +55,7 @@ func checkGrants(operations []Operation, grants []Grant) error {
 }
 
 // checkTokenOrder checks that tokens increase over all keys: an acquire that starts after another
-// one was granted must get a greater token.
+// one was granted must get a greater token. A claim starts with its first attempt.
 func checkTokenOrder(operations []Operation) error {
 	var byEnd []*Operation
 	for i := range operations {
@@ -62,10 +65,10 @@ func checkTokenOrder(operations []Operation) error {
 	}
 	byCall := slices.Clone(byEnd)
 	slices.SortFunc(byEnd, func(a, b *Operation) int { return cmp.Compare(a.end.seq, b.end.seq) })
-	slices.SortFunc(byCall, func(a, b *Operation) int { return cmp.Compare(a.call.seq, b.call.seq) })
+	slices.SortFunc(byCall, func(a, b *Operation) int { return cmp.Compare(a.claim.first.seq, b.claim.first.seq) })
 	var greatest *Operation
 	for _, o := range byCall {
-		for len(byEnd) > 0 && byEnd[0].end.seq < o.call.seq {
+		for len(byEnd) > 0 && byEnd[0].end.seq < o.claim.first.seq {
 			if greatest == nil || byEnd[0].Token > greatest.Token {
 				greatest = byEnd[0]
 			}
@@ -138,7 +141,7 @@ func checkFairness(operations []Operation) error {
 	}
 	for _, list := range queues {
 		for _, second := range list {
-			if second.Outcome != Granted {
+			if second.Outcome != Granted || second.claim.attempt > 1 { // that returns to its old place
 				continue
 			}
 			for _, first := range list {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // maxRequests is the maximum number of requests on a connection that the node has not read yet.
@@ -75,8 +76,12 @@ func (c *conn) read() {
 		case o.cancel:
 			s.Cancel(c.session, o.Key, o.Owner)
 			continue
+		case o.claim.cancel:
+			s.CancelClaim(c.session, o.Owner, o.Key, o.claim.secret)
 		case o.acquire():
-			s.Acquire(c.session, service.Acquire{Key: o.Key, Owner: o.Owner, Wait: o.Wait, Lease: o.Lease})
+			s.Acquire(c.session, o.request())
+		case o.cooldown > 0:
+			s.ReleaseWith(c.session, 0, o.Key, o.Token, &wire.Fields{Cooldown: o.cooldown})
 		case o.renewal():
 			s.Renew(c.session, o.Key, o.Token, o.Lease)
 		default:
@@ -199,6 +204,19 @@ func (c *conn) answer(a service.Answer) {
 	defer c.mu.Unlock()
 	for o, decided := range c.pending {
 		if o.Owner != 0 && o.Owner == a.Owner || o.Owner == 0 && a.Owner == 0 && o.Key == a.Key && o.Token == a.Token {
+			if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) {
+				c.history.setStamp(o, a.Ext.Stamp)
+			}
+			switch {
+			case a.Outcome == service.Queued:
+				return
+			case a.Outcome == service.Failed && a.Ext.Code != wire.CodeLevel:
+				c.run.node.cluster.Ledger.Violation("the request of owner %d failed: %s", o.Owner, a.Ext.Message)
+			case a.Outcome == service.NotCurrent && o.renewal() && c.run.node.cluster.Ledger.doubted(o.Token):
+				a.Outcome = service.Busy // rejected, but no proof that the grant has ended
+			case o.claim.cancel:
+				a.Outcome = service.TimedOut
+			}
 			c.history.End(o, outcomes[a.Outcome], a.Token)
 			close(decided)
 			delete(c.pending, o)

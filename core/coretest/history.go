@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Outcome is the result of an operation as the client knows it.
@@ -55,6 +56,10 @@ type Operation struct {
 	Lease  time.Duration // 0 for a release
 	Token  uint64        // granted, released or renewed
 
+	claim    claim
+	cooldown time.Duration // of a release
+	stamp    wire.Stamp    // from the answers to a claim
+
 	Outcome  Outcome
 	call     moment // when the client sent the request
 	accepted moment // when the service had accepted the request, or zero
@@ -71,6 +76,9 @@ func (o *Operation) String() string {
 	switch {
 	case o.acquire():
 		what = fmt.Sprintf("acquire wait=%v lease=%v owner=%d", o.Wait, o.Lease, o.Owner)
+		if c := o.claim; c.attempt > 0 {
+			what += fmt.Sprintf(" claim=%x attempt=%d cancel=%t", c.secret[:4], c.attempt, c.cancel)
+		}
 		if o.canceled.seq != 0 {
 			what += fmt.Sprintf(" canceled=%v", o.canceled.at)
 		}
@@ -109,6 +117,9 @@ func (h *History) Begin(o *Operation) {
 		o.Owner = h.owners
 	}
 	o.call = h.now()
+	if o.claim.first.seq == 0 {
+		o.claim.first = o.call
+	}
 	if o.acquire() {
 		h.calls[o.Owner] = o.call.at
 	}
@@ -128,6 +139,12 @@ func (h *History) Accept(o *Operation) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	o.accepted = h.now()
+}
+
+func (h *History) setStamp(o *Operation, stamp wire.Stamp) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	o.stamp = stamp
 }
 
 // Cancel records that the client cancels an acquire.

@@ -28,6 +28,11 @@ type Grant struct {
 	Ended    time.Duration // when a node first applied its end; 0 if it has not ended
 	Released bool          // it was released and did not expire
 
+	claim   lock.Claim // zero after a recovery
+	attempt uint32
+	doubted bool // a renewal was rejected during a grace period
+	revoked bool // canceled, or released because it was undelivered
+
 	notBefore   time.Duration // earliest end of the lease, with its renewals
 	notAfter    time.Duration // latest end of the lease, without the gaps
 	gaps        time.Duration // time between epochs during the grant; before its end, the ledger's total at its start
@@ -65,6 +70,7 @@ type Ledger struct {
 	violations []error
 
 	tokens          map[uint64]*Grant // all grants by token
+	cools           map[string]bool   // keys whose last grant had a minimum or a cooldown
 	outcomes        map[position]*lock.Outcome
 	mayLose, forked bool // see loss.go
 }
@@ -80,6 +86,7 @@ func NewLedger(h *History, durable func(index uint64, data []byte) error) *Ledge
 		open:     make(map[string]*Grant),
 		owners:   make(map[uint64]*Grant),
 		tokens:   make(map[uint64]*Grant),
+		cools:    make(map[string]bool),
 		outcomes: make(map[position]*lock.Outcome),
 	}
 }
@@ -296,16 +303,32 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 			l.violation("entry %d grants %s with token %d, but token %d was granted before", index, c.Key, r.Token, l.token)
 		}
 		l.token = max(l.token, r.Token)
+		l.cools[c.Key] = c.Cooldown > 0
 		l.begin(index, c, r.Token, at, proposedAfter)
+	case lock.Reclaimed:
+		if t == nil || t.Token != r.Token {
+			l.violation("entry %d hands over %s, token %d, which is not current", index, c.Key, r.Token)
+			return
+		}
+		l.reclaimed(index, t, c)
+		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
+	case lock.Done:
+		if c.Kind == lock.KindRecover {
+			for _, t := range l.open {
+				t.claim = lock.Claim{}
+			}
+		}
 	case lock.Held:
-		if t == nil {
+		if t == nil && !l.cools[c.Key] {
 			l.violation("entry %d rejects an acquire of %s, but the key is free", index, c.Key)
 		}
 	case lock.Released:
-		if t == nil || t.Token != c.Token {
+		if t == nil || t.Token != c.Token && (c.Claim == lock.Claim{} || c.Claim != t.claim) {
 			l.violation("entry %d releases %s, token %d, which is not current", index, c.Key, c.Token)
 			return
 		}
+		t.revoked = c.Kind == lock.KindRevoke
+		l.cools[c.Key] = !t.revoked && (l.cools[c.Key] || c.Cooldown > 0)
 		l.end(t, at, true)
 	case lock.Renewed:
 		if t == nil || t.Token != c.Token {
@@ -315,6 +338,13 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		t.Renewals++
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
 	case lock.NotCurrent:
+		if _, grace := l.machine.GraceUntil(); grace && c.Kind == lock.KindRenew && t != nil {
+			t.doubted = true
+			return
+		}
+		if c.Kind == lock.KindRevoke { // the grant may belong to a later attempt
+			return
+		}
 		if g, ok := l.machine.Current(c.Key); ok && g.Token == c.Token && t != nil && t.Token == c.Token && t.Begun < at {
 			l.violation("entry %d rejects a release or renewal of %s, token %d, which is current", index, c.Key, c.Token)
 		}
@@ -326,7 +356,7 @@ func (l *Ledger) begin(index uint64, c *lock.Command, token uint64, at, proposed
 		proposedAfter = max(proposedAfter, sent)
 	}
 	t := &Grant{
-		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at,
+		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt,
 		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps,
 	}
 	if twice := l.owners[t.Owner]; twice != nil {

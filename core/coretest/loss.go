@@ -70,18 +70,27 @@ func (l *Ledger) appliedAfterFork(node string, index uint64, e *lock.Entry, out 
 	at := time.Since(l.history.began)
 	for i, r := range out.Results {
 		c := &e.Commands[i]
-		switch t := l.tokens[c.Token]; {
+		switch t := l.tokens[max(c.Token, r.Token)]; {
 		case r.Status == lock.Granted:
-			if l.tokens[r.Token] != nil {
+			if t != nil {
 				l.violation("entry %d grants token %d a second time", index, r.Token)
 			}
-			l.tokens[r.Token] = &Grant{Key: strings.Clone(c.Key), Token: r.Token, Owner: c.Owner, Lease: c.Lease, Begun: at}
+			l.tokens[r.Token] = &Grant{Key: strings.Clone(c.Key), Token: r.Token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt}
 			l.grants = append(l.grants, l.tokens[r.Token])
 		case t == nil:
+		case r.Status == lock.Reclaimed:
+			l.reclaimed(index, t, c)
 		case r.Status == lock.Released && !t.Released:
-			t.Ended, t.Released = at, true
+			t.Ended, t.Released, t.revoked = at, true, c.Kind == lock.KindRevoke
 		case r.Status == lock.Renewed:
 			t.Renewals++
 		}
 	}
+}
+
+// doubted reports whether a grant was not renewed because of a recovery, although it is current.
+func (l *Ledger) doubted(token uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.tokens[token] != nil && l.tokens[token].doubted
 }

@@ -32,9 +32,9 @@ type procedure struct {
 }
 
 var (
-	replacement = procedure{"replaced members", (*operator).replace}
-	recovery    = procedure{"recoveries by an operator", (*operator).recover}
-	restore     = procedure{"restores", (*operator).restore}
+	replacement = procedure{"replace a member", (*operator).replace}
+	recovery    = procedure{"recover", (*operator).recover}
+	restore     = procedure{"restore", (*operator).restore}
 )
 
 // repeat repeats a step until it succeeds.
@@ -93,6 +93,7 @@ func (o *operator) remove(n *Node) error {
 
 // replace adds a voter and removes one, in any order.
 func (o *operator) replace() error {
+	o.c.Network.events.count("replaced members")
 	old := pick(o.random, o.c.existing())
 	if o.random.IntN(2) == 0 {
 		return errors.Join(o.grow(), o.remove(old))
@@ -106,6 +107,9 @@ func (o *operator) recover() error {
 	nodes := o.c.existing()
 	o.random.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	survivors := nodes[:1+o.random.IntN(len(nodes)-1)]
+	if slices.ContainsFunc(survivors, func(n *Node) bool { return n.Disk.Last() == 0 && !n.Disk.Has(1, nil) }) {
+		return nil // a new node has nothing to recover
+	}
 	for _, n := range nodes[len(survivors):] {
 		n.destroy()
 	}
@@ -115,6 +119,7 @@ func (o *operator) recover() error {
 	}
 	defer os.Remove(file)
 	o.c.Ledger.fork(false)
+	o.c.Network.events.count("recoveries by an operator")
 	run := func(nodes ...*Node) {
 		for _, n := range nodes {
 			n.stop()
@@ -171,6 +176,7 @@ func (o *operator) restore() error {
 	o.c.hidden.Store(true)
 	defer o.c.hidden.Store(false)
 	o.c.rebuild()
+	o.c.Network.events.count("restores")
 	return o.command("restore the backup", func(ctx context.Context, r *replica.Replica) error {
 		if leader := o.c.Node(r.Self().ID); o.random.IntN(2) == 0 { // a restore is too short for the other faults
 			interrupt := pick(o.random, []func(){leader.reboot, func() { o.c.isolateFor(leader, 2*time.Second) }})

@@ -47,7 +47,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	return Simulation{
 		Config: Config{Seed: seed, Nodes: 3 + 2*int(seed%2)},
 		Workload: Workload{
-			Clients: 8, Keys: 6,
+			Clients: 8, Keys: 6, Claims: seed%3 > 0,
 			MaxWait: 6 * time.Second, MaxLease: 5 * time.Second, MaxHold: 6 * time.Second, MaxPause: time.Second,
 		},
 		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
@@ -114,6 +114,9 @@ func (s Simulation) Run() (r Result) {
 	}
 	operations := c.History.Operations()
 	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()
+	if !r.Lossy {
+		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants()), r.Err)
+	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
 		c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
 	return r
@@ -155,7 +158,6 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 			}
 			p := pick(o.random, procedures)
 			log("operator: " + p.name)
-			c.Network.events.count(p.name)
 			err = p.do(o)
 		}
 	})

@@ -14,6 +14,7 @@ type Workload struct {
 	MaxLease time.Duration
 	MaxHold  time.Duration // longer than MaxLease, so that some leases expire
 	MaxPause time.Duration // between two acquires
+	Claims   bool          // also use claims, minimums and cooldowns
 }
 
 // run runs one client until ctx ends. Usually, it acquires a key, holds it, sometimes renews it,
@@ -35,6 +36,9 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			timeout, cancel = context.WithTimeout(ctx, upTo(random, w.MaxWait)/time.Duration(1+random.IntN(1000)))
 			acquire = c.AcquireOrCancel
 		}
+		if w.Claims && random.IntN(2) == 0 {
+			acquire = c.acquireClaim
+		}
 		lease := max(time.Second, seconds(w.MaxLease))
 		o := acquire(timeout, key, seconds(w.MaxWait), lease)
 		cancel()
@@ -46,11 +50,13 @@ func (w Workload) run(ctx context.Context, c *Client) {
 				w.renew(ctx, c, o, lease)
 			}
 			pause(ctx, upTo(random, w.MaxHold>>random.IntN(5)))
-			token := o.Token
+			release := &Operation{Client: c.Number, Key: key, Token: o.Token}
 			if random.IntN(20) == 0 {
-				token--
+				release.Token--
+			} else if w.Claims && random.IntN(6) == 0 {
+				release.cooldown = upTo(random, maxCooldown)
 			}
-			c.Release(ctx, key, token)
+			c.do(ctx, release)
 		}
 		if random.IntN(20) == 0 {
 			c.Leave()

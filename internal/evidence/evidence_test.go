@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/need"
 )
 
-// If this fails, plant the bug in the changed code, and replace the patch's hunks by those of "git diff -U1".
+// If this fails, plant the bug in the changed code, and replace the patch's hunks by those of "git diff -U0".
 func TestPlantedBugsStillApply(t *testing.T) {
 	need.Tool(t, "patch")
 	t.Chdir("../..")

@@ -1,0 +1,151 @@
+package coretest
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// maxAttempts is how often a client sends a claim before it cancels it.
+	maxAttempts = 5
+	// maxCooldown limits cooldowns and minimums.
+	maxCooldown = 2 * time.Second
+)
+
+// claim is what an attempt adds to an acquire (docs/PROTOCOL.md, section 6). Each attempt is an Operation.
+type claim struct {
+	secret  wire.Claim
+	attempt uint64
+	stamp   wire.Stamp
+	minimum time.Duration
+	first   moment // when the first attempt was sent
+	cancel  bool   // the operation cancels the claim; any answer counts as TimedOut
+}
+
+// request returns an acquire as the service receives it.
+func (o *Operation) request() service.Acquire {
+	a := service.Acquire{Key: o.Key, Owner: o.Owner, Wait: o.Wait, Lease: o.Lease}
+	if c := o.claim; c.attempt > 0 {
+		a.Ext = &wire.Fields{Claim: c.secret, Attempt: c.attempt, Stamp: c.stamp, Minimum: c.minimum}
+	}
+	return a
+}
+
+// acquireClaim is like Acquire, but sends a claim until it has a certain answer. If it gives up, it cancels
+// the claim and returns nil.
+func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.Duration) *Operation {
+	var next claim
+	binary.BigEndian.PutUint64(next.secret[:], c.random.Uint64()|1)
+	if c.random.IntN(4) == 0 {
+		next.minimum = upTo(c.random, maxCooldown)
+	}
+	for range 1 + c.random.IntN(maxAttempts) {
+		conn := c.connect(ctx)
+		if conn == nil {
+			break
+		}
+		next.attempt++
+		o := &Operation{Client: c.Number, Key: key, Wait: wait, Lease: lease, claim: next}
+		if c.random.IntN(3) == 0 {
+			c.sendHalfOpen(conn.run, o)
+		} else if c.do(ctx, o) == nil {
+			break
+		}
+		switch o.Outcome {
+		case Granted:
+			return o
+		case TimedOut:
+			c.cluster.Ledger.checkNoGrant(o)
+			return o
+		}
+		next.first = o.claim.first
+		if o.stamp != (wire.Stamp{}) {
+			next.stamp = o.stamp
+		}
+		pause(ctx, anyScale(c.random, time.Second))
+	}
+	ctx, stop := context.WithTimeout(context.Background(), readyTimeout)
+	defer stop()
+	next.cancel = true
+	if o := c.do(ctx, &Operation{Client: c.Number, Key: key, claim: next}); o != nil && o.Outcome != Unknown {
+		c.cluster.Ledger.checkNoGrant(o)
+	}
+	return nil
+}
+
+// sendHalfOpen sends an attempt on a connection that the client gives up at once. The node gets it late, notices
+// the end of the connection later still, and then releases an undelivered grant.
+func (c *Client) sendHalfOpen(r *run, o *Operation) {
+	o.Node = r.node.Name
+	c.cluster.History.Begin(o)
+	c.cluster.History.End(o, Unknown, 0)
+	c.cluster.Network.events.count("claims on half-open connections")
+	grants, noticed := make(unread, 1), anyScale(c.random, 4*time.Second)
+	session := r.service.Open(grants, lock.Holder{})
+	c.cluster.after(anyScale(c.random, time.Second), func() {
+		r.service.Acquire(session, o.request())
+		time.Sleep(noticed)
+		if r.service.Leave(session); len(grants) > 0 {
+			a := <-grants
+			r.service.AbandonAttempt(a.Key, a.Token, a.Attempt)
+		}
+	})
+}
+
+// unread is a session's sink that keeps a grant.
+type unread chan service.Answer
+
+func (unread) Flush()                        {}
+func (unread) Leader(string)                 {}
+func (unread) End(service.EndReason, string) {}
+
+func (u unread) Deliver(a service.Answer) {
+	if a.Outcome == service.Granted {
+		u <- a
+	}
+}
+
+// reclaimed records that a grant was handed to another attempt.
+func (l *Ledger) reclaimed(index uint64, t *Grant, c *lock.Command) {
+	if t.claim != c.Claim || c.Attempt <= t.attempt {
+		l.violation("entry %d hands %s, token %d, to something else than a later attempt of its claim", index, c.Key, t.Token)
+	}
+	t.Owner, t.attempt = c.Owner, c.Attempt
+}
+
+// checkNoGrant checks that a claim has no grant after its timeout or cancel.
+func (l *Ledger) checkNoGrant(o *Operation) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t := l.open[o.Key]; !l.forked && t != nil && t.claim == lock.NewClaim(o.Key, o.claim.secret) {
+		l.violation("a claim still has token %d after %v", t.Token, o)
+	}
+}
+
+// checkCooldowns checks that no key is granted during a cooldown or a minimum that a client knows of.
+func checkCooldowns(operations []Operation, grants []Grant) error {
+	for i := range operations {
+		o := &operations[i]
+		var until time.Duration
+		switch {
+		case o.Outcome == Released && o.cooldown > 0:
+			until = o.call.at + o.cooldown
+		case o.Outcome == Granted && o.claim.minimum > 0:
+			until = o.claim.first.at + o.claim.minimum
+		default:
+			continue
+		}
+		for _, g := range grants {
+			if g.Key == o.Key && g.Token > o.Token && g.Begun < until {
+				return fmt.Errorf("token %d was granted at %v, but the key cools down until %v: %v", g.Token, g.Begun, until, o)
+			}
+		}
+	}
+	return nil
+}
