@@ -3,6 +3,7 @@ package deploy
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Change is a changed bundle and what the operator must do to roll it out.
@@ -44,9 +45,13 @@ func (s *Spec) installStep(keys bool) string {
 	case TargetAppliance:
 		return "Attach each node's new " + volumeFile + " to its machine and restart it, one node at a time."
 	case TargetCompose:
-		return "Reload the files in the containers: docker compose -f DIR/compose.yaml kill -s HUP"
+		var ids []string
+		for _, n := range s.Nodes {
+			ids = append(ids, n.ID)
+		}
+		return "Reload the files in the containers: for id in " + strings.Join(ids, " ") + `; do docker compose -f DIR/compose.yaml exec "$id" ticketing reload; done`
 	case TargetKubernetes:
-		return fmt.Sprintf("Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && kubectl -n %s rollout restart statefulset %s", s.Namespace, s.Name)
+		return "Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && DIR/restart.sh"
 	}
 	return "Send SIGHUP to each node, one at a time. If it runs on another machine, copy its directory there first."
 }
@@ -78,32 +83,79 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 		return Change{}, err
 	}
 	if len(s.Nodes) > 0 {
-		first := s.Nodes[0]
-		fill(&n.ClientPort, first.ClientPort)
-		fill(&n.RaftPort, first.RaftPort)
-		fill(&n.AdminPort, first.AdminPort)
-		fill(&n.DataDir, first.DataDir)
+		n.inherit(&s.Nodes[0])
 	}
 	return withNodes(b, s, append(slices.Clone(s.Nodes), n), o,
 		fmt.Sprintf("Start node %s and add it to the cluster. DIR/%s has the commands under \"Add a node\".", n.ID, guideFile))
 }
 
-// RemoveNode removes a node from a bundle. The steps remove it from the running cluster.
+// inherit fills in the ports and the data directory of another node.
+func (n *Node) inherit(from *Node) {
+	fill(&n.ClientPort, from.ClientPort)
+	fill(&n.RaftPort, from.RaftPort)
+	fill(&n.AdminPort, from.AdminPort)
+	fill(&n.DataDir, from.DataDir)
+}
+
+// RemoveNode removes a node from a bundle. The steps remove it from the running cluster. The bundle
+// never accepts its ID again.
 func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
-	s, err := b.Spec()
+	s, i, err := b.specWith(id)
 	if err != nil {
 		return Change{}, err
 	}
-	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.ID == id })
-	if i < 0 {
-		return Change{}, fmt.Errorf("no node %q in the bundle", id)
-	}
 	if s.inPods() && i < len(s.Nodes)-1 {
-		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: see \"Replace a node\" in %s", guideFile)
+		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: to replace node %s, use add-node with --replace", id)
 	}
-	return withNodes(b, s, slices.Delete(slices.Clone(s.Nodes), i, i+1), o,
-		fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile),
-		fmt.Sprintf("Stop node %s if it still runs, and never start it again.", id))
+	o.change.remove = id
+	return withNodes(b, s, slices.Delete(slices.Clone(s.Nodes), i, i+1), o, s.removeSteps(i)...)
+}
+
+// ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
+// its ports, data directory and settings, and its addresses if n has no hosts.
+func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
+	s, i, err := b.specWith(id)
+	if err != nil {
+		return Change{}, err
+	}
+	old, steps := s.Nodes[i], s.removeSteps(i)
+	n.inherit(&old)
+	if n.Settings == nil {
+		n.Settings = old.Settings
+	}
+	if len(n.Hosts) == 0 {
+		n.Hosts, n.SANs, n.Address, n.Gateway, n.DNS = old.Hosts, old.SANs, old.Address, old.Gateway, old.DNS
+		fill(&n.Listen, old.Listen)
+	}
+	s.Nodes[i], o.change.remove = n, id
+	s = s.withDefaults()
+	if !s.has(TargetKubernetes) {
+		steps = append(steps, fmt.Sprintf("Start node %s with an empty data directory. DIR/%s has the commands under \"Install\".", n.ID, guideFile))
+	}
+	raft, client, admin := s.addresses(i)
+	return withNodes(b, s, s.Nodes, o, append(steps,
+		fmt.Sprintf("When node %[1]s runs, add it: cluster members add %[1]s --raft %s --client %s --admin %s", n.ID, shellQuoted(raft), shellQuoted(client), shellQuoted(admin)),
+		fmt.Sprintf("When \"cluster status\" says that it has no vote yet: cluster members promote %s", n.ID))...)
+}
+
+// specWith returns the bundle's Spec and the position of a node in it.
+func (b *Bundle) specWith(id string) (Spec, int, error) {
+	s, err := b.Spec()
+	i := s.index(id)
+	if err == nil && i < 0 {
+		err = fmt.Errorf("no node %q in the bundle", id)
+	}
+	return s, i, err
+}
+
+// removeSteps returns the steps that remove node i from the running cluster.
+func (s *Spec) removeSteps(i int) []string {
+	id := s.Nodes[i].ID
+	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. Continue only after that has succeeded. DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
+	if s.has(TargetKubernetes) {
+		return append(steps, s.podSteps(i)...)
+	}
+	return append(steps, fmt.Sprintf("Stop node %s if it still runs, and never start it again.", id))
 }
 
 // withNodes renders a bundle again with other nodes.
@@ -113,10 +165,14 @@ func withNodes(b *Bundle, s Spec, nodes []Node, o Options, steps ...string) (Cha
 	if err != nil {
 		return Change{}, err
 	}
-	return Change{out, append(steps,
+	steps = append(steps,
 		"Give the clients their directories again: they contain the addresses of all nodes.",
+		fmt.Sprintf("If you keep a copy of %[1]s elsewhere, replace it with DIR/%[1]s.", SpecFile))
+	if s.has(TargetKubernetes) {
+		return Change{out, append(steps, "Give the other nodes the new list of members when it suits you: DIR/restart.sh")}, nil
+	}
+	return Change{out, append(steps,
 		"Copy DIR/monitoring/ to Prometheus again, and reload it with SIGHUP.",
-		fmt.Sprintf("If you keep a copy of %[1]s elsewhere, replace it with DIR/%[1]s.", SpecFile),
 		"Install the directories of the other nodes again when it suits you. They run on without it, but their lists of members are out of date.",
 	)}, nil
 }

@@ -14,7 +14,7 @@ func TestRenewStepsMatchTheTarget(t *testing.T) {
 	for target, want := range map[string]string{
 		TargetSystemd: "install.sh --replace-keys --start", TargetDeb: "install.sh --replace-keys --start",
 		TargetAppliance: "Attach each node's new appliance.iso",
-		TargetCompose:   "docker compose -f DIR/compose.yaml kill -s HUP", TargetKubernetes: "kubectl apply -k DIR/ && kubectl -n orders rollout restart statefulset orders",
+		TargetCompose:   `docker compose -f DIR/compose.yaml exec "$id" ticketing reload`, TargetKubernetes: "kubectl apply -k DIR/ && DIR/restart.sh",
 	} {
 		c, err := Renew(render(t, specOf("a", target), Options{}), Options{Now: testTime})
 		if err != nil || !strings.Contains(c.Steps[0], want) {
@@ -23,8 +23,8 @@ func TestRenewStepsMatchTheTarget(t *testing.T) {
 	}
 }
 
-// Rendering an outdated cluster.toml removes what was added since. The notes must say so.
-func TestRemovedNodesAndClientsAreNoted(t *testing.T) {
+// An outdated cluster.toml must not delete the keys of a node. A removed client gets a note.
+func TestOutdatedSpecIsRejected(t *testing.T) {
 	s := specOf("abc")
 	c, err := AddNode(render(t, s, Options{}), Node{ID: "d", Hosts: []string{"d.example.com"}}, Options{Now: testTime})
 	if err != nil {
@@ -33,11 +33,28 @@ func TestRemovedNodesAndClientsAreNoted(t *testing.T) {
 	if !strings.Contains(strings.Join(c.Steps, "\n"), "DIR/cluster.toml") {
 		t.Errorf("want a step that names DIR/cluster.toml, got %v", c.Steps)
 	}
-	s.Clients = s.Clients[:1]
-	b := render(t, s, Options{Keep: c.Bundle})
-	for _, want := range []string{"node: d is no longer in cluster.toml", "client: batch is no longer in cluster.toml"} {
-		if !slices.ContainsFunc(b.Notes, func(n Note) bool { return strings.HasPrefix(n.String(), want) }) {
-			t.Errorf("missing note %q in %v", want, b.Notes)
+	if _, err := Update(c.Bundle, s, Options{Now: testTime}); err == nil || !strings.Contains(err.Error(), "node d of the bundle is missing") {
+		t.Errorf("without node d: got error %v", err)
+	}
+	s.Nodes, s.Clients = nodesOf("abcd"), s.Clients[:1]
+	if b := render(t, s, Options{Keep: c.Bundle}); !strings.Contains(fmt.Sprint(b.Notes), "batch is no longer in cluster.toml") {
+		t.Errorf("no note about the client in %v", b.Notes)
+	}
+}
+
+func TestRemovedIDsAreNeverUsedAgain(t *testing.T) {
+	o := Options{Now: testTime}
+	e := editBundle(t, specOf("abc"))
+	e.apply(RemoveNode(e.load(), "c", o))
+	e.apply(ReplaceNode(e.load(), "a", Node{ID: "d"}, o))
+	e.apply(Renew(e.load(), o))
+	_, added := AddNode(e.b, nodesOf("abc")[2], o)
+	_, replaced := ReplaceNode(e.b, "b", Node{ID: "a"}, o)
+	_, same := ReplaceNode(e.b, "b", Node{ID: "b"}, o)
+	_, updated := Update(e.b, specOf("dbc"), o)
+	for i, err := range []error{added, replaced, same, updated} {
+		if err == nil || !strings.Contains(err.Error(), "never accepts this ID again") {
+			t.Errorf("case %d: got error %v", i, err)
 		}
 	}
 }

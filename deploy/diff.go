@@ -50,7 +50,8 @@ func differ(before, after *Bundle, name string) (d Difference, ok bool) {
 		return d, true
 	case b == nil:
 		d.What = "removed"
-		return d, true
+		// A change of a bundle leaves the files alone that it has not generated.
+		return d, after.before == nil || slices.Contains(manifestFiles(before.File(manifestFile)), name)
 	case bytes.Equal(a.Data, b.Data) && a.Mode == b.Mode:
 		return d, false
 	}

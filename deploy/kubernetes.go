@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -48,4 +49,47 @@ func (m *maker) podFiles(i int) (files []podFile) {
 		}
 	}
 	return files
+}
+
+// podJob returns the label job of the pods' metrics. Clusters in different namespaces may have the same name.
+func (s *Spec) podJob() string {
+	if s.Namespace == s.Name {
+		return "ticketing-" + s.Name
+	}
+	return "ticketing-" + s.Name + "." + s.Namespace
+}
+
+var (
+	// ruleSelector matches a metric of the nodes or a recorded one, and its matchers.
+	ruleSelector = regexp.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
+	// ruleText matches the lines of a rules file that may name a metric outside of an expression.
+	ruleText = regexp.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
+)
+
+// prometheusRule turns a rules file into an object for the Prometheus operator. Each cluster brings its
+// own, so the rules are limited to its job. Otherwise two clusters would record the same series.
+func (s *Spec) prometheusRule(rules []byte) []byte {
+	text := fmt.Appendf(nil, "# The rules of ticketing.rules.yml for this cluster. Change them there, and render the bundle again.\n"+
+		"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %q\nspec:\n", s.Name)
+	job := fmt.Sprintf("job=%q", s.podJob())
+	limit := strings.NewReplacer(`job=~"ticketing.*"`, job, job+",}", job+"}")
+	for line := range strings.Lines(string(rules)) {
+		if !ruleText.MatchString(line) {
+			line = limit.Replace(ruleSelector.ReplaceAllString(line, "${1}{"+job+",${2}}"))
+		}
+		if line != "\n" {
+			line = "  " + line
+		}
+		text = append(text, line...)
+	}
+	return text
+}
+
+// podSteps returns the steps that take node i out of Kubernetes, after it has left the cluster.
+func (s *Spec) podSteps(i int) []string {
+	return []string{
+		"Apply the bundle. This restarts no other node: kubectl apply -k DIR/",
+		fmt.Sprintf("Delete the old node's service, data and pod: kubectl -n %s delete --ignore-not-found --wait=false service/%s pvc/data-%[3]s pod/%[3]s",
+			s.Namespace, s.serviceName(&s.Nodes[i]), s.podName(i)),
+	}
 }

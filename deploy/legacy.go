@@ -164,19 +164,13 @@ func (m *maker) otherTargets() error {
 			if j < 0 {
 				continue
 			}
-			text, err := other.nodeConfig(i)
-			if err != nil {
-				return err
-			}
 			n.Files[j].Source = "pods/" + n.ID + ".toml"
-			m.putEditable(n.Files[j].Source, text)
-		}
-		for _, name := range targetFiles[s.Target] {
-			text, err := expand(name, v)
-			if err != nil {
+			if err := other.putConfig(n.Files[j].Source, i); err != nil {
 				return err
 			}
-			m.putEditable(name, text)
+		}
+		if err := other.containerFiles(v); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -252,6 +246,9 @@ func (m *maker) continueOldRotations(tokens map[string]string) {
 
 // noteOldForms adds the notes that apply only to this change, and so are not part of README.md.
 func (m *maker) noteOldForms() {
+	if m.before.Format == 1 && m.s.inPods() {
+		m.out.Notes = append(m.out.Notes, Note{"kubernetes.yaml", "the Namespace and the claim for backups have moved to setup.yaml. If your tool prunes removed objects, exclude both first, or it deletes all data. See docs/kubernetes.md"})
+	}
 	if m.s.oldNames != nil {
 		m.out.Notes = append(m.out.Notes, Note{SpecFile, legacy.Warning(m.s.oldNames)})
 	}

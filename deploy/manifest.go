@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,15 +18,18 @@ const (
 	manifestFile = "MANIFEST.json"
 )
 
-// manifestFormat is increased when older programs would misread a manifest.
-const manifestFormat = 1
+// manifestFormat is increased when older programs would misread a manifest. Format 2 adds
+// Removed, which they would drop.
+const manifestFormat = 2
 
 // manifest is the content of MANIFEST.json.
 type manifest struct {
 	Format int `json:"format"`
 	// Cluster is the Spec from which the bundle was created. Operators may have edited
 	// cluster.toml since.
-	Cluster Spec           `json:"cluster"`
+	Cluster Spec `json:"cluster"`
+	// Removed has the IDs of former nodes.
+	Removed []string       `json:"removed_nodes,omitempty"`
 	Made    time.Time      `json:"created"`
 	By      string         `json:"created_by"`
 	Files   []manifestItem `json:"files"`
@@ -49,13 +53,20 @@ type manifestCert struct {
 }
 
 func itemOf(f *File) manifestItem {
-	sum := sha256.Sum256(f.Data)
-	return manifestItem{f.Path, fmt.Sprintf("%04o", f.Mode), hex.EncodeToString(sum[:])}
+	return manifestItem{f.Path, fmt.Sprintf("%04o", f.Mode), sum(f.Data)}
+}
+
+func sum(data []byte) string {
+	hash := sha256.Sum256(data)
+	return hex.EncodeToString(hash[:])
 }
 
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
-	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}}
+	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.before.Removed}
+	if id := m.change.remove; id != "" && !slices.Contains(doc.Removed, id) {
+		doc.Removed = append(doc.Removed, id)
+	}
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
 		item := itemOf(f)
@@ -103,7 +114,7 @@ func parseManifest(data []byte) (m manifest, err error) {
 	if err != nil {
 		return m, fmt.Errorf("%s: %w", manifestFile, err)
 	}
-	if m.Format != manifestFormat {
+	if m.Format < 1 || m.Format > manifestFormat {
 		return m, fmt.Errorf("unsupported format in %s: %d instead of %d: use the version of ticketing that made the bundle", manifestFile, m.Format, manifestFormat)
 	}
 	return m, nil

@@ -23,11 +23,11 @@ func (f *File) Masked() string {
 	if !f.Secret() && !secretName(f.Path) {
 		return string(f.Data)
 	}
-	if path.Ext(f.Path) == ".iso" {
+	if path.Ext(originalBase(f.Path)) == ".iso" {
 		return "(not shown)\n"
 	}
 	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")
-	if slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token"}, path.Base(f.Path)) {
+	if slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token"}, originalBase(f.Path)) {
 		text = withoutOwnTokens(text)
 	}
 	text = tokenText.ReplaceAllStringFunc(text, func(token string) string {

@@ -47,20 +47,18 @@ func (m *maker) nodes() error {
 		if err := m.nodeCertificates(i); err != nil {
 			return err
 		}
-		text, err := m.nodeConfig(i)
-		if err != nil {
+		dir := nodeDir(n.ID)
+		if err := m.putConfig(dir+"/ticketing.toml", i); err != nil {
 			return err
 		}
-		dir := nodeDir(n.ID)
-		m.putEditable(dir+"/ticketing.toml", text)
 		m.out.put(dir+"/tokens", modeSecret, m.tokensFile())
-		text, err = m.credentialsFile()
+		text, err := m.credentialsFile()
 		if err != nil {
 			return err
 		}
 		m.out.put(dir+"/admin-credentials", modeSecret, text)
 		if m.s.OTLPEndpoint != "" && !m.s.has(TargetCompose, TargetKubernetes) {
-			m.out.put(dir+"/ticketing.env", modeOpen, []byte("# Environment variables of the service.\nOTEL_EXPORTER_OTLP_ENDPOINT="+m.s.OTLPEndpoint+"\n"))
+			m.putText(dir+"/ticketing.env", modeOpen, []byte("# Environment variables of the service.\nOTEL_EXPORTER_OTLP_ENDPOINT="+m.s.OTLPEndpoint+"\n"))
 		}
 		if m.s.services() {
 			if err := m.serviceFiles(n); err != nil {

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
@@ -34,10 +33,12 @@ type change struct {
 	finish string // name of a client whose old token is removed
 	ca     string // clusterCA or serviceCA
 	step   CAStep
+	remove string // ID of a node that leaves the bundle
 }
 
-// Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, and ErrNoCAKey if
-// a certificate must be signed but the CA key is missing.
+// Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, lacks a node of
+// Options.Keep or has a removed one. It returns ErrNoCAKey if a certificate must be signed but the CA
+// key is missing.
 func Render(s Spec, o Options) (*Bundle, error) {
 	s = s.withDefaults()
 	version := cmp.Or(o.Version, "devel")
@@ -57,6 +58,9 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		return nil, err
 	}
 	m.completeOldManifest()
+	if faults := m.before.checkNodes(&s, o.change.remove); faults != nil {
+		return nil, faults
+	}
 	m.noteRemoved()
 	for _, step := range []func() error{
 		m.authorities, m.tokens, m.credentials, m.nodes, m.clients, m.admins, m.otherTargets, m.documents, m.spec,
@@ -66,19 +70,14 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		}
 	}
 	m.noteOldForms()
-	return m.out, m.manifest(version)
+	err = m.manifest(version)
+	m.saveEdits()
+	return m.out, err
 }
 
-// noteRemoved adds a note for each node and client of the earlier bundle that is not in the Spec.
-// An outdated cluster.toml would remove what was added since.
+// noteRemoved adds a note for each client of the earlier bundle that is not in the Spec.
 func (m *maker) noteRemoved() {
-	before := m.before.Cluster
-	for _, n := range before.Nodes {
-		if _, stays := m.s.node(n.ID); !stays {
-			m.out.Notes = append(m.out.Notes, Note{"node", fmt.Sprintf("%s is no longer in %s, and its directory was removed: remove it from the cluster too, with ticketing members remove %s", n.ID, SpecFile, n.ID)})
-		}
-	}
-	for _, c := range before.Clients {
+	for _, c := range m.before.Cluster.Clients {
 		if !slices.Contains(m.s.Clients, c) {
 			m.out.Notes = append(m.out.Notes, Note{"client", fmt.Sprintf("%s is no longer in %s: the nodes reject it as soon as they have their new files", c.Name, SpecFile)})
 		}
@@ -100,20 +99,6 @@ type maker struct {
 
 	before manifest          // manifest of the earlier bundle
 	edited map[string]string // files kept with manual changes, with their generated hashes
-}
-
-// putEditable adds a file that operators may edit. If they have edited it, their version is kept.
-func (m *maker) putEditable(name string, data []byte) {
-	kept := m.keep.lookup(name)
-	i := slices.IndexFunc(m.before.Files, func(item manifestItem) bool { return item.Path == name })
-	if kept == nil || i < 0 || itemOf(kept).SHA256 == m.before.Files[i].SHA256 || bytes.Equal(kept.Data, data) {
-		m.out.put(name, modeOpen, data)
-		return
-	}
-	m.out.put(name, modeOpen, kept.Data)
-	m.edited[name] = m.before.Files[i].SHA256
-	m.out.Notes = append(m.out.Notes, Note{name, "was edited, and stays as it is. To generate it again, delete it first. It differs in: " +
-		strings.Join(lineDiff(string(data), string(kept.Data)), "; ")})
 }
 
 // clientToken is an entry of the servers' tokens file.
@@ -229,7 +214,9 @@ func (m *maker) token(client string) string {
 
 func (m *maker) spec() error {
 	data, err := m.s.Format()
-	if err == nil {
+	if f := m.editOf(SpecFile); f != nil && m.s.oldNames == nil && m.sameSpec(f.Data) && comments(f.Data) > comments(data) {
+		m.putEdit(SpecFile, modeOpen, data, f.Data)
+	} else {
 		m.out.put(SpecFile, modeOpen, data)
 	}
 	return err

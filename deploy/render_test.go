@@ -94,7 +94,7 @@ var hashText = regexp.MustCompile(`"(sha256|pin)": "[^"]*"`)
 // certificates in readable form. It omits files that don't depend on the Spec.
 func goldenText(f *File) string {
 	switch {
-	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml":
+	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "monitoring/prometheus-rule.yaml":
 		return "(as in dashboards)\n"
 	case f.Path == manifestFile:
 		return hashText.ReplaceAllString(string(f.Data), `"$1": "…"`)
@@ -417,7 +417,7 @@ func TestArchiveHasAllFilesAndModes(t *testing.T) {
 
 // Names such as "no" and "true" stay strings in YAML files.
 func TestYAMLKeywordsAsNames(t *testing.T) {
-	for target, file := range map[string]string{TargetCompose: "compose.yaml", TargetKubernetes: "kubernetes.yaml"} {
+	for target, file := range map[string]string{TargetCompose: "compose.yaml", TargetKubernetes: "setup.yaml"} {
 		s := specOf("abc", target)
 		s.Name, s.Namespace = "no", "null"
 		for i, id := range []string{"on", "y", "true"} {

@@ -50,7 +50,7 @@ func (m *maker) serviceFiles(n *Node) error {
 	dir := nodeDir(n.ID) + "/"
 	add := func(name string, mode fs.FileMode) error {
 		text, err := expand(name, u)
-		m.out.put(dir+name, mode, text)
+		m.putText(dir+name, mode, text)
 		return err
 	}
 	for name, mode := range files {

@@ -14,6 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
+const membersSetting = "cluster.members"
+
 // member is an entry of cluster.members.
 type member struct {
 	ID     string `toml:"id"`
@@ -51,7 +53,7 @@ func (s *Spec) generated(i int) map[string]any {
 		raft, client, admin := s.addresses(j)
 		members = append(members, member{other.ID, raft, client, admin})
 	}
-	set["cluster.members"] = members
+	set[membersSetting] = members
 	return set
 }
 
@@ -96,17 +98,21 @@ func document(set map[string]any) ([]byte, error) {
 	return toml.Marshal(tree)
 }
 
-// nodeConfig returns the ticketing.toml of node i.
-func (m *maker) nodeConfig(i int) ([]byte, error) {
-	n := &m.s.Nodes[i]
-	set := m.s.chosen(n)
-	maps.Copy(set, m.s.generated(i))
+// settings returns all settings of node i.
+func (s *Spec) settings(i int) map[string]any {
+	set := s.chosen(&s.Nodes[i])
+	maps.Copy(set, s.generated(i))
+	return set
+}
+
+// nodeConfig returns the ticketing.toml of a node.
+func (m *maker) nodeConfig(id string, set map[string]any) ([]byte, error) {
 	text, err := document(set)
 	if err != nil {
-		return nil, fmt.Errorf("write the configuration of %s: %w", n.ID, err)
+		return nil, fmt.Errorf("write the configuration of %s: %w", id, err)
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# Node %s of the cluster %s. Generated from %s: change [settings] or [node.settings] in that file,\n", n.ID, m.s.Name, SpecFile)
+	fmt.Fprintf(&b, "# Node %s of the cluster %s. Generated from %s: change [settings] or [node.settings] in that file,\n", id, m.s.Name, SpecFile)
 	b.WriteString("# and run \"ticketing generate render\" again. cluster.members is read only on first start.\n")
 	b.Write(text)
 	return b.Bytes(), nil

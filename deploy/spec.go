@@ -281,14 +281,9 @@ func (s *Spec) inPods() bool {
 // services reports whether the nodes run as systemd services of their machines.
 func (s *Spec) services() bool { return s.has(TargetSystemd, TargetDeb, TargetAppliance) }
 
-// node returns the node with an ID.
-func (s *Spec) node(id string) (n *Node, ok bool) {
-	for i := range s.Nodes {
-		if s.Nodes[i].ID == id {
-			return &s.Nodes[i], true
-		}
-	}
-	return nil, false
+// index returns the position of the node with an ID, or -1.
+func (s *Spec) index(id string) int {
+	return slices.IndexFunc(s.Nodes, func(n Node) bool { return n.ID == id })
 }
 
 // host returns the name or address at which others reach the node.

@@ -68,7 +68,7 @@ func TestScriptsPassShellcheck(t *testing.T) {
 	for _, c := range goldenCases {
 		dir := writeBundle(t, render(t, c.make(), Options{}))
 		var scripts []string
-		for _, pattern := range []string{"nodes/*/install.sh", "clients/*/acquire.sh"} {
+		for _, pattern := range []string{"nodes/*/install.sh", "clients/*/acquire.sh", "restart.sh"} {
 			found, err := filepath.Glob(filepath.Join(dir, pattern))
 			if err != nil {
 				t.Fatal(err)
@@ -236,6 +236,7 @@ func TestInstallScriptKeepsManualChanges(t *testing.T) {
 	s.Clients = []Client{{"web"}, {"disabled"}, {"new"}}
 	s.Admins = []Admin{{"alice", "admin"}, {"victor", "viewer"}}
 	s.Settings = map[string]any{"log_level": "debug"}
+	s.Nodes = nodesOf("abcde")
 	changed := render(t, s, Options{Keep: b})
 	renewed, err := Renew(changed, Options{Now: testTime})
 	if err := errors.Join(err, changed.Write(dir), renewed.Bundle.Write(dir)); err != nil {
@@ -250,6 +251,10 @@ func TestInstallScriptKeepsManualChanges(t *testing.T) {
 		}
 		if !strings.Contains(read("ticketing.toml"), "heartbeat_timeout = '2s'") {
 			t.Error("an edited setting is lost")
+		}
+		var installed struct{ Cluster struct{ Members []member } }
+		if err := toml.Unmarshal([]byte(read("ticketing.toml")), &installed); err != nil || len(installed.Cluster.Members) != len(s.Nodes) {
+			t.Errorf("the edited configuration lacks the new members: %v\n%s", err, read("ticketing.toml"))
 		}
 		tokens := read("tokens")
 		for text, want := range map[string]bool{"legacy 0123456789abcdef\n": true, "web " + b.tokenOf("web") + "\n": true, "new " + changed.tokenOf("new") + "\n": true, "batch": false, "disabled": false} {

@@ -131,7 +131,7 @@ func (m *maker) clients() error {
 			if err != nil {
 				return err
 			}
-			m.out.put(dir+name, mode, text)
+			m.putText(dir+name, mode, text)
 		}
 	}
 	return nil

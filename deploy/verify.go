@@ -35,6 +35,8 @@ type Report struct {
 	Faults Faults
 	// Notes are warnings for the operator.
 	Notes []Note
+	// Advice has the steps that cure the faults, in order.
+	Advice []string
 }
 
 // verifier checks one bundle.
@@ -44,6 +46,7 @@ type verifier struct {
 	dir     string
 	b       *Bundle
 	spec    Spec
+	listed  manifest
 	configs map[string]config.Config // by node
 }
 
@@ -63,14 +66,14 @@ func Verify(dir string, o VerifyOptions) (Report, error) {
 	}
 	v := &verifier{VerifyOptions: o, dir: dir, b: b, configs: map[string]config.Config{}}
 	v.manifest()
-	if !v.readSpec() {
-		return v.Report, nil
+	if v.readSpec() {
+		v.modes()
+		v.nodes()
+		v.secrets()
+		v.certificates()
+		v.handshakes()
 	}
-	v.modes()
-	v.nodes()
-	v.secrets()
-	v.certificates()
-	v.handshakes()
+	v.advise()
 	return v.Report, nil
 }
 
@@ -93,6 +96,7 @@ func (v *verifier) manifest() {
 		v.fault(manifestFile, "%v", err)
 		return
 	}
+	v.listed = m
 	known := map[string]bool{manifestFile: true}
 	for _, item := range m.Files {
 		known[item.Path] = true
@@ -117,6 +121,9 @@ func (v *verifier) readSpec() bool {
 	var notes []Note
 	if err == nil {
 		notes, err = s.Check()
+	}
+	if faults := v.listed.checkNodes(&s, ""); err == nil && faults != nil {
+		err = faults
 	}
 	if faults, ok := errors.AsType[Faults](err); ok {
 		for _, f := range faults {
@@ -150,7 +157,7 @@ func (v *verifier) modes() {
 
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
-	base := path.Base(name)
+	base := originalBase(name)
 	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml"}, base)
 }
 

@@ -94,6 +94,33 @@ func (e *editedBundle) issue(ca, cert, key string, want leaf, now time.Time) {
 	e.write(key, keyPEM)
 }
 
+// follow does what the advice of a report says.
+func (e *editedBundle) follow(r Report) {
+	e.t.Helper()
+	renderAgain := func() {
+		if b, err := rerender(e.load(), Options{Now: testTime}, change{}); err == nil {
+			e.apply(Change{Bundle: b}, nil)
+		}
+	}
+	for _, step := range r.Advice {
+		text, files, _ := strings.Cut(step, ": ")
+		switch {
+		case strings.Contains(text, "copy them back"):
+			for name := range strings.SplitSeq(files, ", ") {
+				e.write(name, e.b.File(name))
+			}
+		case strings.Contains(text, "move these files out") && verify(e.t, e.dir, testTime).Faults != nil:
+			for name := range strings.SplitSeq(files, ", ") {
+				e.remove(name)
+			}
+			renderAgain()
+		case strings.HasPrefix(text, "Render"):
+			renderAgain()
+		}
+	}
+}
+
+// Verify finds each fault, and its advice cures it.
 func TestVerifyFindsFaults(t *testing.T) {
 	server := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	both := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
@@ -110,8 +137,9 @@ func TestVerifyFindsFaults(t *testing.T) {
 		}},
 		{"an added copy of a key", "mine.txt", "chmod 600", func(e *editedBundle) { e.write("mine.txt", e.b.File("nodes/a/tls/node-key.pem")) }},
 		{"an invalid manifest", "MANIFEST.json", "invalid character", func(e *editedBundle) { e.write("MANIFEST.json", []byte("what")) }},
-		{"a newer manifest", "MANIFEST.json", "format", func(e *editedBundle) { e.replace("MANIFEST.json", `"format": 1`, `"format": 2`) }},
+		{"a newer manifest", "MANIFEST.json", "format", func(e *editedBundle) { e.replace("MANIFEST.json", `"format": 2`, `"format": 3`) }},
 		{"an invalid Spec", "cluster.toml", "invalid name", func(e *editedBundle) { e.replace("cluster.toml", "name = 'orders'", "name = 'Orders!'") }},
+		{"an outdated Spec", "cluster.toml", "node c of the bundle is missing", func(e *editedBundle) { e.replace("cluster.toml", "id = 'c'", "id = 'z'") }},
 		{"no Spec", "cluster.toml", "has no cluster.toml", func(e *editedBundle) { e.remove("cluster.toml") }},
 		{"an invalid configuration", "nodes/b/ticketing.toml", "unknown key", func(e *editedBundle) { e.replace("nodes/b/ticketing.toml", "listen = ':5225'", "listn = ':5225'") }},
 		{"a missing tokens file", "nodes/a/ticketing.toml", "no such file", func(e *editedBundle) { e.remove("nodes/a/tokens") }},
@@ -178,6 +206,10 @@ func TestVerifyFindsFaults(t *testing.T) {
 			found := slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Field == c.file && strings.Contains(f.Text, c.want) })
 			if !found {
 				t.Errorf("missing fault %q of %s, got\n%v", c.want, c.file, r.Faults)
+			}
+			e.follow(r)
+			if left := verify(t, e.dir, testTime).Faults; left != nil {
+				t.Errorf("after the advice %q:\n%v", r.Advice, left)
 			}
 		})
 	}
@@ -323,5 +355,20 @@ func TestProvidedCertificatesPassVerify(t *testing.T) {
 	r := verify(t, e.dir, testTime)
 	if r.Faults != nil || !slices.ContainsFunc(r.Checked, func(c string) bool { return strings.HasPrefix(c, "42 TLS handshakes") }) {
 		t.Errorf("want no faults and 42 handshakes, got %v\n%v", r.Faults, r.Checked)
+	}
+}
+
+func TestAdviceCuresExpiredCAs(t *testing.T) {
+	e, o := editBundle(t, specOf("a")), Options{Now: testTime.Add(2 * caTime)}
+	if r := verify(t, e.dir, o.Now); !strings.Contains(fmt.Sprint(r.Advice), "rotate-ca for: ca/cluster-ca.pem, ca/service-ca.pem") {
+		t.Fatalf("got advice %q", r.Advice)
+	}
+	for _, ca := range []string{ClusterCA, ServiceCA} {
+		for _, step := range []CAStep{CABegin, CASwitch, CAFinish} {
+			e.apply(RotateCA(e.b, ca, step, o))
+		}
+	}
+	if r := verify(t, e.dir, o.Now); r.Faults != nil {
+		t.Error(r.Faults)
 	}
 }

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"bufio"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -87,11 +88,11 @@ func (v *verifier) trusted(name string) *x509.CertPool {
 func (v *verifier) times(file string, cert *x509.Certificate) {
 	switch {
 	case v.Now.After(cert.NotAfter):
-		v.fault(file, "expired on %s: renew it", cert.NotAfter.Format(time.DateOnly))
+		v.fault(file, "expired on %s: %s", cert.NotAfter.Format(time.DateOnly), v.renewal(file))
 	case v.Now.Before(cert.NotBefore):
 		v.fault(file, "not valid before %s: check the clock of this machine", cert.NotBefore.Format(time.RFC3339))
 	case cert.NotAfter.Sub(v.Now) < expiryWarning:
-		v.note(file, "expires on %s: renew it", cert.NotAfter.Format(time.DateOnly))
+		v.note(file, "expires on %s: %s", cert.NotAfter.Format(time.DateOnly), v.renewal(file))
 	}
 }
 
@@ -273,11 +274,11 @@ func handshake(server, client *tls.Config) error {
 	served := make(chan error, 1)
 	go func() {
 		defer far.Close()
-		s := tls.Server(far, server)
+		s := tls.Server(buffered(far), server)
 		_, err := s.Write([]byte{0})
 		served <- err
 	}()
-	c := tls.Client(near, client)
+	c := tls.Client(buffered(near), client)
 	_, err := c.Read(make([]byte, 1))
 	near.Close()
 	if serverErr := <-served; serverErr != nil && err == nil {
@@ -285,3 +286,18 @@ func handshake(server, client *tls.Config) error {
 	}
 	return err
 }
+
+// maxFlight is the most bytes that one side of a handshake is expected to write at once.
+const maxFlight = 32 << 10
+
+// bufferedConn reads all that the other end of a pipe has written. Otherwise, a side that rejects a
+// certificate would send its alert while the other one still writes, and both would block.
+type bufferedConn struct {
+	net.Conn
+	in *bufio.Reader
+}
+
+func buffered(c net.Conn) net.Conn { return bufferedConn{c, bufio.NewReaderSize(c, maxFlight)} }
+
+// Read reads through the buffer.
+func (c bufferedConn) Read(p []byte) (int, error) { return c.in.Read(p) }

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"embed"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/netip"
 	"path"
 	"slices"
@@ -50,6 +50,7 @@ type view struct {
 	First, Last nodeView
 	Notes       []Note
 	Scheme      string // of the consoles' URLs
+	PodJob      string // Prometheus' job in Kubernetes
 	Operator    string // the first user with the role admin
 	Ends        string // date at which the first certificate expires
 	Service     bool   // the nodes run as systemd services
@@ -76,7 +77,7 @@ type nodeView struct {
 func (m *maker) view() *view {
 	s := &m.s
 	v := &view{
-		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), Ends: m.firstEnd().Format(time.DateOnly),
+		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
 	}
 	var client, raft, admin []int
@@ -133,33 +134,52 @@ func (m *maker) firstEnd() (first time.Time) {
 }
 
 // targetFiles are the files that run the nodes in containers, by target.
-var targetFiles = map[string][]string{TargetCompose: {"compose.yaml"}, TargetKubernetes: {"kubernetes.yaml", "kustomization.yaml"}}
+var targetFiles = map[string][]string{
+	TargetCompose:    {"compose.yaml"},
+	TargetKubernetes: {"kubernetes.yaml", "kustomization.yaml", "setup.yaml", "backup-reader.yaml", "restart.sh"},
+}
 
-// documents adds the files of the cluster as a whole, which are created from templates.
-func (m *maker) documents() error {
-	files := map[string]string{"README.md": "guide.md"}
+// containerFiles adds the files of targetFiles.
+func (m *maker) containerFiles(v *view) error {
 	for _, name := range targetFiles[m.s.Target] {
-		files[name] = name
-	}
-	if m.s.metrics() {
-		files["monitoring/prometheus.yml"] = "prometheus.yml"
-		if ca := m.serverCA(); ca != nil {
-			m.out.put("monitoring/ca.pem", modeOpen, ca)
-		}
-		if err := m.dashboards(); err != nil {
-			return err
-		}
-	}
-	for _, name := range slices.Backward(slices.Sorted(maps.Keys(files))) { // README.md last, because it contains notes about the others
-		text, err := expand(files[name], m.view())
+		text, err := expand(name, v)
 		if err != nil {
 			return err
 		}
-		if name == guideFile {
-			m.out.put(name, modeOpen, text)
+		if path.Ext(name) == ".sh" {
+			m.putText(name, modeScript, text)
 		} else {
 			m.putEditable(name, text)
 		}
+	}
+	return nil
+}
+
+// documents adds the files of the cluster as a whole, which are created from templates.
+func (m *maker) documents() error {
+	if err := errors.Join(m.monitoring(), m.containerFiles(m.view())); err != nil {
+		return err
+	}
+	text, err := expand("guide.md", m.view()) // last, because it contains notes about the others
+	m.putText(guideFile, modeOpen, text)
+	return err
+}
+
+// monitoring adds the files for Prometheus and Grafana.
+func (m *maker) monitoring() error {
+	if !m.s.metrics() {
+		return nil
+	}
+	if ca := m.serverCA(); ca != nil {
+		m.out.put("monitoring/ca.pem", modeOpen, ca)
+	}
+	text, err := expand("prometheus.yml", m.view())
+	if err := errors.Join(err, m.dashboards()); err != nil {
+		return err
+	}
+	m.putEditable("monitoring/prometheus.yml", text)
+	if m.s.inPods() {
+		m.putText("monitoring/prometheus-rule.yaml", modeOpen, m.s.prometheusRule(m.out.File("monitoring/ticketing.rules.yml")))
 	}
 	return nil
 }
@@ -178,7 +198,7 @@ func (m *maker) dashboards() error {
 			return nil
 		}
 		data, err := fs.ReadFile(dashboards.Files, name)
-		m.out.put("monitoring/"+to, modeOpen, data)
+		m.putText("monitoring/"+to, modeOpen, data)
 		return err
 	})
 	if err != nil {

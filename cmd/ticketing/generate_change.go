@@ -47,6 +47,7 @@ func writeChange(p *program, dir string, before *deploy.Bundle, c deploy.Change)
 
 func newGenerateAddNode(p *program) *cobra.Command {
 	var n deploy.Node
+	var replace string
 	cmd := &cobra.Command{
 		Use:   "add-node DIR --id ID --host HOST",
 		Short: "Add a node to a bundle",
@@ -54,15 +55,24 @@ func newGenerateAddNode(p *program) *cobra.Command {
 directory default to those of the first node. The bundle's README.md then has the commands that
 add the node to the running cluster.
 
+With --replace, the node takes the place of one that is lost. Hosts, ports, data directory and
+settings then default to those of the old node, and the command prints all further steps.
+
 The CA keys must be in the bundle.`,
 		Example: "  ticketing generate add-node orders --id d --host d.example.com --host 10.0.0.4",
 		Args:    exactArgs("DIR"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return changeBundle(p, args[0], func(b *deploy.Bundle) (deploy.Change, error) { return deploy.AddNode(b, n, renderOptions()) })
+			return changeBundle(p, args[0], func(b *deploy.Bundle) (deploy.Change, error) {
+				if replace != "" {
+					return deploy.ReplaceNode(b, replace, n, renderOptions())
+				}
+				return deploy.AddNode(b, n, renderOptions())
+			})
 		},
 	}
 	fs := cmd.Flags()
 	textVar(fs, &n.ID, "id", "ID", "ID of the new node; removed IDs can't be used again")
+	textVar(fs, &replace, "replace", "ID", "remove this node, and put the new one in its place")
 	fs.Var(listFlag{&n.Hosts, "HOST"}, "host", "name or address of the node; repeatable, clients and nodes connect to the first")
 	textVar(fs, &n.Listen, "listen", "ADDRESS", "IP address to listen on (default all)")
 	textVar(fs, &n.DataDir, "data-dir", "DIR", "data directory")

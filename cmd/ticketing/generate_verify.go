@@ -15,6 +15,7 @@ type verifiedJSON struct {
 	Faults  []deploy.Fault `json:"faults"`
 	Notes   []deploy.Fault `json:"notes"`
 	Checked []string       `json:"checked"`
+	Advice  []string       `json:"advice,omitempty"`
 }
 
 func newGenerateVerify(p *program) *cobra.Command {
@@ -32,7 +33,7 @@ handshakes between its clients, nodes and browsers. The exit code is 1 if there 
 				return generateFault(args[0], err)
 			}
 			if asJSON {
-				if err := printWithOldFields(p.stdout, "generate verify", verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked)}); err != nil {
+				if err := printWithOldFields(p.stdout, "generate verify", verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked), r.Advice}); err != nil {
 					return err
 				}
 				if r.Faults != nil {
@@ -65,12 +66,12 @@ func printReport(p *program, dir string, r deploy.Report) error {
 	if r.Faults == nil {
 		return printText(p.stdout, "\n%s is valid.", dir)
 	}
-	return generateVerifyFault(dir, r.Faults)
+	return generateVerifyFault(dir, r.Faults, r.Advice)
 }
 
-func generateVerifyFault(dir string, faults deploy.Faults) error {
+func generateVerifyFault(dir string, faults deploy.Faults, steps []string) error {
 	return &fault{exitError, fmt.Errorf("%s has %s\n%w", dir, plural(len(faults), "error"), faults), advice{
-		"This cluster would not work, or would not be secure.", "Correct the errors above, or render the bundle again: ticketing generate render " + dir + "/cluster.toml --out " + dir}}
+		"This cluster would not work, or would not be secure.", strings.Join(steps, "\n")}}
 }
 
 func newGenerateDiff(p *program) *cobra.Command {

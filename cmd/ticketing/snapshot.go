@@ -26,7 +26,7 @@ import (
 func newSnapshot(p *program) *cobra.Command {
 	return group("snapshot", "Back up and restore locks", `Save the locks of a running cluster or server to a file, and restore them into a new one.
 
-`+remoteHelp, newSnapshotSave(p), newSnapshotRestore(p))
+`+remoteHelp, newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
 }
 
 func newSnapshotSave(p *program) *cobra.Command {

@@ -3,6 +3,7 @@ package checks
 import (
 	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,20 @@ func build(t *testing.T, dir string) map[string][][]byte {
 	return list
 }
 
+// objectsIn returns the objects of a file, by kind.
+func objectsIn(t *testing.T, file []byte) map[string][][]byte {
+	t.Helper()
+	list := map[string][][]byte{}
+	for text := range strings.SplitSeq(string(file), "\n---\n") {
+		var object struct{ Kind string }
+		if err := yaml.Unmarshal([]byte(text), &object); err != nil {
+			t.Fatal(err)
+		}
+		list[object.Kind] = append(list[object.Kind], []byte(text))
+	}
+	return list
+}
+
 // decode decodes all objects of a kind. Unknown fields fail the test.
 func decode[T any](t *testing.T, objects map[string][][]byte, kind string) (list []T) {
 	t.Helper()
@@ -69,7 +84,12 @@ type monitor struct {
 		} `json:"selector"`
 		Endpoints []struct {
 			Port, Path, Scheme, Interval string
-			TLSConfig                    struct {
+			Params                       map[string][]string
+			Relabelings                  []struct {
+				Action, TargetLabel, Replacement string
+				SourceLabels                     []string
+			}
+			TLSConfig struct {
 				ServerName string `json:"serverName"`
 				CA         struct {
 					Secret struct {
@@ -93,9 +113,10 @@ type monitor struct {
 func TestKubernetesManifestsAreValid(t *testing.T) {
 	for _, nodes := range []int{1, 3, 5} {
 		s := specOf(nodes, deploy.TargetKubernetes)
-		_, dir := rendered(t, s)
+		b, dir := rendered(t, s)
 		objects := build(t, dir)
-		decode[core.Namespace](t, objects, "Namespace")
+		setup := objectsIn(t, b.File("setup.yaml"))
+		decode[core.Namespace](t, setup, "Namespace")
 		secrets := decode[core.Secret](t, objects, "Secret")
 		secret, scraped := secrets[0], secrets[1]
 		services := decode[core.Service](t, objects, "Service")
@@ -104,8 +125,18 @@ func TestKubernetesManifestsAreValid(t *testing.T) {
 		network := decode[networking.NetworkPolicy](t, objects, "NetworkPolicy")[0]
 		scraping := decode[monitor](t, objects, "ServiceMonitor")[0]
 		backup := decode[batch.CronJob](t, objects, "CronJob")[0].Spec.JobTemplate.Spec.Template
-		claim := decode[core.PersistentVolumeClaim](t, objects, "PersistentVolumeClaim")[0]
+		claim := decode[core.PersistentVolumeClaim](t, setup, "PersistentVolumeClaim")[0]
+		reader := decode[core.Pod](t, objectsIn(t, b.File("backup-reader.yaml")), "Pod")[0]
 
+		if objects["Namespace"] != nil || objects["PersistentVolumeClaim"] != nil {
+			t.Error("kubectl delete -k would delete the namespace or the backups")
+		}
+		if len(objects["PrometheusRule"]) != 1 {
+			t.Error("no PrometheusRule")
+		}
+		if reader.Spec.Volumes[0].PersistentVolumeClaim.ClaimName != claim.Name || reader.Namespace != set.Namespace || claim.Namespace != set.Namespace {
+			t.Errorf("the reader can't reach the backups: %+v", reader)
+		}
 		if backup.Spec.Volumes[0].PersistentVolumeClaim.ClaimName != claim.Name || !slices.ContainsFunc(network.Spec.Ingress[0].From, func(p networking.NetworkPolicyPeer) bool {
 			return maps.Equal(p.PodSelector.MatchLabels, backup.Labels)
 		}) {
@@ -146,9 +177,32 @@ func TestKubernetesManifestsAreValid(t *testing.T) {
 	}
 }
 
+// releasedSet has the fields of a released StatefulSet that Kubernetes doesn't allow to change.
+const releasedSet = `
+serviceName: orders-nodes
+podManagementPolicy: Parallel
+selector: {matchLabels: {app.kubernetes.io/name: ticketing, app.kubernetes.io/instance: orders}}
+volumeClaimTemplates:
+  - metadata: {name: data}
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}
+`
+
+func TestExistingStatefulSetAcceptsTheManifestAndRestartsNoPod(t *testing.T) {
+	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
+	got := decode[apps.StatefulSet](t, build(t, dir), "StatefulSet")[0].Spec
+	want := apps.StatefulSetSpec{Replicas: got.Replicas, Template: got.Template}
+	want.UpdateStrategy.Type = apps.OnDeleteStatefulSetStrategyType
+	if err := yaml.UnmarshalStrict([]byte(releasedSet), &want); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v\nwant %+v, error %v", got, want, err)
+	}
+}
+
 // checkMounts checks that each pod has a valid configuration and all files that it refers to.
 func checkMounts(t *testing.T, s deploy.Spec, volume core.Volume, secret core.Secret) {
 	t.Helper()
+	if volume.Secret.SecretName != secret.Name || secret.Name == s.Name {
+		t.Errorf("the Secret %s must have a hash in its name, and be mounted instead of %s", secret.Name, volume.Secret.SecretName)
+	}
 	files := map[string]string{}
 	for _, item := range volume.Secret.Items {
 		data, ok := secret.Data[item.Key]

@@ -115,6 +115,12 @@ func TestContainers(t *testing.T) {
 		}
 	})
 
+	// The pod of backup-reader.yaml has no configuration and nothing to write to.
+	t.Run("backup reader", func(t *testing.T) {
+		p.run(t, container("--detach", "--name", "reader", "--image-volume", "ignore", image, "serve")...)
+		p.awaitHealth(t, r, "reader")
+	})
+
 	// A node of a generated bundle for Compose is alive while it waits for the other one. Only the owner of the
 	// bundle can read its keys, so the container runs as this user.
 	t.Run("compose", func(t *testing.T) {
@@ -140,6 +146,7 @@ func TestContainers(t *testing.T) {
 		}
 		p.run(t, container("--detach", "--name", "a", "--user", owner, "--volume", dir+"/nodes/a:/etc/ticketing:ro", "--volume", data+":"+dataDir, image)...)
 		p.awaitHealth(t, r, "a")
+		p.run(t, "exec", "a", "ticketing", "reload")
 		if out, err := p.try("exec", "a", "ticketing", "status"); err == nil || !strings.Contains(out, "UNAVAILABLE") {
 			t.Errorf("status of a node without the others: %v\n%s", err, out)
 		}

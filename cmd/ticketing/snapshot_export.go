@@ -1,0 +1,65 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+func newSnapshotExport(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "export FILE",
+		Short: "Verify a saved snapshot and write it to standard output",
+		Long: `Verify a saved snapshot and write it to standard output. If FILE is a directory, its newest
+snapshot is used. The command needs no server. It copies a backup out of a container, where
+"kubectl cp" fails because the image has no tar.`,
+		Example: "  ticketing snapshot export /backup > locks.snapshot",
+		Args:    exactArgs("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			name, saved, err := newestSnapshot(args[0])
+			var data []byte
+			if err == nil {
+				data, err = readSnapshot(p, name)
+			}
+			if err == nil {
+				_, err = describeSnapshot(name, data)
+			}
+			if err != nil {
+				return &fault{exitError, fmt.Errorf("export %s: %w", name, err),
+					advice{"Nothing was exported.", "Use a complete file from \"ticketing snapshot save\", such as that of another day."}}
+			}
+			if _, err := p.stdout.Write(data); err != nil {
+				return printed(err)
+			}
+			return printText(p.stderr, "exported %s: %d bytes, saved at %s", printable(name), len(data), saved.UTC().Format(time.RFC3339))
+		},
+	}
+}
+
+// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that was saved last.
+func newestSnapshot(path string) (name string, saved time.Time, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return path, saved, err
+	}
+	if !info.IsDir() {
+		return path, info.ModTime(), nil
+	}
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return path, saved, err
+	}
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == ".snapshot" && info.ModTime().After(saved) {
+			name, saved = filepath.Join(path, e.Name()), info.ModTime()
+		}
+	}
+	if name == "" {
+		return path, saved, errors.New("the directory has no file that ends in .snapshot")
+	}
+	return name, saved, nil
+}

@@ -1,0 +1,171 @@
+package deploy
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// savedSuffix marks the copy of an edited file that Render replaced or removed. The manifest doesn't
+// list such copies, so no later change removes them.
+const savedSuffix = ".edited"
+
+var savedName = regexp.MustCompile(`\.edited(-\d+)?$`)
+
+// originalBase returns the last element of a path. For a saved copy, it is that of the original.
+func originalBase(name string) string { return savedName.ReplaceAllString(path.Base(name), "") }
+
+// hash returns the hash that a file had when it was generated, or "" if it is not listed.
+func (m *manifest) hash(name string) string {
+	if i := slices.IndexFunc(m.Files, func(item manifestItem) bool { return item.Path == name }); i >= 0 {
+		return m.Files[i].SHA256
+	}
+	return ""
+}
+
+// editOf returns a file of the earlier bundle if the operator has edited or added it, and nil otherwise.
+func (m *maker) editOf(name string) *File {
+	if f := m.keep.lookup(name); f != nil && sum(f.Data) != m.before.hash(name) {
+		return f
+	}
+	return nil
+}
+
+// putEdit adds the operator's version of a generated file.
+func (m *maker) putEdit(name string, mode fs.FileMode, generated, edit []byte) {
+	m.out.put(name, mode, edit)
+	m.edited[name] = sum(generated)
+}
+
+// putText adds a file that must follow the Spec and this program. An edit stays until the generated
+// text changes. Then saveEdits saves it.
+func (m *maker) putText(name string, mode fs.FileMode, data []byte) {
+	if f := m.editOf(name); f != nil && sum(data) == m.before.hash(name) {
+		m.putEdit(name, mode, data, f.Data)
+		return
+	}
+	m.out.put(name, mode, data)
+}
+
+// putEditable adds a file that operators are expected to edit. If they have, their version is kept.
+func (m *maker) putEditable(name string, data []byte) {
+	f := m.editOf(name)
+	// The Kubernetes files of format 1 can take two nodes down, and don't work with restart.sh.
+	unsafe := m.before.Format < 2 && slices.Contains(targetFiles[TargetKubernetes], name)
+	if f == nil || unsafe {
+		m.out.put(name, modeOpen, data)
+		return
+	}
+	m.putNotedEdit(name, data, f.Data)
+}
+
+func (m *maker) putNotedEdit(name string, generated, edit []byte) {
+	m.putEdit(name, modeOpen, generated, edit)
+	if lines := lineDiff(string(generated), string(edit)); lines != nil {
+		m.out.Notes = append(m.out.Notes, Note{name, "was edited, and your changes stay. To generate it again, delete it first. It differs in: " + strings.Join(lines, "; ")})
+	}
+}
+
+// putConfig adds the configuration of node i. An edited one gets the current members and the settings
+// that have changed in the Spec, and keeps all others.
+func (m *maker) putConfig(name string, i int) error {
+	id, settings := m.s.Nodes[i].ID, m.s.settings(i)
+	generated, err := m.nodeConfig(id, settings)
+	if err != nil {
+		return err
+	}
+	f := m.editOf(name)
+	var table map[string]any
+	if f == nil || toml.Unmarshal(f.Data, &table) != nil {
+		m.out.put(name, modeOpen, generated)
+		return nil
+	}
+	edit := map[string]any{}
+	flatten(edit, "", table)
+	merged := maps.Clone(edit)
+	if j := m.before.Cluster.index(id); j >= 0 && !m.before.old {
+		before := m.before.Cluster
+		if slices.Contains(before.Targets, m.s.Target) {
+			before.Target = m.s.Target
+		}
+		applyChanges(merged, before.settings(j), settings)
+	}
+	merged[membersSetting] = settings[membersSetting]
+	text := f.Data
+	if !maps.EqualFunc(merged, edit, sameValue) {
+		if text, err = m.nodeConfig(id, merged); err != nil {
+			return err
+		}
+	}
+	m.putNotedEdit(name, generated, text)
+	return nil
+}
+
+// applyChanges applies to set what differs between before and after.
+func applyChanges(set, before, after map[string]any) {
+	maps.DeleteFunc(set, func(name string, _ any) bool { return before[name] != nil && after[name] == nil })
+	for name, value := range after {
+		if !sameValue(value, before[name]) {
+			set[name] = value
+		}
+	}
+}
+
+// sameValue reports whether two values mean the same in TOML, whatever their types in Go.
+func sameValue(a, b any) bool {
+	var both struct{ A, B any }
+	text, err := toml.Marshal(struct{ A, B any }{a, b})
+	return err == nil && toml.Unmarshal(text, &both) == nil && reflect.DeepEqual(both.A, both.B)
+}
+
+// saveEdits adds a copy of each edited file that the new bundle replaces or removes.
+func (m *maker) saveEdits() {
+	if m.keep == nil {
+		return
+	}
+	for _, f := range m.keep.Files {
+		if !m.losesEdit(f.Path) {
+			continue
+		}
+		name := f.Path + savedSuffix
+		for n := 2; m.keep.lookup(name) != nil; n++ {
+			name = fmt.Sprintf("%s%s-%d", f.Path, savedSuffix, n)
+		}
+		m.out.put(name, modeSecret, f.Data)
+		m.out.Notes = append(m.out.Notes, Note{f.Path, "was edited, and had to change. Your version is saved as " + name + ": copy what you still need, then delete it"})
+	}
+}
+
+// losesEdit reports whether writing the new bundle would destroy the operator's work on a file.
+func (m *maker) losesEdit(name string) bool {
+	edit, next, listed := m.editOf(name), m.out.lookup(name), m.before.hash(name) != ""
+	switch base := path.Base(name); {
+	case edit == nil || name == manifestFile:
+		return false
+	case next == nil:
+		return listed // Write removes no other files
+	case !listed && strings.HasPrefix(name, "ca/"):
+		return false // a copy of an offline key
+	case name == SpecFile:
+		return !m.sameSpec(edit.Data) || comments(edit.Data) > comments(next.Data)
+	case base == "tokens" || base == "admin-credentials": // merged by entry
+		return slices.ContainsFunc(lineDiff(string(edit.Data), string(next.Data)), func(line string) bool { return line[0] == '-' })
+	}
+	return !bytes.Equal(edit.Data, next.Data)
+}
+
+// sameSpec reports whether a cluster.toml describes the cluster that is being rendered.
+func (m *maker) sameSpec(text []byte) bool {
+	s, err := ParseSpec(text)
+	return err == nil && sameValue(s.withoutDefaults(), m.s.withoutDefaults())
+}
+
+func comments(text []byte) int { return bytes.Count(text, []byte("#")) }
