@@ -110,7 +110,7 @@ func readSnapshot(dir string) (*raft.SnapshotMeta, []byte, error) {
 
 // plausibleMembers compares the configuration with raft's second list of the voters' addresses.
 func plausibleMembers(meta *raft.SnapshotMeta) bool {
-	peers, voters := meta.Peers, 0 //lint:ignore SA1019 raft still writes it
+	peers, voters := meta.Peers, 0
 	for _, s := range meta.Configuration.Servers {
 		if s.Suffrage == raft.Voter {
 			voters++
