@@ -111,6 +111,24 @@ func TestEditedKubernetesFilesOfFormat1AreReplaced(t *testing.T) {
 	}
 }
 
+// A tool that prunes would otherwise delete it, with all data.
+func TestUpgradedBundleKeepsItsNamespaceUntilTheOperatorRemovesIt(t *testing.T) {
+	e := editBundle(t, specOf("abc", TargetKubernetes))
+	listed := func() bool {
+		e.apply(Renew(e.load(), Options{Now: testTime}))
+		return bytes.Contains(e.b.File("kustomization.yaml"), []byte("setup.yaml"))
+	}
+	if e.replace(manifestFile, `"format": 2`, `"format": 1`); !listed() {
+		t.Fatal("the upgrade has removed the namespace")
+	}
+	if e.remove("kustomization.yaml"); !listed() {
+		t.Fatal("generating the file again has removed the namespace")
+	}
+	if e.replace("kustomization.yaml", "setup.yaml, ", ""); listed() || len(e.b.Notes) > 0 {
+		t.Errorf("after the operator has removed it: notes %v", e.b.Notes)
+	}
+}
+
 func TestSavedTokensAreMasked(t *testing.T) {
 	f := File{"nodes/a/tokens.edited-2", modeOpen, []byte("legacy my-own-secret\n")}
 	if strings.Contains(f.Masked(), "my-own-secret") {

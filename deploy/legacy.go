@@ -244,10 +244,17 @@ func (m *maker) continueOldRotations(tokens map[string]string) {
 	}
 }
 
+// appliesSetup reports whether kustomization.yaml includes the Namespace, as in format 1. Only the
+// operator may end that, because a tool that prunes would delete it with all data.
+func (m *maker) appliesSetup() bool {
+	old := string(m.keep.File("kustomization.yaml"))
+	return m.s.has(TargetKubernetes) && (m.before.Format == 1 || m.before.AppliesSetup && (old == "" || strings.Contains(old, "setup.yaml")))
+}
+
 // noteOldForms adds the notes that apply only to this change, and so are not part of README.md.
 func (m *maker) noteOldForms() {
-	if m.before.Format == 1 && m.s.inPods() {
-		m.out.Notes = append(m.out.Notes, Note{"kubernetes.yaml", "the Namespace and the claim for backups have moved to setup.yaml. If your tool prunes removed objects, exclude both first, or it deletes all data. See docs/kubernetes.md"})
+	if m.appliesSetup() {
+		m.out.Notes = append(m.out.Notes, Note{"kustomization.yaml", "still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. See docs/kubernetes.md before you remove it"})
 	}
 	if m.s.oldNames != nil {
 		m.out.Notes = append(m.out.Notes, Note{SpecFile, legacy.Warning(m.s.oldNames)})

@@ -36,6 +36,9 @@ type manifest struct {
 	// Certificates lists the certificates in Files.
 	Certificates []manifestCert `json:"certificates"`
 
+	// AppliesSetup is the last result of maker.appliesSetup.
+	AppliesSetup bool `json:"applies_setup,omitempty"`
+
 	old bool // it has the layout of commit 98929e1
 }
 
@@ -64,6 +67,7 @@ func sum(data []byte) string {
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
 	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.before.Removed}
+	doc.AppliesSetup = m.appliesSetup()
 	if id := m.change.remove; id != "" && !slices.Contains(doc.Removed, id) {
 		doc.Removed = append(doc.Removed, id)
 	}

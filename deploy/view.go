@@ -46,18 +46,19 @@ func expand(name string, data any) ([]byte, error) {
 // view is the data for the templates of a cluster.
 type view struct {
 	Spec
-	Nodes       []nodeView
-	First, Last nodeView
-	Notes       []Note
-	Scheme      string // of the consoles' URLs
-	PodJob      string // Prometheus' job in Kubernetes
-	Operator    string // the first user with the role admin
-	Ends        string // date at which the first certificate expires
-	Service     bool   // the nodes run as systemd services
-	Own         bool   // the operator's CA signs the servers' certificates
-	CA          bool   // clients and users need the file ca.pem
-	Scraped     bool   // Prometheus scrapes the nodes
-	Published   bool   // all ports can be published on one machine
+	Nodes        []nodeView
+	First, Last  nodeView
+	Notes        []Note
+	Scheme       string // of the consoles' URLs
+	PodJob       string // Prometheus' job in Kubernetes
+	Operator     string // the first user with the role admin
+	Ends         string // date at which the first certificate expires
+	Service      bool   // the nodes run as systemd services
+	Own          bool   // the operator's CA signs the servers' certificates
+	CA           bool   // clients and users need the file ca.pem
+	Scraped      bool   // Prometheus scrapes the nodes
+	AppliesSetup bool   // kustomization.yaml lists setup.yaml
+	Published    bool   // all ports can be published on one machine
 
 	ClientPorts, RaftPorts, AdminPorts string
 }
@@ -79,6 +80,7 @@ func (m *maker) view() *view {
 	v := &view{
 		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
+		AppliesSetup: m.appliesSetup(),
 	}
 	var client, raft, admin []int
 	for i := range s.Nodes {
