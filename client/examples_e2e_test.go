@@ -1,0 +1,209 @@
+//go:build e2e
+
+package client_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/local"
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/need"
+)
+
+// exampleAddr is replaced in each example, so that it connects only to a server of the test.
+const exampleAddr = `"127.0.0.1:5225"`
+
+var (
+	exampleKeys = []string{"nightly-import", "order-42", "key"}
+	takesLock   = regexp.MustCompile(`(?i)\.(hold|acquire)\(`)
+	didWork     = regexp.MustCompile(`token \d+|is paid`)
+)
+
+// goSupport is compiled with each Go example. Its database accepts everything; fencetest has real ones.
+const goSupport = `package main
+
+import ("database/sql"; "database/sql/driver"; "io"; "os")
+
+var testAddr = os.Getenv("ADDR")
+
+type anyDB struct{ io.Closer }
+
+func init() { sql.Register("pgx", anyDB{io.NopCloser(nil)}) }
+func (d anyDB) Open(string) (driver.Conn, error) { return d, nil }
+func (d anyDB) Prepare(string) (driver.Stmt, error) { return d, nil }
+func (d anyDB) Begin() (driver.Tx, error) { return d, nil }
+func (d anyDB) Query([]driver.Value) (driver.Rows, error) { return d, nil }
+func (anyDB) Exec([]driver.Value) (driver.Result, error) { return driver.RowsAffected(1), nil }
+func (anyDB) Commit() error { return nil }
+func (anyDB) Rollback() error { return nil }
+func (anyDB) NumInput() int { return -1 }
+func (anyDB) Columns() []string { return []string{"pid", "marked"} }
+func (anyDB) Next(row []driver.Value) error { row[0], row[1] = int64(1), true; return nil }
+`
+
+func TestGoExamplesNeverSkipWorkInSilence(t *testing.T) {
+	t.Parallel()
+	testExamples(t, findExamples(t, "go", "acquire.go"), func(dir, source string) {
+		main := save(t, dir, "main.go", strings.ReplaceAll(source, exampleAddr, "testAddr"))
+		output(t, ".", "go", "build", "-o", filepath.Join(dir, "main"), main, save(t, dir, "support.go", goSupport))
+	})
+}
+
+func TestRustExamplesNeverSkipWorkInSilence(t *testing.T) {
+	t.Parallel()
+	const crate = "../clients/rust"
+	flags := []string{"--edition=2024", "-Cstrip=debuginfo"}
+	for line := range bytes.Lines(output(t, crate, need.Tool(t, "cargo"), "build", "--locked", "--example=first_lock", "--message-format=json")) {
+		var built struct {
+			Target    struct{ Name string }
+			Filenames []string
+		}
+		if json.Unmarshal(line, &built) == nil && len(built.Filenames) > 0 {
+			flags = append(flags, "-Ldependency="+filepath.Dir(built.Filenames[0]))
+			if name := built.Target.Name; name == "ticketing" || name == "tokio" {
+				for _, file := range built.Filenames {
+					flags = append(flags, "--extern="+name+"="+file)
+				}
+			}
+		}
+	}
+	sources := findExamples(t, "rust", "acquire.rs")
+	sources[load(t, crate+"/examples/first_lock.rs")] = "first_lock.rs"
+	testExamples(t, sources, func(dir, source string) {
+		main := save(t, dir, "main.rs", strings.ReplaceAll(source, exampleAddr, `std::env::var("ADDR").unwrap()`))
+		output(t, crate, "rustc", append(flags, "--out-dir", dir, main)...)
+	})
+}
+
+// findExamples maps each program that acquires a lock, in the documents and in a bundle, to its file.
+func findExamples(t *testing.T, language, generated string) map[string]string {
+	bundle, err := deploy.Render(deploy.Spec{
+		Name: "locks", ClientTLS: deploy.ClientTLS{Mode: deploy.TLSOff}, Nodes: []deploy.Node{{ID: "a", Hosts: []string{"127.0.0.1"}}},
+		Clients: []deploy.Client{{Name: "app"}}, Admins: []deploy.Admin{{Name: "ops", Role: "admin"}},
+	}, deploy.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sources := map[string]string{string(bundle.File("clients/app/" + generated)): generated}
+	block := regexp.MustCompile("(?s)```" + language + "[^\n]*\n(.*?)```")
+	documents, _ := filepath.Glob("../docs/*.md")
+	for _, name := range append(documents, "../README.md", "../clients/rust/README.md") {
+		for _, match := range block.FindAllStringSubmatch(load(t, name), -1) {
+			if takesLock.MatchString(match[1]) {
+				sources[match[1]] = name
+			}
+		}
+	}
+	if len(sources) < 4 {
+		t.Fatalf("found only the examples of %v", slices.Collect(maps.Values(sources)))
+	}
+	return sources
+}
+
+// testExamples builds each program as dir/main. It runs them all at once, because they mostly wait.
+func testExamples(t *testing.T, sources map[string]string, build func(dir, source string)) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for source, name := range sources {
+		if !strings.Contains(source, exampleAddr) {
+			t.Fatalf("%s: the example must use %s", name, exampleAddr)
+		}
+		dir := t.TempDir()
+		build(dir, source)
+		save(t, dir, "token", "")
+		for situation, reason := range map[string]string{"free": "", "held": "another ", "full": "server busy", "down": "not connected"} {
+			addr := serverThatIs(t, situation)
+			running.Go(func() {
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+				defer cancel()
+				cmd := exec.CommandContext(ctx, "./main")
+				cmd.Dir, cmd.Env = dir, append(os.Environ(), "ADDR="+addr)
+				out, err := cmd.CombinedOutput()
+				free, held := situation == "free", situation == "held"
+				if ctx.Err() != nil || didWork.Match(out) != free || !bytes.Contains(out, []byte(reason)) ||
+					!held && ((err == nil) != free || bytes.Contains(out, []byte("another process"))) {
+					t.Errorf("%s, %s: %v\n%s", name, situation, err, out)
+				}
+			})
+		}
+	}
+}
+
+// serverThatIs returns the address of a server that is free, held, full or down.
+func serverThatIs(t *testing.T, situation string) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	addr, limits, keys := listener.Addr().String(), service.DefaultLimits(), exampleKeys
+	switch situation {
+	case "down": // the client's end of a connection: it refuses others, and no server can take its port
+		conn, err := net.Dial("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close(); listener.Close() })
+		return conn.LocalAddr().String()
+	case "full":
+		limits.Keys, keys = 1, []string{"filler"}
+	case "free":
+		keys = nil
+	}
+	locks := service.New(local.New(1), service.Config{Limits: limits})
+	port := server.New(locks, server.Config{MaxConnections: 64, Logger: slog.New(slog.DiscardHandler), Durable: true})
+	go port.Serve(listener)
+	broker, err := client.Connect(addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { broker.Close(); port.Shutdown(t.Context()); locks.Close() })
+	for _, key := range keys {
+		if _, err := broker.Acquire(t.Context(), key, time.Minute, 250*time.Second, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return addr
+}
+
+func load(t *testing.T, name string) string {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func save(t *testing.T, dir, name, text string) string {
+	name = filepath.Join(dir, name)
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func output(t *testing.T, dir, program string, args ...string) []byte {
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir, cmd.Stderr = dir, t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v", program, err)
+	}
+	return out
+}
