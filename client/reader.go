@@ -90,7 +90,7 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 	}
 	switch r.Op {
 	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy:
-		c := s.sentOwners.get(r.Owner)
+		c := s.sentOwners[r.Owner]
 		if c == nil || c.key != r.Text {
 			s.unexpectedReply(r, now.mono)
 			return
@@ -161,7 +161,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		s.b.sweepBy(p.dueNext)
 		return
 	}
-	c := s.sentTokens.get(r.Token)
+	c := s.sentTokens[r.Token]
 	for c != nil && c.key != r.Text {
 		c = c.nextSameToken
 	}

@@ -86,8 +86,8 @@ type session struct {
 	acquires callList
 
 	// Sent, but not answered.
-	sentOwners   table // acquires by owner
-	sentTokens   table // the oldest release or renewal of each token
+	sentOwners   map[uint64]*call // acquires by owner
+	sentTokens   map[uint64]*call // the oldest release or renewal of each token
 	sentAcquires callList
 	sentReleases callList // releases and renewals
 
@@ -109,6 +109,9 @@ func newSession(b *Broker, sl *slot, raw net.Conn) *session {
 		batch: make([]wire.Reply, 0, replyBatch),
 		wake:  make(chan struct{}, 1),
 		stop:  make(chan struct{}),
+
+		sentOwners: map[uint64]*call{},
+		sentTokens: map[uint64]*call{},
 	}
 }
 
@@ -173,15 +176,15 @@ func (s *session) empty() bool {
 // addSent records that c is being sent, so that its answer can be matched.
 func (s *session) addSent(c *call) {
 	if c.op == wire.OpAcquire {
-		s.sentOwners.set(c.owner, c)
+		s.sentOwners[c.owner] = c
 		s.sentAcquires.push(c)
 		return
 	}
 	c.nextSameToken = nil
 	s.sentReleases.push(c)
-	last := s.sentTokens.get(c.token)
+	last := s.sentTokens[c.token]
 	if last == nil {
-		s.sentTokens.set(c.token, c)
+		s.sentTokens[c.token] = c
 		return
 	}
 	for last.nextSameToken != nil {
@@ -193,15 +196,15 @@ func (s *session) addSent(c *call) {
 // removeSent removes c from the calls that wait for an answer.
 func (s *session) removeSent(c *call) {
 	if c.op == wire.OpAcquire {
-		s.sentOwners.remove(c.owner)
+		delete(s.sentOwners, c.owner)
 		return
 	}
-	first := s.sentTokens.get(c.token)
+	first := s.sentTokens[c.token]
 	switch {
 	case first == c && c.nextSameToken == nil:
-		s.sentTokens.remove(c.token)
+		delete(s.sentTokens, c.token)
 	case first == c:
-		s.sentTokens.set(c.token, c.nextSameToken)
+		s.sentTokens[c.token] = c.nextSameToken
 	default:
 		for first.nextSameToken != c {
 			first = first.nextSameToken
@@ -228,11 +231,11 @@ func (s *session) replaceSent(c, substitute *call) {
 	}
 	c.list, c.prev, c.next = nil, nil, nil
 	if c.op == wire.OpAcquire {
-		s.sentOwners.set(c.owner, substitute)
+		s.sentOwners[c.owner] = substitute
 		return
 	}
-	if first := s.sentTokens.get(c.token); first == c {
-		s.sentTokens.set(c.token, substitute)
+	if first := s.sentTokens[c.token]; first == c {
+		s.sentTokens[c.token] = substitute
 	} else {
 		for first.nextSameToken != c {
 			first = first.nextSameToken

@@ -47,8 +47,8 @@ WHERE ticketing_fences.token < excluded.token`,
 	many: `INSERT INTO ticketing_fences (lock_key, token) VALUES ($1, $2)
 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token <= excluded.token`,
-	result:     `SELECT token, FALSE FROM ticketing_fences WHERE lock_key = $1`,
-	countsRows: true,
+	result:       `SELECT token, FALSE FROM ticketing_fences WHERE lock_key = $1`,
+	countsRows:   true,
 	endsSessions: true,
 }
 
