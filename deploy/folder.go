@@ -178,7 +178,7 @@ func Load(dir string) (*Bundle, error) {
 			return err
 		}
 		if len(b.Files) == maxFiles || info.Size() > maxFileSize {
-			return fmt.Errorf("%s %w: it has too many files, or too large ones", dir, ErrNotABundle)
+			return fmt.Errorf("%s %w: it has too many files, or too large ones; the limit is %d files of %d bytes each", dir, ErrNotABundle, maxFiles, maxFileSize)
 		}
 		data, err := os.ReadFile(name)
 		if err != nil {

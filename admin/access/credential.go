@@ -109,7 +109,7 @@ func Parse(data []byte) ([]Credential, error) {
 		}
 		if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 			row, _ := decode.Position()
-			return nil, fmt.Errorf("line %d: %w", row, err)
+			return nil, fmt.Errorf("line %d: %w%s", row, err, input.LineHint(data, row))
 		}
 		return nil, err
 	}

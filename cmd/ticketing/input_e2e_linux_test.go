@@ -164,3 +164,11 @@ func TestHugeFilesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestTypographicCharactersInTOMLAreNamed(t *testing.T) {
+	for text, want := range map[string]string{"# “a”\nname =\u00a0'a'": "U+00A0", "name = “a”": "U+201C"} {
+		for _, command := range []string{"check-config", "generate render", "admin credential list --file"} {
+			wantOutput(t, exitError, "typographic space or quote ("+want, nil, append(strings.Fields(command), writeFile(t, "a.toml", text))...)
+		}
+	}
+}

@@ -10,13 +10,15 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // loadFile sets configuration keys from a TOML document.
 func (c *checker) loadFile(file string, data []byte) {
 	var document map[string]any
 	if err := toml.Unmarshal(data, &document); err != nil {
-		c.syntaxError(file, err)
+		c.syntaxError(file, data, err)
 		return
 	}
 	lines := keyLines(data)
@@ -66,13 +68,13 @@ func (c *checker) validKeys(prefix string) string {
 // quoted matches the parts of the document in a message of the TOML library. They can contain a secret.
 var quoted = regexp.MustCompile(` *"[^"]*"`)
 
-func (c *checker) syntaxError(file string, err error) {
+func (c *checker) syntaxError(file string, data []byte, err error) {
 	line := 0
 	if e, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ = e.Position()
 	}
 	c.sources[""] = source{file, line}
-	c.fault("", "invalid TOML: %s", strings.TrimPrefix(quoted.ReplaceAllString(err.Error(), ""), "toml: "))
+	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted.ReplaceAllString(err.Error(), ""), "toml: "), input.LineHint(data, line))
 }
 
 // keyLine matches a section header, or a key and its equals sign.

@@ -2,6 +2,7 @@ package input
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -60,6 +61,22 @@ func TokenHint(token string) string {
 		return "it contains white space: use only the token, without a name or a comment"
 	case strings.ContainsFunc(token, unicode.IsControl):
 		return "it contains control characters: save it as plain text in UTF-8"
+	}
+	return ""
+}
+
+// LineHint returns a suffix for a syntax error in a line, counted from 1. It names a space or quote
+// from a web page or word processor, which looks right in an editor. Without one, it is empty.
+func LineHint(text []byte, number int) string {
+	for line := range strings.Lines(string(text)) {
+		if number--; number != 0 {
+			continue
+		}
+		for _, r := range line {
+			if r > unicode.MaxASCII && (invisible(r) || strings.ContainsRune(quotes, r)) {
+				return fmt.Sprintf("; the line has a typographic space or quote (%U): type a plain one", r)
+			}
+		}
 	}
 	return ""
 }
