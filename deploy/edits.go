@@ -32,8 +32,9 @@ func (m *manifest) hash(name string) string {
 }
 
 // editOf returns a file of the earlier bundle if the operator has edited or added it, and nil otherwise.
+// Another encoding or line ending is not an edit.
 func (m *maker) editOf(name string) *File {
-	if f := m.keep.lookup(name); f != nil && sum(f.Data) != m.before.hash(name) {
+	if f := m.keep.lookup(name); f != nil && sum(f.Data) != m.before.hash(name) && sum(m.keep.text(name)) != m.before.hash(name) {
 		return f
 	}
 	return nil

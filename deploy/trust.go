@@ -147,7 +147,7 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 	replaced := m.change.renew || m.change.ca == t.name && m.change.step == CASwitch
 	if kept != nil && !replaced {
 		// The key may be missing, because the operator has handed it out.
-		_, mismatch := tls.X509KeyPair(kept, m.keep.File(keyFile))
+		_, mismatch := tls.X509KeyPair(kept, m.keep.text(keyFile))
 		usable := mismatch == nil || m.keep.lookup(keyFile) == nil
 		if certs, err := parseCertificates(kept); err == nil && usable && want.fits(certs[0], poolOf(t.file), m.now) {
 			m.keepFile(certFile)

@@ -83,6 +83,9 @@ func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
 
 			wantOutput(t, 0, "", nil, "generate", "render", "cluster.toml")
 			for file, text := range saveAgain(t, "locks", strings.Clone) {
+				if name == "spaces" && strings.HasSuffix(file, ".edited") {
+					continue // the generator saves a copy of each changed text
+				}
 				if (strings.Contains(file, "token") || strings.HasSuffix(file, ".pem") || strings.HasSuffix(file, "credentials")) && text != clean[file] {
 					t.Errorf("render did not keep %s", file)
 				}
