@@ -35,6 +35,9 @@ func (m *manifest) hash(name string) string {
 // Another encoding or line ending is not an edit.
 func (m *maker) editOf(name string) *File {
 	if f := m.keep.lookup(name); f != nil && sum(f.Data) != m.before.hash(name) && sum(m.keep.text(name)) != m.before.hash(name) {
+		if path.Ext(name) == ".toml" { // its settings are read
+			return &File{name, f.Mode, m.keep.text(name)}
+		}
 		return f
 	}
 	return nil

@@ -175,3 +175,13 @@ func TestTypographicCharactersInTOMLAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestRenderKeepsAnEditThatWasSavedAsUTF16(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const file = "locks/nodes/a/ticketing.toml"
+	wantOutput(t, 0, "", nil, "generate", "init", "--host", "127.0.0.1", "--data-dir", "data")
+	wantOutput(t, 0, "", nil, "generate", "render", "cluster.toml")
+	saveAgain(t, file, func(text string) string { return savedAs["PowerShell"]("max_waiters = 7\n" + text) })
+	wantOutput(t, 0, "", nil, "generate", "render", "cluster.toml")
+	wantOutput(t, 0, " 7 per key", nil, "check-config", file)
+}
