@@ -55,7 +55,7 @@ test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' .
 
 race: ## run the tests with the race detector
 	go test -race -vet=off -timeout 30m -cpu 1 $$($(test-imports) | sed -n 's| .*testing/synctest.*||p')
-	go test -race -vet=off -timeout 30m $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; s| .*||')
+	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; s| .*||')
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED

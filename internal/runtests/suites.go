@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -20,8 +21,11 @@ type suite struct {
 
 const rustDir = "clients/rust"
 
+// minParallel is how many tests of a package run at once even on few processors. The longest ones mostly wait.
+const minParallel = 4
+
 var quickSuites = []suite{
-	{"Go tests", ".", goTest("./...")},
+	{"Go tests", ".", goTest(fmt.Sprint("-parallel=", max(minParallel, runtime.GOMAXPROCS(0))), "./...")},
 	{rustDir, rustDir, []string{"cargo", "test", "--locked"}},
 }
 
