@@ -2,7 +2,7 @@
 #
 # 1. Add the program to your own images. In their Dockerfile:
 #
-#      COPY --from=ghcr.io/ticketing-io/ticketing:0.1.0 /usr/bin/ticketing /usr/bin/
+#      COPY --from=ghcr.io/ticketing-io/ticketing:VERSION /usr/bin/ticketing /usr/bin/
 #
 # 2. Give the pods the client token and the CA, here those of the client "app" in the generated bundle "locks":
 #
