@@ -75,7 +75,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		console = c.Console
 	}
 	t.tracer = trace.New(trace.Config{
-		Sample: settings.Sample, Slow: c.Node.Trace.Slow, HashKeys: c.Node.Trace.HashKeys,
+		Sample: settings.Sample, Callers: settings.Callers, Slow: c.Node.Trace.Slow, HashKeys: c.Node.Trace.HashKeys,
 		Node: c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
 	})
 	return t, nil
@@ -105,6 +105,7 @@ func (t *Telemetry) tracing() metrics.Tracing {
 	return metrics.Tracing{
 		Sampled: t.tracer.Recorded(trace.ReasonRatio), Slow: t.tracer.Recorded(trace.ReasonSlow),
 		Unknown: t.tracer.Recorded(trace.ReasonUnknown), Linked: t.tracer.Recorded(trace.ReasonLinked),
+		Caller: t.tracer.Recorded(trace.ReasonCaller), Limited: t.tracer.Limited(),
 		DroppedTraces: t.tracer.Dropped(), DroppedSpans: exporter.Lost(), ExportFailures: exporter.Failures(),
 	}
 }

@@ -74,7 +74,9 @@ func (s *Service) place(a *arrival) {
 	w.stamp = s.stampOf(w.stamp)
 	first := q == nil
 	if first {
-		q = s.addQueue(a.Key, held)
+		if q = s.addQueue(a.Key, held); current.Cooling && !own {
+			q.lastEnd = s.behind(a.Key)
+		}
 	}
 	if !own && (held || !first) {
 		if s.park(q, w); first {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // at converts a time of the service to wall-clock time.
@@ -29,7 +30,36 @@ func (s *Service) observeArrival(a *arrival, result AcquireResult, why Refusal, 
 		Key: a.Key, Owner: a.Owner, Holder: a.session.holder, Result: result, Refused: why, Token: token,
 		Wait: a.Wait + a.waited(), Lease: a.Lease, At: s.at(a.parsedAt), Waited: s.now - a.parsedAt, Trace: a.trace, Attempt: a.attempt,
 	}
-	return s.observer.AcquireDecided(&s.acquireEvent)
+	if result == AcquireTimedOut && a.trace != (wire.Trace{}) {
+		s.acquireEvent.Behind = s.behind(a.Key)
+	}
+	return s.reportAcquire()
+}
+
+// reportAcquire passes acquireEvent to the observer. A claim outlasts its attempts, so the end of one
+// is not always a failure or a new grant.
+func (s *Service) reportAcquire() (sent func()) {
+	e := &s.acquireEvent
+	switch {
+	case e.Attempt == 0:
+	case e.Result == AcquireUnknown, e.Refused == RefusedDraining, e.Refused == RefusedNotProposed:
+		e.Result = AcquireInterrupted
+	case e.Result == AcquireGranted && e.Reclaimed:
+		e.Result = AcquireReclaimed
+	}
+	return s.observer.AcquireDecided(e)
+}
+
+// behind describes the grant or the cooldown that makes a key unavailable, if there is one.
+func (s *Service) behind(key string) End {
+	g, taken := s.current(key, s.now)
+	e := End{Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals}
+	if g.Cooling {
+		e.Cooldown = s.cooldownLeft(&g)
+	} else if taken {
+		e.Held = max(0, s.now-g.Since)
+	}
+	return e
 }
 
 // observeUnanswered reports the end of an acquire that gets no answer.
@@ -58,19 +88,14 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 	}
 	if token != 0 {
 		e.Behind, e.Entry = q.lastEnd, s.settledEntry
-		if q.lastEnd.At.Before(e.At) {
+		if q.lastEnd.At.Before(e.At) && q.lastEnd.Cooldown == 0 {
 			e.Behind = End{} // that grant ended before the acquire arrived
 		}
 		q.lastEnd = End{}
 	} else if e.Wait > 0 {
-		if g, held := s.current(q.key, s.now); held {
-			e.Behind = End{Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Held: max(0, s.now-g.Since)}
-			if g.Cooling {
-				e.Behind.Held, e.Behind.Cooldown = 0, s.cooldownLeft(&g)
-			}
-		}
+		e.Behind = s.behind(q.key)
 	}
-	return s.observer.AcquireDecided(e)
+	return s.reportAcquire()
 }
 
 // observeRelease reports the end of a release. It returns the end of the grant for grantEnded, or nil
@@ -117,6 +142,9 @@ func (s *Service) observeExpired(g *lock.Grant, now time.Duration) *End {
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, At: s.at(s.now),
 		Held: now - g.Since, Lag: lag, Entry: s.settledEntry,
 	}}
+	if g.WallEnd != 0 { // it has a minimum
+		e.Cooldown = s.behind(g.Key).Cooldown
+	}
 	s.observer.LeaseEnded(e)
 	return &e.End
 }

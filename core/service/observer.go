@@ -24,14 +24,16 @@ type Observer interface {
 type AcquireResult uint8
 
 const (
-	AcquireGranted    AcquireResult = iota + 1
-	AcquireTimedOut                 // also if an immediate attempt found the key taken
-	AcquireBusy                     // rejected; AcquireEvent.Refused is the reason
-	AcquireCancelled                // by its client, also with a later attempt of its claim
-	AcquireGone                     // the connection closed first
-	AcquireExhausted                // the tokens are used up
-	AcquireUnknown                  // its entry was lost, or the node stopped serving meanwhile
-	AcquireRedirected               // the node did not serve
+	AcquireGranted     AcquireResult = iota + 1
+	AcquireTimedOut                  // also if an immediate attempt found the key taken
+	AcquireBusy                      // rejected; AcquireEvent.Refused is the reason
+	AcquireCancelled                 // by its client
+	AcquireGone                      // the connection closed first
+	AcquireExhausted                 // the tokens are used up
+	AcquireUnknown                   // its entry was lost, or the node stopped serving meanwhile
+	AcquireRedirected                // the node did not serve
+	AcquireInterrupted               // only this attempt of a claim has ended: a later one replaced it, or the node stopped serving
+	AcquireReclaimed                 // a later attempt of a claim received the grant of an earlier one
 )
 
 // String returns the result's name in metrics and traces.
@@ -53,6 +55,10 @@ func (r AcquireResult) String() string {
 		return "redirected"
 	case AcquireCancelled:
 		return "cancelled"
+	case AcquireInterrupted:
+		return "interrupted"
+	case AcquireReclaimed:
+		return "reclaimed"
 	}
 	return "none"
 }
@@ -63,7 +69,7 @@ type AcquireEvent struct {
 	Owner    uint64
 	Holder   lock.Holder // the client
 	Result   AcquireResult
-	Refused  Refusal       // only for AcquireBusy
+	Refused  Refusal       // only if the answer is Busy
 	Token    uint64        // only if the key was granted
 	Wait     time.Duration // as requested
 	Lease    time.Duration // as requested
@@ -72,7 +78,7 @@ type AcquireEvent struct {
 	Proposed time.Duration // from At to the last proposal of its grant, or 0
 	Position int           // number of acquires ahead of it when it joined the queue
 	// Behind is the last grant that the acquire waited for. If the acquire was not granted, this is
-	// the key's current grant, and Behind.At is zero.
+	// the key's current grant, and Behind.At is zero. So it is if only the grant's cooldown was seen.
 	Behind End
 	Entry  EntryInfo // the entry that granted it
 
@@ -81,15 +87,19 @@ type AcquireEvent struct {
 	Reclaimed bool       // an earlier attempt got this grant, so it is not a new one
 }
 
-// standbyWait is the shortest wait of a standby. Clients that wait without a limit request 255 s
-// each time, minus the time that they needed to find the leader.
-const standbyWait = 200 * time.Second
+// The shortest waits of a standby. Clients that wait without a limit request the longest wait each
+// time, minus the time that they needed to find the leader. That is 255 s without the extension.
+const (
+	standbyWait     = 200 * time.Second
+	longStandbyWait = wire.MaxLongWait - time.Hour
+)
 
 // Standby reports whether the acquire ended without a grant after about the longest possible wait.
 // Clients that wait without a limit, such as the standby of an election, then acquire again,
 // possibly for months. So this is neither slow nor a problem.
 func (e *AcquireEvent) Standby() bool {
-	return e.Wait >= standbyWait && e.Token == 0 && e.Waited > e.Wait-time.Second
+	longest := e.Wait >= longStandbyWait || e.Attempt == 0 && e.Wait >= standbyWait && e.Wait <= wire.MaxWait*time.Second
+	return longest && e.Token == 0 && e.Waited > e.Wait-time.Second
 }
 
 // EntryInfo identifies an entry of the raft log for operators. It is zero without a log.
@@ -187,4 +197,4 @@ type LeaseEvent struct {
 // gone is the outcome of an acquire whose session has left. It gets no answer.
 const gone Outcome = 0
 
-var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireCancelled}
+var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireInterrupted}

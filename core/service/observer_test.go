@@ -161,7 +161,7 @@ func TestStatsLongestQueueAndOldestWaiter(t *testing.T) {
 // Each result has a unique name.
 func TestResultNames(t *testing.T) {
 	seen := map[string]bool{"": true}
-	for r := AcquireGranted; r <= AcquireRedirected; r++ {
+	for r := AcquireGranted; r <= AcquireReclaimed; r++ {
 		if name := r.String(); seen[name] || name == AcquireResult(0).String() {
 			t.Errorf("result %d is named %q", r, name)
 		} else {
@@ -190,6 +190,9 @@ func TestStandby(t *testing.T) {
 		{AcquireEvent{Result: AcquireTimedOut, Wait: 240 * time.Second, Waited: 240 * time.Second}, true}, // after a change of leader
 		{AcquireEvent{Result: AcquireCancelled, Wait: longest, Waited: time.Minute}, false},
 		{AcquireEvent{Result: AcquireTimedOut, Wait: time.Minute, Waited: time.Minute}, false},
+		{AcquireEvent{Result: AcquireTimedOut, Attempt: 1, Wait: 4 * time.Minute, Waited: 4 * time.Minute}, false},
+		{AcquireEvent{Result: AcquireTimedOut, Wait: time.Hour, Waited: time.Hour}, false},
+		{AcquireEvent{Result: AcquireTimedOut, Attempt: 1, Wait: 365 * 24 * time.Hour, Waited: 365 * 24 * time.Hour}, true},
 		{AcquireEvent{Result: AcquireGranted, Token: 1, Wait: longest, Waited: longest}, false},
 	} {
 		if got := test.event.Standby(); got != test.want {

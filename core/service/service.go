@@ -237,6 +237,7 @@ type Stats struct {
 	Waiters      int
 	LongestQueue int           // the largest number of waiters of one key
 	OldestWait   time.Duration // age of the oldest waiter, or 0
+	Overdue      time.Duration // how long ago the wait of an unanswered acquire has ended, or 0
 	Acquires     int           // acquires in flight
 	Releases     int           // releases and renewals in flight
 	Renewals     int           // renewals among them
@@ -245,7 +246,7 @@ type Stats struct {
 	Gates        [gateCount]GateState
 }
 
-// Stats returns the current load in constant time.
+// Stats returns the current load. Its cost doesn't grow with the keys or waiters.
 func (s *Service) Stats() Stats {
 	s.lock(nil)
 	defer s.mu.Unlock()
@@ -254,7 +255,7 @@ func (s *Service) Stats() Stats {
 		cooling = s.summarizer.Summary().Cooling // also on a follower
 	}
 	st := Stats{
-		Held: max(0, s.proposer.Len()-cooling), Cooling: cooling, Waiters: s.parked, LongestQueue: s.lengths.longest,
+		Held: max(0, s.proposer.Len()-cooling), Cooling: cooling, Waiters: s.parked, LongestQueue: s.lengths.longest, Overdue: s.overdueWait(),
 		Acquires: s.acquiring, Releases: s.releasing, Renewals: s.renewing, Limits: s.limits, Draining: s.draining,
 	}
 	if w := s.arrivals.first(); w != nil {

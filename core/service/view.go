@@ -38,3 +38,6 @@ type Waiter struct {
 	Left       time.Duration // until it times out, at least 0
 	InProgress bool          // its grant is in progress, so it can't be dropped any more
 }
+
+// Unlimited reports whether the client waits as long as the extension allows, like a standby.
+func (w *Waiter) Unlimited() bool { return w.Waited+w.Left >= longStandbyWait }

@@ -1,5 +1,7 @@
 package service
 
+import "time"
+
 // lengths counts the queues of each length, so that Stats finds the longest in constant time.
 type lengths struct {
 	queues  []int // number of queues by length; empty ones are not counted
@@ -37,4 +39,18 @@ func (s *Service) addArrival(w *waiter) {
 		place = place.before
 	}
 	s.arrivals.insert(&w.inArrivals, w, place)
+}
+
+// overdueWait returns the longest time by which an unanswered acquire has outlasted its wait.
+func (s *Service) overdueWait() time.Duration {
+	end := s.now
+	if w, ok := s.waits.First(); ok {
+		end = min(end, w.waitEnd)
+	}
+	for i := 0; s.inFlight && i < len(s.proposals); i++ {
+		if w := s.proposals[i].waiter; w != nil {
+			end = min(end, w.waitEnd)
+		}
+	}
+	return s.now - end
 }

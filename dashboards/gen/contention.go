@@ -64,9 +64,12 @@ func queues() []*dashboard.Panel {
 			},
 		}),
 		graph(panel{
-			title: "Oldest waiter", unit: seconds, width: 8, height: 7, limits: limits(good, from(270, bad)),
-			about:   "Age of the oldest waiting acquire. Standbys of a leader election wait up to 255 s, then acquire again, so a sawtooth is normal. Above 270 s, the server has a bug.",
-			queries: []query{{expr: highest("ticketing_oldest_waiter_seconds", "instance"), legend: "{{instance}}"}},
+			title: "Oldest waiter", unit: seconds, width: 8, height: 7, limits: limits(good),
+			about: "Age of the oldest waiting acquire, since its first arrival. Months are normal for the standby of a leader election. overdue: an acquire has no answer after the end of its wait, which is a bug.",
+			queries: []query{
+				{expr: highest("ticketing_oldest_waiter_seconds", "instance"), legend: "{{instance}}"},
+				{expr: highest("ticketing_waiter_overdue_seconds", ""), legend: "overdue"},
+			},
 		}),
 		graph(panel{
 			title: "Queue length on arrival", unit: count, width: 8, height: 7, limits: limits(good, from(100, warning), from(1000, bad)),

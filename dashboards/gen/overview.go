@@ -75,10 +75,11 @@ func leader(p panel) *dashboard.Panel {
 func acquires() *dashboard.Panel {
 	return graph(panel{
 		title: "Acquires by outcome", unit: perSecond, width: 8, height: 8, more: contentionUID, limits: limits(good),
-		about:   "Finished acquires. busy: a limit is reached. unknown: the leader changed, and the lock may be held until its lease ends. timeout: normal if clients choose a short wait.",
+		about:   "Finished acquires. busy: a limit is reached. unknown: the leader changed, and the lock may be held until its lease ends. timeout: normal if clients choose a short wait. interrupted and reclaimed: normal after a change of leader.",
 		queries: []query{{expr: rate("ticketing_acquires_total", "outcome"), legend: "{{outcome}}"}},
 	}, stacked, colored(map[string]string{
 		"granted": good, "timeout": "yellow", "busy": bad, "cancelled": "light-blue", "unknown": "dark-red", "exhausted": "dark-orange", "redirected": quiet, "disconnected": grey,
+		"interrupted": "purple", "reclaimed": "light-green",
 	}))
 }
 
@@ -119,7 +120,7 @@ func locks() []*dashboard.Panel {
 		graph(panel{
 			title: "Keys held", unit: count, width: 8, height: 7, more: contentionUID, limits: limits(good),
 			about:   "Number of locked keys. If it only rises, clients don't release their locks.",
-			queries: []query{{expr: highest("ticketing_keys_held", ""), legend: "held"}},
+			queries: []query{{expr: highest("ticketing_keys_held", ""), legend: "held"}, {expr: highest("ticketing_keys_cooling", ""), legend: "cooling down"}},
 		}),
 		graph(panel{
 			title: "Use of admission limits", unit: ratio, width: 8, height: 7, more: contentionUID, limits: limits(good, from(0.75, warning), from(0.9, bad)),

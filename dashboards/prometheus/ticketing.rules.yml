@@ -170,7 +170,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaits
 
       - alert: TicketingLongWaitsAbandoned
-        # The metric excludes standbys, which wait up to 255 s and acquire again. One abandoned wait is up to
+        # The metric excludes standbys, which wait without a limit. One abandoned wait is up to
         # its caller. Three in 30 minutes mean that a holder keeps its lock too long.
         expr: sum by (job) (increase(ticketing_long_waits_abandoned_total[30m])) > 2.5
         labels:
@@ -181,14 +181,14 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaitsabandoned
 
       - alert: TicketingWaiterOverdue
-        # The server ends every wait after 255 s at the latest.
-        expr: max by (job) (ticketing_oldest_waiter_seconds) > 270
+        # The age of a waiter says nothing: a standby waits for months.
+        expr: max by (job) (ticketing_waiter_overdue_seconds) > 15
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} does not answer a waiting acquire"
-          description: "An acquire on {{ $labels.job }} has been waiting for {{ $value | humanizeDuration }}. The server must answer within 255 seconds, so this is a bug in the server."
+          description: "An acquire on {{ $labels.job }} has no answer {{ $value | humanizeDuration }} after the end of its wait. This is a bug in the server."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwaiteroverdue
 
       - alert: TicketingExpiryLag

@@ -282,20 +282,21 @@ tests:
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaitsabandoned
       - {eval_time: 80m, alertname: TicketingLongWaitsAbandoned, exp_alerts: []} # half an hour after the last one
 
-  - name: a wait that ends after 255 s, and one that does not end
+  - name: a standby that waits for months, and a wait that does not end
     interval: 15s
     input_series:
-      - {series: 'ticketing_oldest_waiter_seconds{job="standby", instance="a"}', values: 0+15x17 0+15x17 0+15x17}
-      - {series: 'ticketing_oldest_waiter_seconds{job="ticketing", instance="a"}', values: 0+15x60}
+      - {series: 'ticketing_oldest_waiter_seconds{job="standby", instance="a"}', values: 9000000+15x60}
+      - {series: 'ticketing_waiter_overdue_seconds{job="standby", instance="a"}', values: 0x60}
+      - {series: 'ticketing_waiter_overdue_seconds{job="ticketing", instance="a"}', values: 0+15x60}
     alert_rule_test:
-      - {eval_time: 4m15s, alertname: TicketingWaiterOverdue, exp_alerts: []}
+      - {eval_time: 1m, alertname: TicketingWaiterOverdue, exp_alerts: []}
       - eval_time: 10m
         alertname: TicketingWaiterOverdue
         exp_alerts:
           - exp_labels: {job: ticketing, severity: critical}
             exp_annotations:
               summary: "ticketing does not answer a waiting acquire"
-              description: "An acquire on ticketing has been waiting for 10m 0s. The server must answer within 255 seconds, so this is a bug in the server."
+              description: "An acquire on ticketing has no answer 10m 0s after the end of its wait. This is a bug in the server."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwaiteroverdue
 
   - name: leases that end in time, and late

@@ -84,10 +84,8 @@ func (l *Locks) countAcquire(e *event, exemplar bool) {
 	if e.granted {
 		l.tokens.Inc()
 	}
-	if e.result == service.AcquireBusy {
-		if c := l.refusals[e.refused]; c != nil {
-			c.Inc()
-		}
+	if c := l.refusals[e.refused]; c != nil {
+		c.Inc()
 	}
 	wait := l.waits[e.result]
 	if wait == nil {

@@ -47,9 +47,9 @@ func TestCountsIncludeBufferedEvents(t *testing.T) {
 func TestCountsOfWaitsBeyondTheLastBound(t *testing.T) {
 	m := New(Config{})
 	m.Acquire(&service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: time.Second}, trace.TraceID{1})
-	m.Acquire(&service.AcquireEvent{Result: service.AcquireGranted, Token: 2, Waited: 255 * time.Second}, trace.TraceID{2})
+	m.Acquire(&service.AcquireEvent{Result: service.AcquireGranted, Token: 2, Waited: 2000 * time.Hour}, trace.TraceID{2})
 	c := m.Counts()
-	if n := len(c.Waits); n != len(waitBuckets)+1 || len(c.Bounds) != n-1 || c.Waits[n-1] != 2 || c.Waits[n-2] != 1 {
+	if n := len(c.Waits); n != len(queueBuckets)+1 || len(c.Bounds) != n-1 || c.Waits[n-1] != 2 || c.Waits[n-2] != 1 {
 		t.Errorf("got waits %v for bounds %v, want 1 up to the last bound and 2 in total", c.Waits, c.Bounds)
 	}
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -64,6 +65,7 @@ func histogramOpts(name, help string, buckets []float64) prometheus.HistogramOpt
 // Upper bounds of the classic buckets.
 var (
 	waitBuckets  = []float64{1e-5, 1e-4, 5e-4, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 250}
+	queueBuckets = slices.Concat(waitBuckets, []float64{900, 3600, 6 * 3600, 24 * 3600, 7 * 24 * 3600})
 	holdBuckets  = []float64{.001, .005, .01, .05, .1, .5, 1, 2.5, 5, 10, 20, 30, 60, 90, 120, 180, 250, 300, 900, 3600, 6 * 3600, 24 * 3600, 7 * 24 * 3600}
 	lagBuckets   = []float64{1e-4, .001, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 	depthBuckets = []float64{0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}

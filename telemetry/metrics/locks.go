@@ -14,8 +14,8 @@ import (
 type Locks struct {
 	buffer buffer
 
-	acquires [service.AcquireRedirected + 1]prometheus.Counter
-	waits    [service.AcquireRedirected + 1]prometheus.Observer // nil for results without a wait
+	acquires [service.AcquireReclaimed + 1]prometheus.Counter
+	waits    [service.AcquireReclaimed + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
 	refusals [service.RefusedCrowded + 1]prometheus.Counter
@@ -32,7 +32,7 @@ type Locks struct {
 }
 
 // waited are the results of admitted acquires, which may have waited.
-var waited = []service.AcquireResult{service.AcquireGranted, service.AcquireTimedOut, service.AcquireCancelled, service.AcquireUnknown}
+var waited = []service.AcquireResult{service.AcquireGranted, service.AcquireTimedOut, service.AcquireCancelled, service.AcquireUnknown, service.AcquireReclaimed}
 
 // longWait is the wait from which an acquire that ends without the lock counts as abandoned. It
 // then probably means that a job did not run. Shorter waits often fail by design.
@@ -73,12 +73,12 @@ func newLocks(f factory) *Locks {
 
 func (l *Locks) makeAcquires(f factory) {
 	acquires := f.counters("ticketing_acquires_total", "Total number of finished acquires by outcome.", "outcome")
-	for result := service.AcquireGranted; result <= service.AcquireRedirected; result++ {
+	for result := service.AcquireGranted; result <= service.AcquireReclaimed; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
 	l.longWaitsAbandoned = f.counter("ticketing_long_waits_abandoned_total",
-		"Total number of acquires that waited between 60 and 200 seconds and ended without the lock. Longer waits are standbys, which acquire again.")
-	waits := f.histograms("ticketing_acquire_wait_seconds", "Time from reading an acquire to its outcome in seconds.", waitBuckets, "outcome")
+		"Total number of acquires that gave up at the end of a wait of a minute or more. Excludes standbys, which wait without a limit.")
+	waits := f.histograms("ticketing_acquire_wait_seconds", "Time from the first arrival of an acquire to its outcome in seconds.", queueBuckets, "outcome")
 	for _, result := range waited {
 		l.waits[result] = waits.WithLabelValues(result.String())
 	}
@@ -113,7 +113,7 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 		l.longWaitsAbandoned.Inc()
 	}
 	l.add(event{
-		took: e.Waited, depth: int32(e.Position), result: e.Result, refused: e.Refused, granted: e.Token != 0, trace: id,
+		took: e.Waited, depth: int32(e.Position), result: e.Result, refused: e.Refused, granted: e.Token != 0 && !e.Reclaimed, trace: id,
 	})
 }
 

@@ -23,6 +23,8 @@ func TestAcquiresAreCountedByOutcome(t *testing.T) {
 		{service.AcquireExhausted, "exhausted", false},
 		{service.AcquireUnknown, "unknown", true},
 		{service.AcquireRedirected, "redirected", false},
+		{service.AcquireInterrupted, "interrupted", false},
+		{service.AcquireReclaimed, "reclaimed", true},
 	} {
 		m := New(Config{})
 		m.Acquire(&service.AcquireEvent{Result: test.result, Waited: time.Second, Position: 3}, trace.TraceID{})
@@ -111,6 +113,8 @@ func TestAbandonedLongWaitsAreCounted(t *testing.T) {
 		{"a job that cancelled at its own deadline", service.AcquireEvent{Result: service.AcquireCancelled, Wait: time.Minute, Waited: 59500 * time.Millisecond}, 1},
 		{"a standby", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 255 * time.Second, Waited: 255 * time.Second}, 0},
 		{"a standby after a change of leader", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 250 * time.Second, Waited: 250 * time.Second}, 0},
+		{"a job with a claim", service.AcquireEvent{Result: service.AcquireTimedOut, Attempt: 2, Wait: time.Hour, Waited: time.Hour}, 1},
+		{"a fail-over", service.AcquireEvent{Result: service.AcquireInterrupted, Attempt: 1, Wait: time.Hour, Waited: time.Hour}, 0},
 		{"a stopped program", service.AcquireEvent{Result: service.AcquireCancelled, Wait: 2 * time.Minute, Waited: time.Minute}, 0},
 		{"a short wait", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 30 * time.Second, Waited: 30 * time.Second}, 0},
 		{"a late grant", service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Wait: time.Minute, Waited: time.Minute}, 0},

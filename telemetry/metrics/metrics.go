@@ -68,6 +68,7 @@ type Tracing struct {
 	DroppedTraces                  uint64 // dropped before they were recorded
 	DroppedSpans                   uint64 // not sent to the collector
 	ExportFailures                 uint64 // batches that could not be exported
+	Caller, Limited                uint64 // sampled by the caller: within the rate limit, and beyond it
 }
 
 // Certificate is a configured certificate.

@@ -12,8 +12,8 @@ type nodeState struct {
 	metrics           *Metrics
 	version, revision string
 
-	build, config, ready, notAfter sendFunc
-	recorded, dropped, failures    sendFunc
+	build, config, ready, notAfter       sendFunc
+	recorded, limited, dropped, failures sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
@@ -23,6 +23,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")
 	s.recorded = s.counter("ticketing_traces_recorded_total", "Total number of recorded traces by reason.", "reason")
+	s.limited = s.counter("ticketing_traces_rate_limited_total", "Total number of requests that their caller sampled, but that exceeded the rate limit for traces.")
 	s.dropped = s.counter("ticketing_telemetry_dropped_total", "Total number of spans that did not reach the collector, and of traces dropped before they were recorded.", "signal")
 	s.failures = s.counter("ticketing_telemetry_export_failures_total", "Total number of span batches that could not be exported to the collector.")
 	return s
@@ -51,6 +52,8 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 		t = from.Tracing()
 	}
 	s.recorded(ch, float64(t.Sampled), "ratio")
+	s.recorded(ch, float64(t.Caller), "caller")
+	s.limited(ch, float64(t.Limited))
 	s.recorded(ch, float64(t.Slow), "slow")
 	s.recorded(ch, float64(t.Unknown), "unknown")
 	s.recorded(ch, float64(t.Linked), "link")

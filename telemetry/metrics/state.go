@@ -53,6 +53,7 @@ type serviceState struct {
 	metrics *Metrics
 
 	held, waiters, longest, oldest     sendFunc
+	cooling, overdue                   sendFunc
 	state, limit, use, closeAt, openAt sendFunc
 	inFlight, inFlightLimit, draining  sendFunc
 	longestHeld, longestHeldWaiters    sendFunc
@@ -66,9 +67,11 @@ var ranks = []string{"1", "2", "3", "4", "5", "6", "7", "8"}
 func newServiceState(m *Metrics) *serviceState {
 	s := &serviceState{metrics: m}
 	s.held = s.gauge("ticketing_keys_held", "Number of locked keys.")
+	s.cooling = s.gauge("ticketing_keys_cooling", "Number of keys that are cooling down. They have no holder.")
 	s.waiters = s.gauge("ticketing_waiters", "Number of waiting acquires.")
 	s.longest = s.gauge("ticketing_longest_queue", "Number of waiting acquires for the most contended key.")
 	s.oldest = s.gauge("ticketing_oldest_waiter_seconds", "Age of the oldest waiting acquire in seconds, or 0 if none is waiting.")
+	s.overdue = s.gauge("ticketing_waiter_overdue_seconds", "Longest time by which an unanswered acquire has outlasted its wait in seconds.")
 	s.longestHeld = s.gauge("ticketing_longest_held_seconds", "Time since the grant of the longest-held locks in seconds, by rank. 0 if fewer locks are held.", "rank")
 	s.longestHeldWaiters = s.gauge("ticketing_longest_held_waiters", "Number of waiting acquires for the longest-held locks, by rank.", "rank")
 	s.state = s.gauge("ticketing_admission_rejecting", "Whether an admission limit rejects new acquires (1) or accepts them (0).", "resource")
@@ -89,6 +92,8 @@ func (s *serviceState) Collect(ch chan<- prometheus.Metric) {
 		st = read()
 	}
 	s.held(ch, float64(st.Held))
+	s.cooling(ch, float64(st.Cooling))
+	s.overdue(ch, st.Overdue.Seconds())
 	s.waiters(ch, float64(st.Waiters))
 	s.longest(ch, float64(st.LongestQueue))
 	s.oldest(ch, st.OldestWait.Seconds())

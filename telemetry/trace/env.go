@@ -18,6 +18,8 @@ type Settings struct {
 	// Sample is the ratio of acquires that are recorded (OTEL_TRACES_SAMPLER,
 	// OTEL_TRACES_SAMPLER_ARG).
 	Sample float64
+	// Callers says how requests with a trace context are sampled (OTEL_TRACES_SAMPLER).
+	Callers Callers
 	// Protocol is one of the OTLP protocols, or "" for no exporter (OTEL_TRACES_EXPORTER,
 	// OTEL_EXPORTER_OTLP_PROTOCOL).
 	Protocol string
@@ -78,9 +80,14 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 	if s.Console, s.Protocol, err = exporter(env); err != nil {
 		errs = append(errs, err)
 	}
-	if samplerName(env("OTEL_TRACES_SAMPLER")) == "always_off" {
+	switch strings.ToLower(env("OTEL_TRACES_SAMPLER")) {
+	case "always_off":
 		// A ratio of 0 would still export slow acquires. The web console keeps showing those.
-		s.Console, s.Protocol = false, ""
+		s.Console, s.Protocol, s.Callers = false, "", IgnoreCallers
+	case "always_on", "traceidratio":
+		s.Callers = IgnoreCallers
+	case "parentbased_always_off":
+		s.Callers = OnlyCallers
 	}
 	if s.Batches, err = batches(env); err != nil {
 		errs = append(errs, err)
@@ -91,15 +98,9 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 	return s, errors.Join(errs...)
 }
 
-// samplerName normalizes the name of a sampler. No request has a parent span, so the parent-based
-// samplers behave like the others.
-func samplerName(name string) string {
-	return strings.TrimPrefix(strings.ToLower(name), "parentbased_")
-}
-
 // sampler returns the sample ratio.
 func sampler(name, arg string, configured float64) (float64, error) {
-	switch samplerName(name) {
+	switch strings.TrimPrefix(strings.ToLower(name), "parentbased_") {
 	case "":
 		return configured, nil
 	case "always_on":

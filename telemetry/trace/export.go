@@ -110,7 +110,11 @@ func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 		StartTime: s.Start, EndTime: s.End, Attributes: s.Attributes,
 		Resource: e.resource, InstrumentationScope: instrumentation.Scope{Name: scope},
 	}
-	if s.Parent.IsValid() {
+	switch {
+	case !s.Parent.IsValid():
+	case s.ID == t.Spans[0].ID:
+		stub.Parent = id(s.Parent).WithRemote(true)
+	default:
 		stub.Parent, stub.SpanKind = id(s.Parent), trace.SpanKindInternal
 	}
 	for _, l := range s.Links {

@@ -25,6 +25,16 @@ type id struct {
 	span  trace.SpanID
 }
 
+func (i id) valid() bool { return i.trace.IsValid() && i.span.IsValid() }
+
+// below moves a span into the trace of its parent, if it has one.
+func (i id) below(parent id) id {
+	if parent.valid() {
+		i.trace = parent.trace
+	}
+	return i
+}
+
 // acquire returns the ID of the acquire that was granted with token. It depends only on the token,
 // so that the trace of the grant's end can link to it, even on another node.
 func (s salt) acquire(token uint64) id {

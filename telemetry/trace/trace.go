@@ -28,32 +28,35 @@ const (
 
 // Span attributes.
 const (
-	keyAttr      = attribute.Key("ticketing.key")
-	keyHashAttr  = attribute.Key("ticketing.key_hash")
-	ownerAttr    = attribute.Key("ticketing.owner")  // a string, since attributes have no uint64
-	tokenAttr    = attribute.Key("ticketing.token")  // like the owner
-	clientAttr   = attribute.Key("ticketing.client") // the client's name
-	addressAttr  = attribute.Key("client.address")   // from OpenTelemetry's semantic conventions
-	portAttr     = attribute.Key("client.port")
-	renewalsAttr = attribute.Key("ticketing.renewals")
-	waitAttr     = attribute.Key("ticketing.wait_s")
-	leaseAttr    = attribute.Key("ticketing.lease_s")
-	outcomeAttr  = attribute.Key("ticketing.outcome")
-	refusedAttr  = attribute.Key("ticketing.rejection_reason")
-	positionAttr = attribute.Key("ticketing.queue_position")
-	holderAttr   = attribute.Key("ticketing.holder") // name or address of the client that held the key
-	behindAttr   = attribute.Key("ticketing.holder_token")
-	nodeAttr     = attribute.Key("ticketing.node")
-	roleAttr     = attribute.Key("ticketing.role")
-	reasonAttr   = attribute.Key("ticketing.sampling_reason")
-	heldAttr     = attribute.Key("ticketing.held_s")
-	lagAttr      = attribute.Key("ticketing.expiry_lag_s")
-	indexAttr    = attribute.Key("ticketing.raft.index")
-	termAttr     = attribute.Key("ticketing.raft.term")
-	commandsAttr = attribute.Key("ticketing.raft.commands")
+	keyAttr        = attribute.Key("ticketing.key")
+	keyHashAttr    = attribute.Key("ticketing.key_hash")
+	ownerAttr      = attribute.Key("ticketing.owner")  // a string, since attributes have no uint64
+	tokenAttr      = attribute.Key("ticketing.token")  // like the owner
+	clientAttr     = attribute.Key("ticketing.client") // the client's name
+	addressAttr    = attribute.Key("client.address")   // from OpenTelemetry's semantic conventions
+	portAttr       = attribute.Key("client.port")
+	renewalsAttr   = attribute.Key("ticketing.renewals")
+	waitAttr       = attribute.Key("ticketing.wait_s")
+	leaseAttr      = attribute.Key("ticketing.lease_s")
+	outcomeAttr    = attribute.Key("ticketing.outcome")
+	refusedAttr    = attribute.Key("ticketing.rejection_reason")
+	positionAttr   = attribute.Key("ticketing.queue_position")
+	holderAttr     = attribute.Key("ticketing.holder") // name or address of the client that held the key
+	behindAttr     = attribute.Key("ticketing.holder_token")
+	lastHolderAttr = attribute.Key("ticketing.last_holder") // replaces the holder if the key was only cooling down
+	cooldownAttr   = attribute.Key("ticketing.cooldown_s")
+	attemptAttr    = attribute.Key("ticketing.attempt")
+	nodeAttr       = attribute.Key("ticketing.node")
+	roleAttr       = attribute.Key("ticketing.role")
+	reasonAttr     = attribute.Key("ticketing.sampling_reason")
+	heldAttr       = attribute.Key("ticketing.held_s")
+	lagAttr        = attribute.Key("ticketing.expiry_lag_s")
+	indexAttr      = attribute.Key("ticketing.raft.index")
+	termAttr       = attribute.Key("ticketing.raft.term")
+	commandsAttr   = attribute.Key("ticketing.raft.commands")
 )
 
-// Trace is the trace of one acquire, release or expiry.
+// Trace is the trace of one acquire, release or expiry. Those of one caller's trace have the same ID.
 type Trace struct {
 	ID      trace.TraceID
 	Key     string // or its hash, with Config.HashKeys
@@ -67,7 +70,7 @@ func (t *Trace) Duration() time.Duration { return t.Spans[0].End.Sub(t.Spans[0].
 // Span is one span of a trace.
 type Span struct {
 	ID         trace.SpanID
-	Parent     trace.SpanID // zero for the root
+	Parent     trace.SpanID // of the root: the caller's span, or zero
 	Name       string
 	Start, End time.Time
 	Attributes []attribute.KeyValue
@@ -93,7 +96,7 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	received := q.clock(e.At)
 	decided := received.Add(e.Waited)
 	root := Span{
-		ID: q.id.span, Name: SpanAcquire, Start: received, End: q.over, Error: faults[e.Result],
+		ID: q.id.span, Parent: q.parent.span, Name: SpanAcquire, Start: received, End: q.over, Error: faults[e.Result],
 		Attributes: append(t.common(e.Key, e.Owner, e.Token, e.Holder, q.reason),
 			outcomeAttr.String(e.Result.String()), roleAttr.String(t.role(e.Result)),
 			waitAttr.Float64(e.Wait.Seconds()), leaseAttr.Float64(e.Lease.Seconds()), positionAttr.Int(e.Position)),
@@ -101,11 +104,11 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	if e.Refused != 0 {
 		root.Attributes = append(root.Attributes, refusedAttr.String(e.Refused.String()))
 	}
-	if b := &e.Behind; b.Token != 0 {
-		root.Attributes = append(root.Attributes, behindAttr.String(strconv.FormatUint(b.Token, 10)))
-		if holder := cmp.Or(b.Holder.Name, b.Holder.Addr); holder != "" {
-			root.Attributes = append(root.Attributes, holderAttr.String(holder))
-		}
+	if e.Attempt > 1 {
+		root.Attributes = append(root.Attributes, attemptAttr.Int64(int64(e.Attempt)))
+	}
+	if e.Behind.Token != 0 {
+		root.Attributes, root.Links = appendBehind(root.Attributes, e), linksTo(q.grant.acquire)
 	}
 	spans := append(make([]Span, 0, 4), root) // room for queue, commit and deliver
 	child := func(name string, start, end time.Time) *Span {
@@ -118,11 +121,7 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 		queued = received.Add(e.Proposed)
 	}
 	if queued.After(received) {
-		s := child(SpanQueue, received, queued)
-		if e.Behind.Token != 0 && !e.Behind.At.IsZero() {
-			end := t.salt.end(e.Behind.Token)
-			s.Links = []trace.SpanContext{linkTo(end)}
-		}
+		child(SpanQueue, received, queued).Links = linksTo(q.grant.end)
 	}
 	if proposed {
 		child(SpanCommit, queued, decided).Attributes = entryAttributes(e.Entry)
@@ -131,10 +130,26 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	return &Trace{ID: q.id.trace, Key: t.key(e.Key), Outcome: e.Result.String(), Spans: spans}
 }
 
+// appendBehind appends the attributes of the grant that an acquire waited for.
+func appendBehind(list []attribute.KeyValue, e *service.AcquireEvent) []attribute.KeyValue {
+	b, who := &e.Behind, holderAttr
+	list = append(list, behindAttr.String(strconv.FormatUint(b.Token, 10)))
+	if b.Cooldown > 0 {
+		list = append(list, cooldownAttr.Float64(b.Cooldown.Seconds()))
+		if b.At.Before(e.At) {
+			who = lastHolderAttr
+		}
+	}
+	if holder := cmp.Or(b.Holder.Name, b.Holder.Addr); holder != "" {
+		list = append(list, who.String(holder))
+	}
+	return list
+}
+
 func (t *Tracer) endTrace(q *request) *Trace {
 	e := &q.end
 	decided := q.clock(e.At)
-	root := Span{ID: q.id.span, Name: SpanRelease, Start: decided.Add(-e.Took), End: decided}
+	root := Span{ID: q.id.span, Parent: q.parent.span, Name: SpanRelease, Start: decided.Add(-e.Took), End: decided}
 	root.Attributes = append(t.common(q.key, e.Owner, e.Token, e.Holder, q.reason), heldAttr.Float64(e.Held.Seconds()))
 	if e.Renewals > 0 {
 		root.Attributes = append(root.Attributes, renewalsAttr.Int64(int64(e.Renewals)))
@@ -144,9 +159,10 @@ func (t *Tracer) endTrace(q *request) *Trace {
 		root.Attributes = append(root.Attributes, lagAttr.Float64(e.Lag.Seconds()))
 	}
 	root.Attributes = append(root.Attributes, entryAttributes(e.Entry)...)
-	if q.linked {
-		root.Links = []trace.SpanContext{linkTo(t.salt.acquire(e.Token))}
+	if e.Cooldown > 0 {
+		root.Attributes = append(root.Attributes, cooldownAttr.Float64(e.Cooldown.Seconds()))
 	}
+	root.Links = linksTo(q.grant.acquire)
 	return &Trace{ID: q.id.trace, Key: t.key(q.key), Spans: []Span{root}}
 }
 
@@ -200,6 +216,14 @@ func (t *Tracer) key(key string) string {
 func (t *Tracer) childOf(root id, n int) (s trace.SpanID) {
 	binary.BigEndian.PutUint64(s[:], t.salt.mix(binary.BigEndian.Uint64(root.span[:]), uint64(n))|1)
 	return s
+}
+
+// linksTo returns a link to a span, or none if the span is not recorded.
+func linksTo(i id) []trace.SpanContext {
+	if !i.valid() {
+		return nil
+	}
+	return []trace.SpanContext{linkTo(i)}
 }
 
 func linkTo(i id) trace.SpanContext {

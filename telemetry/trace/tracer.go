@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -25,15 +26,14 @@ const (
 	batchDelay = 20 * time.Millisecond
 	// batchMax is how many traces are passed to the exporter at once.
 	batchMax = 256
-	// recordedMax bounds the tokens in recordedTokens. The oldest tokens are dropped. Then the end
-	// of their grants is recorded only if another trace links to it.
-	recordedMax = 16384
 )
 
 // Config configures a Tracer.
 type Config struct {
 	// Sample is the ratio of acquires that are recorded, from 0 to 1.
 	Sample float64
+	// Callers says how requests with a trace context are sampled.
+	Callers Callers
 	// Slow is the threshold for slow acquires: one that waits this long is always recorded. 0 means
 	// DefaultSlow. Standbys never count as slow, because they wait as long as possible and then
 	// acquire again.
@@ -66,23 +66,29 @@ const (
 	ReasonSlow
 	ReasonUnknown // the outcome is unknown
 	ReasonLinked  // another recorded trace links to it
+	ReasonCaller  // the caller has sampled its trace
 	reasonCount
 )
 
 // String returns the reason as in metrics and span attributes.
 func (w Reason) String() string {
-	return [...]string{ReasonRatio: "ratio", ReasonSlow: "slow", ReasonUnknown: "unknown", ReasonLinked: "link"}[w]
+	return [...]string{ReasonRatio: "ratio", ReasonSlow: "slow", ReasonUnknown: "unknown", ReasonLinked: "link", ReasonCaller: "caller"}[w]
 }
 
 // Tracer records the traces of one node. Acquire, Release and LeaseEnded are called under the
 // service's lock and don't block. The methods of a nil Tracer do nothing.
 type Tracer struct {
-	config         Config
-	salt           salt
-	ratio          ratio
-	recordedTokens tokenSet // grants whose acquire was recorded for another reason than the ratio
-	ring           *Ring
+	config Config
+	salt   salt
+	ratio  ratio
+	ring   *Ring
 
+	// Guarded by the service's lock.
+	held, ended grants    // separate, so that many short grants don't displace a long one
+	second      time.Time // start of the current period of callerRate
+	inSecond    int
+
+	limited atomic.Uint64
 	dropped atomic.Uint64
 	counts  [reasonCount]atomic.Uint64
 	wake    chan struct{} // capacity 1: requests are pending, or the tracer is closed
@@ -100,7 +106,9 @@ type request struct {
 	reason  Reason
 	acquire *service.AcquireEvent // nil for the end of a grant
 	over    time.Time             // when it was enqueued; for an acquire, after its reply was written
-	linked  bool                  // end of a grant: its acquire is recorded too
+	parent  id                    // the caller's span; may be zero
+	grant   grantSpans            // of the grant that the acquire waited for, or that has ended
+	wanted  bool                  // a caller's trace links to it
 
 	// For the end of a grant:
 	key string
@@ -139,65 +147,98 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 	if t == nil {
 		return id, nil
 	}
+	newGrant := e.Token != 0 && !e.Reclaimed
 	low := rand.Uint64()
-	if e.Token != 0 {
+	if newGrant {
 		low = t.salt.acquireLow(e.Token)
 	}
+	parent, declined := t.caller(&e.Trace)
 	reason := ReasonRatio
 	switch {
-	case t.ratio.samples(low):
+	case parent.valid() && t.withinRate():
+		reason = ReasonCaller
+	case t.ratio.samples(low) && !declined:
 	case e.Result == service.AcquireUnknown:
 		reason = ReasonUnknown
-	case e.Waited >= t.config.Slow && !e.Standby():
+	case e.Waited >= t.config.Slow && !waitContinues(e):
 		reason = ReasonSlow
-	default:
-		return id, nil // most acquires
+	default: // most acquires
+		if newGrant && t.ratio.samples(low) {
+			t.held.set(e.Token, grantSpans{}) // the caller has overruled the ratio
+		}
+		return id, nil
 	}
-	p := request{reason: reason}
-	if e.Token != 0 {
-		p.id = t.salt.acquire(e.Token)
-	} else {
-		p.id = newID(rand.Uint64(), low, rand.Uint64())
+	own := newID(rand.Uint64(), low, rand.Uint64())
+	if newGrant {
+		own = t.salt.acquire(e.Token)
 	}
-	return p.id.trace, t.record(p, e)
+	own = own.below(parent)
+	return own.trace, t.record(&request{id: own, parent: parent, reason: reason}, e)
+}
+
+// waitContinues reports whether the client will send the acquire again. Only the end of its wait can
+// be slow.
+func waitContinues(e *service.AcquireEvent) bool {
+	rejected := e.Result == service.AcquireRedirected || e.Result == service.AcquireBusy && e.Refused != service.RefusedDropped
+	return e.Result == service.AcquireInterrupted || e.Attempt > 0 && rejected || e.Standby()
 }
 
 // record prepares the trace of an acquire. It is complete when answered is called.
-func (t *Tracer) record(p request, e *service.AcquireEvent) (answered func()) {
-	if e.Token != 0 && p.reason != ReasonRatio {
-		t.recordedTokens.add(e.Token)
+func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
+	if e.Token != 0 {
+		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id})
 	}
-	if e.Behind.Token != 0 && !e.Behind.At.IsZero() && !t.recorded(e.Behind.Token) {
-		t.enqueue(request{id: t.salt.end(e.Behind.Token), reason: ReasonLinked, key: e.Key, end: e.Behind})
+	if b := &e.Behind; b.Token != 0 {
+		var ended bool
+		if p.grant, ended = t.ended.get(b.Token); !ended {
+			p.grant, _ = t.spansOf(b.Token)
+		}
+		if !b.At.IsZero() && !p.grant.end.valid() {
+			if p.grant.end = t.salt.end(b.Token); !p.grant.acquire.valid() {
+				t.enqueue(request{id: p.grant.end, reason: ReasonLinked, key: e.Key, end: *b, wanted: p.parent.valid()})
+			}
+		}
 	}
 	copied := *e // e is only valid during this call
 	p.acquire = &copied
-	return func() { t.enqueue(p) }
+	return func() { t.enqueue(*p) }
 }
 
-// Release records the end of a released grant, if its acquire was recorded.
+// Release records the end of a released grant, if its acquire was recorded or its caller asks for it.
 func (t *Tracer) Release(e *service.ReleaseEvent) {
 	if t != nil && e.Current {
-		t.grantEnded(e.Key, e.End)
+		t.grantEnded(e.Key, &e.End, &e.Trace)
 	}
 }
 
 // LeaseEnded records the end of an expired grant, if its acquire was recorded.
 func (t *Tracer) LeaseEnded(e *service.LeaseEvent) {
 	if t != nil {
-		t.grantEnded(e.Key, e.End)
+		t.grantEnded(e.Key, &e.End, new(wire.Trace))
 	}
 }
 
-func (t *Tracer) grantEnded(key string, e service.End) {
-	if t.recorded(e.Token) {
-		t.enqueue(request{id: t.salt.end(e.Token), reason: ReasonLinked, key: key, end: e, linked: true})
+func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace) {
+	spans, known := t.spansOf(e.Token)
+	parent, declined := t.caller(from)
+	if !known && (declined || parent.valid()) {
+		spans = grantSpans{} // the caller has decided about the acquire, too
 	}
-}
-
-// recorded reports whether the acquire that was granted with token is recorded.
-func (t *Tracer) recorded(token uint64) bool {
-	return t.ratio.samples(t.salt.acquireLow(token)) || t.recordedTokens.has(token)
+	if spans.caller.valid() && parent.trace != spans.caller.trace {
+		parent = spans.caller
+	}
+	reason := ReasonLinked
+	if !spans.acquire.valid() {
+		reason = ReasonCaller
+	}
+	if reason == ReasonLinked || parent.valid() && t.withinRate() {
+		spans.end = t.salt.end(e.Token).below(parent)
+		t.enqueue(request{id: spans.end, parent: parent, reason: reason, key: key, end: *e, grant: spans})
+	}
+	if known || spans.end.valid() {
+		t.held.remove(e.Token)
+		t.ended.set(e.Token, spans)
+	}
 }
 
 // enqueue queues a finished request for run, or drops it.
@@ -261,11 +302,15 @@ func (t *Tracer) process(list []request) {
 	if t.config.Console == nil && t.config.Exporter == nil {
 		return
 	}
-	traces := make([]*Trace, len(list))
+	traces := make([]*Trace, 0, len(list))
 	for i := range list {
-		traces[i] = t.traceOf(&list[i])
+		q := &list[i]
+		if t.config.Callers == OnlyCallers && !q.parent.valid() && !q.wanted {
+			continue
+		}
+		traces = append(traces, t.traceOf(q))
 		if t.config.Console != nil {
-			console{t.config.Console}.write(traces[i])
+			console{t.config.Console}.write(traces[len(traces)-1])
 		}
 	}
 	if t.config.Exporter != nil {
@@ -349,30 +394,4 @@ func (t *Tracer) waitDone(ctx context.Context) bool {
 	case <-ctx.Done():
 		return false
 	}
-}
-
-// tokenSet contains the last recordedMax tokens that were added.
-type tokenSet struct {
-	set   map[uint64]struct{}
-	order []uint64
-	next  int
-}
-
-func (k *tokenSet) add(token uint64) {
-	if k.set == nil {
-		k.set = make(map[uint64]struct{})
-	}
-	k.set[token] = struct{}{}
-	if len(k.order) < recordedMax {
-		k.order = append(k.order, token)
-		return
-	}
-	delete(k.set, k.order[k.next])
-	k.order[k.next] = token
-	k.next = (k.next + 1) % recordedMax
-}
-
-func (k *tokenSet) has(token uint64) bool {
-	_, ok := k.set[token]
-	return ok
 }

@@ -1,0 +1,64 @@
+package trace
+
+import (
+	"encoding/binary"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// Callers says what the sampling decision of a request's caller means.
+type Callers uint8
+
+const (
+	// FollowCallers lets the caller decide instead of the ratio.
+	FollowCallers Callers = iota
+	// IgnoreCallers applies the ratio to the caller's trace ID instead.
+	IgnoreCallers
+	// OnlyCallers is FollowCallers, but all other traces stay in memory.
+	OnlyCallers
+)
+
+// callerRate is how many requests per second are recorded because their callers ask for it. So callers
+// cost no more than the default ratio does at 100,000 acquires per second.
+const callerRate = 1000
+
+// caller returns the span that sent a request, if that is sampled. declined means that the request
+// belongs to a trace that is not.
+func (t *Tracer) caller(c *wire.Trace) (parent id, declined bool) {
+	parent = id{trace.TraceID(c[:16]), trace.SpanID(c[16:24])}
+	if !parent.valid() {
+		return id{}, false
+	}
+	sampled := trace.TraceFlags(c[24]).IsSampled()
+	if t.config.Callers == IgnoreCallers {
+		sampled = t.ratio.samples(binary.BigEndian.Uint64(parent.trace[8:]))
+	}
+	if !sampled {
+		return id{}, true
+	}
+	return parent, false
+}
+
+// withinRate counts a request that its caller has sampled, and reports whether callerRate allows it.
+func (t *Tracer) withinRate() bool {
+	if now := time.Now(); now.Sub(t.second) >= time.Second {
+		t.second, t.inSecond = now, 0
+	}
+	if t.inSecond == callerRate {
+		t.limited.Add(1)
+		return false
+	}
+	t.inSecond++
+	return true
+}
+
+// Limited returns how many requests were sampled by their callers, but exceeded the rate limit.
+func (t *Tracer) Limited() uint64 {
+	if t == nil {
+		return 0
+	}
+	return t.limited.Load()
+}

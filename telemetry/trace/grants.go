@@ -1,0 +1,38 @@
+package trace
+
+// grantsKept is how many current grants the tracer remembers at least, and how many ended ones. It keeps
+// at most twice as many. It treats a forgotten grant like one of an earlier leader.
+const grantsKept = 8192
+
+// grantSpans are the spans of a grant. Those that are not recorded are zero.
+type grantSpans struct{ caller, acquire, end id }
+
+// grants maps tokens to spans. It forgets the older half when the newer one is full.
+type grants struct{ newer, older map[uint64]grantSpans }
+
+func (g *grants) get(token uint64) (spans grantSpans, known bool) {
+	if spans, known = g.newer[token]; !known {
+		spans, known = g.older[token]
+	}
+	return spans, known
+}
+
+func (g *grants) set(token uint64, spans grantSpans) {
+	if g.newer == nil || len(g.newer) == grantsKept {
+		g.older, g.newer = g.newer, make(map[uint64]grantSpans)
+	}
+	g.newer[token] = spans
+}
+
+func (g *grants) remove(token uint64) {
+	delete(g.newer, token)
+	delete(g.older, token)
+}
+
+// spansOf returns the spans of a current grant. If the tracer doesn't know it, the ratio has decided.
+func (t *Tracer) spansOf(token uint64) (spans grantSpans, known bool) {
+	if spans, known = t.held.get(token); !known && t.ratio.samples(t.salt.acquireLow(token)) {
+		spans.acquire = t.salt.acquire(token)
+	}
+	return spans, known
+}
