@@ -196,7 +196,51 @@ func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
 	if !validKey(body.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	return a.do(w, r, "force-release", body, func(ctx context.Context) error { return a.release(ctx, body.Key, token) })
+	return a.do(w, r, "force-release", body, func(ctx context.Context) error {
+		// The holder may have finished since the operator looked. Without its cooldown, the job would run again.
+		if a.Locks.Key(body.Key).Cooldown > 0 {
+			return &answer.Problem{
+				Status: http.StatusConflict, Code: answer.StaleToken, Message: "the key is no longer held: it is cooling down",
+				Hint: "Nothing was released. To make the key available now: ticketing locks end-cooldown KEY",
+			}
+		}
+		return a.release(ctx, body.Key, token)
+	})
+}
+
+// endCooldown ends the cooldown of a key. With a token, it only ends the one after that grant.
+func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "key", "token")
+	if err != nil {
+		return err
+	}
+	if !validKey(body.Key) {
+		return badRequest(messageInvalidKey)
+	}
+	k := a.Locks.Key(body.Key)
+	token := k.Token
+	if body.Token != "" {
+		if token, err = parseToken(body.Token); err != nil {
+			return err
+		}
+	} else if k.Cooldown > 0 {
+		body.Token = decimal(token) // for the audit log
+	}
+	return a.do(w, r, "end-cooldown", body, func(ctx context.Context) error {
+		if k.Cooldown <= 0 || k.Token != token {
+			message := "the key is not cooling down"
+			if k.Cooldown > 0 {
+				message = "the key has another cooldown, after token " + decimal(k.Token)
+			}
+			return &answer.Problem{Status: http.StatusConflict, Code: answer.StaleToken, Message: message, Hint: "Nothing was changed. Check the key again."}
+		}
+		// A token that cools down is never held again, so this can't release a lock.
+		err := a.release(ctx, body.Key, token)
+		if err == nil {
+			a.Events.Add(events.Event{Kind: events.CooldownEnded, Key: body.Key, Token: token})
+		}
+		return err
+	})
 }
 
 func (a *API) release(ctx context.Context, key string, token uint64) error {

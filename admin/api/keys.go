@@ -60,12 +60,13 @@ type waiterForm struct {
 	Left       int64  `json:"remaining_ms"`
 	Lease      int64  `json:"lease_ms"`
 	InProgress bool   `json:"in_progress"`
+	Unlimited  bool   `json:"unlimited,omitempty"`
 }
 
 func (a *API) waiterOf(w *service.Waiter) waiterForm {
 	f := waiterForm{
 		ID: a.idOf(w.ID), Position: w.Position, Owner: decimal(w.Owner), Waited: w.Waited.Milliseconds(),
-		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress,
+		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(),
 	}
 	f.Client, f.Address = w.Holder.Name, w.Holder.Addr
 	return f
@@ -81,15 +82,16 @@ type holderForm struct {
 }
 
 type pastForm struct {
-	Token   string `json:"token"`
-	Owner   string `json:"owner"`
-	Client  string `json:"client"`
-	Address string `json:"address"`
-	End     string `json:"end"`
-	HeldFor int64  `json:"held_for_ms"`
-	Renewed uint64 `json:"renewals"`
-	Ago     int64  `json:"ago_ms"`
-	Waited  int64  `json:"waited_ms"`
+	Token    string `json:"token"`
+	Owner    string `json:"owner"`
+	Client   string `json:"client"`
+	Address  string `json:"address"`
+	End      string `json:"end"`
+	HeldFor  int64  `json:"held_for_ms"`
+	Renewed  uint64 `json:"renewals"`
+	Ago      int64  `json:"ago_ms"`
+	Waited   int64  `json:"waited_ms"`
+	Cooldown int64  `json:"cooldown_ms,omitempty"`
 }
 
 // KeyDetails is the answer to GET /key.
@@ -139,7 +141,7 @@ func (a *API) holder(h lock.Holder) holderForm {
 func pastOf(h *history.Holding, now time.Time) pastForm {
 	return pastForm{
 		Token: decimal(h.Token), Owner: decimal(h.Owner), Client: h.Client, Address: h.Address, End: string(h.End),
-		HeldFor: (h.Ended - h.Granted) / 1000, Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited,
+		HeldFor: (h.Ended - h.Granted) / 1000, Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: int64(h.Cooldown),
 	}
 }
 

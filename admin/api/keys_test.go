@@ -218,3 +218,21 @@ func FuzzQueries(f *testing.F) {
 		}
 	})
 }
+
+// The requests of a caller's trace have the same ID.
+func TestSpanSelectsARequestOfATrace(t *testing.T) {
+	w := newWorld(t)
+	w.api.Traces = callerTraces{}
+	for query, want := range map[string]string{"": "b", "?span=a": "a", "?span=c": "c"} {
+		var f traceForm
+		if w.get("/traces/1"+query, &f); f.Spans[0].ID != want {
+			t.Errorf("%q: got span %s, want %s", query, f.Spans[0].ID, want)
+		}
+	}
+}
+
+type callerTraces struct{ fakeTraces }
+
+func (callerTraces) Recent() []Trace {
+	return []Trace{{ID: "1", Spans: []Span{{ID: "c"}}}, {ID: "1", Outcome: "granted", Spans: []Span{{ID: "b"}}}, {ID: "1", Outcome: "timeout", Spans: []Span{{ID: "a"}}}}
+}

@@ -60,6 +60,7 @@ paths:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
         - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched; in a glob, * is any text and ? is any character"}
         - {name: held, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only held keys"}
+        - {name: cooling, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys that are cooling down"}
         - {name: contended, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys with waiters"}
         - {name: expiring_ms, in: query, required: false, schema: {type: integer, minimum: 0, maximum: 250000}, description: "only held keys whose lease expires within this time. A lock that was renewed before is included only if its renewal is late: more than half of the lease has passed since the last one"}
         - {name: sort, in: query, required: false, schema: {type: string, enum: [key, token, waiters, held_for, expires_in], default: key}, description: "sort field"}
@@ -180,6 +181,7 @@ paths:
       x-role: viewer
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, description: "trace id"}
+        - {name: span, in: query, required: false, schema: {type: string}, description: "selects one request of a caller's trace by its first span; the default is the newest acquire"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -281,9 +283,18 @@ paths:
   /actions/force-release:
     post:
       summary: "Release a key by force"
-      description: "The request names the fencing token of the grant to end. If the key has another token by now, nothing is released and the error is 409 stale_token."
+      description: "The request names the fencing token of the grant to end. If the key has another token by now or is cooling down, nothing is released and the error is 409 stale_token."
       x-role: admin
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/end-cooldown:
+    post:
+      summary: "End the cooldown of a key"
+      description: "It never releases a held lock. If the key is not cooling down, or token is given and is not its cooldown_token, the error is 409 stale_token."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -465,7 +476,7 @@ components:
       type: object
       additionalProperties: false
       required: [held, waiters, longest_queue, oldest_wait_ms]
-      properties: {held: {type: integer}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}}
+      properties: {held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}}
     ConnectionsNow:
       type: object
       additionalProperties: false
@@ -493,19 +504,19 @@ components:
       patternProperties: {"^(under_way)$": {deprecated: true}}
       additionalProperties: false
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
-      properties: {key: {type: string}, held: {type: boolean}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}}
+      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}}
     Waiter:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
+      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
     LongWait:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
+      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
@@ -514,7 +525,7 @@ components:
       properties:
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, cancelled, disconnected, unknown, not_current, limit, leader or action"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
@@ -523,6 +534,8 @@ components:
         held_for_ms: {type: integer, description: "at the end of a grant: how long it was held"}
         renewals: {type: integer}
         holder: {$ref: "#/components/schemas/Blocker"}
+        cooldown_after: {$ref: "#/components/schemas/Blocker", description: "replaces holder if most of the wait was for the cooldown after this grant"}
+        cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}
         text: {type: string, description: "what else there is to say, such as the reason of a rejection"}
     Blocker:
       description: "the client that held the key during most of the wait; null if that is not known"
@@ -535,7 +548,7 @@ components:
       type: object
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
-      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}}
+      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}}
     Timeline:
       type: object
       additionalProperties: false
@@ -589,7 +602,7 @@ components:
       type: object
       additionalProperties: false
       required: [token, owner, client, address, end, held_for_ms, renewals, ago_ms, waited_ms]
-      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}}
+      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}}
     Connection:
       type: object
       additionalProperties: false
@@ -667,7 +680,7 @@ components:
       patternProperties: {"^(took_ms|kept_for)$": {deprecated: true}}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
-      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, sampling_reason: {type: string, description: "why the trace was recorded: sampled, slow, unknown outcome, or linked from another trace"}}
+      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, or linked from another trace"}}
     Traces:
       type: object
       additionalProperties: false
@@ -694,7 +707,7 @@ components:
       type: object
       additionalProperties: false
       required: [kind]
-      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}}
+      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}}
     AuditLine:
       type: object
       additionalProperties: false

@@ -60,6 +60,7 @@ type locksForm struct {
 	Waiters      int   `json:"waiters"`
 	LongestQueue int   `json:"longest_queue"`
 	OldestWait   int64 `json:"oldest_wait_ms"`
+	Cooling      int   `json:"cooling"`
 }
 
 // Stats is the current state of the server. The feed sends it once a second.
@@ -83,7 +84,7 @@ func (a *API) Stats() Stats {
 	st, conns := a.Locks.Stats(), a.Connections.Stats()
 	s := Stats{
 		Node:        a.nodeForm(),
-		Locks:       locksForm{st.Held, st.Waiters, st.LongestQueue, st.OldestWait.Milliseconds()},
+		Locks:       locksForm{st.Held, st.Waiters, st.LongestQueue, st.OldestWait.Milliseconds(), st.Cooling},
 		Limits:      a.limitForms(&st),
 		Connections: connectionsNow{conns.Connections, conns.Limit, conns.Pending},
 	}

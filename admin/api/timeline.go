@@ -28,6 +28,9 @@ type TimelineEvent struct {
 	Renewals uint64  `json:"renewals"`
 	Holder   *Holder `json:"holder"` // the holder that the client waited for; nil if there was none
 	Text     string  `json:"text"`
+	Cooldown int64   `json:"cooldown_ms,omitempty"`
+	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
+	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
 }
 
 // Holder is a client that held a key.
@@ -110,13 +113,16 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		e := &list[i]
 		f := TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
-			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text,
+			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown,
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)
 		}
 		if b := e.Behind; b != nil {
 			f.Holder = &Holder{b.Client, b.Address, decimal(b.Token)}
+		}
+		if e.Cooling {
+			f.Holder, f.CooldownAfter = nil, f.Holder
 		}
 		all = append(all, f)
 	}

@@ -26,6 +26,14 @@ type Trace struct {
 	Spans   []Span // the root span is the first
 }
 
+// root returns the ID of the first span. It distinguishes the requests in one trace of a caller.
+func (t *Trace) root() string {
+	if len(t.Spans) == 0 {
+		return ""
+	}
+	return t.Spans[0].ID
+}
+
 // Span is a part of a trace.
 type Span struct {
 	ID, Parent, Name string
@@ -55,6 +63,7 @@ type traceRow struct {
 	Ago     int64  `json:"ago_ms"`
 	Took    int64  `json:"duration_ms"`
 	KeptFor string `json:"sampling_reason"`
+	Span    string `json:"span"`
 }
 
 type tracesForm struct {
@@ -95,7 +104,7 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 			continue
 		}
 		f.Traces = append(f.Traces, traceRow{
-			t.ID, t.Key, t.Outcome, t.Owner, max(0, now.Sub(t.Began.Add(t.Took)).Milliseconds()), t.Took.Milliseconds(), t.KeptFor,
+			t.ID, t.Key, t.Outcome, t.Owner, max(0, now.Sub(t.Began.Add(t.Took)).Milliseconds()), t.Took.Milliseconds(), t.KeptFor, t.root(),
 		})
 	}
 	answer.JSON(w, f)
@@ -124,7 +133,7 @@ type traceForm struct {
 
 func (a *API) trace(w http.ResponseWriter, r *http.Request) error {
 	id := r.PathValue("id")
-	t := a.findTrace(id)
+	t := a.findTrace(id, r.URL.Query().Get("span"))
 	if t == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "trace not found",
@@ -152,8 +161,8 @@ func (a *API) trace(w http.ResponseWriter, r *http.Request) error {
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // findTrace returns the trace with this id, or nil. It searches all traces in memory, which are a
-// few hundred.
-func (a *API) findTrace(id string) *Trace {
+// few hundred. Without a span, it prefers the newest acquire.
+func (a *API) findTrace(id, span string) (found *Trace) {
 	if a.Traces == nil {
 		return nil
 	}
@@ -163,12 +172,12 @@ func (a *API) findTrace(id string) *Trace {
 	}
 	for _, list := range lists {
 		for i := range list {
-			if list[i].ID == id {
-				return &list[i]
+			if t := &list[i]; t.ID == id && (span == "" || t.root() == span) && (found == nil || found.Outcome == "") {
+				found = t
 			}
 		}
 	}
-	return nil
+	return found
 }
 
-var traceOutcomes = []string{"granted", "timeout", "cancelled", "busy", "disconnected", "exhausted", "unknown", "redirected"}
+var traceOutcomes = []string{"granted", "timeout", "cancelled", "busy", "disconnected", "exhausted", "unknown", "redirected", "interrupted", "reclaimed"}

@@ -23,6 +23,10 @@ const (
 	Action     Kind = "action"      // an operator carried out an action
 	Timeout    Kind = "timeout"
 	Busy       Kind = "busy"
+
+	Reclaimed     Kind = "reclaimed"      // a claim that was sent again received its grant
+	Interrupted   Kind = "interrupted"    // an attempt of a claim has ended, but not its wait
+	CooldownEnded Kind = "cooldown_ended" // by an operator
 )
 
 // Event is something that happened to a lock or to this server.
@@ -41,37 +45,41 @@ type Event struct {
 	// Unusual events are kept in the history longer than ordinary ones.
 	Unusual bool
 	// Behind is the last grant that an unusual acquire waited for; nil if there was none.
-	Behind *Behind
+	Behind   *Behind
+	Cooldown time.Duration // ends: how long the key cools down
+	Attempt  uint32        // acquires with a claim
 }
 
 // Behind describes a grant that another client waited for.
 type Behind struct {
-	Token  uint64
-	Holder lock.Holder
-	Held   time.Duration // until its end, or until now
+	Token   uint64
+	Holder  lock.Holder
+	Held    time.Duration // until its end, or until now
+	Cooling bool          // the grant has ended, and the key cooled down
 }
 
 // Form is the JSON form of an event.
 type Form struct {
-	Seq     string `json:"seq"`
-	Ago     int64  `json:"ago_ms"`
-	Kind    Kind   `json:"kind"`
-	Key     string `json:"key,omitempty"`
-	Token   string `json:"token,omitempty"`
-	Owner   string `json:"owner,omitempty"`
-	Client  string `json:"client,omitempty"`
-	Address string `json:"address,omitempty"`
-	Waited  int64  `json:"waited_ms,omitempty"`
-	Held    int64  `json:"held_for_ms,omitempty"`
-	Renewed uint64 `json:"renewals,omitempty"`
-	Text    string `json:"text,omitempty"`
+	Seq      string `json:"seq"`
+	Ago      int64  `json:"ago_ms"`
+	Kind     Kind   `json:"kind"`
+	Key      string `json:"key,omitempty"`
+	Token    string `json:"token,omitempty"`
+	Owner    string `json:"owner,omitempty"`
+	Client   string `json:"client,omitempty"`
+	Address  string `json:"address,omitempty"`
+	Waited   int64  `json:"waited_ms,omitempty"`
+	Held     int64  `json:"held_for_ms,omitempty"`
+	Renewed  uint64 `json:"renewals,omitempty"`
+	Text     string `json:"text,omitempty"`
+	Cooldown int64  `json:"cooldown_ms,omitempty"`
 }
 
 // Form returns the JSON form, with the age of the event at the given time.
 func (e *Event) Form(now time.Time) Form {
 	f := Form{
 		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, now.Sub(e.At).Milliseconds()), Kind: e.Kind, Key: e.Key,
-		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewed: e.Renewals, Text: e.Text,
+		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewed: e.Renewals, Text: e.Text, Cooldown: e.Cooldown.Milliseconds(),
 	}
 	if e.Token != 0 {
 		f.Token = strconv.FormatUint(e.Token, 10)

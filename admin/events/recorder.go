@@ -98,33 +98,33 @@ func signal(c chan struct{}) {
 
 // AcquireDecided implements service.Observer.
 func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
-	late := e.Result == service.AcquireGranted && e.Waited >= shortWait
+	late := (e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed) && e.Waited >= shortWait
 	if !late && !unusual(e) && r.watches.Load() == 0 {
 		return nil
 	}
 	note := Event{
 		At: e.At.Add(e.Waited), Kind: Kind(e.Result.String()), Key: e.Key, Token: e.Token, Owner: e.Owner,
-		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e),
+		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e), Attempt: e.Attempt,
 	}
-	if e.Result == service.AcquireBusy {
+	if e.Refused != 0 {
 		note.Text = e.Refused.String()
 	}
 	if note.Unusual && e.Behind.Token != 0 {
-		note.Behind = &Behind{e.Behind.Token, e.Behind.Holder, e.Behind.Held}
+		note.Behind = &Behind{e.Behind.Token, e.Behind.Holder, e.Behind.Held, e.Behind.Cooldown > 0}
 	}
 	r.add(&note)
 	return nil
 }
 
 // unusual reports whether people may ask about an acquire later. That excludes attempts with wait 0
-// on a locked key, and redirected acquires, because the leader records those.
+// on a locked key, and redirected or interrupted acquires, because the leader records their end.
 func unusual(e *service.AcquireEvent) bool {
 	switch e.Result {
 	case service.AcquireTimedOut:
 		return e.Wait > 0
-	case service.AcquireRedirected:
+	case service.AcquireRedirected, service.AcquireInterrupted:
 		return false
-	case service.AcquireGranted, service.AcquireCancelled, service.AcquireGone:
+	case service.AcquireGranted, service.AcquireReclaimed, service.AcquireCancelled, service.AcquireGone:
 		return e.Waited >= SlowWait
 	}
 	return true
@@ -163,7 +163,7 @@ func (r *Recorder) LeaseEnded(e *service.LeaseEvent) { r.ended(Expired, e.Key, &
 func (r *Recorder) ended(kind Kind, key string, e *service.End) {
 	r.add(&Event{
 		At: e.At, Kind: kind, Key: key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals,
-		Unusual: kind != Released,
+		Cooldown: e.Cooldown, Unusual: kind != Released,
 	})
 }
 

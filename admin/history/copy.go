@@ -81,7 +81,7 @@ func (s *Store) Part(from Cursor) Part {
 func (k *key) part(from int64) KeyPart {
 	p := KeyPart{Key: k.name, Since: k.since, Minutes: k.minutes.since(from - late)}
 	for _, h := range k.holders {
-		if h.stamp > from {
+		if h.stamp >= secondOf(from) {
 			p.Holders = append(p.Holders, h)
 		}
 	}
@@ -115,7 +115,7 @@ func (s *Store) mergeKey(p *KeyPart) {
 	before, news := k.size(), false
 	k.since = min(k.since, p.Since)
 	for _, h := range p.Holders {
-		h.stamp = s.stamp
+		h.stamp = secondOf(s.stamp)
 		news = k.put(h) || news
 	}
 	for i := range p.Minutes {

@@ -20,9 +20,13 @@ type Holding struct {
 	End      events.Kind `json:"end,omitempty"` // how it ended; empty if it has not
 	Ended    int64       `json:"ended,omitempty"`
 	Renewals uint64      `json:"renewals,omitempty"`
+	Cooldown uint32      `json:"cooldown,omitempty"` // ms, as planned at its end
 
-	stamp int64 // when it was last changed here
+	stamp uint32 // secondOf its last change here; a finer time would make every holder larger
 }
+
+// secondOf returns the number of the second of a Unix time in µs.
+func secondOf(at int64) uint32 { return uint32(at / 1e6) }
 
 // key is the history of a key.
 type key struct {
@@ -53,10 +57,11 @@ func (h *Holding) texts() int { return len(h.Client) + len(h.Address) + 2*textSi
 // record stores a grant or its end, and reports whether it was an end. Quick grants are only
 // recorded when they end.
 func (k *key) record(e *events.Event, at, stamp int64) (ended bool) {
-	h := Holding{Holder: Holder{e.Token, e.Holder.Name, e.Holder.Addr}, Owner: e.Owner, Granted: at, Waited: e.Waited.Milliseconds(), stamp: stamp}
+	h := Holding{Holder: Holder{e.Token, e.Holder.Name, e.Holder.Addr}, Owner: e.Owner, Granted: at, Waited: e.Waited.Milliseconds(), stamp: secondOf(stamp)}
 	switch e.Kind {
 	case events.Released, events.Expired, events.Forced:
 		h.Granted, h.Ended, h.End, h.Renewals = at-e.Held.Microseconds(), at, e.Kind, e.Renewals
+		h.Cooldown = uint32(e.Cooldown.Milliseconds())
 	case events.Granted:
 	default:
 		return false
@@ -71,7 +76,7 @@ func (k *key) put(h Holding) (changed bool) {
 		if known.End != "" || h.End == "" {
 			return false
 		}
-		known.End, known.Ended, known.Renewals, known.stamp = h.End, h.Ended, h.Renewals, h.stamp
+		known.End, known.Ended, known.Renewals, known.Cooldown, known.stamp = h.End, h.Ended, h.Renewals, h.Cooldown, h.stamp
 		return true
 	}
 	late := len(k.holders) > 0 && h.Token < k.holders[k.newest].Token // copied from another node
@@ -119,32 +124,41 @@ func (k *key) sorted() []Holding {
 	return slices.Concat(k.holders[k.newest+1:], k.holders[:k.newest+1])
 }
 
-// behind returns the holder that had the key for most of the time between from and to, in which an
+// behind returns the holder whose grant or cooldown took most of the time between from and to, in which an
 // acquire waited. The grant of the acquire itself, with the given token, doesn't count. The holders
 // must be sorted, the oldest first.
-func behind(holders []Holding, from, to int64, token uint64) (found *Holder) {
+func behind(holders []Holding, from, to int64, token uint64) (found *Holder, cooldown bool) {
 	var longest int64
 	for i := range holders {
 		h := &holders[i]
-		end := h.Ended
-		if h.End == "" {
-			end = to
-			if i+1 < len(holders) {
-				end = holders[i+1].Granted
+		compare := func(start, end int64, cooling bool) {
+			if took := min(end, to) - max(start, from); took > longest && h.Token != token {
+				longest, found, cooldown = took, &Holder{h.Token, h.Client, h.Address}, cooling
 			}
 		}
-		if held := min(end, to) - max(h.Granted, from); held > longest && h.Token != token {
-			longest, found = held, &Holder{h.Token, h.Client, h.Address}
+		next := to
+		if i+1 < len(holders) {
+			next = holders[i+1].Granted
+		}
+		if h.End == "" {
+			compare(h.Granted, next, false)
+		} else {
+			compare(h.Granted, h.Ended, false)
+			compare(h.Ended, min(next, h.Ended+1000*int64(h.Cooldown)), true)
 		}
 	}
-	return found
+	return found, cooldown
 }
 
 // behind returns the holder that an acquire waited for most of the time.
-func (k *key) behind(e *events.Event, at int64) *Holder {
+func (k *key) behind(e *events.Event, at int64) (found *Holder, cooldown bool) {
 	holders := k.sorted()
 	if b := e.Behind; b != nil && k.find(b.Token) == nil { // it has not ended yet, or was evicted
-		holders = append(holders, Holding{Holder: Holder{b.Token, b.Holder.Name, b.Holder.Addr}, Granted: at - b.Held.Microseconds()})
+		h := Holder{b.Token, b.Holder.Name, b.Holder.Addr}
+		if b.Cooling {
+			return &h, true
+		}
+		holders = append(holders, Holding{Holder: h, Granted: at - b.Held.Microseconds()})
 	}
 	return behind(holders, at-e.Waited.Microseconds(), at, e.Token)
 }

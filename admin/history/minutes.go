@@ -1,6 +1,7 @@
 package history
 
 import (
+	"math"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -21,7 +22,7 @@ type Minute struct {
 	Expired  uint32 `json:"expired,omitempty"`
 	Timeout  uint32 `json:"timeout,omitempty"`
 	Busy     uint32 `json:"busy,omitempty"`
-	MaxWait  uint32 `json:"max_wait,omitempty"` // ms
+	MaxWait  uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
 	Kept     uint32 `json:"kept,omitempty"`     // unusual events that were stored
 }
 
@@ -42,7 +43,7 @@ func (m *Minute) count(e *events.Event) {
 	case events.Busy:
 		m.Busy++
 	}
-	m.MaxWait = max(m.MaxWait, uint32(e.Waited.Milliseconds()))
+	m.MaxWait = max(m.MaxWait, uint32(min(e.Waited.Milliseconds(), math.MaxUint32)))
 }
 
 // merge combines the counts with those of another node. Both saw the same events or a part of them,

@@ -32,6 +32,9 @@ type Event struct {
 	Renewals uint64      `json:"renewals,omitempty"`
 	Behind   *Holder     `json:"behind,omitempty"` // the holder that this client waited for
 	Text     string      `json:"text,omitempty"`
+	Cooldown int64       `json:"cooldown,omitempty"` // ms
+	Attempt  uint32      `json:"attempt,omitempty"`
+	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
 
 	stamp int64 // when it was stored here
 }
@@ -97,8 +100,12 @@ func (s *Store) Serving() {
 func (s *Store) tick(now time.Time) { s.stamp = max(s.stamp+1, now.UnixMicro()) }
 
 func (s *Store) add(e *events.Event, at int64) {
-	if e.Kind == events.Renewed || e.Kind == redirected {
+	switch e.Kind {
+	case events.Renewed, events.Interrupted, redirected:
 		return
+	case events.Reclaimed: // a leader that failed may not have recorded the grant; a token appears only once
+		e = new(*e)
+		e.Kind = events.Granted
 	}
 	total := s.all.at(minuteOf(at), dayMinutes)
 	total.count(e)
@@ -119,12 +126,12 @@ func (s *Store) add(e *events.Event, at int64) {
 		}
 		k.minutes.granted(began)
 	}
-	if always := e.Kind == events.Forced; e.Unusual && (always || minute.Kept < keyMinuteMax && total.Kept < minuteMax) {
+	if always := e.Kind == events.Forced || e.Kind == events.CooldownEnded; e.Unusual && (always || minute.Kept < keyMinuteMax && total.Kept < minuteMax) {
 		minute.Kept++
 		total.Kept++
 		kept := eventOf(e, at)
 		if e.Waited > 0 {
-			kept.Behind = k.behind(e, at)
+			kept.Behind, kept.Cooling = k.behind(e, at)
 		}
 		s.keep(kept)
 	}
@@ -138,6 +145,7 @@ func eventOf(e *events.Event, at int64) *Event {
 	return &Event{
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
+		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt,
 	}
 }
 
@@ -167,7 +175,7 @@ func (s *Store) has(at int64) bool {
 
 // Estimated memory in bytes.
 const (
-	eventSize = 176 + 60 // with its entries in log and known
+	eventSize = 192 + 60 // with its entries in log and known
 	textSize  = 16       // of a string, in addition to its characters
 )
 

@@ -33,7 +33,7 @@ type Timeline struct {
 func (s *Store) Timeline(q Query) Timeline {
 	t, all := s.find(&q)
 	slices.SortStableFunc(all, newestFirst)
-	all = joined(all)
+	all = joined(lastAttempts(all))
 	if q.Before > 0 {
 		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= q.Before })
 	}
@@ -148,11 +148,12 @@ func (k *key) each(add func(*Event)) {
 		h := &holders[i]
 		e := Event{At: h.Granted, Kind: events.Granted, Key: k.name, Token: h.Token, Client: h.Client, Address: h.Address, Waited: h.Waited}
 		if i > 0 && h.Waited > 0 {
-			e.Behind = behind(holders[:i], h.Granted-1000*h.Waited, h.Granted, h.Token)
+			e.Behind, e.Cooling = behind(holders[:i], h.Granted-1000*h.Waited, h.Granted, h.Token)
 		}
 		add(&e)
 		if h.End != "" {
 			e.At, e.Kind, e.Held, e.Renewals, e.Waited, e.Behind = h.Ended, h.End, (h.Ended-h.Granted)/1000, h.Renewals, 0, nil
+			e.Cooldown, e.Cooling = int64(h.Cooldown), false
 			add(&e)
 		}
 	}
@@ -199,6 +200,32 @@ func (s *Store) minutesOf(name string, since int64) []Minute {
 // that still counts as one wait, in µs.
 const retryPause = 2e6
 
+// lastAttempts removes the attempts of a claim whose wait continued on another connection.
+// Events don't have the claim, but all its attempts count their waits from the same time.
+// The list must be sorted, the newest first.
+func lastAttempts(all []Event) []Event {
+	type waiter struct{ key, client string }
+	later := map[waiter]Event{}
+	return slices.DeleteFunc(all, func(e Event) bool {
+		if e.Attempt == 0 {
+			return false
+		}
+		who := waiter{e.Key, e.Client}
+		l := later[who]
+		apart := l.At - 1000*l.Waited - (e.At - 1000*e.Waited)
+		if e.Kind == disconnected && e.Attempt < l.Attempt && max(apart, -apart) <= retryPause {
+			return true
+		}
+		if e.Attempt > 1 {
+			later[who] = e
+		}
+		return false
+	})
+}
+
+// disconnected is the kind of an acquire whose connection closed first.
+const disconnected events.Kind = "disconnected"
+
 // joined combines repeated timeouts of a client into one wait. A client that waits without a limit
 // acquires again every four minutes. The list must be sorted, the newest first.
 func joined(all []Event) []Event {
@@ -213,7 +240,9 @@ func joined(all []Event) []Event {
 			later := &result[i]
 			if pause := later.At - 1000*later.Waited - e.At; pause > -retryPause && pause <= retryPause {
 				later.Waited = (later.At - e.At + 1000*e.Waited) / 1000
-				later.Behind = cmp.Or(later.Behind, e.Behind)
+				if later.Behind == nil {
+					later.Behind, later.Cooling = e.Behind, e.Cooling
+				}
 				attempts[i]++
 				continue
 			}
@@ -232,7 +261,7 @@ func joined(all []Event) []Event {
 // isWait reports whether this kind of event ends an acquire.
 func isWait(k events.Kind) bool {
 	switch k {
-	case events.Released, events.Expired, events.Forced, events.NotCurrent, events.Action, events.Gate, events.Leader:
+	case events.Released, events.Expired, events.Forced, events.NotCurrent, events.Action, events.Gate, events.Leader, events.CooldownEnded:
 		return false
 	}
 	return true

@@ -37,6 +37,7 @@ type Query struct {
 	Q          string `json:"q"`
 	Match      Match  `json:"match"`
 	Held       bool   `json:"held"`
+	Cooling    bool   `json:"cooling,omitempty"`
 	Contended  bool   `json:"contended"`
 	Expiring   int64  `json:"expiring_ms"` // only held keys that expire within this time (expiresFrom); 0 for all keys
 	Sort       Sort   `json:"sort"`
@@ -90,6 +91,9 @@ func ParseQuery(v url.Values) (Query, error) {
 	if q.Held, err = flag(v, "held"); err != nil {
 		return Query{}, err
 	}
+	if q.Cooling, err = flag(v, "cooling"); err != nil {
+		return Query{}, err
+	}
 	if q.Contended, err = flag(v, "contended"); err != nil {
 		return Query{}, err
 	}
@@ -114,7 +118,7 @@ func flag(v url.Values, name string) (bool, error) {
 // matches reports whether a row matches the query, except for Expiring.
 func (q *Query) matches(r *Row) bool {
 	switch {
-	case q.Held && !r.Held, q.Contended && r.Waiters == 0, q.Expiring > 0 && !r.Held:
+	case q.Held && !r.Held, q.Cooling && !r.Cooling, q.Contended && r.Waiters == 0, q.Expiring > 0 && !r.Held:
 		return false
 	case q.Q == "":
 		return true

@@ -23,6 +23,7 @@ type Row struct {
 	Renewals   uint64
 	Waiters    int
 	Waiting    int64 // since when the first waiter waits
+	Cooling    bool  // the key cools down until Deadline, and Token is its last one
 }
 
 func rowOf(k *service.Key, now int64) *Row {
@@ -32,6 +33,9 @@ func rowOf(k *service.Key, now int64) *Row {
 	}
 	if k.Held {
 		r.Granted, r.Deadline = now-ms(k.HeldFor), now+ms(k.Left)
+	}
+	if k.Cooldown > 0 {
+		r.Cooling, r.Deadline = true, now+ms(k.Cooldown)
 	}
 	if k.Waiters > 0 {
 		r.Waiting = now - ms(k.Oldest)
@@ -56,6 +60,10 @@ type Form struct {
 	Waiters    int    `json:"waiters"`
 	Oldest     int64  `json:"oldest_wait_ms"`
 	InProgress bool   `json:"in_progress"`
+
+	// Only while the key cools down: the time left, and the token of the grant that has ended.
+	Cooldown      int64  `json:"cooldown_ms,omitempty"`
+	CooldownToken string `json:"cooldown_token,omitempty"`
 }
 
 // Form returns the row at a time of the table's clock. The browser can compute the original times
@@ -66,6 +74,9 @@ func (r *Row) Form(now int64) Form {
 		f.Token, f.Owner = strconv.FormatUint(r.Token, 10), strconv.FormatUint(r.Owner, 10)
 		f.Client, f.Address = r.Holder.Name, r.Holder.Addr
 		f.HeldFor, f.Lease, f.Expires, f.Renewals = now-r.Granted, r.Lease, r.Deadline-now, r.Renewals
+	}
+	if r.Cooling {
+		f.Cooldown, f.CooldownToken = max(1, r.Deadline-now), strconv.FormatUint(r.Token, 10)
 	}
 	if r.Waiters > 0 {
 		f.Oldest = now - r.Waiting

@@ -19,6 +19,10 @@ func printKeys(b *strings.Builder, title string, keys []table.Form) {
 	defer t.Flush()
 	fmt.Fprintf(t, "%s\tWAITERS\tHOLDER\tADDRESS\tHELD FOR\tRENEWALS\tEXPIRES IN\tTOKEN\n", title)
 	for _, k := range keys {
+		if k.Cooldown > 0 {
+			fmt.Fprintf(t, "%s\t%d\t(cooling down, %s left)\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters, rounded(k.Cooldown))
+			continue
+		}
 		if !k.Held {
 			fmt.Fprintf(t, "%s\t%d\t-\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters)
 			continue
@@ -44,7 +48,18 @@ func formatWait(ms float64) string {
 	if ms < 1000 {
 		return fmt.Sprintf("%.1f ms", ms)
 	}
+	if millis(int64(ms)) > 5*time.Minute {
+		return rounded(int64(ms))
+	}
 	return fmt.Sprintf("%.1f s", ms/1000)
+}
+
+// coolingText returns what follows a number of held locks if keys are cooling down.
+func coolingText(keys int) string {
+	if keys == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", %d cooling down", keys)
 }
 
 func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -121,9 +122,15 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		sum.Granted, sum.Timeout, sum.Busy, sum.Expired = sum.Granted+m.Granted, sum.Timeout+m.Timeout, sum.Busy+m.Busy, sum.Expired+m.Expired
 		sum.MaxWait = max(sum.MaxWait, m.MaxWait)
 	}
+	longest := int64(sum.MaxWait)
+	if sum.MaxWait == math.MaxUint32 { // only the events have longer waits
+		for i := range t.Events {
+			longest = max(longest, t.Events[i].Waited)
+		}
+	}
 	if len(t.Minutes) > 0 {
 		fmt.Fprintf(&b, "\nin total: %d granted, %d expired, %d timed out, %d rejected; the longest wait took %s\n",
-			sum.Granted, sum.Expired, sum.Timeout, sum.Busy, roundedToMillis(int64(sum.MaxWait)))
+			sum.Granted, sum.Expired, sum.Timeout, sum.Busy, roundedToMillis(longest))
 	}
 	return b.String()
 }
@@ -133,13 +140,19 @@ func details(e *api.TimelineEvent) string {
 	var list []string
 	if e.Waited > 0 {
 		text := "waited " + roundedToMillis(e.Waited)
-		if h := e.Holder; h != nil {
-			text += " for " + cmp.Or(h.Client, h.Address, "token "+h.Token)
+		if h := cmp.Or(e.Holder, e.CooldownAfter); h != nil {
+			if text += " for "; e.Holder == nil {
+				text += "the cooldown after "
+			}
+			text += cmp.Or(h.Client, h.Address, "token "+h.Token)
 		}
 		list = append(list, text)
 	}
 	if e.HeldFor > 0 {
 		list = append(list, "held for "+roundedToMillis(e.HeldFor))
+	}
+	if e.Cooldown > 0 {
+		list = append(list, "cooling down for "+roundedToMillis(e.Cooldown))
 	}
 	if e.Text != "" {
 		list = append(list, e.Text)

@@ -14,9 +14,10 @@ import (
 )
 
 func newLocks(p *program) *cobra.Command {
-	cmd := group("locks", "List, show and release locks as an operator", `List and show the locks of a server or a cluster, release them by force, and remove waiters.
+	cmd := group("locks", "List, show and release locks as an operator", `List and show the locks of a server or a cluster, release them by force, end cooldowns, and remove
+waiters.
 
-`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksRelease(p), newLocksDropWaiter(p))
+`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksRelease(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
 	cmd.GroupID = groupServer
 	return cmd
 }
@@ -26,13 +27,13 @@ const keyPage = "500"
 
 func newLocksList(p *program) *cobra.Command {
 	var (
-		match           string
-		held, contended bool
+		match                    string
+		held, cooling, contended bool
 	)
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the keys that are held or waited for",
-		Long:  "List the keys that are held or waited for, with holder, waiters and fencing token.",
+		Short: "List the keys that are held, cooling down or waited for",
+		Long:  "List the keys that are held, cooling down or waited for, with holder, waiters and fencing token.",
 		Example: `  ticketing locks list
   ticketing locks list --match 'order-*' --contended`,
 		Args: exactArgs(),
@@ -40,13 +41,14 @@ func newLocksList(p *program) *cobra.Command {
 	fs := cmd.Flags()
 	textVar(fs, &match, "match", "TEXT", "only keys that contain TEXT, or match it as a pattern with * and ?")
 	fs.BoolVar(&held, "held", false, "only held keys")
+	fs.BoolVar(&cooling, "cooling", false, "only keys that are cooling down")
 	fs.BoolVar(&contended, "contended", false, "only keys with waiters")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		query := url.Values{"limit": {keyPage}, "q": {match}}
 		if strings.ContainsAny(match, "*?") {
 			query.Set("match", "glob")
 		}
-		for name, set := range map[string]bool{"held": held, "contended": contended} {
+		for name, set := range map[string]bool{"held": held, "cooling": cooling, "contended": contended} {
 			if set {
 				query.Set(name, "1")
 			}
@@ -106,6 +108,22 @@ by now, nothing is released and the exit code is 7.`,
 			return fields{"key": args[0], "token": token}, nil
 		},
 		done: `released "{key}", token {token}`,
+	})
+}
+
+func newLocksEndCooldown(p *program) *cobra.Command {
+	return changeCommand(p, &cobra.Command{
+		Use:   "end-cooldown KEY",
+		Short: "Make a key that is cooling down available now",
+		Long: `End the cooldown of a key. The next acquire gets the lock, so a job that has just run can run again.
+
+This never releases a held lock. If the key is not cooling down, the exit code is 7.`,
+		Example: `  ticketing locks end-cooldown nightly-report --reason "run it again with the right input"`,
+		Args:    exactArgs("KEY"),
+	}, change{
+		action: "end-cooldown",
+		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
+		done:   `ended the cooldown of "{key}"`,
 	})
 }
 

@@ -36,21 +36,29 @@ func keyText(k *api.KeyDetails) string {
 	client := func(name, address string) string {
 		return printable(cmp.Or(name, "-")) + "\t" + printable(cmp.Or(address, "-"))
 	}
-	if row := &k.Row; row.Held {
+	switch row := &k.Row; {
+	case row.Held:
 		fmt.Fprintf(t, "%s\theld for %s\n", printable(row.Key), rounded(row.HeldFor))
 		fmt.Fprintf(t, "token\t%s\n", row.Token)
 		fmt.Fprintf(t, "holder\t%s\n", printable(cmp.Or(row.Client, "-")))
 		fmt.Fprintf(t, "address\t%s\n", printable(cmp.Or(row.Address, "-")))
 		fmt.Fprintf(t, "connection\t%s\n", printable(cmp.Or(k.Holder.Connection, "closed, or on another node")))
 		fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", rounded(row.Expires), row.Renewals)
-	} else {
+	case row.Cooldown > 0:
+		fmt.Fprintf(t, "%s\tcooling down, %s left\n", printable(row.Key), rounded(row.Cooldown))
+		fmt.Fprintf(t, "last token\t%s\n", printable(row.CooldownToken))
+	default:
 		fmt.Fprintf(t, "%s\tnot held\n", printable(row.Key))
 	}
 	t.Flush()
 	if len(k.Queue) > 0 {
 		fmt.Fprintln(t, "\nWAITER\tCLIENT\tADDRESS\tWAITED\tTIMES OUT IN")
 		for _, w := range k.Queue {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", printable(w.ID), client(w.Client, w.Address), rounded(w.Waited), rounded(w.Left))
+			left := rounded(w.Left)
+			if w.Unlimited {
+				left = "no limit"
+			}
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", printable(w.ID), client(w.Client, w.Address), rounded(w.Waited), left)
 		}
 		t.Flush()
 		if more := k.Total - len(k.Queue); more > 0 {
@@ -60,7 +68,11 @@ func keyText(k *api.KeyDetails) string {
 	if len(k.Grants) > 0 {
 		fmt.Fprintln(t, "\nRECENT GRANTS\tCLIENT\tADDRESS\tHELD FOR\tENDED")
 		for _, g := range k.Grants {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s %s ago\n", g.Token, client(g.Client, g.Address), rounded(g.HeldFor), printable(g.End), rounded(g.Ago))
+			ended := printable(g.End) + " " + rounded(g.Ago) + " ago"
+			if g.Cooldown > 0 {
+				ended += ", cooldown " + roundedToMillis(g.Cooldown)
+			}
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", g.Token, client(g.Client, g.Address), rounded(g.HeldFor), ended)
 		}
 		t.Flush()
 	}

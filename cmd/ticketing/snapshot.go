@@ -54,7 +54,7 @@ standard output.`,
 		if err != nil {
 			return err
 		}
-		return c.show(result, fmt.Sprintf("saved %s: %d bytes, locks held: %d, next token: %s", printable(result.File), result.Bytes, result.Held, result.Next))
+		return c.show(result, fmt.Sprintf("saved %s: %d bytes, locks held: %d%s, next token: %s", printable(result.File), result.Bytes, result.Held, coolingText(result.Cooling), result.Next))
 	})
 }
 
@@ -76,6 +76,8 @@ type snapshotJSON struct {
 	Held  int    `json:"held"`
 	Next  string `json:"next_token"`
 	Level uint32 `json:"level"`
+
+	Cooling int `json:"cooling,omitempty"`
 }
 
 // describeSnapshot decodes a snapshot completely and returns its properties. It fails if the snapshot is
@@ -85,7 +87,7 @@ func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
 	if err != nil {
 		return snapshotJSON{}, err
 	}
-	return snapshotJSON{file, len(data), m.Len(), strconv.FormatUint(m.NextToken(), 10), m.Level()}, nil
+	return snapshotJSON{file, len(data), m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Level(), m.Summary().Cooling}, nil
 }
 
 // snapshot requests a snapshot and passes it to read, which is called again for a second attempt.
@@ -265,7 +267,7 @@ feature level if necessary, which ends the rollback of an upgrade.`,
 		if result.RollbackEnded {
 			fmt.Fprintln(p.stderr, "ticketing: the restore raised the feature level. "+rollbackEnded)
 		}
-		return c.show(restoredJSON{file, waive}, fmt.Sprintf("restored %s: locks held: %d\n%s", printable(file.File), file.Held, gracePeriodText(waive)))
+		return c.show(restoredJSON{file, waive}, fmt.Sprintf("restored %s: locks held: %d%s\n%s", printable(file.File), file.Held, coolingText(file.Cooling), gracePeriodText(waive)))
 	})
 }
 

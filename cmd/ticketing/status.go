@@ -176,8 +176,8 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 		name = fmt.Sprintf("node %s (%s), term %d", n.ID, n.Role, n.Term)
 	}
 	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", printable(name), rounded(n.Uptime), printable(n.Version))
-	fmt.Fprintf(t, "locks\t%d held, %d waiters, longest queue %d, oldest wait %s\n",
-		o.Locks.Held, o.Locks.Waiters, o.Locks.LongestQueue, rounded(o.Locks.OldestWait))
+	fmt.Fprintf(t, "locks\t%d held%s, %d waiters, longest queue %d, oldest wait %s\n",
+		o.Locks.Held, coolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, rounded(o.Locks.OldestWait))
 	for _, l := range o.Limits {
 		state := "accepting"
 		if l.Rejecting {

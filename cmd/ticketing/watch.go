@@ -185,6 +185,9 @@ func (e *eventJSON) line(now time.Time) string {
 	if e.Renewed > 0 {
 		part("  renewals %s", strconv.FormatUint(e.Renewed, 10))
 	}
+	if e.Cooldown > 0 {
+		part("  cooling down for %s", millis(e.Cooldown).String())
+	}
 	part("  %s", e.Text)
 	return strings.ReplaceAll(printable(b.String()), "\n", `\n`)
 }

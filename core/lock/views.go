@@ -24,6 +24,9 @@ func (m *Machine) Current(key string) (Grant, bool) {
 // has removed yet.
 func (m *Machine) Len() int { return len(m.grants) }
 
+// Held is Len without the cooldowns.
+func (m *Machine) Held() int { return len(m.grants) - m.cooldowns.ends.Len() }
+
 // Grants returns a copy of the grants in the table, in no particular order. It includes
 // expired grants that no entry has removed yet.
 func (m *Machine) Grants() []Grant {

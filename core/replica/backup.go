@@ -102,7 +102,7 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 	case out.Results[0].Status != lock.Done:
 		return cmp.Or(g.r.checkFresh(), errRestoreInterrupted)
 	}
-	g.r.log.Warn("snapshot restored", "locks", file.Len(), "grace_period", g.r.opts.Timers.gracePeriod(waive))
+	g.r.log.Warn("snapshot restored", "locks", file.Held(), "grace_period", g.r.opts.Timers.gracePeriod(waive))
 	return nil
 }
 

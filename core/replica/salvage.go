@@ -63,7 +63,7 @@ func Salvage(o Options, waive bool) (s Salvaged, err error) {
 	if s.Aside, err = r.makeAside(); err != nil {
 		return s, fmt.Errorf("keep the damaged files: %w", err)
 	}
-	s.Locks = m.Len()
+	s.Locks = m.Held()
 	return s, r.rebuild(m, remains, s.Aside, waive)
 }
 

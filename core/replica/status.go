@@ -77,7 +77,7 @@ func (r *Replica) Status() Status {
 		*st.State = f.checkpoint()
 	}
 	r.view(func(m *lock.Machine) {
-		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Len(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
+		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Held(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
 		if until, ok := m.GraceUntil(); ok {
 			st.GracePeriod = until - m.Now()
 		}

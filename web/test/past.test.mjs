@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { entries, gaps, lanes, nearest, rangeOf, ticks } from '../static/js/past.js';
+import { cooldowns, entries, gaps, lanes, nearest, rangeOf, ticks } from '../static/js/past.js';
 
 const event = (id, kind, ago_ms, more = {}) => ({
   id, kind, ago_ms, key: 'k', client: 'web', address: 'h:1', token: '', waited_ms: 0, held_for_ms: 0, renewals: 0, holder: null, text: '', ...more,
@@ -49,4 +49,12 @@ test('missing data is shown as a gap', () => {
 test('the ticks of an axis are round times', () => {
   const from = new Date(2031, 4, 20, 12, 3, 20).getTime();
   assert.deepEqual(ticks(from, from + 3600e3, 6).map((t) => new Date(t).toTimeString().slice(0, 8)), ['12:10:00', '12:20:00', '12:30:00', '12:40:00', '12:50:00', '13:00:00']);
+});
+
+test('an operator or the next grant ends a cooldown early', () => {
+  const released = { kind: 'released', token: '1', at: 10, until: 20, cooldown: 100 };
+  const ends = (...later) => cooldowns([...later, released]).map((c) => c.to);
+  assert.deepEqual(ends({ kind: 'timeout', at: 30 }), [120]);
+  assert.deepEqual(ends({ kind: 'cooldown_ended', token: '1', at: 40 }), [40]);
+  assert.deepEqual(ends({ kind: 'held', token: '2', at: 50 }), [50]);
 });

@@ -64,7 +64,7 @@ export function clock(at) {
 }
 
 /**
- * Formats a time in the past, with the date if it is not today.
+ * Formats a time, with the date if it is not today.
  * @param {Date} at @param {Date} now
  */
 export function moment(at, now) {

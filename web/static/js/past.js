@@ -3,11 +3,12 @@
 /**
  * An event from the API.
  * @typedef {{id: string, ago_ms: number, kind: string, key: string, client: string, address: string, token: string, waited_ms: number,
- *   held_for_ms: number, renewals: number, holder: {client: string, address: string, token: string} | null, text: string}} PastEvent
+ *   held_for_ms: number, renewals: number, holder: {client: string, address: string, token: string, cooling?: boolean} | null, text: string, cooldown_ms?: number,
+ *   cooldown_after?: {client: string, address: string, token: string}}} PastEvent
  *
  * The result of one acquire, or an event that affects all keys, such as a new leader. Times are those of Date.now().
  * @typedef {{id: string, kind: string, key: string, client: string, address: string, token: string, waited: number, at: number, until: number | null,
- *   renewals: number, holder: PastEvent['holder'], text: string}} Entry at: when it was granted or failed; until: when the lock was free again
+ *   renewals: number, holder: PastEvent['holder'], text: string, cooldown?: number}} Entry at: when it was granted or failed; until: when the grant ended
  */
 
 /** The time ranges of a timeline, in ms. @type {Record<string, number>} */
@@ -36,6 +37,7 @@ export function entries(events, now, held = []) {
     const entry = {
       id: e.id, kind: e.kind, key: e.key, client: e.client, address: e.address, token: e.token, waited: e.waited_ms,
       at: ended ? at - e.held_for_ms : at, until: ended ? at : null, renewals: e.renewals, holder: e.holder, text: e.text,
+      ...(e.cooldown_ms && { cooldown: e.cooldown_ms }), ...(e.cooldown_after && { holder: { ...e.cooldown_after, cooling: true } }),
     };
     if (!ended && e.kind !== 'granted') {
       others.push(entry);
@@ -47,6 +49,18 @@ export function entries(events, now, held = []) {
     else Object.assign(known, { waited: entry.waited || known.waited, holder: entry.holder ?? known.holder });
   }
   return [...grants.values(), ...others].sort((a, b) => b.at - a.at);
+}
+
+/**
+ * Returns the times in which a key cooled down. An operator or the next grant can end one early.
+ * @param {Entry[]} list of one key
+ */
+export function cooldowns(list) {
+  return list.flatMap((entry) => {
+    if (!entry.until || !entry.cooldown) return [];
+    const early = list.filter((e) => (e.kind === 'cooldown_ended' ? e.token === entry.token : (e.until || e.kind === 'held') && e.at > entry.at));
+    return [{ entry, from: entry.until, to: Math.min(entry.until + entry.cooldown, ...early.map((e) => e.at)) }];
+  });
 }
 
 /** The wait from which a timeline shows the reason, in ms. */

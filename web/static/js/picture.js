@@ -1,7 +1,7 @@
 // The chart of a key's timeline: holders, waits and number of grants.
 import { html } from './ui.js';
 import { clock, count, duration, keyText, whoText } from './format.js';
-import { gaps, lanes, longWait, ticks } from './past.js';
+import { cooldowns, gaps, lanes, longWait, ticks } from './past.js';
 
 /** @typedef {import('./past.js').Entry} Entry */
 
@@ -24,10 +24,11 @@ export function Picture({ list, of, now, chosen, onChoose }) {
   const counted = of.minutes.filter((m) => m.granted > grants.filter((e) => e.at >= now - m.ago_ms && e.at < now - m.ago_ms + 60000).length);
   const waits = lanes(list.filter((e) => e.waited >= longWait), waitLanes);
   return html`<div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} waits of a second or more since ${clock(new Date(from))}`}>
-    <span>Held</span><div class="lane holds"><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${grants.map((e) => html`<i key=${e.id} class=${`${e.kind} ${e === chosen ? 'chosen' : ''}`} style=${across(e.at, e.until ?? now)} onClick=${() => onChoose(e)}
+    <span>Held</span><div class="lane holds"><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooldowns(list).map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
+      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${grants.map((e) => html`<i key=${e.id} class=${`${e.kind} ${e === chosen ? 'chosen' : ''}`} style=${across(e.at, e.until ?? now)} onClick=${() => onChoose(e)}
       title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${e.kind}`}>${(e.until ?? now) - e.at > range / 12 && keyText(e.client || e.address)}</i>`)}</div>
     <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} class=${`${e.until || e.kind === 'held' ? '' : e.kind} ${e === chosen ? 'chosen' : ''}`}
-      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${whoText(e.holder)}` : ''}`}></i>`)}</div>
+      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`)}</div>
     <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms} text=${duration}/>
     <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted} text=${(/** @type {number} */ n) => `${count(n)} a minute`}/>
     <div class="over">${gaps(of).map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}

@@ -4,12 +4,12 @@
  * A row from the server.
  * @typedef {{key: string, held: boolean, token: string, owner: string, client: string, address: string,
  *   held_for_ms: number, lease_ms: number, expires_in_ms: number, renewals: number, waiters: number, oldest_wait_ms: number,
- *   in_progress: boolean}} Row
+ *   in_progress: boolean, cooldown_ms?: number, cooldown_token?: string}} Row
  *
- * A row with absolute times on the server's clock.
+ * A row with absolute times on the server's clock. The deadline is the end of its lease or cooldown.
  * @typedef {Row & {granted: number, deadline: number, waiting: number}} Timed
  *
- * @typedef {{q: string, match: string, held: boolean, contended: boolean, expiring_ms: number, sort: string, order: string}} Query
+ * @typedef {{q: string, match: string, held: boolean, cooling?: boolean, contended: boolean, expiring_ms: number, sort: string, order: string}} Query
  */
 
 /**
@@ -18,7 +18,7 @@
  * @returns {Timed}
  */
 export function timed(row, now) {
-  return { ...row, granted: now - row.held_for_ms, deadline: now + row.expires_in_ms, waiting: now - row.oldest_wait_ms };
+  return { ...row, granted: now - row.held_for_ms, deadline: now + (row.cooldown_ms ?? row.expires_in_ms), waiting: now - row.oldest_wait_ms };
 }
 
 /**

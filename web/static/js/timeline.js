@@ -77,21 +77,24 @@ const endings = {
 /** @type {Record<string, string>} */
 const failures = {
   timeout: 'gave up after', cancelled: 'stopped waiting after', disconnected: 'disconnected after', busy: 'was rejected as busy after', unknown: 'got no clear result after',
+  interrupted: 'had to send its acquire again after',
 };
 
 /** Explains why an acquire waited, and its result. @param {{of: Entry, children?: any}} props */
 export function Why({ of: e, children }) {
-  const by = e.holder ? html`<b><${Who} of=${e.holder} brief/></b> held the lock` : 'another client held the lock';
+  const holder = e.holder ? html`<b><${Who} of=${e.holder} brief/></b>` : 'another client';
+  const by = e.holder?.cooling ? html`the key was cooling down after ${holder}` : html`${holder} held the lock`;
   const from = moment(new Date(e.at - e.waited), new Date()), to = moment(new Date(e.at), new Date());
-  const granted = e.kind === 'granted' || endings[e.kind];
+  const granted = e.kind === 'granted' || e.kind === 'reclaimed' || endings[e.kind];
   const who = html`<b><${Who} of=${e} brief/></b>`;
   const waited = html`<b>${duration(e.waited)}</b>`;
   return html`<div class="why" role="status"><p>
       ${granted ? (e.waited >= longWait ? html`${who} waited ${waited} because ${by}.` : html`${who} got the lock without a long wait.`)
       : failures[e.kind] && e.waited > 0 ? html`${who} ${failures[e.kind]} ${waited}${e.text && ` (${keyText(e.text)})`}, while ${by}.`
+      : e.kind === 'cooldown_ended' ? 'An operator ended the cooldown.'
       : html`${who}: ${e.kind.replace('_', ' ')}${e.text && `, ${keyText(e.text)}`}.`}</p>
     <p class="muted">${e.waited >= longWait ? `It waited from ${from} to ${to}. ` : `At ${to}. `}
-      ${granted && (e.until || endings[e.kind]) && `Then it held the lock${e.until ? ` for ${duration(e.until - e.at)}` : ''}${endings[e.kind] ? ` and ${endings[e.kind]}` : ''}. `}${e.token && html`Fencing token <span class="mono">${e.token}</span>.`} ${children}</p></div>`;
+      ${granted && (e.until || endings[e.kind]) && `Then it held the lock${e.until ? ` for ${duration(e.until - e.at)}` : ''}${endings[e.kind] ? ` and ${endings[e.kind]}` : ''}. `}${e.cooldown && `A cooldown of ${duration(e.cooldown)} followed. `}${e.token && html`Fencing token <span class="mono">${e.token}</span>.`} ${children}</p></div>`;
 }
 
 /** @param {{list: Entry[], chosen: Entry | null, keys: boolean}} props keys: whether to show the key instead of the client */
@@ -106,13 +109,13 @@ function Table({ list, chosen, keys }) {
       <td class="mono">${e.key ? html`<a href=${whyLink(e.key, e.at)} title="Why did it wait?">${moment(new Date(e.at), new Date())}</a>` : moment(new Date(e.at), new Date())}</td>
       ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : html`<${Who} of=${e} brief/>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
         <td class="num wide">${e.kind === 'held' ? html`<span class="muted">until now</span>` : e.until ? duration(e.until - e.at) : '–'}</td>` : html`<td class="prose">${e.kind === 'leader' && 'New leader: '}${keyText(e.text)}</td><td class="wider"></td><td class="wide"></td>`}
-      <td>${result(e)}</td></tr>`)}</tbody></table></div>`;
+      <td>${result(e)}${e.cooldown && html`<div class="muted cooled">cooldown <span>${duration(e.cooldown)}</span></div>`}</td></tr>`)}</tbody></table></div>`;
 }
 
 /** @param {Entry} e */
 function waited(e) {
   if (e.waited < longWait) return html`<span class="muted">${e.waited ? duration(e.waited) : '–'}</span>`;
-  return html`<b>${duration(e.waited)}</b>${e.holder && html` <span class="muted">for</span> <${Who} of=${e.holder} brief/>`}`;
+  return html`<b>${duration(e.waited)}</b>${e.holder && html` <span class="muted">for</span> ${e.holder.cooling ? 'the cooldown' : html`<${Who} of=${e.holder} brief/>`}`}`;
 }
 
 /** @param {Entry} e */

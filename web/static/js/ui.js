@@ -66,6 +66,14 @@ export function Lease({ of }) {
   return html`<span class=${of.renewals ? 'late' : ''} title=${of.renewals ? 'Renewal is overdue' : undefined} role="timer" aria-live="off">${running(left)}</span>`;
 }
 
+/** The holder of a key in a list, or why it has none. @param {{of: import('./table.js').Timed}} props */
+export function KeyState({ of }) {
+  if (of.held) return html`<${Who} of=${of} brief/>`;
+  if (!of.cooldown_ms) return html`<${Badge}>${of.in_progress ? 'granting' : 'free'}</${Badge}>`;
+  tick.value;
+  return html`<span class="cooling"><${Badge}>cooling down</${Badge}> <span class="muted" role="timer" aria-live="off">${running(of.deadline - serverNow())}</span></span>`;
+}
+
 /** Time since a moment of the server's clock. @param {{from: number}} props */
 export function Elapsed({ from }) {
   tick.value;

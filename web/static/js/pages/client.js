@@ -39,5 +39,5 @@ function Held({ list, at }) {
 function Waiting({ list }) {
   if (list.length === 0) return html`<p class="muted none">No waits.</p>`;
   return html`<div class="scroll some" tabindex="0"><table><thead><tr><th scope="col">Key</th><th scope="col" class="num">Waiting for</th><th scope="col" class="num">Position</th><th scope="col" class="num wider">Gives up in</th></tr></thead>
-    <tbody>${list.map((w) => html`<tr class="row" key=${w.id}><td class="of-key"><${Key} of=${w.key}/></td><td class="num">${duration(w.waited_ms)}</td><td class="num">${w.position || '–'}</td><td class="num wider">${duration(w.remaining_ms)}</td></tr>`)}</tbody></table></div>`;
+    <tbody>${list.map((w) => html`<tr class="row" key=${w.id}><td class="of-key"><${Key} of=${w.key}/></td><td class="num">${duration(w.waited_ms)}</td><td class="num">${w.position || '–'}</td><td class="num wider">${w.unlimited ? 'no limit' : duration(w.remaining_ms)}</td></tr>`)}</tbody></table></div>`;
 }

@@ -30,8 +30,8 @@ export function Upgrade({ onAct }) {
   if (!u) return null;
   const due = u.waiting_for.length === 0;
   return html`<section class="banner upgrade" aria-label="Upgrade"><div>
-      <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>${' '}
-      <small>${due ? `That enables ${u.enables.join('; ')}. Until then, you can roll back.` : u.hint}</small></div>
+      <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>
+      <small>${due ? 'Until then, new features are off, and you can roll back.' : u.hint}</small></div>
     ${due && hasRole('admin') && (onAct ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>` : html`<a href="#/cluster">Finalize on the Cluster page</a>`)}</section>`;
 }
 
@@ -77,7 +77,7 @@ const health = {
 
 /** @param {any} m */
 function state(m) {
-  if (m.role === 'leader') return html`<${Badge} kind="accent">leader</${Badge}>`;
+  if (m.role === 'leader' && !down(m)) return html`<${Badge} kind="accent">leader</${Badge}>`;
   const { kind, text } = health[m.health];
   const since = m.health !== 'healthy' && m.health_for_ms > 0 && `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
   return html`<${Badge} kind=${kind}>${text}</${Badge}> ${since && html`<span class="muted" title=${`for ${duration(m.health_for_ms)}`}>${since}</span>`}`;
@@ -100,7 +100,7 @@ function Picture({ of: d }) {
     ${leader >= 0 && d.members.map((/** @type {any} */ m, /** @type {number} */ i) => i !== leader && html`<line class="edge ${down(m) ? 'down' : ''}" x1=${at[leader].x} y1=${at[leader].y} x2=${at[i].x} y2=${at[i].y}/>`)}
     ${d.members.map((/** @type {any} */ m, /** @type {number} */ i) => html`<g class=${`${m.role === 'leader' ? 'leads' : ''} ${down(m) ? 'down' : ''}`}>
       <circle cx=${at[i].x} cy=${at[i].y} r="34"/><text x=${at[i].x} y=${at[i].y + 5}>${m.id}</text>
-      <text class="sub" x=${at[i].x} y=${at[i].y + 52}>${m.role === 'leader' ? 'leader' : m.health === 'behind' ? `${count(m.lag)} entries behind` : m.health === 'healthy' && d.leader ? 'in sync' : health[m.health].text}</text></g>`)}
+      <text class="sub" x=${at[i].x} y=${at[i].y + 52}>${m.role === 'leader' && !down(m) ? 'leader' : m.health === 'behind' ? `${count(m.lag)} entries behind` : m.health === 'healthy' && d.leader ? 'in sync' : health[m.health].text}</text></g>`)}
   </svg>`;
 }
 
@@ -122,7 +122,8 @@ const remove = (m) => ({
 /** @param {{target: number, enables: string[]}} u */
 const finalize = (u) => ({
   title: 'Finalize the upgrade', path: '/actions/finalize-upgrade', body: {}, typed: 'finalize', typedName: 'word finalize', button: 'Finalize', done: 'Upgrade finalized.',
-  says: html`<p>Feature level ${u.target} enables ${u.enables.join('; ')}. Locks stay held. <b>You cannot roll back to an older version afterwards.</b></p>`,
+  says: html`<p>Feature level ${u.target} enables:</p><ul>${u.enables.map((feature) => html`<li>${feature}</li>`)}</ul>
+    <p>Locks stay held. <b>You cannot roll back to an older version afterwards.</b></p>`,
 });
 const add = {
   title: 'Add member', path: '/actions/add-member', body: {}, button: 'Add member', done: 'Node added as a non-voter. Start it, then promote it when it is healthy.',

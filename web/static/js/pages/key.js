@@ -33,10 +33,11 @@ export function KeyPage() {
   useKeys({ Escape: () => { if (!dialog) back('/keys'); } });
   return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
       ${hasRole('admin') && answer.data?.row.held && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
+      ${hasRole('admin') && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
     </${Title}>
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
-        <section class="card"><header><h2>Holder</h2></header><${Holder} of=${d} at=${answer.at}/></section>
+        <section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>
         <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
           <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>`}</${Answer}></div>
       <div class="stack span-8"><${Timeline} of=${{ key }} held=${answer.data ? holding(answer.data, answer.at) : []}/></div>
@@ -76,6 +77,15 @@ function release(key, d) {
   };
 }
 
+/** @param {string} key @param {any} d */
+function endCooldown(key, d) {
+  return {
+    title: 'End cooldown', path: '/actions/end-cooldown', body: { key, token: d.row.cooldown_token }, button: 'End cooldown', done: 'Cooldown ended.',
+    says: html`<p><${Key} of=${key} whole link=${false}/></p>
+      <p>The key becomes available ${duration(d.row.cooldown_ms)} early, so <b>a job that has just run can run again</b>. ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>`,
+  };
+}
+
 /** @param {string} key @param {any} w */
 function drop(key, w) {
   return {
@@ -111,6 +121,17 @@ function Holder({ of: d, at }) {
       <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd><dt>Owner</dt><dd class="mono">${d.row.owner}</dd></dl></div>`;
 }
 
+/** @param {{of: any, at: number}} props */
+function Cooldown({ of: d, at }) {
+  tick.value;
+  const left = timed(d.row, at - feed.offset).deadline - serverNow();
+  const last = d.grants.find((/** @type {any} */ g) => g.token === d.row.cooldown_token);
+  return html`<div class="lease" data-cooldown>
+    <div><div class="held" role="timer" aria-live="off">${running(left)}</div><span class="muted">left, until ${moment(new Date(Date.now() + left), new Date())}</span></div>
+    <p>Nobody holds this key, and nobody can acquire it until then. ${last && (last.end === 'expired' ? 'The last lease ended before the minimum time that its holder asked for.' : 'Its last holder asked for that.')}</p>
+    <dl class="facts">${last && html`<dt>Last holder</dt><dd><${Who} of=${last} brief/></dd>`}<dt>Last token</dt><dd class="mono">${d.row.cooldown_token}</dd></dl></div>`;
+}
+
 /** The remaining time of the lease as a bar. @param {{of: import('../table.js').Timed, left: number}} props */
 function LeaseBar({ of: row, left }) {
   const part = Math.min(1, left / row.lease_ms);
@@ -126,7 +147,7 @@ function Queue({ of: d, onDrop }) {
   if (d.queue.length === 0) return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
   return html`<ol class="queue">${d.queue.map((/** @type {any} */ w) => html`<li key=${w.id} data-waiter=${w.id}>
       <span class="place" aria-label=${`Position ${w.position}`}>${w.position}</span><${Who} of=${w} brief/>
-      <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${duration(w.remaining_ms)} left</span>`}</span>
+      <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`}</span>`}</span>
       ${hasRole('admin') && !w.in_progress && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}</li>`)}
     ${d.queue_total > d.queue.length && html`<li class="muted">and ${count(d.queue_total - d.queue.length)} more</li>`}</ol>`;
 }

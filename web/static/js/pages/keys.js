@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Key, Name, Who, Empty, Loading, Sortable, Lease, Elapsed, Badge, usePoll } from '../ui.js';
+import { html, Title, Key, Name, KeyState, Empty, Loading, Sortable, Lease, Elapsed, usePoll } from '../ui.js';
 import { count } from '../format.js';
 import { feed, rows, currentPage, replaceParams, href, feedState } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
@@ -11,7 +11,7 @@ const windowRows = 200;
 const rowsBefore = 70;
 const renderedRows = 90;
 
-const defaults = { q: '', match: 'substring', held: '', contended: '', expiring: '', sort: 'key', order: 'asc' };
+const defaults = { q: '', match: 'substring', held: '', cooling: '', contended: '', expiring: '', sort: 'key', order: 'asc' };
 
 /** @returns {Record<string, string>} */
 function view() {
@@ -23,7 +23,7 @@ function view() {
 function queryOf(v) {
   return {
     q: v.q, match: v.match, held: v.held === '1', contended: v.contended === '1', expiring_ms: Number(v.expiring || 0) * 1000,
-    sort: v.sort, order: v.order,
+    sort: v.sort, order: v.order, ...(v.cooling === '1' && { cooling: true }),
   };
 }
 
@@ -68,18 +68,18 @@ export function Keys() {
   const shown = list.slice(from, from + renderedRows);
   const above = (first + from) * rowHeight;
   const below = Math.max(0, (matched - first - from - shown.length) * rowHeight);
-  const filtered = v.q || v.held || v.contended || v.expiring;
+  const filtered = v.q || v.held || v.cooling || v.contended || v.expiring;
   /** @param {string} name @param {string} text @param {string} [value] */
   const toggle = (name, text, value = '1') => html`<button type="button" aria-pressed=${v[name] === value ? 'true' : 'false'}
     onClick=${() => change({ [name]: v[name] === value ? '' : value })}>${text}</button>`;
 
-  return html`<${Title} title="Keys" question="Held keys and keys with waiters"/>
+  return html`<${Title} title="Keys" question="Keys that are held, cooling down or waited for"/>
     <div class="toolbar" role="search">
       <input type="search" aria-label="Search keys and clients" placeholder="Search keys and clients   /" value=${v.q} maxlength="128" spellcheck=${false}
         onInput=${(/** @type {InputEvent} */ e) => change({ q: /** @type {HTMLInputElement} */ (e.target).value })}/>
       <select class="wide" aria-label="Match" value=${v.match} onChange=${(/** @type {Event} */ e) => change({ match: /** @type {HTMLSelectElement} */ (e.target).value })}>
         <option value="substring">contains</option><option value="prefix">starts with</option><option value="glob">pattern (* and ?)</option></select>
-      ${toggle('held', 'Held')}${toggle('contended', 'Contended')}${toggle('expiring', 'Expiring within 10 s', '10')}
+      ${toggle('held', 'Held')}${toggle('contended', 'Contended')}${toggle('cooling', 'Cooling down')}${toggle('expiring', 'Expiring within 10 s', '10')}
       <span class="count" role="status" aria-live="off">${table.seq === 0 ? '' : filtered ? `${count(matched)} of ${count(table.total)} keys` : `${count(table.total)} active keys`}</span>
     </div>
     ${v.q && html`<${Clients} q=${v.q}/>`}
@@ -97,8 +97,8 @@ export function Keys() {
           <tbody>
             <tr class="spacer" aria-hidden="true"><td colspan="6" style=${{ height: `${above}px` }}></td></tr>
             ${shown.map((r, i) => html`<tr class="row" key=${r.key} data-key=${r.key} aria-rowindex=${first + from + i + 2}>
-              <td class="of-key"><${Key} of=${r.key}/><div class="narrow"><${Holder} of=${r}/></div></td>
-              <td class="wide of-name"><${Holder} of=${r}/></td><td class="mono wider">${r.address || '–'}</td>
+              <td class="of-key"><${Key} of=${r.key}/><div class="narrow"><${KeyState} of=${r}/></div></td>
+              <td class="wide of-name"><${KeyState} of=${r}/></td><td class="mono wider">${r.address || '–'}</td>
               <td class="num">${r.waiters ? html`<b>${count(r.waiters)}</b>` : html`<span class="muted">0</span>`}</td>
               <td class="num wide">${r.held ? html`<${Elapsed} from=${r.granted}/>` : '–'}</td>
               <td class="num">${r.held ? html`<${Lease} of=${r}/>` : '–'}</td></tr>`)}
@@ -107,12 +107,6 @@ export function Keys() {
       </div>
     </div>
     <p class="muted wide" style=${{ marginTop: '8px' }}><kbd>/</kbd> search <kbd>j</kbd> <kbd>k</kbd> move <kbd>Enter</kbd> open <kbd>?</kbd> help</p>`;
-}
-
-/** @param {{of: import('../table.js').Timed}} props */
-function Holder({ of }) {
-  if (of.held) return html`<${Who} of=${of} brief/>`;
-  return html`<${Badge}>${of.in_progress ? 'granting' : 'free'}</${Badge}>`;
 }
 
 /** Clients whose names match the search, because many users look for a job instead of a key. @param {{q: string}} props */
@@ -127,6 +121,6 @@ function Clients({ q }) {
 
 /** @param {{filtered: any}} props */
 function NoKeys({ filtered }) {
-  return filtered ? html`<${Empty} title="No matching keys"><p>Only keys that are held or have waiters are listed.</p></${Empty}>`
+  return filtered ? html`<${Empty} title="No matching keys"><p>Only keys that are held, cooling down or waited for are listed.</p></${Empty}>`
     : html`<${Empty} title="No active keys"><p>To acquire a lock, run this in the directory of the program:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`;
 }

@@ -59,6 +59,7 @@ function said(e) {
   if (e.waited_ms) parts.push(`waited ${duration(e.waited_ms)}`);
   if (e.held_for_ms) parts.push(`held ${duration(e.held_for_ms)}`);
   if (e.renewals) parts.push(`renewed ${times(e.renewals)}`);
+  if (e.cooldown_ms) parts.push(`cooling down for ${duration(e.cooldown_ms)}`);
   if (e.text) parts.push(keyText(e.text));
   return html`${(e.client || e.address) && html`<${Who} of=${e}/>`}<span class="rest">${parts.join(' · ')}</span>${e.token && html`<span class="token wider muted">token ${e.token}</span>`}`;
 }

@@ -1,5 +1,5 @@
 import { useState, useEffect, useMemo } from '../../vendor/hooks.mjs';
-import { html, Title, Badge, Key, Who, Answer, Empty, Loading, usePoll, Lease } from '../ui.js';
+import { html, Title, Badge, Key, KeyState, Who, Answer, Empty, Loading, usePoll, Lease } from '../ui.js';
 import { Chart } from '../chart.js';
 import { count, rate, duration } from '../format.js';
 import { timed } from '../table.js';
@@ -30,8 +30,10 @@ export function Overview() {
 /** @param {{of: any}} props */
 function Figures({ of: s }) {
   const longest = s.longest_held[0], { p50, p99 } = s.wait_ms;
+  const held = longest && html`<a href="#/keys?held=1&sort=held_for&order=desc">longest held for ${duration(longest.held_for_ms)}</a>`;
+  const cooling = s.locks.cooling > 0 && html`<a href="#/keys?cooling=1">${count(s.locks.cooling)} cooling down</a>`;
   const figures = [
-    { name: 'Locks held', value: count(s.locks.held), says: longest ? html`<a href="#/keys?held=1&sort=held_for&order=desc">longest held for ${duration(longest.held_for_ms)}</a>` : 'no locks held', metric: 'ticketing_keys_held' },
+    { name: 'Locks held', value: count(s.locks.held), says: held && cooling ? html`${held}, ${cooling}` : held || cooling || 'no locks held', metric: 'ticketing_keys_held' },
     { name: 'Waiters', value: count(s.locks.waiters), says: s.locks.waiters ? `longest queue ${count(s.locks.longest_queue)}` : 'no waiters', metric: 'ticketing_waiters' },
     // The percentiles cover only granted acquires, not those that still wait.
     { name: 'Longest current wait', value: s.locks.waiters ? duration(s.locks.oldest_wait_ms) : '–', says: p99 === null ? 'no grants in the last minute' : `last grants: p50 ${duration(p50)}, p99 ${duration(p99)}`, metric: 'ticketing_acquire_wait_seconds' },
@@ -71,8 +73,8 @@ function Contended({ of, at }) {
   return html`<section class="card flush span-6"><header><h2>Most contended keys</h2><a class="more" href="#/keys?contended=1&sort=waiters&order=desc">Show all</a></header>
     ${list.length === 0 ? html`<${NoWaiters} waiters=${of.locks.waiters}><p>No client is waiting for a lock.</p></${NoWaiters}>` : html`<div class="scroll" tabindex="0"><table>
       <thead><tr><th scope="col">Key</th><th scope="col" class="wider">Holder</th><th scope="col" class="num">Waiters</th><th scope="col" class="num">Expires in</th></tr></thead>
-      <tbody>${list.map((/** @type {any} */ r) => html`<tr class="row" key=${r.key} data-key=${r.key}><td class="of-key"><${Key} of=${r.key}/><div class="narrow early"><${Who} of=${r} brief/></div></td><td class="wider of-name"><${Who} of=${r} brief/></td>
-        <td class="num"><b>${count(r.waiters)}</b></td><td class="num">${r.held ? html`<${Lease} of=${r}/>` : html`<span class="muted">granting</span>`}</td></tr>`)}</tbody></table></div>`}</section>`;
+      <tbody>${list.map((/** @type {any} */ r) => html`<tr class="row" key=${r.key} data-key=${r.key}><td class="of-key"><${Key} of=${r.key}/><div class="narrow early"><${KeyState} of=${r}/></div></td><td class="wider of-name"><${KeyState} of=${r}/></td>
+        <td class="num"><b>${count(r.waiters)}</b></td><td class="num">${r.held ? html`<${Lease} of=${r}/>` : '–'}</td></tr>`)}</tbody></table></div>`}</section>`;
 }
 
 /** @param {{waits: any[]}} props */

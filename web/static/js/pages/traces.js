@@ -5,11 +5,11 @@ import { back, feed, currentPage, replaceParams, href } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Why, whyLink } from '../timeline.js';
 
-const outcomes = ['granted', 'timeout', 'cancelled', 'busy', 'unknown', 'disconnected', 'redirected', 'exhausted'];
+const outcomes = ['granted', 'timeout', 'cancelled', 'busy', 'unknown', 'disconnected', 'redirected', 'exhausted', 'interrupted', 'reclaimed'];
 /** @type {Record<string, 'ok' | 'warn' | 'bad' | ''>} */
 const kinds = { granted: 'ok', timeout: 'warn', busy: 'bad', unknown: 'bad', exhausted: 'bad', redirected: 'warn', disconnected: '' };
 /** @type {Record<string, string>} */
-const reasons = { ratio: 'sampled', slow: 'slow', unknown: 'unknown outcome', link: 'linked from another trace' };
+const reasons = { ratio: 'sampled', caller: 'sampled by the caller', slow: 'slow', unknown: 'unknown outcome', link: 'linked from another trace' };
 
 /**
  * Returns the traces without releases and expiries that were recorded only because another trace links to them.
@@ -41,13 +41,13 @@ function List() {
     <${Answer} of=${answer}>${(/** @type {any} */ d) => (!d.tracing ? html`<div class="card"><${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p></${Empty}></div>`
       : d.traces.length === 0 ? html`<div class="card"><${Empty} title="No traces yet"><p>Acquires slower than trace.slow_threshold are traced, and a sample of the others. To record a slow one, run this command in two terminals:</p><code class="command">./ticketing run nightly-report -- sleep 3</code></${Empty}></div>`
       : html`<div class="card flush"><div class="scroll" tabindex="0"><table><thead><tr><th scope="col">Trace</th><th scope="col">Key</th><th scope="col">Outcome</th><th scope="col" class="num">Duration</th><th scope="col" class="num wide">Age</th><th scope="col" class="wider" title="Why the trace was recorded">Reason</th></tr></thead>
-        <tbody>${acquires(d.traces).map((/** @type {any} */ t) => html`<tr class="row" key=${t.id + t.outcome}><td class="mono"><a href=${href('/traces', { id: t.id })}>${t.id.slice(0, 8)}</a></td><td class="of-key"><${Key} of=${t.key}/></td>
+        <tbody>${acquires(d.traces).map((/** @type {any} */ t) => html`<tr class="row" key=${t.id + t.span}><td class="mono"><a href=${href('/traces', { id: t.id, span: t.span ?? '' })}>${t.id.slice(0, 8)}</a></td><td class="of-key"><${Key} of=${t.key}/></td>
           <td>${t.outcome === 'granted' ? t.outcome : t.outcome ? html`<${Badge} kind=${kinds[t.outcome] ?? ''}>${t.outcome}</${Badge}>` : html`<span class="muted">grant ended</span>`}</td><td class="num">${duration(t.duration_ms)}</td><td class="num wide">${duration(t.ago_ms)}</td><td class="wider muted">${reasons[t.sampling_reason] ?? t.sampling_reason}</td></tr>`)}</tbody></table></div></div>`)}</${Answer}>`;
 }
 
 /** @param {{id: string}} props */
 function OneTrace({ id }) {
-  const answer = usePoll(`/traces/${encodeURIComponent(id)}`, 0);
+  const answer = usePoll(`/traces/${encodeURIComponent(id)}?${new URLSearchParams({ span: currentPage().query.get('span') ?? '' })}`, 0);
   useKeys({ Escape: () => back('/traces') });
   return html`<${Title} title="Trace" question="Where this acquire spent its time"><a class="button" href=${href('/traces')}>All traces</a></${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ t) => html`<div class="grid">
@@ -59,11 +59,11 @@ function OneTrace({ id }) {
 
 /** A trace as an entry of a timeline. @param {any} t @param {number} now @returns {import('../past.js').Entry} */
 function entryOf(t, now) {
-  const about = t.spans[0]?.attributes ?? {}, holder = about['ticketing.holder'];
+  const about = t.spans[0]?.attributes ?? {}, last = about['ticketing.last_holder'], holder = about['ticketing.holder'] ?? last;
   return {
     id: t.id, kind: t.outcome, key: t.key, client: about['ticketing.client'] ?? '', address: about['client.address'] ? `${about['client.address']}:${about['client.port']}` : '',
     token: about['ticketing.token'] ?? '', waited: t.spans.find((/** @type {any} */ s) => s.name === 'queue')?.duration_ms ?? 0, at: now - t.ago_ms, until: null, renewals: 0,
-    holder: holder ? { client: holder, address: '', token: '' } : null, text: '',
+    holder: holder ? { client: holder, address: '', token: '', cooling: !!last } : null, text: '',
   };
 }
 
@@ -76,8 +76,8 @@ const means = {
 function Waterfall({ of: t }) {
   const all = Math.max(t.duration_ms, 0.001);
   return html`<div class="waterfall">${t.spans.map((/** @type {any} */ s) => html`
-    <div class="span ${s.name} ${s.error ? 'failed' : ''}"><span title=${means[s.name]}>${s.parent ? html`<span aria-hidden="true">└ </span>` : ''}<b>${s.name}</b></span>
+    <div class="span ${s.name} ${s.error ? 'failed' : ''}"><span title=${means[s.name]}>${s !== t.spans[0] ? html`<span aria-hidden="true">└ </span>` : ''}<b>${s.name}</b></span>
       <div class="lane" role="img" aria-label=${`${s.name}: starts after ${fine(s.start_ms)}, takes ${fine(s.duration_ms)}`}><i style=${{ left: `${(100 * s.start_ms) / all}%`, width: `${Math.min(100, (100 * s.duration_ms) / all)}%` }}></i></div><span class="took">${fine(s.duration_ms)}</span></div>
     <div class="attributes"><span>${means[s.name]}</span>${Object.entries(s.attributes).map(([name, value]) => html`<span><span class="mono">${name}</span> ${value}</span>`)}
-      ${s.links.map((/** @type {any} */ l) => html`<a href=${href('/traces', { id: l.trace })}>${s.name === 'queue' ? 'unblocked by' : 'acquire'}: ${l.trace.slice(0, 8)}</a>`)}${s.error && html`<b>${s.error}</b>`}</div>`)}</div>`;
+      ${s.links.map((/** @type {any} */ l) => html`<a href=${href('/traces', { id: l.trace, span: l.span })}>${s.name === 'queue' ? 'unblocked by' : s.name === 'acquire' ? 'holder' : 'acquire'}: ${l.trace.slice(0, 8)}</a>`)}${s.error && html`<b>${s.error}</b>`}</div>`)}</div>`;
 }

@@ -1,0 +1,215 @@
+package main
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	otlp "go.opentelemetry.io/proto/otlp/collector/trace/v1"
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// openExtended opens a session with the extension.
+func openExtended(t *testing.T, addr, name string) *session {
+	t.Helper()
+	s := openSession(t, addr)
+	s.dec.Extend()
+	s.send(wire.Request{Op: wire.OpIdentify, Key: wire.Hello})
+	s.send(wire.Request{Op: wire.OpIdentify, Key: name})
+	s.expect(wire.OpState)
+	return s
+}
+
+// expect returns the token of the next reply, which must be of this kind.
+func (s *session) expect(op wire.Op) uint64 {
+	s.t.Helper()
+	r := s.reply()
+	for r.Op == wire.OpEmpty {
+		r = s.reply()
+	}
+	if r.Op != op {
+		s.t.Fatalf("got %c %+v, want %c", r.Op, r.Ext, op)
+	}
+	return r.Token
+}
+
+// receiveSpans starts an OTLP receiver for the servers of a test. The function returns the server spans so far.
+func receiveSpans(t *testing.T) func() []*tracepb.Span {
+	var mu sync.Mutex
+	var all []*tracepb.Span
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var request otlp.ExportTraceServiceRequest
+		if body, err := io.ReadAll(r.Body); err != nil || proto.Unmarshal(body, &request) != nil {
+			t.Errorf("invalid export: %v", err)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		for _, resource := range request.GetResourceSpans() {
+			for _, span := range resource.GetScopeSpans()[0].GetSpans() {
+				if span.GetKind() == tracepb.Span_SPAN_KIND_SERVER {
+					all = append(all, span)
+				}
+			}
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", receiver.URL)
+	return func() []*tracepb.Span {
+		mu.Lock()
+		defer mu.Unlock()
+		return all
+	}
+}
+
+func TestEverySampledWaitShowsItsHolder(t *testing.T) {
+	const waits = 50
+	received := receiveSpans(t)
+	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--trace-slow-threshold", "1m")
+	caller := func(job int) wire.Trace { return wire.Trace{0: byte(job), 1: 1, 16: byte(job), 17: 2, 24: 1} }
+	var jobs []*session
+	for i := range waits + 1 {
+		c := openExtended(t, s.addr, fmt.Sprint("job-", i))
+		c.send(wire.Request{Op: wire.OpAcquire, Key: "k", Ext: &wire.Fields{Lease: timeout, Wait: timeout, Claim: wire.Claim{1, byte(i)}, Attempt: 1, Trace: caller(i)}})
+		if jobs = append(jobs, c); i > 0 {
+			c.expect(wire.OpQueued)
+		} else if _, err := c.in.Peek(1); err != nil { // its grant has arrived
+			t.Fatal(err)
+		}
+	}
+	for i, c := range jobs {
+		c.send(wire.Request{Op: wire.OpRelease, Key: "k", Token: c.expect(wire.OpAcquire), Ext: &wire.Fields{Trace: caller(i)}})
+		c.expect(wire.OpRelease)
+		c.conn.Close()
+	}
+	s.signal(syscall.SIGTERM)
+	s.wait()
+	spans := map[string]*tracepb.Span{}
+	for _, span := range received() {
+		job := int(span.GetTraceId()[0])
+		if c := caller(job); bytes.Equal(span.GetTraceId(), c[:16]) && bytes.Equal(span.GetParentSpanId(), c[16:24]) {
+			spans[fmt.Sprint(span.GetName(), job)] = span
+		}
+	}
+	if len(spans) != 2*len(jobs) || len(received()) != len(spans) {
+		t.Fatalf("got %d spans, %d of them children of their callers; want an acquire and a release for each job", len(received()), len(spans))
+	}
+	for i := range waits {
+		holder, waiter, named := spans[fmt.Sprint("acquire", i)], spans[fmt.Sprint("acquire", i+1)], false
+		for _, a := range waiter.GetAttributes() {
+			named = named || a.GetKey() == "ticketing.holder" && a.GetValue().GetStringValue() == fmt.Sprint("job-", i)
+		}
+		if l := waiter.GetLinks(); !named || len(l) != 1 || !bytes.Equal(l[0].GetTraceId(), holder.GetTraceId()) || !bytes.Equal(l[0].GetSpanId(), holder.GetSpanId()) {
+			t.Errorf("job %d doesn't name its holder, or doesn't link to it: %v", i+1, waiter)
+		}
+	}
+}
+
+// encodings returns the ways in which a program might print a secret.
+func encodings(secret [16]byte) []string {
+	numbers := strings.Trim(fmt.Sprint(secret), "[]")
+	return []string{
+		string(secret[:]), hex.EncodeToString(secret[:]), fmt.Sprintf("%X", secret), numbers, strings.ReplaceAll(numbers, " ", ","),
+		base64.RawStdEncoding.EncodeToString(secret[:15]), base64.RawURLEncoding.EncodeToString(secret[:15]),
+	}
+}
+
+// Only the stored data has a claim's hash, and nothing has the claim.
+func TestClaimsStaySecret(t *testing.T) {
+	t.Setenv("OTEL_TRACES_EXPORTER", "console")
+	dir := t.TempDir()
+	s, env := consoleServer(t, "--data-dir", filepath.Join(dir, "data"), "--log-level", "debug", "--trace-sample-ratio", "1")
+	holds, waits, cancels := wire.Claim([]byte("claim-of-holder!")), wire.Claim([]byte("claim-of-waiter!")), wire.Claim([]byte("claim-to-cancel!"))
+	c := openExtended(t, s.addr, "web")
+	acquire := func(claim wire.Claim, attempt uint64, want wire.Op) {
+		c.send(wire.Request{Op: wire.OpAcquire, Key: "order-42", Ext: &wire.Fields{Lease: 4 * time.Minute, Wait: time.Hour, Claim: claim, Attempt: attempt}})
+		c.expect(want)
+	}
+	acquire(holds, 1, wire.OpAcquire)
+	acquire(holds, 2, wire.OpAcquire)
+	acquire(holds, 1, wire.OpFailed) // superseded
+	acquire(waits, 0, wire.OpFailed) // invalid
+	acquire(waits, 1, wire.OpQueued)
+	acquire(cancels, 1, wire.OpQueued)
+	c.send(wire.Request{Op: wire.OpCancel, Key: "order-42", Ext: &wire.Fields{Claim: cancels}})
+	s.out.await("outcome=cancelled")
+
+	fakeJournal(t, "")
+	texts := unpacked(t, strings.NewReader(operate(t, env, "support --output -")))
+	has(t, texts["metrics.txt"], `ticketing_tokens_granted_total 1`, `ticketing_acquires_total{outcome="granted"} 1`, `ticketing_acquires_total{outcome="reclaimed"} 1`)
+	for _, command := range []string{"locks show order-42 --json", "locks list --json", "history order-42 --json", "status --json"} {
+		texts[command] = operate(t, env, command, "order-42")
+	}
+	operate(t, env, "snapshot save "+filepath.Join(dir, "backup"))
+	backup, err := os.ReadFile(filepath.Join(dir, "backup"))
+	if hash := lock.NewClaim("order-42", holds); err != nil || !bytes.Contains(backup, hash[:]) {
+		t.Fatalf("the backup can't be searched: %v", err)
+	}
+	texts["log"], texts["traces"], texts["backup"] = s.log.String(), s.out.String(), string(backup)
+	for name, text := range texts {
+		for _, claim := range []wire.Claim{holds, waits, cancels} {
+			secrets := encodings(claim)
+			if name != "backup" {
+				secrets = append(secrets, encodings(lock.NewClaim("order-42", claim))...)
+			}
+			for _, secret := range secrets {
+				if strings.Contains(text, secret) {
+					t.Errorf("%s contains %q", name, secret)
+				}
+			}
+		}
+	}
+}
+
+// operate runs a command until its output contains all texts, and returns that.
+func operate(t *testing.T, env []string, command string, texts ...string) (out string) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("%s prints %q", command, texts), func() bool {
+		r := ticketing(t, env, strings.Fields(command)...)
+		if out = r.stdout; r.code != exitOK {
+			t.Fatalf("%s: %v", command, r)
+		}
+		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(out, text) })
+	})
+	return out
+}
+
+func TestOperatorSeesAndEndsACooldown(t *testing.T) {
+	dir := t.TempDir()
+	s, env := consoleServer(t, "--data-dir", filepath.Join(dir, "data"))
+	c := openExtended(t, s.addr, "cron")
+	c.send(wire.Request{Op: wire.OpAcquire, Key: "k", Lease: 60})
+	c.send(wire.Request{Op: wire.OpRelease, Key: "k", Token: c.expect(wire.OpAcquire), Ext: &wire.Fields{Cooldown: 90 * time.Minute}})
+	c.expect(wire.OpRelease)
+	operate(t, env, "status", "0 held, 1 cooling down")
+	operate(t, env, "locks list --cooling", "(cooling down, 1h")
+	operate(t, env, "locks show k", "cooling down, 1h", "cooldown 1h30m")
+	operate(t, env, "history k", "cooling down for 1h30m", "0 expired")
+	operate(t, env, "snapshot save "+filepath.Join(dir, "backup"), "locks held: 0, 1 cooling down")
+	_, scrape := get(t, s.adminAddr(), "/metrics")
+	has(t, scrape, "ticketing_keys_held 0", "ticketing_keys_cooling 1")
+
+	operate(t, env, "locks end-cooldown k --reason again")
+	acquireToken(t, env, "k", "--wait", "0s")
+	if r := ticketing(t, env, "locks", "end-cooldown", "k"); r.code != 7 || !strings.Contains(r.stderr, "not cooling down") {
+		t.Errorf("a held key: got %v", r)
+	}
+	if audit, err := os.ReadFile(filepath.Join(dir, "data", "audit.jsonl")); !bytes.Contains(audit, []byte(`"end-cooldown","target":{"key":"k","token":`)) {
+		t.Errorf("audit log: got %s, %v", audit, err)
+	}
+}
