@@ -86,7 +86,8 @@ func (s *Service) place(a *arrival) {
 	}
 	s.arrive(q, w)
 	s.addToSession(w)
-	if a.Wait > 0 && !own { // a timeout would tell the client that its claim has no grant
+	// An extended wait can be shorter than a commit. Its timeout would say that another client has the key.
+	if a.Wait > 0 && !a.extended {
 		s.waits.Add(w, w.waitEnd, uint64(w.waitStart)) // it can time out until its grant is proposed
 	}
 	s.proposeNext()

@@ -105,5 +105,5 @@ func before(a, b wire.Stamp) bool { return bytes.Compare(a[:], b[:]) < 0 }
 
 // regrouping reports whether the grant for a waiter must wait for the end of Regroup.
 func (s *Service) regrouping(w *waiter) bool {
-	return s.now < s.regroupEnd && w.claimed() && w.Queued()
+	return s.now < s.regroupEnd && w.claimed() && !w.reclaims && w.waitEnd > w.waitStart
 }

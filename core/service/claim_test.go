@@ -306,3 +306,29 @@ func TestAcceptedClaimKeepsItsGrant(t *testing.T) {
 		})
 	})
 }
+
+// A T would make a job skip its run, although nobody holds the key.
+func TestAShortWaitForAFreeKeyDoesNotTimeOut(t *testing.T) {
+	short := wire.Fields{Wait: time.Millisecond}
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeader(t, DefaultLimits(), nil)
+		w.s.Follow("")
+		w.s.Lead("self")
+		c := w.open()
+		c.claim(1, 1, short)
+		c.take()
+		w.commitAll()
+		w.sleep(Regroup)
+		w.commitAll()
+		c.want("50ms A k owner=11 token=1")
+	})
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		w.open().acquire(0, "in flight", 0, time.Minute)
+		c := w.open()
+		c.claim(1, 1, short)
+		w.sleep(5 * time.Millisecond)
+		w.commitAll()
+		c.want("5ms A k owner=11 token=2")
+	})
+}

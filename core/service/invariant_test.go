@@ -132,7 +132,7 @@ func (c *census) countQueue(q *queue) error {
 		if w.state == proposed || w.state == arriving && w.inQueue.prev() != nil || w.queue != q {
 			return fmt.Errorf("owner %d has the wrong state %d or queue", w.owner, w.state)
 		}
-		if waits := w.waitEnd > w.waitStart && !w.reclaims; waits != w.Queued() {
+		if waits := w.waitEnd > w.waitStart && (w.state == parked || !w.extended); waits != w.Queued() {
 			return fmt.Errorf("owner %d can wait: %v, but has a timeout: %v", w.owner, waits, w.Queued())
 		}
 		c.parked += count(w.state == parked)
