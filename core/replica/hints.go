@@ -34,8 +34,8 @@ type hint struct {
 	value   atomic.Pointer[uint64] // nil if there is no file
 }
 
-// load reads the file. One without a valid number counts as unknown.
-func (h *hint) load(dir, name string, unknown uint64) error {
+// load reads the file. One without a multiple of unit counts as unknown.
+func (h *hint) load(dir, name string, unit, unknown uint64) error {
 	h.path = filepath.Join(dir, name)
 	data, err := os.ReadFile(h.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -46,7 +46,7 @@ func (h *hint) load(dir, name string, unknown uint64) error {
 	}
 	text, whole := strings.CutSuffix(string(data), "\n")
 	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || !whole {
+	if err != nil || !whole || n%unit != 0 {
 		n = unknown
 	}
 	h.value.Store(&n)
@@ -70,8 +70,10 @@ func (h *hint) raise(n uint64) error {
 // hints are the files of a data directory.
 type hints struct{ level, granted hint }
 
+// load reads the files. Tokens are skipped in multiples of 2^24, which serves as a checksum: no change of
+// one digit gives another multiple.
 func (h *hints) load(dir string) error {
-	return errors.Join(h.level.load(dir, levelFile, lock.Level), h.granted.load(dir, grantedFile, unknownSkipped))
+	return errors.Join(h.level.load(dir, levelFile, 1, lock.Level), h.granted.load(dir, grantedFile, lock.TailJump, unknownSkipped))
 }
 
 // record updates the files after the machine has changed.

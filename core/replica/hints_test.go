@@ -104,3 +104,18 @@ func TestLevelFileRisesBeforeAnythingIsApplied(t *testing.T) {
 		}
 	}
 }
+
+func TestADamagedGrantedFileLowersNoToken(t *testing.T) {
+	const skipped uint64 = 3*lock.TokenJump + 5*lock.TailJump
+	dir := t.TempDir()
+	for bit := range 8 * len(fmt.Sprintln(skipped)) {
+		content := fmt.Appendln(nil, skipped)
+		content[bit/8] ^= 1 << (bit % 8)
+		noError(t, os.WriteFile(filepath.Join(dir, grantedFile), content, 0o600))
+		var h hints
+		noError(t, h.load(dir))
+		if got := *h.granted.value.Load(); got != unknownSkipped {
+			t.Fatalf("%q: got %d", content, got)
+		}
+	}
+}
