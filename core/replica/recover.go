@@ -23,6 +23,7 @@ const termJump = 1_000_000
 type plan struct {
 	Servers []raft.Server `json:"servers"` // sorted by ID
 	Waive   bool          `json:"without_grace_period,omitempty"`
+	Last    uint64        `json:"last_index"` // of the log or the snapshot, when the plan was made
 }
 
 // Survivor is what a node reports while it waits for the other nodes of a recovery. Its log doesn't
@@ -73,7 +74,15 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 	case !has:
 		return 0, refuse("nothing to recover: no data in %s", o.DataDir)
 	}
-	return len(servers), r.updateNote(func(n *note) { n.Plan, n.Diverged = &plan{servers, waive}, false })
+	last, errLast := stores.Log.LastIndex()
+	list, errList := stores.Snapshots.List()
+	if err := errors.Join(errLast, errList); err != nil {
+		return 0, fmt.Errorf("find the end of the log: %w", err)
+	}
+	if len(list) > 0 {
+		last = max(last, list[0].Index)
+	}
+	return len(servers), r.updateNote(func(n *note) { n.Plan, n.Diverged = &plan{servers, waive, last}, false })
 }
 
 func sortedServers(servers []raft.Server) []raft.Server {
@@ -110,6 +119,10 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 	}
 	if err := rec.readPosition(g.stores.Snapshots); err != nil {
 		return fmt.Errorf("recover: %w", err)
+	}
+	if rec.own.Last > rec.plan.Last && rec.own.LastTerm%termJump != 0 { // a leader has written these entries
+		r.log.Warn("recovery: dropping the peers file, because an older version has run in a cluster since \"ticketing recover\"")
+		return r.updateNote(func(n *note) { n.Plan = nil })
 	}
 	r.survivor.Store(&rec.own)
 	defer r.survivor.Store(nil)

@@ -244,3 +244,22 @@ func TestInterruptedRestoreIsAllOrNothing(t *testing.T) {
 		})
 	}
 }
+
+// An older version keeps the plan in the note, and ignores it. The next upgrade must not split the cluster.
+func TestAPlanIsVoidIfTheNodeHasRunSince(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		n := m.others(m.leader(t))[0]
+		without, _ := n.notes.Read()
+		planRecovery(t, []*meshNode{n}, false, n)
+		with, _ := n.notes.Read()
+		noError(t, n.notes.Write(without))
+		m.reboot(t, n)
+		m.commitGrant(t, "x")
+		wantEqualStates(t, m.nodes...)
+		noError(t, n.notes.Write(with))
+		m.reboot(t, n)
+		if m.run(100 * time.Millisecond); len(n.Status().Voters) != 3 || n.currentNote().Plan != nil {
+			t.Errorf("got %+v", n.Status())
+		}
+	})
+}
