@@ -24,6 +24,7 @@ const (
 // entry since it started or loaded a snapshot.
 type Checkpoint struct {
 	Index uint64 `json:"index"`
+	Term  uint64 `json:"term"`
 	Hash  uint64 `json:"hash"`
 }
 
@@ -47,14 +48,14 @@ func (f *fsm) checkpoint() Checkpoint {
 	return f.checkpoints[len(f.checkpoints)-1]
 }
 
-// compare compares another node's checkpoint with this node's state at the same index. known is
-// false if that index is too old or not applied yet.
+// compare compares another node's checkpoint with this node's state after the same entry. known is
+// false if that entry is too old, not applied yet, or was replaced after a torn tail.
 func (f *fsm) compare(other Checkpoint) (same, known bool) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	own := f.checkpoints
 	i, found := slices.BinarySearchFunc(own, other.Index, func(c Checkpoint, index uint64) int { return cmp.Compare(c.Index, index) })
-	return found && own[i] == other, found || 0 < i && i < len(own)
+	return found && own[i] == other, found && own[i].Term == other.Term
 }
 
 // compareStates compares the last status of each member with this node's state. If most voters

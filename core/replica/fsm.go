@@ -73,7 +73,7 @@ func (f *fsm) apply(l *raft.Log) any {
 		return f.failed
 	}
 	out.Index, out.Term = l.Index, l.Term
-	f.checkpoints.add(Checkpoint{l.Index, f.machine.Hash()})
+	f.checkpoints.add(Checkpoint{l.Index, l.Term, f.machine.Hash()})
 	if f.observer != nil {
 		f.observer.Applied(l.Index, &f.entry, out, time.Since(start))
 	}

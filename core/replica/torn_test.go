@@ -251,3 +251,43 @@ func TestNoRenewalAfterALongLoss(t *testing.T) {
 		})
 	}
 }
+
+// The last statuses that a node has received may be about entries that a recovery has replaced since.
+func TestStatusesFromBeforeARecoveryProveNoDivergence(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		s.hold(1)
+		time.Sleep(3 * commitTimeout)
+		old := s.leader(s.t).Status()
+		s.halt(s.all()...)
+		s.tear(s.all()...)
+		s.boot(s.all()...)
+		s.mended()
+		g, err := s.nodes[0].current()
+		s.must(err)
+		for _, m := range g.otherMembers() {
+			g.r.recordAnswer(answer{member: m, status: old}, 0)
+		}
+		g.compareStates()
+		s.mended()
+	}, oneSegment)
+}
+
+// With the former members, it could recover beside a quorum of the current ones.
+func TestANodeThatLostAChangeOfMembersStops(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		onSite(t, 3, func(s *site) {
+			leader, one, other := s.roles()
+			s.halt(other)
+			g, err := s.nodes[leader].current()
+			s.must(err, g.raft.AddNonvoter("x", "x:1", 0, 0).Error())
+			if s.halt(leader, one); restart {
+				s.boot(one)
+				s.halt(one)
+			}
+			s.tear(one)
+			if err := s.try(one); !errors.Is(err, ErrDamaged) {
+				s.t.Errorf("got %v, want %v", err, ErrDamaged)
+			}
+		}, oneSegment)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -21,6 +22,7 @@ type Log struct {
 	*wal.WAL
 	dir         string
 	meta        types.MetaStore
+	mark        *markFile
 	segmentSize uint32
 
 	mu    sync.RWMutex
@@ -99,6 +101,11 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err := l.WAL.StoreLogs(entries); err != nil {
 		return l.explain(err)
 	}
+	if slices.ContainsFunc(entries, changesMembers) {
+		if err := l.mark.commit((*mark).pin); err != nil {
+			return err
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range entries {
@@ -109,6 +116,8 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	}
 	return nil
 }
+
+func changesMembers(e *raft.Log) bool { return e.Type == raft.LogConfiguration }
 
 // DeleteRange deletes entries from the start or the end.
 func (l *Log) DeleteRange(from, to uint64) error {

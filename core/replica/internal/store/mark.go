@@ -45,6 +45,10 @@ type extent struct {
 	Start, End int64  // offsets
 }
 
+// pin makes the loss of the last batch count as damage, and not as a torn write. That is for batches with a
+// configuration: no grace period makes up for a node that has forgotten who votes.
+func (m *mark) pin() { m.Batch.Start = m.Batch.End }
+
 // markFile is the file with the mark.
 type markFile struct {
 	file interface {

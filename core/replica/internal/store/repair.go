@@ -39,6 +39,7 @@ type scan struct {
 	missing    bool
 	size, used int64    // bytes, with and without the zeros at the end
 	last       batch    // the last valid one
+	pinned     int64    // the end of the last batch with a configuration
 	sums       []uint32 // of the entries from BaseIndex on
 }
 
@@ -54,7 +55,7 @@ func (l *logFiles) open(describe func(*mark)) (_ *Log, err error) {
 	if err != nil {
 		return nil, err
 	}
-	log := &Log{dir: l.dir, meta: l.meta, segmentSize: l.SegmentSize}
+	log := &Log{dir: l.dir, meta: l.meta, mark: l.mark, segmentSize: l.SegmentSize}
 	tail, err := l.verify(state, log)
 	if err == nil && len(state.Segments) > 0 {
 		err = l.repairTail(tail)
@@ -67,7 +68,9 @@ func (l *logFiles) open(describe func(*mark)) (_ *Log, err error) {
 	}
 	err = l.mark.commit(func(m *mark) {
 		m.Batch, m.Closed, m.Boot = extent{tail.ID, tail.last.start, tail.last.end}, false, thisBoot()
-		describe(m)
+		if describe(m); tail.pinned == tail.last.end {
+			m.pin()
+		}
 	})
 	switch {
 	case err != nil:
@@ -138,6 +141,9 @@ func scanSegment(dir string, info types.SegmentInfo) (scan, error) {
 				return s, Damaged(s.path, "entry %d is not at its place", index)
 			}
 			s.sums = append(s.sums, entrySum(&entry))
+			if changesMembers(&entry) {
+				s.pinned = b.end
+			}
 		}
 		s.last, s.last.entries = b, nil
 	}
