@@ -31,18 +31,21 @@ func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork t
 	return b.acquireOnce(ctx, r)
 }
 
-// request has the parameters of one acquire. The wait is exact: the server receives it in
-// whole seconds, rounded up, and the client cancels the request when the wait is over.
+// request has the parameters of one acquire. The wait is exact: without a claim, the server
+// receives it in whole seconds, rounded up, and the client cancels the request when the wait is over.
 type request struct {
 	key                  string
 	wait, lease, minWork time.Duration
 	invalid              *fault // why the request is invalid, or nil
+	claim                *claim // nil for Acquire
+	trace                *wire.Trace
 }
 
 // acquireOnce makes one attempt to acquire a lock, with its span and event.
 func (b *Broker) acquireOnce(ctx context.Context, r request) (*Ticket, error) {
 	began := b.clock.mono()
 	span := b.tracing.start(ctx, spanAcquire, began)
+	r.trace = traceOf(ctx, span)
 	ticket, node, err := b.acquire(ctx, began, timelineOf(span), &r)
 	b.endAcquire(span, r.key, r.wait, r.lease, ticket, err)
 	if b.cfg.Events != nil {
@@ -61,13 +64,13 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	}
 	c := b.calls.Get().(*call)
 	defer b.recycle(c)
-	c.op, c.key, c.wait, c.lease, c.minWork = wire.OpAcquire, r.key, uint8(seconds(r.wait)), uint8(seconds(r.lease)), r.minWork
+	c.op, c.key, c.wait, c.lease, c.minWork = wire.OpAcquire, r.key, uint32(seconds(r.wait)), uint8(seconds(r.lease)), r.minWork
 	c.began, c.deadline, c.timeline = began, began+r.wait, trail
 	if c.wait == 0 {
 		c.deadline = began + immediateTimeout
 	}
-	ticket := &Ticket{b: b, key: r.key}
-	c.ticket = ticket
+	ticket := &Ticket{b: b, key: r.key, trace: r.trace}
+	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 
 	if bad = b.submit(c); bad == nil {
 		b.awaitOutcome(ctx, c)
@@ -90,16 +93,25 @@ func (b *Broker) submit(c *call) *fault {
 	if b.closing {
 		return &fault{kind: ErrClosed}
 	}
-	if b.owner == math.MaxUint64 {
+	owner, ok := b.nextOwner()
+	if !ok {
 		return &fault{kind: ErrClientCapacity, detail: "the broker has no request numbers left; create a new broker"}
 	}
-	b.owner++
-	c.owner, c.ticket.owner = b.owner, b.owner
+	c.owner, c.ticket.owner = owner, owner
 	if c.timeline != nil {
-		c.timeline.owner = b.owner
+		c.timeline.owner = owner
 	}
 	b.admit(c, c.began)
 	return nil
+}
+
+// nextOwner returns a new request number, or the last one and false. Callers hold b.mu.
+func (b *Broker) nextOwner() (uint64, bool) {
+	if b.owner == math.MaxUint64 {
+		return b.owner, false
+	}
+	b.owner++
+	return b.owner, true
 }
 
 // awaitOutcome returns when c has its outcome. If ctx ends first, it cancels c.
@@ -162,7 +174,7 @@ func (b *Broker) recheckGrant(ctx context.Context, c *call) {
 	c.fault = f
 	// If the ticket is untracked, its lease has just expired or Close is releasing the lock.
 	if b.untrack(c.ticket) || !b.closing {
-		b.compensate(c.key, c.ticket.token, b.clock.mono())
+		b.discardGrant(c, c.ticket.token, b.clock.mono())
 	}
 }
 
@@ -173,7 +185,7 @@ func checkAcquire(key string, wait, lease, minWork time.Duration) *fault {
 	}
 	unsupported := func(why string) *fault { return &fault{kind: ErrUnsupportedDuration, detail: why} }
 	switch {
-	case wait < 0 || wait > wire.MaxWait*time.Second:
+	case wait < 0 || wait > maxPlainWait:
 		return unsupported("wait must be 0s to 255s, not " + wait.String())
 	case checkLease(lease) != nil:
 		return checkLease(lease)

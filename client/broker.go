@@ -53,6 +53,9 @@ type Broker struct {
 	serving *session // receives all requests; nil if no session can
 	changed chan struct{}
 
+	namedLeader  string        // the address in the last L
+	disconnected chan struct{} // closed by reconnect; nil unless the broker has left a crowded server
+
 	credentials credentialsHash // current credentials, which new sessions use
 
 	compensations int // pending
@@ -183,6 +186,7 @@ func (b *Broker) WaitReady(ctx context.Context) error {
 	began := b.clock.mono()
 	for {
 		b.mu.Lock()
+		b.reconnect()
 		changed := b.changed
 		ready, rejected, closing := b.serving != nil, b.allRejected(), b.closing
 		b.unlock()

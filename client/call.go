@@ -9,6 +9,8 @@ import (
 
 // Timeouts and limits of requests (docs/CLIENT.md, sections 2 to 5).
 const (
+	// maxPlainWait is the longest wait of an acquire without a claim.
+	maxPlainWait = wire.MaxWait * time.Second
 	// immediateTimeout is the I/O deadline of an acquire with wait 0, so that a stalled
 	// connection can't block it.
 	immediateTimeout = 5 * time.Second
@@ -65,15 +67,21 @@ type call struct {
 	done chan struct{} // capacity 1: signals the outcome
 
 	// The request.
-	op      wire.Op // OpAcquire, OpRelease or OpRenew
+	op      wire.Op // OpAcquire, OpRelease, OpRenew, or OpCancel for a claim
 	purpose purpose
 	key     string
-	wait    uint8  // acquire: requested seconds; the frame contains the remaining time
+	wait    uint32 // acquire: requested seconds; the frame contains the remaining time
 	lease   uint8  // acquire, renew: in seconds
-	owner   uint64 // acquire
+	owner   uint64 // acquire; the ID of another extended request
 	token   uint64 // release, renew
 	minWork time.Duration
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
+
+	// What needs the extension.
+	claim    *claim        // acquire of Hold, cancel
+	claimed  bool          // acquire: it was sent with its claim
+	cooldown time.Duration // release
+	trace    *wire.Trace   // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration
@@ -113,6 +121,9 @@ func (c *call) nodeAddr() string {
 // blocking reports whether c is an acquire that may wait in the server's queue.
 func (c *call) blocking() bool { return c.op == wire.OpAcquire && c.wait > 0 }
 
+// endless reports whether c is an attempt of a Hold without a time limit.
+func (c *call) endless() bool { return int64(c.wait) == seconds(wire.MaxLongWait) }
+
 // due returns when the sweeper must next handle c, which is unsent.
 func (c *call) due(now time.Duration) time.Duration {
 	if c.state == callParked && c.notBefore > now {
@@ -134,16 +145,20 @@ func (c *call) opName() string {
 		return "release"
 	case wire.OpRenew:
 		return "renew"
+	case wire.OpCancel:
+		return "cancel"
 	}
 	return "acquire"
 }
 
 // params describes the requested durations, for errors.
 func (c *call) params() string {
-	switch c.op {
-	case wire.OpRelease:
+	switch {
+	case c.cooldown > 0:
+		return "cooldown " + c.cooldown.String()
+	case c.op == wire.OpRelease, c.op == wire.OpCancel:
 		return ""
-	case wire.OpRenew:
+	case c.op == wire.OpRenew, c.endless():
 		return fmt.Sprintf("lease %ds", c.lease)
 	}
 	return fmt.Sprintf("wait %ds, lease %ds", c.wait, c.lease)

@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -73,17 +72,17 @@ func (b *Broker) closeAcquires() {
 	for b.acquires.parked.head != nil {
 		b.finish(b.acquires.parked.head, closed, now)
 	}
-	for _, n := range b.nodes {
-		for _, sl := range n.slots {
-			if s := sl.sess; s != nil {
-				s.acquires.each(func(c *call) { b.finish(c, closed, now) })
-				s.sentAcquires.each(func(c *call) {
-					if c.purpose != forAbandoned {
-						b.cancelOnServer(c, closed, now)
-					}
-				})
+	b.releases.waiting.each(b.hurryCancel)
+	b.releases.parked.each(b.hurryCancel)
+	for s := range b.sessions {
+		s.acquires.each(func(c *call) { b.finish(c, closed, now) })
+		s.sentAcquires.each(func(c *call) {
+			if c.purpose != forAbandoned {
+				b.cancelOnServer(c, closed, now)
 			}
-		}
+		})
+		s.releases.each(b.hurryCancel)
+		s.sentReleases.each(b.hurryCancel)
 	}
 }
 
@@ -143,6 +142,7 @@ func (b *Broker) drain() {
 				c := b.calls.Get().(*call)
 				c.op, c.key, c.token, c.purpose = wire.OpRelease, t.key, t.token, forClose
 				c.began, c.deadline = now, now+closeTimeout
+				c.cooldown, c.trace = t.releaseOptions().Cooldown, t.trace
 				b.admit(c, now)
 			}
 			t = next
@@ -165,16 +165,12 @@ func (b *Broker) failRemaining() {
 			}
 		}
 	}
-	for _, n := range b.nodes {
-		for _, sl := range slices.Clone(n.slots) {
-			if s := sl.sess; s != nil {
-				for _, list := range []*callList{&s.releases, &s.sentReleases} {
-					for c := list.head; c != nil; c = list.head {
-						b.finish(c, b.unansweredFault(c, errBrokerClosed), now)
-					}
-				}
-				b.end(s, errBrokerClosed, now)
+	for s := range b.sessions {
+		for _, list := range []*callList{&s.releases, &s.sentReleases} {
+			for c := list.head; c != nil; c = list.head {
+				b.finish(c, b.unansweredFault(c, errBrokerClosed), now)
 			}
 		}
+		b.end(s, errBrokerClosed, now)
 	}
 }

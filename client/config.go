@@ -23,9 +23,8 @@ import (
 // field is its default.
 type Config struct {
 	// Addrs are the server addresses as host:port. The default port is 5225. One address
-	// means a single server, two or more the nodes of one cluster. Spell the addresses of
-	// cluster nodes exactly as in the servers' configuration. Each address must lead to
-	// one server only (see the package documentation).
+	// leads to a single server or to any nodes of one cluster. Two or more lead to one cluster.
+	// With servers up to 35354a9, spell them exactly as in the servers' configuration.
 	Addrs []string
 
 	// Token is the client token that the server expects. Set at most one of Token,

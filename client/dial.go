@@ -113,6 +113,7 @@ func (s *session) handshake() error {
 func (s *session) setAwaited(what string) {
 	s.b.mu.Lock()
 	s.awaited = what
+	s.b.searchLeader(s.b.clock.mono()) // it may never arrive
 	s.b.unlock()
 }
 
@@ -200,6 +201,6 @@ func (s *session) opened(now time.Duration) {
 	sl.dialing, sl.rejected, sl.err = false, false, nil
 	s.b.note(note{Event: Event{Kind: EventDial, Node: s.node.addr, Took: now - sl.since}, text: "session opened", level: slog.LevelDebug})
 	s.lastRead = now
-	s.wakeWriter() // to send the client's name
+	s.wakeWriter() // to send the hello and the client's name
 	s.b.signal()
 }

@@ -47,9 +47,9 @@
 //
 // # Addresses
 //
-// Each address must always lead to the same server. Don't use a DNS name or load balancer for
-// several servers. Several single servers don't share their locks, so two clients could hold the
-// same lock, and the client cannot detect this. For a cluster, list the address of each node.
+// Never put several single servers behind one DNS name or load balancer. They don't share their
+// locks, so two clients could hold the same lock, and the client cannot detect this. For a cluster,
+// list the address of each node, or that of a load balancer.
 //
 // # Tracing
 //
@@ -68,7 +68,8 @@
 // ticketing.attempts has the number of attempts. A span has the status error if the result is
 // unknown or no server was available. Busy and timeout are normal results, not errors.
 //
-// The protocol does not transmit trace IDs, so the server records its spans in separate traces.
+// The server's span is a child of the client's. A release whose context has no span continues
+// the trace of its acquire. Servers up to 35354a9 record their spans in separate traces.
 // To find them, search for the same ticketing.token, which is unique to a grant. For an acquire
 // without a grant, search for ticketing.key, ticketing.owner and the time. Each broker numbers
 // its owners from 1.

@@ -38,6 +38,12 @@ var (
 	// section. After a release, the lock may or may not be released. Together with ErrNotCurrent,
 	// the lock is gone, but it is unknown whether this release or the end of its lease freed it.
 	ErrIndeterminate = errors.New("outcome unknown")
+	// ErrUnsupported means that the server is too old for a cooldown or a minimum, or that its
+	// feature level is too low. Hold did not call work, and a release left the lock held.
+	ErrUnsupported = errors.New("not supported by the server")
+	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
+	// HoldOptions.Cooldown. Don't repeat the work. Another process may get the lock too early.
+	ErrNoCooldown = errors.New("the work succeeded, but its cooldown is not confirmed")
 	// ErrUnsupportedDuration means that a duration is out of range. Nothing was sent.
 	ErrUnsupportedDuration = errors.New("unsupported duration")
 	// ErrInsufficientLease means that minWork is longer than the lease (nothing was
@@ -108,6 +114,7 @@ var (
 	errReplaced     = errors.New("replaced by a newer connection to the same node")
 	errTokenRemoved = errors.New("the server no longer accepts the client token of this connection")
 	errBrokerClosed = errors.New("the broker was closed")
+	errCrowded      = errors.New("the server keeps its last connections for holders")
 	errStalled      = errors.New("the server does not accept data")
 	errSilent       = errors.New("the server does not respond")
 )

@@ -77,7 +77,7 @@ type note struct {
 // levelOf returns the log level for the end of a session. It is debug if the broker closed the
 // session itself, or if the leader changed.
 func levelOf(err error) slog.Level {
-	for _, quiet := range []error{errRetired, errReplaced, errBrokerClosed, errMoved} {
+	for _, quiet := range []error{errRetired, errReplaced, errBrokerClosed, errMoved, errCrowded} {
 		if errors.Is(err, quiet) {
 			return slog.LevelDebug
 		}

@@ -52,8 +52,9 @@ type peer struct {
 	c       *memConn
 	dec     wire.RequestDecoder
 	pending []wire.Request
-	probes  bool     // the test handles probes; by default they are answered automatically
-	names   []string // names that the client sent
+	probes  bool         // the test handles probes; by default they are answered automatically
+	names   []string     // names that the client sent
+	state   *wire.Fields // the answer to the hello; nil for a server without the extension
 }
 
 const testAddr = "node-1:5225"
@@ -296,6 +297,18 @@ func (p *peer) take(data []byte) {
 			p.send(answer(wire.OpNotCurrent, r))
 			continue
 		}
+		if r.Op == wire.OpIdentify && r.Key == wire.Hello {
+			if p.state != nil {
+				p.dec.Extend()
+				p.send(wire.Reply{Op: wire.OpState, Ext: p.state})
+			}
+			continue
+		}
+		if r.Ext != nil {
+			if r.Ext = new(*r.Ext); r.Ext.Code != "" {
+				p.l.Errorf("invalid request from the client: %s", r.Ext.Message)
+			}
+		}
 		if r.Op == wire.OpIdentify {
 			p.names = append(p.names, r.Key)
 			continue
@@ -480,7 +493,7 @@ var kinds = map[string]error{
 	"insufficient lease": ErrInsufficientLease, "invalid key": ErrInvalidKey, "authentication refused": ErrAuthFailed,
 	"not connected": ErrNotConnected, "closed": ErrClosed, "not current": ErrNotCurrent, "lost": ErrLost, "protocol violation": ErrProtocol,
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
-	"held": ErrHeld, "nested": ErrNested,
+	"held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
 }
 
 // wantKinds checks that err matches exactly the named errors.

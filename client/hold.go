@@ -28,6 +28,13 @@ type HoldOptions struct {
 	// Waiting, if set, is called with the reason after Hold has waited for 5 s, and then
 	// once a minute. It must return quickly, because Hold waits for it.
 	Waiting func(reason string)
+	// Cooldown is how long nobody can acquire the keys after work has returned nil, up to
+	// 7 days. With Try, it keeps a machine with a late clock from running a job again.
+	// After an error or a panic, the keys are free at once.
+	Cooldown time.Duration
+	// Minimum is how long nobody else can acquire a key after its grant, up to 7 days. It also
+	// holds if work fails or this process dies, but not if Hold returns without calling work.
+	Minimum time.Duration
 }
 
 // Hold acquires the locks named keys, calls work, and releases the locks. This is what most
@@ -39,9 +46,9 @@ type HoldOptions struct {
 //		})
 //
 // Until the wait is over, Hold retries after a busy server, a lost connection, a leader change or
-// an unknown result. Each new attempt starts at the end of the key's queue. During a long wait,
-// Hold also returns to the end of the queue every 255 s. It acquires several keys in byte order,
-// so two callers cannot deadlock. work receives the locks in the order of keys.
+// an unknown result. It keeps its place in the key's queue, and recovers a grant whose answer was
+// lost. Both need feature level 3 (docs/CLIENT.md, section 5). It acquires several keys in byte
+// order, so two callers cannot deadlock. work receives the locks in the order of keys.
 //
 // Hold renews the locks until work returns, however long that takes. The context of work is
 // derived from ctx. It also ends shortly before a lock can be lost, which happens if no
@@ -55,13 +62,14 @@ type HoldOptions struct {
 //
 // For leader election, run the leader's tasks in work, and call Hold again after it returns.
 //
-// Hold returns the error of work, or one of these if it could not acquire the locks:
+// Hold returns the error of work, ErrLost, ErrNoCooldown, or one of these if it did not call work:
 //
-//	ErrHeld                    another client holds a lock, and the wait is over or Try is set
+//	ErrHeld                    a lock is held or cooling down, and the wait is over or Try is set
 //	ErrTimeout                 the wait is over for any reason, such as a full server or none
 //	ErrNested                  ctx belongs to a holder of one of the locks
 //	ErrCancelled               ctx ended
-//	ErrAuthFailed             every server rejects the client token
+//	ErrAuthFailed              every server rejects the client token
+//	ErrUnsupported             the server is too old for Cooldown or Minimum
 //	ErrInvalidKey, ErrUnsupportedDuration, ErrClosed
 func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, work func(ctx context.Context, locks []*Ticket) error) (err error) {
 	h, err := newHolder(b, keys, options)
@@ -83,9 +91,14 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 		ctx = t.mark(ctx)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
+	succeeded := false
 	defer func() { // runs after a panic too
 		lost := findLost(ctx, locks)
-		if atRelease := h.release(locks); lost == nil {
+		var with ReleaseOptions
+		if succeeded && lost == nil {
+			with.Cooldown = options.Cooldown
+		}
+		if atRelease := h.release(ctx, locks, with); lost == nil {
 			lost = atRelease
 		}
 		switch {
@@ -98,7 +111,9 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	}()
 	defer cancel(nil)
 	defer cancelWhenLost(locks, cancel)()
-	return work(ctx, inOrder(locks, keys))
+	err = work(ctx, inOrder(locks, keys))
+	succeeded = err == nil
+	return err
 }
 
 // cancelWhenLost calls cancel when one of the locks is lost, until stop is called.

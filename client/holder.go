@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ type holder struct {
 	options  HoldOptions
 	lease    time.Duration
 	deadline time.Duration // end of the wait
+	minimums []*claim      // with HoldOptions.Minimum: the claims of the locks acquired so far
 
 	mu     sync.Mutex
 	reason string // why the last attempt failed; empty during an attempt
@@ -60,7 +62,7 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 			return nil, invalid(key, f)
 		}
 	}
-	f := checkLease(h.lease)
+	f := cmp.Or(checkLease(h.lease), checkCooldown("Cooldown", o.Cooldown), checkCooldown("Minimum", o.Minimum))
 	if o.Wait < 0 {
 		f = &fault{kind: ErrUnsupportedDuration, detail: "Wait must not be negative: " + o.Wait.String()}
 	}
@@ -85,18 +87,35 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 		if err == nil {
 			return locks, nil
 		}
-		h.release(locks)
+		h.voidMinimums(locks)
+		h.release(ctx, locks, ReleaseOptions{})
 		if ctx.Err() != nil || !errors.Is(err, ErrLost) {
 			return nil, err
 		}
 	}
 }
 
+// voidMinimums cancels the claims of unused locks with a minimum. After a release, other processes
+// would skip a job that never ran.
+func (h *holder) voidMinimums(locks []*Ticket) {
+	h.b.mu.Lock()
+	defer h.b.unlock()
+	for i, k := range h.minimums {
+		h.b.endTicket(locks[i])
+		h.b.cancelClaim(locks[i].key, k)
+	}
+	h.minimums = nil
+}
+
 // acquireEach acquires the locks one after the other. After an error, it returns the locks
 // that it has acquired.
 func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error) {
-	ctx, cancel := context.WithCancelCause(caller)
-	defer cancel(nil)
+	ctx := caller
+	var cancel context.CancelCauseFunc
+	if len(h.keys) > 1 {
+		ctx, cancel = context.WithCancelCause(caller)
+		defer cancel(nil)
+	}
 	for _, key := range h.keys {
 		t, err := h.acquire(ctx, key)
 		if err != nil {
@@ -105,8 +124,9 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 			}
 			return locks, err
 		}
-		locks = append(locks, t)
-		defer cancelWhenLost(locks[len(locks)-1:], cancel)()
+		if locks = append(locks, t); len(locks) < len(h.keys) {
+			defer cancelWhenLost(locks[len(locks)-1:], cancel)()
+		}
 	}
 	// The process may have been paused since the client read the grants.
 	for _, t := range locks {
@@ -117,15 +137,36 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 	return locks, nil
 }
 
-// acquire acquires one lock, with as many attempts as necessary.
+// acquire acquires one lock, and starts to renew it.
 func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
+	b := h.b
+	k := newClaim(&h.options, b.clock.mono())
+	t, err := h.attempt(ctx, key, k)
+	now := b.clock.mono()
+	b.mu.Lock()
+	defer b.unlock()
+	if err != nil {
+		if k.mayHold {
+			b.cancelClaim(key, k)
+		}
+		return nil, err
+	}
+	if k.minimum > 0 {
+		h.minimums = append(h.minimums, k)
+	}
+	b.startRenewing(t, uint8(seconds(h.lease)), now)
+	return t, nil
+}
+
+// attempt makes as many attempts as necessary. Each may reach a server with or without claims.
+func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, error) {
 	b, pause := h.b, holdRetryFirst
 	var last error
 	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
-	mayBeOwn := false          // an attempt with an unknown result may hold the lock
+	mayBeOwn := false          // a lost attempt without the claim may hold the lock
 	for {
 		began := b.clock.mono()
-		wait := min(h.deadline-began, wire.MaxWait*time.Second)
+		wait := min(h.deadline-began, wire.MaxLongWait)
 		if wait <= 0 {
 			return nil, h.timeout(key, last)
 		}
@@ -133,19 +174,23 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 			wait = min(wait, ownLease)
 		}
 		h.setReason("")
-		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait})
-		now := b.clock.mono()
+		k.sentOn = nil
+		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, claim: k})
 		if err == nil {
-			b.mu.Lock()
-			b.startRenewing(t, uint8(seconds(h.lease)), now)
-			b.unlock()
 			return t, nil
 		}
-		held := errors.Is(err, ErrHeld)
-		mayBeOwn = mayBeOwn || errors.Is(err, ErrIndeterminate)
-		if e, ok := errors.AsType[*callError](err); ok && held && mayBeOwn {
+		now := b.clock.mono()
+		held, unknown := errors.Is(err, ErrHeld), errors.Is(err, ErrIndeterminate)
+		if k.sentOn == nil {
+			mayBeOwn = mayBeOwn || unknown
+		} else if unknown || errors.Is(err, ErrInsufficientLease) {
+			k.mayHold = true
+		}
+		if e, ok := errors.AsType[*callError](err); ok && held && (mayBeOwn || k.mayHold) {
 			// Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
-			if mayBeOwn = e.queued < time.Duration(seconds(h.lease))*time.Second; mayBeOwn {
+			if e.queued >= time.Duration(seconds(h.lease))*time.Second {
+				mayBeOwn = false
+			} else {
 				err = &callError{op: e.op, key: key, params: e.params, node: e.node, took: e.took, fault: maybeHeldByLostAttempt}
 			}
 		}
@@ -153,17 +198,16 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 		switch {
 		case ctx.Err() != nil || !worthRetrying(err), held && h.options.Try:
 			return nil, err
-		case held && now-began >= wait:
-			continue // rejoin the queue at its end
-		case errors.Is(err, ErrIndeterminate) && h.options.Try && ownLease == 0:
-			ownLease = min(h.lease+electionTime, wire.MaxWait*time.Second)
+		case held && now-began >= min(wait, maxPlainWait):
+			continue // rejoin the queue
+		case mayBeOwn && h.options.Try && ownLease == 0:
+			ownLease = min(h.lease+electionTime, maxPlainWait)
 			h.deadline = max(h.deadline, now+pause+ownLease)
 		}
 		h.setReason(err.Error())
-		if !b.sleepUnless(ctx, min(pause/2+rand.N(pause/2), h.deadline-now)) {
+		if pause = h.pause(ctx, pause, k, err); ctx.Err() != nil {
 			return nil, &callError{op: "acquire", key: key, fault: fault{kind: ErrCancelled, cause: ctx.Err()}}
 		}
-		pause = min(2*pause, holdRetryLongest)
 	}
 }
 
@@ -188,15 +232,30 @@ func (h *holder) timeout(key string, last error) error {
 	return fmt.Errorf("acquire %q: %w; last error: %w", key, ErrTimeout, last)
 }
 
-// sleepUnless waits for d. It returns false if ctx ends first.
-func (b *Broker) sleepUnless(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
+// pause waits for up to d after an attempt that failed with err, and returns the next d. A claim
+// doesn't wait once its session has stopped serving, or others would overtake it at the next leader.
+func (h *holder) pause(ctx context.Context, d time.Duration, k *claim, err error) (next time.Duration) {
+	b, longest, crowded := h.b, holdRetryLongest, errors.Is(err, errCrowded)
+	b.mu.Lock()
+	defer b.unlock()
+	if crowded {
+		d, longest = max(d, crowdedPauseFirst), crowdedPauseLongest
+		b.disconnectIfIdle()
+		defer b.reconnect()
 	}
-	return ctx.Err() == nil
+	d = min(d, longest)
+	ctx, cancel := context.WithTimeout(ctx, min(d/2+rand.N(d/2), h.deadline-b.clock.mono()))
+	defer cancel()
+	for ctx.Err() == nil && !b.closing && (crowded || k.sentOn == nil || k.sentOn == b.serving) {
+		changed := b.changed
+		b.unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		b.mu.Lock()
+	}
+	return min(2*d, longest)
 }
 
 func (h *holder) setReason(reason string) {
@@ -214,7 +273,7 @@ func (h *holder) waitingReason() string {
 	b.mu.Lock()
 	defer b.unlock()
 	switch {
-	case b.serving == nil:
+	case b.serving == nil && b.disconnected == nil:
 		text, kind := b.whyNotServingLocked()
 		return fmt.Sprintf("%s: %s", kind, text)
 	case reason != "":
@@ -248,13 +307,17 @@ func (h *holder) reportWaiting() (stop func()) {
 
 // release releases all held locks concurrently, for at most 5 s. Locks whose release gets no
 // answer, or that can't be sent, are released in the background. If the broker is closing,
-// Close releases the locks. The error is ErrLost if the server says that a lock was lost.
-func (h *holder) release(locks []*Ticket) error {
+// Close releases the locks. The error is ErrLost if the server says that a lock was lost, or
+// ErrNoCooldown. ctx only provides the trace.
+func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptions) error {
 	h.b.mu.Lock()
-	closing, away := h.b.closing, h.b.serving == nil
+	closing, away := h.b.closing, h.b.serving == nil && with.Cooldown == 0
 	for _, t := range locks {
 		h.b.stopRenewing(t)
-		if away && !closing && t.currentState() == ticketHeld {
+		if t.currentState() != ticketHeld {
+			continue
+		}
+		if t.cooldown.Store(int64(with.Cooldown)); away && !closing {
 			h.b.releaseInBackground(t)
 		}
 	}
@@ -262,30 +325,40 @@ func (h *holder) release(locks []*Ticket) error {
 	if closing || away {
 		return nil
 	}
+	detached := context.WithoutCancel(ctx)
+	if len(locks) == 1 {
+		return h.releaseOne(detached, locks[0], with)
+	}
 	var released sync.WaitGroup
-	lost := make([]error, len(locks))
+	errs := make([]error, len(locks))
 	for i, t := range locks {
-		if t.currentState() != ticketHeld {
-			continue
-		}
-		released.Go(func() {
-			err := t.Release(context.Background())
-			switch {
-			case err == nil:
-			case !errors.Is(err, ErrNotCurrent):
-				h.b.mu.Lock()
-				h.b.releaseInBackground(t)
-				h.b.unlock()
-			case !errors.Is(err, ErrIndeterminate):
-				lost[i] = &lostError{key: t.key, cause: err}
-			}
-		})
+		released.Go(func() { errs[i] = h.releaseOne(detached, t, with) })
 	}
 	released.Wait()
-	for _, err := range lost {
-		if err != nil {
-			return err
-		}
+	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrLost) }); i >= 0 {
+		return errs[i]
+	}
+	return cmp.Or(errs...)
+}
+
+func (h *holder) releaseOne(ctx context.Context, t *Ticket, with ReleaseOptions) error {
+	if t.currentState() != ticketHeld {
+		return nil
+	}
+	err := t.ReleaseWith(ctx, with)
+	switch {
+	case err == nil:
+		return nil
+	case !errors.Is(err, ErrNotCurrent):
+		h.b.mu.Lock()
+		h.b.releaseInBackground(t)
+		h.b.unlock()
+	case !errors.Is(err, ErrIndeterminate):
+		return &lostError{key: t.key, cause: err}
+	}
+	if with.Cooldown > 0 {
+		// Only as text: to callers, errors such as ErrTimeout mean that no work was done.
+		return fmt.Errorf("%w: %s", ErrNoCooldown, err.Error())
 	}
 	return nil
 }

@@ -5,22 +5,43 @@ import (
 	"time"
 )
 
-// handleLeader handles an L that arrived on s. Only a node that names itself can serve. Another
-// address is a hint where to find the leader (docs/CLIENT.md, section 6). Callers hold b.mu, as
-// for all functions below.
+// handleLeader handles an L that arrived on s. Unless its node leads, the address is a hint where to
+// find the leader (docs/CLIENT.md, section 6). Callers hold b.mu, as for all functions below.
 func (b *Broker) handleLeader(s *session, addr string, now time.Duration) {
-	s.durable, s.namedLeaderAt = true, 0
-	if addr == s.node.addr {
-		if s.state == sessionStandby {
-			b.startServing(s, now)
-		}
-		return
+	s.durable, s.namedLeaderAt, s.leader = true, 0, addr
+	if addr != b.namedLeader {
+		b.namedLeader = addr
+		b.restartSearch()
 	}
-	if s.state == sessionServing {
+	if !s.extended {
+		s.leads = addr == s.node.addr
+	}
+	if b.chooseServing(s, now); !s.leads {
+		b.hint(s, addr)
+	}
+}
+
+// chooseServing lets s start or stop serving after news from its node.
+func (b *Broker) chooseServing(s *session, now time.Duration) {
+	// Two addresses of one leader would replace each other forever.
+	secondRoute := b.serving != nil && b.serving.node != s.node && b.serving.leader == s.leader
+	switch {
+	case s.leads && s.state == sessionStandby && !secondRoute:
+		b.startServing(s, now)
+	case !s.leads && s.state == sessionServing:
 		b.retireOthers(nil, now)
 		b.leader = nil
 	}
-	b.hint(s, addr)
+	b.searchLeader(now)
+}
+
+// useOtherRoute lets a second session to the leader serve if none does.
+func (b *Broker) useOtherRoute(now time.Duration) {
+	for s := range b.sessions {
+		if b.serving == nil && s.state == sessionStandby && s.leads && s.leader == b.namedLeader {
+			b.startServing(s, now)
+		}
+	}
 }
 
 // startServing sends new calls to s from now on. The previous session may still answer its
@@ -33,9 +54,12 @@ func (b *Broker) startServing(s *session, now time.Duration) {
 		b.retireOthers(s.node, now)
 		b.leader = s.node
 		b.note(note{Event: Event{Kind: EventLeader, Node: s.node.addr}, text: "node is serving", level: slog.LevelInfo})
+	} else if before != nil && before.leader != s.leader { // one address for several nodes
+		b.retire(before, retireTimeout, errRetired, now)
 	} else if before != nil {
 		b.retire(before, replaceTimeout, errReplaced, now)
 	}
+	b.restartSearch()
 	b.unpark(now)
 	b.signal()
 }

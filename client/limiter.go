@@ -9,7 +9,7 @@ import (
 // limiter returns the limiter for c. Callers hold b.mu, as for all functions below.
 func (b *Broker) limiter(c *call) *limiter {
 	switch c.op {
-	case wire.OpRelease:
+	case wire.OpRelease, wire.OpCancel:
 		return &b.releases
 	case wire.OpRenew:
 		return &b.renewals
@@ -42,6 +42,7 @@ func (b *Broker) dispatch(c *call, now time.Duration) {
 	}
 	c.state = callParked
 	c.timeline.park(now)
+	b.reconnect()
 	b.limiter(c).parked.push(c)
 	b.sweepBy(c.due(now))
 	if c.op == wire.OpAcquire {
@@ -120,7 +121,7 @@ func (b *Broker) releasePermit(l *limiter, now time.Duration) {
 }
 
 // abandon returns f to the caller of c although the server's answer is still due. A new call
-// takes over the request and its permit. If the lock is granted later, it is released.
+// takes over the request and its permit. A late grant goes to discardGrant.
 func (b *Broker) abandon(c *call, f *fault, now time.Duration) {
 	if c.state != callSent {
 		b.finish(c, f, now)

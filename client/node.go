@@ -21,13 +21,15 @@ const (
 	forgetAfter = 8
 )
 
-// node is one server. It usually has one session, and more while that one is being replaced.
-// The broker's mu guards it.
+// node is the address of a server, or of a load balancer. It usually has one session, and more
+// while that one is being replaced. The broker's mu guards it.
 type node struct {
 	addr       string
 	configured bool // false if learned from a hint
 	slots      []*slot
 	noProbe    bool // it does not support probes
+	extended   bool // one of its sessions has received an S
+	search     search
 }
 
 // current returns the session of n that is serving or on standby, or nil.
@@ -60,6 +62,17 @@ type slot struct {
 	err      error         // the last connection error; nil before the first attempt has ended
 }
 
+// sessions iterates over the sessions that have not ended. Callers hold b.mu.
+func (b *Broker) sessions(yield func(*session) bool) {
+	for _, n := range b.nodes {
+		for _, sl := range n.slots {
+			if s := sl.sess; s != nil && s.state != sessionEnded && !yield(s) {
+				return
+			}
+		}
+	}
+}
+
 // addNode adds a node and opens a session to it. Callers hold b.mu.
 func (b *Broker) addNode(addr string, configured bool) {
 	n := &node{addr: addr, configured: configured}
@@ -86,7 +99,7 @@ func (b *Broker) runSlot(sl *slot) {
 			err = s.run()
 		}
 		pause, again := b.ended(sl, s, err)
-		if !again || !b.sleep(sl, pause) {
+		if !again || !b.sleep(sl, pause) || !b.awaitReconnect() {
 			return
 		}
 		b.mu.Lock()
@@ -127,7 +140,7 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	b.noteEnd(sl, s, err, now)
 
 	switch {
-	case ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || now-s.readyAt >= stableTime):
+	case ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || errors.Is(err, errCrowded) || now-s.readyAt >= stableTime):
 		sl.fails = 0
 		pause = backoff(0)
 	case b.leaseAtRisk(n):
@@ -150,6 +163,8 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	} else {
 		b.forgetNode(n)
 	}
+	b.useOtherRoute(now)
+	b.searchLeader(now)
 	b.failParked(now)
 	b.signal()
 	return pause, again

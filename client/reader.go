@@ -51,11 +51,15 @@ func (s *session) handleData(data []byte, now instant) bool {
 			if !ok {
 				break
 			}
+			if r.Ext != nil {
+				s.fields[len(batch)] = *r.Ext
+				r.Ext = &s.fields[len(batch)]
+			}
 			batch = append(batch, r)
 		}
 		more := len(batch) == cap(batch)
 		b.mu.Lock()
-		s.lastRead = now.mono
+		s.lastRead, s.silentSince = now.mono, never
 		for _, r := range batch {
 			s.handleReply(r, now)
 		}
@@ -77,7 +81,7 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 	switch {
 	case s.state == sessionEnded:
 		if r.Op == wire.OpAcquire {
-			b.compensateStray(r, now.mono)
+			s.compensateStray(r, now.mono)
 		}
 		return
 	case s.state == sessionOpening:
@@ -89,25 +93,12 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 		s.durable = r.Op == wire.OpEmpty // a second empty frame means that the server has a data directory
 	}
 	switch r.Op {
-	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy:
-		c := s.sentOwners[r.Owner]
-		if c == nil || c.key != r.Text {
-			s.unexpectedReply(r, now.mono)
-			return
-		}
-		c.timeline.answer(now.mono)
-		if r.Op == wire.OpAcquire {
-			b.granted(c, r.Token, now)
-			return
-		}
-		f := replyFaults[r.Op]
-		if c.cancelled != nil {
-			f = c.cancelled
-		}
-		if f.kind == ErrHeld && r.Op == wire.OpBusy { // B crossed the cancel at the end of the wait
-			f = &fault{kind: ErrTimeout, cause: ErrBusy}
-		}
-		b.finish(c, f, now.mono)
+	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy, wire.OpQueued:
+		s.handleAcquireReply(r, now)
+	case wire.OpState:
+		s.handleState(r.Ext, now.mono)
+	case wire.OpFailed:
+		s.handleFailure(r, now.mono)
 	case wire.OpRelease, wire.OpRenew, wire.OpNotCurrent:
 		s.handleTokenReply(r, now)
 	case wire.OpLeader:
@@ -120,11 +111,37 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 	}
 }
 
+// handleAcquireReply handles A, T, B and Q.
+func (s *session) handleAcquireReply(r wire.Reply, now instant) {
+	c := s.sentOwners[r.Owner]
+	if c == nil || c.key != r.Text {
+		s.unexpectedReply(r, now.mono)
+		return
+	}
+	c.timeline.answer(now.mono)
+	if c.claimed {
+		c.claim.noteAnswer(c, r)
+	}
+	switch r.Op {
+	case wire.OpAcquire:
+		s.b.granted(c, r.Token, now)
+	case wire.OpTimeout, wire.OpBusy:
+		f := refusal(r)
+		if c.cancelled != nil {
+			f = c.cancelled
+		}
+		if f.kind == ErrHeld && r.Op == wire.OpBusy { // B crossed the cancel at the end of the wait
+			f = &fault{kind: ErrTimeout, cause: ErrBusy}
+		}
+		s.b.finish(c, f, now.mono)
+	}
+}
+
 // granted handles the grant of c, which was read at now.
 func (b *Broker) granted(c *call, token uint64, now instant) {
 	t := c.ticket
 	if t == nil {
-		b.compensate(c.key, token, now.mono) // its caller gave up
+		b.discardGrant(c, token, now.mono) // its caller gave up
 		b.finish(c, nil, now.mono)
 		return
 	}
@@ -147,7 +164,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 	if f == nil {
 		b.track(t, now)
 	} else {
-		b.compensate(c.key, token, now.mono)
+		b.discardGrant(c, token, now.mono)
 	}
 	b.finish(c, f, now.mono)
 }
@@ -155,17 +172,21 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 // handleTokenReply handles R, K and N. Requests with the same token are answered in order
 // (docs/PROTOCOL.md, section 2), so the reply belongs to the oldest.
 func (s *session) handleTokenReply(r wire.Reply, now instant) {
-	if p := &s.probe; r.Token == 0 && p.sent && p.key == r.Text {
+	if p := &s.probe; r.Token == 0 && r.Ext == nil && p.sent && p.key == r.Text {
 		p.floor = p.at
 		p.key, p.sent = "", false
 		s.b.sweepBy(p.dueNext)
+		s.endNegotiation()
 		return
 	}
 	c := s.sentTokens[r.Token]
 	for c != nil && c.key != r.Text {
 		c = c.nextSameToken
 	}
-	if c == nil || r.Op != c.op && r.Op != wire.OpNotCurrent {
+	if r.Ext != nil {
+		c = s.sentRelease(r.Owner)
+	}
+	if c == nil || r.Op != c.op && r.Op != wire.OpNotCurrent && c.op != wire.OpCancel {
 		if s.state != sessionRetiring { // otherwise, the renewal was transferred to another session
 			s.unexpectedReply(r, now.mono)
 		}
@@ -174,6 +195,8 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	c.timeline.answer(now.mono)
 	f := replyFaults[r.Op]
 	switch {
+	case c.op == wire.OpCancel:
+		f = nil // either way, the claim has no grant now
 	case f != nil && c.mayBeReleased:
 		f = maybeReleasedEarlier
 	case c.op == wire.OpRenew && c.ticket != nil:
@@ -190,7 +213,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 func (s *session) unexpectedReply(r wire.Reply, now time.Duration) {
 	s.b.end(s, fmt.Errorf("%w: unexpected reply %q", ErrProtocol, string(r.Op)), now)
 	if r.Op == wire.OpAcquire {
-		s.b.compensateStray(r, now)
+		s.compensateStray(r, now)
 	}
 }
 
@@ -218,9 +241,10 @@ func (s *session) handleError(reason string, now time.Duration) {
 }
 
 // compensateStray releases a grant that matches no acquire. If a ticket holds the same grant,
-// the server repeated its reply, and the lock stays held.
-func (b *Broker) compensateStray(r wire.Reply, now time.Duration) {
-	if b.heldTicket(r.Text, r.Token) == nil {
+// the server repeated its reply, and the lock stays held. An extended grant stays too if the session
+// has carried claims, because a later attempt may receive the same token.
+func (s *session) compensateStray(r wire.Reply, now time.Duration) {
+	if b := s.b; (r.Ext == nil || !s.sentClaims) && b.heldTicket(r.Text, r.Token) == nil {
 		b.compensate(r.Text, r.Token, now)
 	}
 }

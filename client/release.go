@@ -20,15 +20,38 @@ import (
 //
 // Release doesn't know about attempts in earlier calls. [Ticket.Release] does.
 func (b *Broker) Release(ctx context.Context, key string, token uint64) error {
-	return b.release(ctx, key, token, nil)
+	return b.ReleaseWith(ctx, key, token, ReleaseOptions{})
+}
+
+// ReleaseOptions configure a release.
+type ReleaseOptions struct {
+	// Cooldown is how long nobody can acquire the key after the release, whatever the lease
+	// was: up to 7 days, rounded up to milliseconds. If the server has no cooldowns, the
+	// release fails with ErrUnsupported, and the lock stays held.
+	Cooldown time.Duration
+}
+
+func (o ReleaseOptions) check(key string) error {
+	if f := checkCooldown("Cooldown", o.Cooldown); f != nil {
+		return &callError{op: "release", key: key, fault: *f}
+	}
+	return nil
+}
+
+// ReleaseWith is [Broker.Release] with options.
+func (b *Broker) ReleaseWith(ctx context.Context, key string, token uint64, options ReleaseOptions) error {
+	if err := options.check(key); err != nil {
+		return err
+	}
+	return b.release(ctx, key, token, nil, options)
 }
 
 // release releases a lock, with its span and event. ticket is the ticket that holds the lock,
 // or nil.
-func (b *Broker) release(ctx context.Context, key string, token uint64, ticket *Ticket) error {
+func (b *Broker) release(ctx context.Context, key string, token uint64, ticket *Ticket, o ReleaseOptions) error {
 	began := b.clock.mono()
 	span := b.tracing.start(ctx, spanRelease, began)
-	node, err := b.tryRelease(ctx, began, timelineOf(span), key, token, ticket)
+	node, err := b.tryRelease(ctx, began, span, key, token, ticket, o)
 	b.endRelease(span, key, token, ticket, err)
 	if b.cfg.Events != nil {
 		b.cfg.Events(Event{Kind: EventRelease, Key: key, Node: node, Took: b.clock.mono() - began, Err: err})
@@ -36,7 +59,7 @@ func (b *Broker) release(ctx context.Context, key string, token uint64, ticket *
 	return err
 }
 
-func (b *Broker) tryRelease(ctx context.Context, began time.Duration, trail *timeline, key string, token uint64, ticket *Ticket) (string, error) {
+func (b *Broker) tryRelease(ctx context.Context, began time.Duration, span *span, key string, token uint64, ticket *Ticket, o ReleaseOptions) (string, error) {
 	var bad *fault
 	if ticket == nil { // Acquire has checked the key of a ticket
 		bad = checkKey(key)
@@ -51,7 +74,8 @@ func (b *Broker) tryRelease(ctx context.Context, began time.Duration, trail *tim
 	c := b.calls.Get().(*call)
 	defer b.recycle(c)
 	c.op, c.key, c.token = wire.OpRelease, key, token
-	c.began, c.deadline, c.timeline = began, began+releaseTimeout, trail
+	c.began, c.deadline, c.timeline = began, began+releaseTimeout, timelineOf(span)
+	c.cooldown, c.trace = o.Cooldown, traceOf(ctx, span)
 	c.mayBeReleased = ticket != nil && ticket.mayBeReleased.Load()
 
 	b.mu.Lock()
@@ -86,26 +110,34 @@ const backgroundReleaseTimeout = 5 * time.Minute
 // hold b.mu, as for all functions below.
 func (b *Broker) releaseInBackground(t *Ticket) {
 	b.endTicket(t)
-	b.compensateWithin(backgroundReleaseTimeout, t.key, t.token, b.clock.mono())
+	now := b.clock.mono()
+	if c := b.newCompensation(t.key, backgroundReleaseTimeout, now); c != nil {
+		c.token, c.cooldown, c.trace = t.token, t.releaseOptions().Cooldown, t.trace
+		b.admit(c, now)
+	}
 }
 
 // compensate releases a grant that no ticket holds. If too many such releases are pending, it
 // does nothing, and the key is free when the lease expires.
 func (b *Broker) compensate(key string, token uint64, now time.Duration) {
-	b.compensateWithin(releaseTimeout, key, token, now)
+	if c := b.newCompensation(key, releaseTimeout, now); c != nil {
+		c.token = token
+		b.admit(c, now)
+	}
 }
 
-func (b *Broker) compensateWithin(within time.Duration, key string, token uint64, now time.Duration) {
+// newCompensation returns a release for the caller to complete and admit, or nil if there is no room.
+func (b *Broker) newCompensation(key string, within, now time.Duration) *call {
 	if b.compensations >= maxCompensations || b.closed {
 		b.dropped++
 		b.note(note{Event: Event{Kind: EventCompensationDropped, Key: key}})
-		return
+		return nil
 	}
 	b.compensations++
 	c := b.calls.Get().(*call)
-	c.op, c.key, c.token, c.purpose = wire.OpRelease, key, token, forCompensation
+	c.op, c.key, c.purpose = wire.OpRelease, key, forCompensation
 	c.began, c.deadline = now, now+within
-	b.admit(c, now)
+	return c
 }
 
 // unansweredFault returns the outcome of a release or renewal that was not answered in time.

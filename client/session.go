@@ -33,7 +33,7 @@ type sessionState uint8
 
 const (
 	sessionOpening  sessionState = iota // waits for the ready frame
-	sessionStandby                      // its node is not the leader
+	sessionStandby                      // its node is not the leader, or another session leads to it
 	sessionServing                      // receives new requests
 	sessionRetiring                     // replaced: only answers requests in flight
 	sessionEnded
@@ -49,10 +49,11 @@ type session struct {
 	conn net.Conn // raw, or TLS over it
 
 	// Owned by the reader.
-	buf   []byte
-	rest  []byte // data that arrived with the challenge
-	dec   wire.ReplyDecoder
-	batch []wire.Reply // decoded replies
+	buf    []byte
+	rest   []byte // data that arrived with the challenge
+	dec    wire.ReplyDecoder
+	batch  []wire.Reply            // decoded replies
+	fields [replyBatch]wire.Fields // of the extended ones, because the decoder reuses its own
 
 	tokenHint string // a likely reason if the server rejects the client token, or ""
 
@@ -75,10 +76,18 @@ type session struct {
 	lastRead      time.Duration   // when data last arrived
 	namedLeaderAt time.Duration   // when another node named this one as the leader; 0 if it has answered since
 	suspectedAt   time.Duration   // when its server seemed dead, or 0
+	silentSince   time.Duration   // as of the last sweep: since when it owes an answer and sends nothing, or never
+
+	leader     string // the address in its last L; empty for a single server
+	leads      bool   // its node says that it is the leader
+	extended   bool   // an S has arrived
+	level      uint64 // the server's feature level; 0 without the extension
+	negotiated bool   // extended and level are known
 
 	writing      bool          // the writer is active
 	writingSince time.Duration // when the current write began, or 0
 	identified   bool          // the client's name was sent
+	sentClaims   bool          // an acquire with a claim was sent
 
 	// Not sent yet.
 	cancels  []cancel
@@ -103,8 +112,8 @@ type cancel struct {
 }
 
 func newSession(b *Broker, sl *slot, raw net.Conn) *session {
-	return &session{
-		b: b, slot: sl, node: sl.node, raw: raw, conn: raw,
+	s := &session{
+		b: b, slot: sl, node: sl.node, raw: raw, conn: raw, silentSince: never,
 		buf:   make([]byte, readBuffer),
 		batch: make([]wire.Reply, 0, replyBatch),
 		wake:  make(chan struct{}, 1),
@@ -113,15 +122,20 @@ func newSession(b *Broker, sl *slot, raw net.Conn) *session {
 		sentOwners: map[uint64]*call{},
 		sentTokens: map[uint64]*call{},
 	}
+	s.dec.Extend()
+	return s
 }
 
-// register adds s to its slot. It fails if the broker is closed.
+// register adds s to its slot. It fails if the broker is closed, or wants no sessions.
 func (s *session) register() error {
 	b := s.b
 	b.mu.Lock()
 	defer b.unlock()
 	if b.closed {
 		return errBrokerClosed
+	}
+	if b.disconnected != nil {
+		return errCrowded
 	}
 	s.slot.sess = s
 	return nil
@@ -320,6 +334,7 @@ func (b *Broker) retire(s *session, within time.Duration, why error, now time.Du
 	b.stopServing(s)
 	s.state, s.retireAt, s.retireErr = sessionRetiring, now+within, why
 	b.sweepBy(s.retireAt)
+	s.returnClaims(why, now)
 	if b.serving != nil {
 		s.transferCalls(now)
 	} else {

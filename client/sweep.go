@@ -2,7 +2,6 @@ package client
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -67,13 +66,10 @@ func (b *Broker) sweep(now instant) {
 	for _, l := range b.limiters() {
 		b.sweepLimiter(l, now.mono)
 	}
-	for _, n := range b.nodes {
-		for _, sl := range slices.Clone(n.slots) {
-			if s := sl.sess; s != nil && s.state != sessionEnded {
-				b.sweepSession(s, now.mono)
-			}
-		}
+	for s := range b.sessions {
+		b.sweepSession(s, now.mono)
 	}
+	b.searchLeader(now.mono)
 	b.renewDue(now.mono)
 	b.sweeping = false
 }
@@ -130,8 +126,8 @@ func (b *Broker) closeIfUnresponsive(s *session, owed, now time.Duration) bool {
 			why = errStalled
 		}
 	}
-	if owed < never {
-		if at := max(owed, s.lastRead) + silenceTimeout; now < at {
+	if s.silentSince = max(owed, s.lastRead); owed < never {
+		if at := s.silentSince + silenceTimeout; now < at {
 			b.sweepBy(at)
 		} else if why == nil {
 			why = errSilent
@@ -200,7 +196,7 @@ func (b *Broker) sweepSent(s *session, now time.Duration) (owed time.Duration) {
 func (b *Broker) expireAcquire(c *call, now time.Duration) {
 	switch {
 	case c.purpose == forAbandoned:
-	case c.cancelled == nil && now >= c.cancelAt:
+	case c.cancelled == nil && (now >= c.cancelAt || b.mustYieldPermit(c, now)):
 		b.cancelOnServer(c, replyFaults[wire.OpTimeout], now)
 	case c.cancelled == nil:
 		b.sweepBy(c.cancelAt)
@@ -209,6 +205,12 @@ func (b *Broker) expireAcquire(c *call, now time.Duration) {
 	default:
 		b.sweepBy(c.giveUpAt)
 	}
+}
+
+// mustYieldPermit reports whether c has had its turn. Otherwise, claims that wait without end could
+// keep all permits from the acquires of free keys.
+func (b *Broker) mustYieldPermit(c *call, now time.Duration) bool {
+	return c.claimed && b.acquires.waiting.n > 0 && now-c.sentAt.mono >= maxPlainWait
 }
 
 // expireTickets ends the tickets whose leases have expired. The timers of tickets can be late,

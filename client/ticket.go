@@ -38,6 +38,7 @@ type Ticket struct {
 	key    string
 	token  uint64
 	owner  uint64
+	trace  *wire.Trace // of its acquire, or nil
 	domain Domain
 	state  atomic.Uint32 // holds a ticketState
 
@@ -45,7 +46,8 @@ type Ticket struct {
 	// and is written only while the broker's mu is held.
 	endMono, endBoot atomic.Int64
 
-	mayBeReleased atomic.Bool // a release may have been sent, but was not answered
+	mayBeReleased atomic.Bool  // a release may have been sent, but was not answered
+	cooldown      atomic.Int64 // of the last release, for the client's own retries
 
 	// Guarded by the broker's mu.
 	list       *ticketList // the list in Broker.held; nil if the ticket is not tracked
@@ -230,9 +232,14 @@ func leaseExpiredError(key string) error {
 // errTicketEnded marks the end of a ticket that its holder released or detached.
 var errTicketEnded = errors.New("the ticket was released or detached")
 
-func ticketEndedError(key string) error {
-	return fmt.Errorf("%w: %q: %w", ErrNotCurrent, key, errTicketEnded)
+// ticketEndedError is errTicketEnded for a key. Every Hold ends with one, so its text is built on demand.
+type ticketEndedError string
+
+func (key ticketEndedError) Error() string {
+	return fmt.Sprintf("%s: %q: %s", ErrNotCurrent, string(key), errTicketEnded)
 }
+
+func (ticketEndedError) Unwrap() []error { return []error{ErrNotCurrent, errTicketEnded} }
 
 // Release releases the lock. The ticket ends with this call, whatever it returns:
 //
@@ -243,7 +250,18 @@ func ticketEndedError(key string) error {
 //	any other error   the lock may still be held; call Release again
 //
 // See also [Broker.Release].
-func (t *Ticket) Release(ctx context.Context) error {
+func (t *Ticket) Release(ctx context.Context) error { return t.ReleaseWith(ctx, ReleaseOptions{}) }
+
+func (t *Ticket) releaseOptions() ReleaseOptions {
+	return ReleaseOptions{Cooldown: time.Duration(t.cooldown.Load())}
+}
+
+// ReleaseWith is [Ticket.Release] with options. Invalid options leave the ticket unchanged. After
+// another failure, [Ticket.Close] and [Broker.Close] try again with the same options.
+func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error {
+	if err := options.check(t.key); err != nil {
+		return err
+	}
 	switch t.currentState() {
 	case ticketReleased:
 		return nil
@@ -256,7 +274,8 @@ func (t *Ticket) Release(ctx context.Context) error {
 	case ticketDetached:
 		return &callError{op: "release", key: t.key, fault: fault{kind: ErrClosed, detail: "the ticket was detached; call Broker.Release with its key and token"}}
 	}
-	err := t.b.release(ctx, t.key, t.token, t)
+	t.cooldown.Store(int64(options.Cooldown))
+	err := t.b.release(continueTrace(ctx, t.trace), t.key, t.token, t, options)
 	if errors.Is(err, ErrIndeterminate) {
 		t.mayBeReleased.Store(true)
 	}
@@ -293,7 +312,7 @@ func (t *Ticket) Close() error {
 	if t.currentState() == ticketDetached {
 		return nil
 	}
-	err := t.Release(context.Background())
+	err := t.ReleaseWith(context.Background(), t.releaseOptions())
 	if errors.Is(err, ErrNotCurrent) {
 		return nil
 	}

@@ -10,8 +10,11 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // tracerName is the instrumentation scope of the spans.
@@ -46,6 +49,7 @@ var outcomes = []struct {
 	failed bool // set the span's status to error: the result is unknown, or no server was available
 }{
 	{ErrLost, "lost", true},
+	{ErrNoCooldown, "no_cooldown", true},
 	{ErrNotCurrent, "not_current", false},
 	{ErrIndeterminate, "indeterminate", true},
 	{ErrAuthFailed, "auth_refused", true},
@@ -56,6 +60,7 @@ var outcomes = []struct {
 	{ErrCancelled, "cancelled", false},
 	{ErrInsufficientLease, "insufficient_lease", false},
 	{ErrUnsupportedDuration, "unsupported_duration", false},
+	{ErrUnsupported, "unsupported", true},
 	{ErrInvalidKey, "invalid_key", false},
 	{ErrClosed, "closed", false},
 }
@@ -115,6 +120,37 @@ func (t *spanStarter) start(ctx context.Context, name string, began time.Duratio
 		return nil
 	}
 	return &span{Span: root, ctx: ctx, tracer: t.tracer, wall: wall, began: began, timeline: &timeline{}}
+}
+
+// WithTraceParent returns a context whose acquires and releases belong to the trace in a W3C
+// traceparent header, such as the variable TRACEPARENT. It ignores an invalid header. Programs that
+// use OpenTelemetry don't need it: the span in their context has the same effect.
+func WithTraceParent(ctx context.Context, traceparent string) context.Context {
+	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{"traceparent": traceparent})
+}
+
+// traceOf returns the parent for the server's span: s, or else the span in ctx, or nil.
+func traceOf(ctx context.Context, s *span) *wire.Trace {
+	if s != nil {
+		ctx = s.ctx
+	}
+	parent := trace.SpanContextFromContext(ctx)
+	if !parent.IsValid() {
+		return nil
+	}
+	t := new(wire.Trace)
+	*(*trace.TraceID)(t[:]), *(*trace.SpanID)(t[16:]), t[24] = parent.TraceID(), parent.SpanID(), byte(parent.TraceFlags())
+	return t
+}
+
+// continueTrace returns ctx with the parent t, unless t is nil or ctx has a span.
+func continueTrace(ctx context.Context, t *wire.Trace) context.Context {
+	if t == nil || trace.SpanContextFromContext(ctx).IsValid() {
+		return ctx
+	}
+	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID: trace.TraceID(t[:]), SpanID: trace.SpanID(t[16:]), TraceFlags: trace.TraceFlags(t[24]),
+	}))
 }
 
 // timelineOf returns the timeline of s, or nil if s is nil.

@@ -23,7 +23,7 @@ const (
 // other callers, so that one system call can send several requests.
 func (s *session) write() {
 	b := s.b
-	buf := make([]byte, 0, maxWrite+wire.MaxFrame)
+	buf := make([]byte, 0, maxWrite+wire.MaxBody)
 	for {
 		select {
 		case <-s.wake:
@@ -69,44 +69,24 @@ func (s *session) unsent() int {
 
 // fillBuffer appends the requests to send to buf: releases and renewals first, then acquires
 // and cancels. All of them may have been sent from now on. now is a time before the write.
-// Callers hold b.mu, as for markSent.
+// Callers hold b.mu, as for the functions that it calls.
 func (s *session) fillBuffer(buf []byte, now instant) []byte {
 	if s.state == sessionEnded {
 		return buf
 	}
 	if s.readyAt > 0 && !s.identified {
 		s.identified = true
+		buf = wire.Request{Op: wire.OpIdentify, Key: wire.Hello}.Append(buf)
 		buf = wire.Request{Op: wire.OpIdentify, Key: s.b.cfg.Name}.Append(buf)
 	}
 	buf = s.appendProbe(buf, now)
-	for c := s.releases.head; c != nil && len(buf) < maxWrite; c = s.releases.head {
-		if c.op == wire.OpRenew && c.ticket != nil && c.ticket.currentState() != ticketHeld {
-			s.b.finish(c, &fault{kind: ErrNotCurrent, detail: "the ticket has ended"}, now.mono)
-			continue
-		}
-		s.releases.remove(c)
-		s.markSent(c, now)
-		buf = wire.Request{Op: c.op, Lease: c.lease, Token: c.token, Key: c.key}.Append(buf)
+	for c := s.releases.head; c != nil && len(buf) < maxWrite && !s.mustNegotiate(c); c = s.releases.head {
+		buf = s.appendRelease(buf, c, now)
 	}
-	for c := s.acquires.head; c != nil && len(buf) < maxWrite; c = s.acquires.head {
-		left := c.deadline - now.mono
-		if left <= 0 {
-			s.b.finish(c, s.b.unsentFault(c), now.mono)
-			continue
-		}
-		var wait uint8
-		if c.wait > 0 {
-			wait = uint8(seconds(left))
-		}
-		s.acquires.remove(c)
-		s.markSent(c, now)
-		c.answerDueAt += time.Duration(wait) * time.Second
-		c.cancelAt = c.deadline
-		if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {
-			c.cancelAt = c.answerDueAt + serverTimeoutGrace // the server's own T should arrive first
-		}
-		buf = wire.Request{Op: wire.OpAcquire, Wait: wait, Lease: c.lease, Owner: c.owner, Key: c.key}.Append(buf)
+	for c := s.acquires.head; c != nil && len(buf) < maxWrite && !s.mustNegotiate(c); c = s.acquires.head {
+		buf = s.appendAcquire(buf, c, now)
 	}
+	buf = s.appendProbe(buf, now) // for mustNegotiate
 	n := 0
 	for ; n < len(s.cancels) && len(buf) < maxWrite; n++ {
 		buf = wire.Request{Op: wire.OpCancel, Owner: s.cancels[n].owner, Key: s.cancels[n].key}.Append(buf)
@@ -118,8 +98,63 @@ func (s *session) fillBuffer(buf []byte, now instant) []byte {
 		return buf
 	}
 	s.writingSince = now.mono
-	s.b.sweepBy(now.mono + peerTimeout)
+	s.b.sweepBy(now.mono + searchSilence) // the first check of a connection that hangs
 	return buf
+}
+
+// appendRelease appends a release, a renewal or the cancel of a claim, or ends c if it can't be sent.
+func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
+	f := s.unsupported(c)
+	if c.op == wire.OpRenew && c.ticket != nil && c.ticket.currentState() != ticketHeld {
+		f = &fault{kind: ErrNotCurrent, detail: "the ticket has ended"}
+	} else if f != nil && c.maybeSent {
+		f.cause = ErrIndeterminate // the previous server may have done it
+	}
+	if f != nil {
+		s.b.finish(c, f, now.mono)
+		return buf
+	}
+	s.releases.remove(c)
+	s.markSent(c, now)
+	if c.op == wire.OpCancel || c.cooldown > 0 || s.carriesTrace(c) {
+		return s.appendExtended(buf, c, 0, now.mono)
+	}
+	return wire.Request{Op: c.op, Lease: c.lease, Token: c.token, Key: c.key}.Append(buf)
+}
+
+// appendAcquire appends an acquire, or ends c if it can't be sent.
+func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
+	f := s.unsupported(c)
+	if c.deadline <= now.mono {
+		f = s.b.unsentFault(c)
+	}
+	if f != nil {
+		s.b.finish(c, f, now.mono)
+		return buf
+	}
+	c.claimed = c.claim != nil && s.level >= wire.ClaimLevel
+	var wait time.Duration
+	switch {
+	case c.wait == 0:
+	case c.claimed && c.endless():
+		wait = wire.MaxLongWait // exactly, so that the server recognizes a standby
+	case c.claimed:
+		wait = c.deadline - now.mono
+	default:
+		c.wait, c.deadline = min(c.wait, wire.MaxWait), min(c.deadline, now.mono+maxPlainWait)
+		wait = time.Duration(seconds(c.deadline-now.mono)) * time.Second
+	}
+	s.acquires.remove(c)
+	s.markSent(c, now)
+	c.answerDueAt += wait
+	c.cancelAt = c.deadline
+	if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {
+		c.cancelAt = c.answerDueAt + serverTimeoutGrace // the server's own T should arrive first
+	}
+	if c.claimed || s.carriesTrace(c) {
+		return s.appendExtended(buf, c, wait, now.mono)
+	}
+	return wire.Request{Op: wire.OpAcquire, Wait: uint8(wait / time.Second), Lease: c.lease, Owner: c.owner, Key: c.key}.Append(buf)
 }
 
 // markSent records that c may have been sent.

@@ -80,7 +80,7 @@ type grantJSON struct {
 }
 
 func acquire(ctx context.Context, p *program, broker *client.Broker, key string, times acquireTimes, asJSON bool) error {
-	ctx, stop := signals.Interruptible(ctx)
+	ctx, stop := signals.Interruptible(inTrace(ctx, p))
 	defer stop()
 	ticket, err := broker.Acquire(ctx, key, times.wait, times.lease, 0)
 	if err != nil {

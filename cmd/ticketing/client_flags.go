@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strconv"
@@ -109,6 +110,11 @@ func (f *clientFlags) config(p *program) (client.Config, error) {
 		cfg.TLS.CertFile, cfg.TLS.KeyFile = f.cert, f.key
 	}
 	return cfg, nil
+}
+
+// inTrace returns a context whose requests belong to the trace of the calling process, if it has one.
+func inTrace(ctx context.Context, p *program) context.Context {
+	return client.WithTraceParent(ctx, input.Trim(p.getenv("TRACEPARENT")))
 }
 
 // splitList splits a comma-separated list. It trims spaces and drops empty elements.

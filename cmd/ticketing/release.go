@@ -5,13 +5,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
 
 func newRelease(p *program) *cobra.Command {
 	var (
-		flags  clientFlags
-		asJSON bool
+		flags   clientFlags
+		options client.ReleaseOptions
+		asJSON  bool
 	)
 	cmd := &cobra.Command{
 		Use:     "release KEY TOKEN",
@@ -29,6 +31,9 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			key := args[0]
 			token, err := parseToken(args[1])
+			if err == nil {
+				err = checkCooldown("cooldown", options.Cooldown)
+			}
 			if err != nil {
 				return usageFault(cmd, err)
 			}
@@ -37,9 +42,9 @@ Exit codes:
 				return releaseFault(cmd.Context(), err)
 			}
 			defer broker.Close()
-			ctx, stop := signals.Interruptible(cmd.Context())
+			ctx, stop := signals.Interruptible(inTrace(cmd.Context(), p))
 			defer stop()
-			if err := broker.Release(ctx, key, token); err != nil {
+			if err := broker.ReleaseWith(ctx, key, token, options); err != nil {
 				return releaseFault(ctx, err)
 			}
 			if asJSON {
@@ -48,6 +53,7 @@ Exit codes:
 			return printText(p.stdout, "released %q", key)
 		},
 	}
+	durationVar(cmd.Flags(), &options.Cooldown, "cooldown", 0, "keep the key unavailable for this time, up to 7d")
 	jsonFlag(cmd, &asJSON)
 	flags.add(cmd)
 	return cmd

@@ -48,10 +48,10 @@ To run a scheduled job on only one of several machines, use the same line on eac
   ticketing run nightly-report --try --cooldown 1m -- ./report.sh
 
 With --cooldown, a machine that finds the lock held prints nothing and exits with 0. After a
-success, the lock stays held for the cooldown, so that a machine with a late clock does not
+success, nobody gets the key for the cooldown, so that a machine with a late clock does not
 run the job again. Choose a cooldown that is longer than the difference between the clocks and
-shorter than the time until the next run, and no shorter than --lease. After a failure, the
-lock is released at once. To let another machine take over then, use --wait 30s instead of --try.
+shorter than the time until the next run. After a failure, the lock is released at once. To let
+another machine take over then, use --wait 30s instead of --try. To prevent that, use --minimum.
 
 --lease sets how soon another machine takes over if this one fails. It does not limit
 COMMAND; --timeout does. COMMAND gets these environment variables:
@@ -110,7 +110,7 @@ Exit codes:
 				fmt.Fprintln(p.stderr, `ticketing run: setsid exits at once, so its program runs without the lock: use "setsid -w", or "setsid -f" for a daemon`)
 			}
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:]}
-			err := r.run(cmd.Context())
+			err := r.run(inTrace(cmd.Context(), p))
 			if e, ok := errors.AsType[*exitCodeError](err); ok && e.warning == nil {
 				r.end.PassOnCtrlC()
 			}
@@ -127,6 +127,7 @@ type runner struct {
 	flags   runFlags
 	key     string
 	argv    []string
+	broker  *client.Broker
 	signals chan os.Signal
 	dials   dialErrors
 	end     job.End
@@ -142,6 +143,7 @@ func (r *runner) run(ctx context.Context) error {
 		return runFault(ctx, err)
 	}
 	defer broker.Close()
+	r.broker = broker
 
 	r.signals = make(chan os.Signal, signalQueue)
 	signals.Catch(r.signals, job.PassedOn)
@@ -190,7 +192,10 @@ func (r *runner) refuseNested(ctx context.Context, broker *client.Broker) error 
 }
 
 func (r *runner) holdOptions() client.HoldOptions {
-	o := client.HoldOptions{Lease: r.flags.lease, Wait: r.flags.wait, Try: r.flags.wait == 0}
+	o := client.HoldOptions{Lease: r.flags.lease, Wait: r.flags.wait, Try: r.flags.wait == 0, Minimum: r.flags.minimum}
+	if r.flags.cooldown > maxLease {
+		o.Cooldown = r.flags.cooldown // no renewal can replace it, so Hold must refuse an old server
+	}
 	if o.Try || r.flags.cooldown > 0 {
 		return o // no messages: for scheduled jobs, a held lock is normal
 	}

@@ -80,7 +80,6 @@ func TestRunSupervisesScripts(t *testing.T) {
 		{"same key on another server", `$LOCK -- $LOCK --addr ` + other.addr + ` -- echo ran`, `exit=0 out=ran`, nil},
 		{"same key in a daemon after the job", `$LOCK -- setsid -f sh -c 'await go; $LOCK -- echo ran'; : >go`, `exit=0 out=ran`, nil},
 
-		{"cooldown shorter than the lease", `$LOCK --try --cooldown 1s -- true`, `exit=0 err=.*--cooldown 1s is shorter than --lease 15s.*`, nil},
 		{"cooldown as long as the lease", `$LOCK --try --cooldown 15s -- true`, `exit=0`, nil},
 	} {
 		cases.run(t, c.name, func(t *testing.T) {

@@ -19,7 +19,7 @@ const (
 	waitForever = time.Duration(math.MaxInt64)
 	// defaultKillAfter is the time that a stopped command has to clean up, between TERM and KILL.
 	defaultKillAfter = 10 * time.Second
-	// maxLease also limits the cooldown, which is a renewal.
+	// maxLease also limits the cooldown on a server without cooldowns, where it is a renewal.
 	maxLease = wire.MaxLease * time.Second
 )
 
@@ -30,6 +30,7 @@ type runFlags struct {
 	wait         time.Duration // 0 means one attempt
 	try          bool
 	cooldown     time.Duration
+	minimum      time.Duration
 	timeout      time.Duration
 	killAfter    time.Duration
 	waitChildren bool
@@ -41,7 +42,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	durationVar(fs, &f.lease, "lease", client.DefaultHoldLease, "time until another client can take over if this machine fails, 1s to 250s")
 	fs.Var(waitFlag{&f.wait}, "wait", "longest wait for the lock, or \"forever\"")
 	fs.BoolVar(&f.try, "try", false, "don't wait if the lock is held")
-	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the lock for this time after a success, up to 250s; requires --try or a short --wait")
+	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the key unavailable for this time after a success, up to 7d; requires --try or a short --wait")
+	durationVar(fs, &f.minimum, "minimum", 0, "keep the key unavailable for this time after the start, even after a failure or crash, up to 7d")
 	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
 	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
 	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
@@ -61,11 +63,19 @@ func (f *runFlags) check() error {
 		return fmt.Errorf("invalid --timeout %s: must not be negative", f.timeout)
 	case f.killAfter < 0:
 		return fmt.Errorf("invalid --kill-after %s: must not be negative", f.killAfter)
-	case f.cooldown < 0 || f.cooldown > maxLease:
-		return fmt.Errorf("invalid --cooldown %s: must be 0s to 250s", f.cooldown)
+	case checkCooldown("cooldown", f.cooldown) != nil:
+		return checkCooldown("cooldown", f.cooldown)
 	case f.cooldown > 0 && f.wait > f.cooldown/2:
 		// A late machine could wait until the cooldown ends, and then get the lock.
 		return fmt.Errorf("--cooldown %s requires --try or a --wait of at most %s: otherwise a machine with a late clock could run the job again", f.cooldown, f.cooldown/2)
+	}
+	return checkCooldown("minimum", f.minimum)
+}
+
+// checkCooldown checks the value of --cooldown or --minimum.
+func checkCooldown(flag string, d time.Duration) error {
+	if d < 0 || d > wire.MaxCooldown {
+		return fmt.Errorf("invalid --%s %s: must be 0s to 7d", flag, d)
 	}
 	return nil
 }

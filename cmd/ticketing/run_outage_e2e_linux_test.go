@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// outageProxy forwards connections to a server. outage closes them all, and new ones for the time d.
-func outageProxy(t *testing.T, s *server) (addr string, outage func(d time.Duration)) {
+// outageProxy forwards connections to the servers in turn. outage closes them all, and new ones for the time d.
+func outageProxy(t *testing.T, servers ...*server) (addr string, outage func(d time.Duration)) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -38,6 +38,7 @@ func outageProxy(t *testing.T, s *server) (addr string, outage func(d time.Durat
 		defer in.Close()
 		mu.Lock()
 		open = append(open, in)
+		s := servers[len(open)%len(servers)]
 		down := time.Now().Before(until)
 		mu.Unlock()
 		if down {
@@ -45,7 +46,7 @@ func outageProxy(t *testing.T, s *server) (addr string, outage func(d time.Durat
 		}
 		if out, err := net.Dial("tcp", s.addr); err == nil {
 			defer out.Close()
-			go io.Copy(in, out)
+			go func() { io.Copy(in, out); in.Close() }()
 			io.Copy(out, in)
 		}
 	}

@@ -70,7 +70,7 @@ func TestNextMachineRunsAFailedJob(t *testing.T) {
 	}
 }
 
-// If the renewal for the cooldown fails, run still reports success, and warns that the job may run again.
+// If the release with the cooldown fails, run still reports success, and warns that the job may run again.
 func TestRunWarnsWhenTheCooldownFails(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

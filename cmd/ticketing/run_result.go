@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
@@ -39,24 +40,41 @@ func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
 	return r.ended(held, end.Exit, release)
 }
 
-// coolDown renews the lock for the cooldown and leaves it held. It waits for the renewal until the
-// lease expires or a signal arrives.
+// coolDown releases the lock with the cooldown. A server without cooldowns gets a renewal instead. It
+// tries until the lease expires or a signal arrives.
 func (r *runner) coolDown(lock *client.Ticket) error {
 	ctx, stop := signals.CancelOn(context.Background(), r.signals)
 	defer stop()
-	err := lock.Renew(ctx, r.flags.cooldown)
-	lock.Detach()
+	ctx, cancel := context.WithTimeout(ctx, max(lock.Remaining(), time.Second))
+	defer cancel()
+	err := untilAnswered(ctx, func() error { return lock.ReleaseWith(ctx, client.ReleaseOptions{Cooldown: r.flags.cooldown}) })
+	key, token := lock.Detach()
+	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.cooldown <= maxLease
+	if renewal {
+		err = untilAnswered(ctx, func() error { return r.broker.Renew(ctx, key, token, r.flags.cooldown) })
+	}
 	switch {
-	case err == nil && wholeSeconds(r.flags.cooldown) < wholeSeconds(r.flags.lease):
+	case err == nil && renewal && wholeSeconds(r.flags.cooldown) < wholeSeconds(r.flags.lease):
 		return &exitCodeError{warning: &fault{0, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.cooldown, r.flags.lease),
-			advice{fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.lease), "Use a --lease that is no longer than the cooldown."}}}
+			advice{fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.lease), `Use a --lease that is no longer than the cooldown, or upgrade the servers and run "ticketing upgrade finalize".`}}}
 	case err == nil:
 		return nil
-	case errors.Is(err, client.ErrNotCurrent):
+	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
 		return r.lostWhileRunning(err)
 	}
 	return &exitCodeError{code: 0, warning: &fault{0, fmt.Errorf("cooldown: %w", err),
 		advice{"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A machine that starts this job more than %s later may run it again.", r.flags.lease)}}}
+}
+
+// untilAnswered repeats a release or renewal, which tries for 5 s, until it has a result or ctx ends.
+func untilAnswered(ctx context.Context, call func() error) error {
+	for {
+		err := call()
+		if ctx.Err() != nil || errors.Is(err, client.ErrNotCurrent) || errors.Is(err, client.ErrUnsupported) ||
+			!errors.Is(err, client.ErrTimeout) && !errors.Is(err, client.ErrIndeterminate) {
+			return err
+		}
+	}
 }
 
 // ended returns the result for a command that ended by itself. held reports whether the lease had not

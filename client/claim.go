@@ -1,0 +1,82 @@
+package client
+
+import (
+	"crypto/rand"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// closeCancelTimeout is how long Close tries to cancel a claim without a minimum. It is short,
+// because most such claims only waited, and a grant would end with its lease.
+const closeCancelTimeout = time.Second
+
+// claim is what the attempts of Hold for one key have in common (docs/CLIENT.md, section 5).
+type claim struct {
+	secret   wire.Claim
+	minimum  time.Duration
+	began    time.Duration // of the first attempt
+	required bool          // a plain acquire can't replace it
+
+	// These belong to the call of the latest attempt, and to Hold between attempts.
+	mayHold bool     // it may have a grant that no ticket holds
+	sentOn  *session // nil unless the latest attempt was sent with the claim
+
+	// Guarded by the broker's mu.
+	attempt uint64
+	stamp   wire.Stamp
+}
+
+func newClaim(o *HoldOptions, now time.Duration) *claim {
+	k := &claim{minimum: o.Minimum, began: now, required: o.Minimum > 0 || o.Cooldown > 0}
+	rand.Read(k.secret[:])
+	return k
+}
+
+// noteAnswer records what a reply to the attempt c says about its claim. Callers hold b.mu, as for
+// all functions below.
+func (k *claim) noteAnswer(c *call, r wire.Reply) {
+	if r.Ext != nil && r.Ext.Stamp != (wire.Stamp{}) {
+		k.stamp = r.Ext.Stamp
+	}
+	if r.Op == wire.OpTimeout && c.cancelled == nil && c.purpose == forCaller {
+		k.mayHold = false
+	}
+}
+
+// discardGrant releases the grant of an acquire that can't use it. The grant of a claim stays,
+// because a later attempt may receive the same token. Hold resends or cancels the claim.
+func (b *Broker) discardGrant(c *call, token uint64, now time.Duration) {
+	if !c.claimed {
+		b.compensate(c.key, token, now)
+	}
+}
+
+// returnClaims ends the attempts that wait on s, so that Hold sends them to the next session.
+func (s *session) returnClaims(why error, now time.Duration) {
+	s.sentAcquires.each(func(c *call) {
+		if c.claimed && c.purpose == forCaller && c.cancelled == nil {
+			s.b.abandon(c, &fault{kind: ErrIndeterminate, cause: why}, now)
+		}
+	})
+}
+
+// cancelClaim frees the grant of k in the background, if it has one. k must not be sent again.
+func (b *Broker) cancelClaim(key string, k *claim) {
+	now := b.clock.mono()
+	if c := b.newCompensation(key, backgroundReleaseTimeout, now); c != nil {
+		c.op, c.claim = wire.OpCancel, k
+		if b.closing {
+			b.hurryCancel(c)
+		}
+		b.admit(c, now)
+	}
+}
+
+// hurryCancel applies closeCancelTimeout to c if it cancels a claim.
+func (b *Broker) hurryCancel(c *call) {
+	if c.op == wire.OpCancel && c.claim.minimum == 0 {
+		c.deadline = min(c.deadline, b.clock.mono()+closeCancelTimeout)
+		b.sweepBy(c.deadline)
+	}
+}

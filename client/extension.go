@@ -1,0 +1,131 @@
+package client
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// handleState handles an S. Callers hold b.mu, as for all functions below.
+func (s *session) handleState(x *wire.Fields, now time.Duration) {
+	first := !s.extended
+	s.extended, s.node.extended, s.node.noProbe = true, true, false
+	if x.Serving {
+		s.level = x.Level
+		s.endNegotiation()
+	}
+	if s.leader == "" {
+		return // a single server has no successor
+	}
+	if s.leads = x.Serving; first || !s.leads { // otherwise, the name of the new leader follows
+		s.b.chooseServing(s, now)
+	}
+}
+
+// endNegotiation records that the abilities of the server are known.
+func (s *session) endNegotiation() {
+	if !s.negotiated {
+		s.negotiated = true
+		s.wakeWriter()
+	}
+}
+
+// mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
+// requests a probe, because a server without the extension ignores the hello.
+func (s *session) mustNegotiate(c *call) bool {
+	if s.negotiated || s.node.noProbe || c.claim == nil && c.cooldown == 0 && c.trace == nil {
+		return false
+	}
+	if s.probe.key == "" {
+		s.probe.key, s.probe.pause = c.key, longestProbePause
+	}
+	return true
+}
+
+// unsupported returns why the server can't do what c asks for, or nil.
+func (s *session) unsupported(c *call) *fault {
+	switch {
+	case s.level >= wire.ClaimLevel, c.op != wire.OpCancel && c.cooldown == 0 && (c.claim == nil || !c.claim.required):
+		return nil
+	case !s.extended:
+		return &fault{kind: ErrUnsupported, detail: "it is too old for cooldowns and minimums; upgrade it"}
+	}
+	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(
+		`cooldowns and minimums need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, wire.ClaimLevel, s.level)}
+}
+
+// carriesTrace reports whether c is sent with a trace context.
+func (s *session) carriesTrace(c *call) bool { return c.trace != nil && s.extended }
+
+// appendExtended appends c as an extended request. wait is the wait of an acquire.
+func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
+	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.cooldown}
+	if c.trace != nil {
+		x.Trace = *c.trace
+	}
+	switch k := c.claim; {
+	case c.op == wire.OpCancel:
+		x.Claim = k.secret
+	case c.claimed:
+		k.attempt++
+		k.sentOn, s.sentClaims = s, true
+		x.Claim, x.Attempt, x.Stamp, x.Minimum = k.secret, k.attempt, k.stamp, k.minimum
+		if k.attempt > 1 {
+			x.Waited = min(now-k.began, wire.MaxLongWait)
+		}
+	}
+	if c.op != wire.OpAcquire {
+		c.owner, _ = s.b.nextOwner()
+	}
+	return wire.Request{Op: c.op, Owner: c.owner, Token: c.token, Key: c.key, Ext: &x}.Append(buf)
+}
+
+// sentRelease returns the extended release or cancel with this ID, or nil. It is usually the oldest.
+func (s *session) sentRelease(id uint64) *call {
+	c := s.sentReleases.head
+	for c != nil && (c.owner != id || id == 0) {
+		c = c.next
+	}
+	return c
+}
+
+// handleFailure handles an F.
+func (s *session) handleFailure(r wire.Reply, now time.Duration) {
+	c := s.sentOwners[r.Owner]
+	if c == nil {
+		c = s.sentRelease(r.Owner)
+	}
+	if c == nil {
+		s.unexpectedReply(r, now)
+		return
+	}
+	f := &fault{kind: ErrProtocol, detail: fmt.Sprintf("%q", r.Ext.Code+": "+r.Ext.Message)}
+	if r.Ext.Code == wire.CodeLevel || r.Ext.Code == wire.CodeUnsupported {
+		f.kind = ErrUnsupported
+	}
+	c.timeline.answer(now)
+	s.b.finish(c, f, now)
+}
+
+// refusal returns the outcome of an acquire with the answer T or B.
+func refusal(r wire.Reply) *fault {
+	switch x := r.Ext; {
+	case x == nil:
+	case r.Op == wire.OpTimeout && x.Cooldown > 0:
+		return &fault{kind: ErrHeld, detail: "the key is cooling down for another " + x.Cooldown.String()}
+	case r.Op == wire.OpBusy && x.Code == wire.CodeCrowded:
+		return &fault{kind: ErrBusy, cause: errCrowded}
+	case r.Op == wire.OpBusy:
+		return &fault{kind: ErrBusy, detail: fmt.Sprintf("reason %q; try again later", x.Code)}
+	}
+	return replyFaults[r.Op]
+}
+
+// checkCooldown checks a cooldown or a minimum.
+func checkCooldown(name string, d time.Duration) *fault {
+	if d < 0 || d > wire.MaxCooldown {
+		return &fault{kind: ErrUnsupportedDuration, detail: name + " must be 0s to 7 days, not " + d.String()}
+	}
+	return nil
+}

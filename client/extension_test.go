@@ -1,0 +1,155 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+func TestCooldownAndMinimum(t *testing.T) {
+	failure := errors.New("failure")
+	for _, test := range []struct {
+		options HoldOptions
+		result  error
+		want    time.Duration // after a second of work
+	}{
+		{HoldOptions{Cooldown: 1500 * time.Millisecond}, nil, 1500 * time.Millisecond},
+		{HoldOptions{Cooldown: 14 * time.Minute}, nil, 14 * time.Minute},
+		{HoldOptions{Cooldown: time.Hour}, failure, 0},
+		{HoldOptions{Minimum: time.Minute}, failure, 59 * time.Second},
+		{HoldOptions{Minimum: time.Minute, Cooldown: time.Second}, nil, 59 * time.Second},
+	} {
+		inLab(t, func(l *lab) {
+			b := l.broker(l.realCluster().expose(""))
+			err := b.Hold(l.Context(), []string{"k", "l"}, test.options, func(context.Context, []*Ticket) error {
+				l.sleep(time.Second)
+				return test.result
+			})
+			if !errors.Is(err, test.result) {
+				l.Fatal(err)
+			}
+			if test.want > 0 {
+				l.sleep(test.want - time.Millisecond)
+				l.wantFree(b, "l", false)
+				wantText(l, l.holdKeys(b, HoldOptions{Try: true}, "k").join().err, "cooling down for another 1ms")
+				l.sleep(time.Millisecond)
+			}
+			l.wantFree(b, "k", true)
+		})
+	}
+}
+
+func TestNoCooldownAfterAPanic(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b := l.broker(l.realCluster().expose(""))
+		defer func() { recover(); l.wantFree(b, "k", true) }()
+		b.Hold(l.Context(), []string{"k"}, HoldOptions{Cooldown: time.Hour}, func(context.Context, []*Ticket) error { panic("work") })
+	})
+}
+
+func TestNoMinimumIfWorkNeverStarts(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b := l.broker(l.realCluster().expose(""))
+		l.acquire(b, "b", 0).wantTicket()
+		l.holdKeys(b, HoldOptions{Try: true, Minimum: time.Hour}, "a", "b").wantError("held", "timeout")
+		l.wantFree(b, "a", true)
+	})
+}
+
+func TestCooldownIsReportedAndRetriedInAnOutage(t *testing.T) {
+	inLab(t, func(l *lab) {
+		c := l.realCluster()
+		b := l.broker(c.expose(""))
+		h := l.holdKeys(b, HoldOptions{Cooldown: time.Hour}, "k")
+		c.leader.kill()
+		h.finish <- nil
+		h.wantError("no cooldown")
+		c.elect(0)
+		l.sleep(time.Minute)
+		l.wantFree(b, "k", false)
+	})
+}
+
+func TestCloseKeepsTheCooldown(t *testing.T) {
+	inLab(t, func(l *lab) {
+		addrs := l.realCluster().expose("")
+		b := l.broker(addrs)
+		h := l.holdKeys(b, HoldOptions{Cooldown: time.Hour}, "k")
+		go b.Close()
+		h.succeed()
+		l.sleep(time.Minute)
+		l.wantFree(l.broker(addrs), "k", false)
+	})
+}
+
+func TestCooldownsFailEarlyBelowTheirLevel(t *testing.T) {
+	for level, advice := range map[uint64]string{0: "too old", 2: "upgrade finalize"} {
+		inLab(t, func(l *lab) {
+			b, _, p := l.openExtended(level)
+			for _, o := range []HoldOptions{{Cooldown: time.Second}, {Minimum: time.Second}} {
+				h := l.holdKeys(b, o, "k")
+				p.wantNoRequests()
+				h.wantError("unsupported")
+				wantText(l, h.err, advice)
+			}
+			wantKinds(l, b.ReleaseWith(l.Context(), "k", 1, ReleaseOptions{Cooldown: 1}), "unsupported")
+			p.wantNoRequests()
+		})
+	}
+}
+
+func TestInvalidCooldowns(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b := l.broker(l.realCluster().expose(""))
+		ticket := l.acquire(b, "k", 0).wantTicket()
+		for _, d := range []time.Duration{-1, wire.MaxCooldown + 1} {
+			l.holdKeys(b, HoldOptions{Cooldown: d}, "k").wantError("unsupported duration")
+			l.holdKeys(b, HoldOptions{Minimum: d}, "k").wantError("unsupported duration")
+			wantKinds(l, ticket.ReleaseWith(l.Context(), ReleaseOptions{Cooldown: d}), "unsupported duration")
+		}
+		wantKinds(l, ticket.ReleaseWith(l.Context(), ReleaseOptions{Cooldown: wire.MaxCooldown}))
+	})
+}
+
+func TestFailureEndsOnlyItsCall(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		h := l.holdKeys(b, HoldOptions{}, "k")
+		r := l.begin(func(ctx context.Context, a *attempt) { a.err = b.ReleaseWith(ctx, "l", 1, ReleaseOptions{Cooldown: 1}) })
+		p.send(extended(answer(wire.OpFailed, p.next()), wire.Fields{Code: "new"}), extended(answer(wire.OpFailed, p.next()), wire.Fields{Code: wire.CodeLevel}))
+		h.wantError("protocol violation")
+		r.wantError("unsupported")
+		p.wantClosed(false)
+	})
+}
+
+func TestAcquireAndReleaseCarryTheTrace(t *testing.T) {
+	const parent = "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-"
+	for _, test := range []struct {
+		level  uint64
+		header string
+		sent   bool
+	}{{3, parent + "01", true}, {2, parent + "00", true}, {0, parent + "01", false}, {3, "invalid", false}} {
+		inLab(t, func(l *lab) {
+			n := l.node(testAddr)
+			b := l.broker()
+			a := l.begin(func(ctx context.Context, a *attempt) {
+				a.ticket, a.err = b.Acquire(WithTraceParent(ctx, test.header), "k", time.Second, time.Second, 0)
+			})
+			p := n.extendedSession(test.level)
+			acquire := p.acquire("k")
+			p.send(grant(acquire, 7))
+			go a.wantTicket().Close()
+			for _, r := range []wire.Request{acquire, p.release("k", 7)} {
+				if (r.Ext != nil) != test.sent || test.sent && (r.Ext.Claim != wire.Claim{} || fmt.Sprintf("00%x", r.Ext.Trace) != strings.ReplaceAll(test.header, "-", "")) {
+					l.Errorf("%+v: got %c with %+v", test, r.Op, r.Ext)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestCooldownDoesNotDependOnTheLease(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	for range 3 {
+		if r := runResult(t, s, "k", "--try", "--lease", "250s", "--cooldown", "100ms", "--", "echo", "ran"); r != (result{stdout: "ran\n"}) {
+			t.Fatalf("a run after the cooldown: %v", r)
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+	for _, want := range []string{"ran\n", ""} {
+		if r := runResult(t, s, "k", "--try", "--cooldown", "7d", "--", "echo", "ran"); r != (result{stdout: want}) {
+			t.Errorf("got %v, want %q", r, want)
+		}
+	}
+	wantCooling(t, s, "k", "167h5")
+}
+
+// wantCooling waits until a key cools down. left is how the remaining time begins.
+func wantCooling(t *testing.T, s *server, key, left string) {
+	t.Helper()
+	eventually(t, "the cooldown of "+key, func() bool {
+		r := runResult(t, s, key, "--try", "--", "true")
+		if r.code != runHeld {
+			t.Fatalf("%s is not held: %v", key, r)
+		}
+		return strings.Contains(r.stderr, "cooling down for another "+left)
+	})
+}
+
+func TestReleaseWithACooldown(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	if r := ticketing(t, s.env(), "release", "k", acquireToken(t, s.env(), "k"), "--cooldown", "2h"); r.code != exitOK {
+		t.Fatal(r)
+	}
+	wantCooling(t, s, "k", "1h5")
+}
+
+func TestMinimumOutlastsAFailureAndACrash(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	crashed := startRun(t, s, "crashed", "--minimum", "2h", "--lease", "3s", "--", "sh", "-c", "echo ready; sleep 100")
+	crashed.stdout.await("ready")
+	crashed.signal(unix.SIGKILL)
+	if r := runResult(t, s, "failed", "--minimum", "2h", "--", "false"); r != (result{code: 1}) {
+		t.Error(r)
+	}
+	wantCooling(t, s, "failed", "1h5")
+	wantCooling(t, s, "crashed", "1h5")
+}

@@ -1,0 +1,187 @@
+//go:build e2e
+
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// startGatedRun starts a job that runs until finish is called, which checks that it succeeded.
+func startGatedRun(t *testing.T, s *server, args ...string) (finish func()) {
+	t.Helper()
+	gate := filepath.Join(t.TempDir(), "gate")
+	r := startRun(t, s, append(args, "--try", "--", "sh", "-c", `echo ready; until [ -e "$0" ]; do sleep 0.1; done`, gate)...)
+	r.stdout.await("ready")
+	return func() {
+		t.Helper()
+		if err := os.WriteFile(gate, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if code := r.wait(); code != 0 || r.stderr.String() != "" {
+			t.Errorf("the holder ended with %d\n%s", code, r.stderr)
+		}
+	}
+}
+
+func TestJobsRunBehindOneLoadBalancer(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3, 0)
+	var members []string
+	var backends []*server
+	for _, n := range c.nodes {
+		members = append(members, n.id+"="+n.raft+"="+freePorts(t, 1)[0]) // nothing listens there
+		backends = append(backends, &server{addr: n.client})
+	}
+	for _, n := range c.nodes {
+		n.flags[slices.Index(n.flags, "--cluster-members")+1] = strings.Join(members, ",")
+		c.start(n)
+	}
+	addr, _ := outageProxy(t, backends...)
+	balancer := &server{t: t, addr: addr}
+	finish := startGatedRun(t, balancer, "long", "--lease", "60s")
+	c.awaitReady(c.nodes[0])
+	leader, err := leaderFrom(c.nodes[0].client)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.kill(c.nodes[slices.IndexFunc(members, func(m string) bool { return strings.HasSuffix(m, leader) })])
+	for range 3 {
+		if r := runResult(t, balancer, "k", "--try", "--", "echo", "ran"); r != (result{stdout: "ran\n"}) {
+			t.Error(r)
+		}
+	}
+	finish()
+}
+
+func TestJobsKeepTheirOrderThroughALeaderKill(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 3, 0)
+	s := &server{t: t, addr: strings.Join(c.addrs(), ",")}
+	finish := startGatedRun(t, s, "k", "--lease", "60s")
+	awaitWaiters := func(n int) {
+		eventually(t, fmt.Sprint(n, " waiters"), func() bool {
+			return strings.Count(c.operate(c.leader(), "locks", "show", "k").stdout, "printenv") == n
+		})
+	}
+	var jobs []*startedRun
+	for range 6 {
+		jobs = append(jobs, startRun(t, s, "k", "--", "printenv", "TICKETING_FENCE"))
+		awaitWaiters(len(jobs))
+	}
+	c.kill(c.leader())
+	awaitWaiters(len(jobs))
+	finish()
+	var tokens []string
+	for _, job := range jobs {
+		tokens = append(tokens, job.stdout.await(""))
+	}
+	if !slices.IsSorted(tokens) {
+		t.Errorf("tokens in the order of arrival: %v", tokens)
+	}
+}
+
+func TestWaitersDoNotLockOutAHolder(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, "--max-connections", "32")
+	addr, outage := outageProxy(t, s)
+	acquireToken(t, s.env(), "busy", "--lease", "250s")
+	finish := startGatedRun(t, s, "other", "--addr", addr, "--lease", "8s")
+	var waiters sync.WaitGroup
+	t.Cleanup(waiters.Wait)
+	for range 100 {
+		broker, err := client.Connect(s.addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		waiters.Go(func() {
+			defer broker.Close()
+			broker.Hold(t.Context(), []string{"busy"}, client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil })
+		})
+	}
+	time.Sleep(time.Second)
+	outage(time.Second) // long enough for a waiter to take the connection
+	time.Sleep(8 * time.Second)
+	finish()
+}
+
+func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
+	t.Parallel()
+	const traceparent = "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01"
+	out, err := net.Dial("tcp", startServer(t).addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	var sent bytes.Buffer
+	var proxy sync.WaitGroup
+	proxy.Go(func() {
+		if in, err := l.Accept(); err == nil {
+			defer in.Close()
+			go io.Copy(in, out)
+			io.Copy(out, io.TeeReader(in, &sent))
+		}
+	})
+	r := programResult(t, []string{"TRACEPARENT=" + traceparent}, "run", "k", "--addr", l.Addr().String(), "--", "printenv", "TRACEPARENT")
+	if r != (result{stdout: traceparent + "\n"}) {
+		t.Fatal(r)
+	}
+	proxy.Wait()
+	if n := strings.Count(hex.EncodeToString(sent.Bytes()), strings.ReplaceAll(traceparent[2:], "-", "")); n != 2 {
+		t.Errorf("%d requests have the trace context, want the acquire and the release", n)
+	}
+}
+
+func TestCooldownsWithAReleasedServer(t *testing.T) {
+	t.Parallel()
+	s := &server{t: t, addr: freePorts(t, 1)[0]}
+	old := exec.CommandContext(t.Context(), released.Program(t, released.Second), "serve", "--listen", s.addr, "--admin-listen", "127.0.0.1:0")
+	if err := old.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { old.Wait() })
+	for i, test := range []struct {
+		flags string
+		want  result // with a part of stderr
+	}{
+		{"--cooldown 250s", result{0, "ran\n", ""}},
+		{"--cooldown 1s --lease 2m", result{0, "ran\n", "--cooldown 1s is shorter than --lease 2m"}},
+		{"--cooldown 251s", result{runError, "", "too old"}},
+		{"--minimum 1s", result{runError, "", "too old"}},
+	} {
+		key := fmt.Sprint("k", i)
+		r := runResult(t, s, strings.Fields(key+" --try "+test.flags+" -- echo ran")...)
+		if r.code != test.want.code || r.stdout != test.want.stdout || !strings.Contains(r.stderr, test.want.stderr) || test.want.stderr == "" && r.stderr != "" {
+			t.Errorf("%s: got %v, want %v", test.flags, r, test.want)
+		}
+		if r.code == 0 {
+			wantHeld(t, s, key)
+		} else {
+			wantFree(t, s, key)
+		}
+	}
+	if r := ticketing(t, s.env(), "release", "k", acquireToken(t, s.env(), "k"), "--cooldown", "1s"); r.code != exitError || !strings.Contains(r.stderr, "too old") {
+		t.Error(r)
+	}
+	wantHeld(t, s, "k")
+}
