@@ -1,12 +1,9 @@
 //! Acquires: one attempt with one deadline (docs/CLIENT.md, section 2).
 
-use std::{
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use tokio::{
-    sync::oneshot,
+    sync::{Semaphore, oneshot},
     time::{Instant, sleep, timeout, timeout_at},
 };
 use tracing::{Instrument, debug_span, field::Empty};
@@ -14,15 +11,38 @@ use tracing::{Instrument, debug_span, field::Empty};
 use crate::{
     Error, ErrorKind, Ticket, TicketBroker,
     broker::{ANSWER_TIME, FIRST_PAUSE, LONGEST_PAUSE, check_key, check_lease, place},
-    requests::{Acquire, Failed, Grant},
-    session::{Session, seconds},
-    wire,
+    claim::Claim,
+    requests::{Acquire, Caller, Failed, Grant},
+    session::Session,
+    wire::{self, extension::Trace, seconds},
 };
 
 /// The I/O deadline of an acquire with wait 0.
 const IMMEDIATE_TIME: Duration = Duration::from_secs(5);
 /// How long the server's own answer is awaited at the end of the wait, before the acquire is cancelled.
 const TIMEOUT_TIME: Duration = Duration::from_millis(100);
+/// How long an acquire keeps its place in a full broker, and the longest wait without a claim.
+pub(crate) const TURN: Duration = Duration::from_secs(wire::MAX_WAIT);
+
+/// One attempt to acquire a lock.
+pub(crate) struct Attempt<'a> {
+    pub key: &'a Arc<str>,
+    /// It is exact.
+    pub wait: Duration,
+    pub lease: u8,
+    pub min_work: Duration,
+    pub claim: Option<&'a Arc<Claim>>,
+    /// The session that took the attempt.
+    pub session: Option<Arc<Session>>,
+}
+
+/// A grant on its way to the caller, who may be gone.
+enum Granted {
+    /// Dropping it releases the lock.
+    Plain(Ticket),
+    /// Dropping it does nothing, because a later attempt may receive the same token.
+    Claimed(Grant),
+}
 
 impl TicketBroker {
     /// Tries once to acquire the lock `key`. Most programs should use [`hold`](Self::hold) instead,
@@ -62,80 +82,79 @@ impl TicketBroker {
             let why = format!("min_work {min_work:?} is longer than the lease of {lease} s");
             return Err(Error::new(ErrorKind::InsufficientLease, why));
         }
-        self.acquire_once(&key, Duration::from_secs(seconds(wait)), lease, min_work).await
+        let wait = Duration::from_secs(seconds(wait));
+        self.acquire_once(&mut Attempt { key: &key, wait, lease, min_work, claim: None, session: None }).await
     }
 
-    /// Makes one attempt to acquire a lock. The wait is exact.
-    pub(crate) async fn acquire_once(
-        &self,
-        key: &Arc<str>,
-        wait: Duration,
-        lease: u8,
-        min_work: Duration,
-    ) -> Result<Ticket, Error> {
+    pub(crate) async fn acquire_once(&self, attempt: &mut Attempt<'_>) -> Result<Ticket, Error> {
+        let Attempt { key, wait, lease, .. } = *attempt;
         let span = debug_span!("acquire", key = &**key, ?wait, lease, token = Empty, error = Empty);
-        let (began, mut node) = (Instant::now(), None);
-        let attempt = self.attempt(key, wait, lease, min_work, &mut node);
-        let result = attempt.instrument(span.clone()).await;
+        let began = Instant::now();
+        let result = self.attempt(attempt, self.trace()).instrument(span.clone()).await;
         match &result {
             Ok(ticket) => drop(span.record("token", ticket.token().get())),
             Err(err) => drop(span.record("error", err.kind().to_string())),
         }
-        result.map_err(|err| err.during("acquire", key, node, began.elapsed()))
+        let node = || attempt.session.as_ref().map(|session| session.route.addr.clone());
+        result.map_err(|err| err.during("acquire", key, node(), began.elapsed()))
     }
 
-    async fn attempt(
-        &self,
-        key: &Arc<str>,
-        wait: Duration,
-        lease: u8,
-        min_work: Duration,
-        node: &mut Option<Arc<str>>,
-    ) -> Result<Ticket, Error> {
+    async fn attempt(&self, attempt: &mut Attempt<'_>, trace: Option<Trace>) -> Result<Ticket, Error> {
+        let Attempt { key, wait, lease, min_work, claim, .. } = *attempt;
         let broker = &*self.0;
         let immediate = wait.is_zero();
-        let deadline = Instant::now() + if immediate { IMMEDIATE_TIME } else { wait };
-        let next = |owner: u64| owner.checked_add(1);
-        let owner = broker.owner.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).map_err(|_| {
-            Error::new(ErrorKind::ClientCapacity, "the broker has no request numbers left; create a new broker")
-        })? + 1;
+        let began = Instant::now();
+        let deadline = began + if immediate { IMMEDIATE_TIME } else { wait };
+        let owner = self.next_id()?;
         let mut pause = FIRST_PAUSE;
         loop {
-            let place = place(&broker.acquires, deadline).await?;
+            let place = place(&broker.acquires, deadline.min(began + TURN)).await?;
             let session = broker.cluster.session(deadline, true).await?;
-            *node = Some(session.addr.clone());
+            attempt.session = Some(session.clone());
             let (answer, answered) = oneshot::channel();
             let broker = self.clone();
             let answer = Box::new(move |outcome: Result<Grant, Failed>| {
                 // A ticket that is late, or that nobody receives, releases its lock.
                 drop(answer.send(outcome.and_then(|grant| {
-                    let ticket = Ticket::new(broker, grant.key, grant.token, grant.durable, grant.lease_end);
-                    if grant.late { Err(Failed::Late) } else { Ok(ticket) }
+                    let late = grant.late;
+                    let granted = match grant.claim {
+                        Some(_) => Granted::Claimed(grant),
+                        None => Granted::Plain(Ticket::new(broker, grant)),
+                    };
+                    if late { Err(Failed::Late) } else { Ok(granted) }
                 })));
             });
-            let call =
-                Acquire { key: key.clone(), immediate, lease, deadline, answer, place, sent: None, withdrawn: false };
+            let call = Acquire {
+                key: key.clone(),
+                immediate,
+                lease,
+                deadline,
+                trace,
+                claim: claim.cloned(),
+                attempt: 0,
+                caller: Some(Caller { answer, place }),
+                sent: None,
+                withdrawn: false,
+            };
             session.acquire(owner, call);
-            match (Pending { session: &session, owner, answered, decided: false }).wait(wait, deadline).await {
-                Ok(ticket) => {
-                    let left = ticket.remaining();
-                    if left.is_zero() || left < min_work {
-                        let why = format!(
-                            "{left:.1?} of the lease left, {min_work:.1?} required; the lock is being released"
-                        );
-                        return Err(Error::new(ErrorKind::InsufficientLease, why));
-                    }
-                    return Ok(ticket);
+            let pending = Pending { session: &session, places: &self.0.acquires, owner, answered, decided: false };
+            match pending.wait(wait, deadline).await {
+                Ok(Granted::Plain(ticket)) => return check_left(ticket.remaining(), min_work).map(|()| ticket),
+                Ok(Granted::Claimed(grant)) => {
+                    check_left(grant.lease_end.remaining(), min_work)?;
+                    let ticket = Ticket::new(self.clone(), grant);
+                    // `close` may have looked for tickets while the grant was on its way.
+                    return if self.cluster().is_closing() { Err(Error::closed()) } else { Ok(ticket) };
                 }
                 Err(Failed::Late) => {
                     let why = "granted too late; the lock is being released";
                     return Err(Error::new(ErrorKind::Indeterminate, why));
                 }
-                Err(Failed::Timeout(queued)) => {
+                Err(Failed::Rejected(err)) if err.is(ErrorKind::Held) => {
                     // A broker that is being closed cancels its acquires.
-                    return Err(self.0.cluster.problem().unwrap_or_else(|| Error::held(queued)));
+                    return Err(self.0.cluster.problem().unwrap_or(err));
                 }
-                Err(Failed::Busy) => return Err(Error::new(ErrorKind::Busy, "try again later")),
+                Err(Failed::Rejected(err)) => return Err(err),
                 Err(Failed::Lost(why)) => {
                     let text = format!("the connection closed before the answer: {}", why.why());
                     let err = Error::new(ErrorKind::Indeterminate, text);
@@ -152,31 +171,47 @@ impl TicketBroker {
     }
 }
 
+fn check_left(left: Duration, min_work: Duration) -> Result<(), Error> {
+    if left.is_zero() || left < min_work {
+        let why = format!("{left:.1?} of the lease left, {min_work:.1?} required; the lock is being released");
+        return Err(Error::new(ErrorKind::InsufficientLease, why));
+    }
+    Ok(())
+}
+
 /// An acquire that a session took. Dropping it withdraws the acquire.
 struct Pending<'a> {
     session: &'a Session,
+    places: &'a Semaphore,
     owner: u64,
-    answered: oneshot::Receiver<Result<Ticket, Failed>>,
+    answered: oneshot::Receiver<Result<Granted, Failed>>,
     decided: bool,
 }
 
 impl Pending<'_> {
-    async fn wait(mut self, wait: Duration, deadline: Instant) -> Result<Ticket, Failed> {
+    async fn wait(mut self, wait: Duration, deadline: Instant) -> Result<Granted, Failed> {
         let answer = self.answer(wait, deadline).await;
         self.decided = answer.is_some();
         answer.unwrap_or_else(|| Err(Failed::Lost(Error::new(ErrorKind::NotConnected, "no answer in time"))))
     }
 
     /// Returns the answer, or `None` if it didn't come in time.
-    async fn answer(&mut self, wait: Duration, deadline: Instant) -> Option<Result<Ticket, Failed>> {
-        if let Ok(answer) = timeout_at(deadline, &mut self.answered).await {
-            return answer.ok();
+    async fn answer(&mut self, wait: Duration, deadline: Instant) -> Option<Result<Granted, Failed>> {
+        loop {
+            let until = deadline.min(Instant::now() + TURN);
+            if let Ok(answer) = timeout_at(until, &mut self.answered).await {
+                return answer.ok();
+            }
+            // Endless waits must not starve other calls. The claim returns with its stamp.
+            if until == deadline || self.places.available_permits() == 0 && self.session.is_claimed(self.owner) {
+                break;
+            }
         }
         if self.session.take_back(self.owner) {
             return Some(Err(Failed::Unsent));
         }
-        // The server counts whole seconds, so its own answer is on its way.
-        if wait.subsec_nanos() == 0
+        // The server counts whole seconds, or milliseconds for a claim, so its own answer is on its way.
+        if (wait.subsec_nanos() == 0 || self.session.is_claimed(self.owner))
             && let Ok(answer) = timeout(TIMEOUT_TIME, &mut self.answered).await
         {
             return answer.ok();

@@ -1,7 +1,10 @@
 use std::{
     collections::HashMap,
     fmt,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, atomic::AtomicU64},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -13,14 +16,22 @@ use tokio::{
 
 use crate::{
     Error, ErrorKind, Lock, Token,
-    cluster::{Cluster, Leases},
+    cluster::{Away, Cluster, Leases},
     config::Config,
-    session::{Router, seconds},
-    wire,
+    requests::Action,
+    session::Router,
+    wire::{
+        self,
+        extension::{MAX_COOLDOWN, Trace, parse_trace_parent},
+        seconds,
+    },
 };
 
 /// How long a release may take in total.
 pub(crate) const RELEASE_TIME: Duration = Duration::from_secs(5);
+/// How long a lock that could not be released is released in the background. Its lease doesn't run
+/// while no node serves, so others would have to wait for it after an outage.
+pub(crate) const LATER_TIME: Duration = Duration::from_mins(5);
 /// How long an acquire that gives up waits for the server's last word.
 pub(crate) const ANSWER_TIME: Duration = Duration::from_millis(250);
 /// The first and the longest pause before an unsent request is tried again.
@@ -45,13 +56,15 @@ pub(crate) struct Broker {
     /// Renewals are grouped by the time since then.
     started: Instant,
     max_pending: u32,
-    pub owner: AtomicU64,
+    owner: AtomicU64,
     pub acquires: Arc<Semaphore>,
     pub releases: Arc<Semaphore>,
     pub renewals: Arc<Semaphore>,
     held: Mutex<HashMap<Token, Lock>>,
     /// Places for releases in the background.
     pub later: Arc<Semaphore>,
+    /// The same for cancels of claims. All pending acquires can be dropped at once.
+    pub cancels: Arc<Semaphore>,
     /// The number of these releases and of calls of `Hold`. `close` waits for them.
     background: watch::Sender<usize>,
 }
@@ -70,6 +83,7 @@ impl TicketBroker {
             renewals: Arc::new(Semaphore::new(MAX_CHANGES)),
             held: Mutex::default(),
             later: Arc::new(Semaphore::new(MAX_BACKGROUND)),
+            cancels: Arc::new(Semaphore::new(max_pending + MAX_BACKGROUND)),
             background: watch::Sender::new(0),
         }))
     }
@@ -91,6 +105,29 @@ impl TicketBroker {
 
     pub(crate) fn held(&self) -> MutexGuard<'_, HashMap<Token, Lock>> {
         self.0.held.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the owner of an acquire, or the ID of another request.
+    pub(crate) fn next_id(&self) -> Result<u64, Error> {
+        let last = self.0.owner.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |id| id.checked_add(1));
+        let why = "the broker has no request numbers left; create a new broker";
+        last.map(|id| id + 1).map_err(|_| Error::new(ErrorKind::ClientCapacity, why))
+    }
+
+    /// Returns the trace context of the calling task.
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        parse_trace_parent(&(self.0.cluster.config.trace)()?)
+    }
+
+    /// Closes all connections, unless a lock or a request needs them.
+    pub(crate) fn leave_if_idle(&self) -> Option<Away<'_>> {
+        let broker = &*self.0;
+        broker.cluster.leave(|| {
+            broker.acquires.available_permits() == broker.max_pending as usize
+                && broker.releases.available_permits() == MAX_CHANGES
+                && !broker.is_renewing()
+                && self.held().is_empty()
+        })
     }
 
     /// Has `close` wait until the result is dropped.
@@ -127,7 +164,8 @@ impl TicketBroker {
                 if !lock.is_kept() && self.held().remove(&lock.token()).is_some() {
                     let Ok(place) = place(&broker.later, Instant::now() + RELEASE_TIME).await else { break };
                     // For longer than this function waits, so that it notices each failure.
-                    self.release_with(place, lock.shared_key().clone(), lock.token(), 2 * RELEASE_TIME);
+                    let release = Action::release(lock.token(), lock.trace());
+                    self.release_with(place, lock.shared_key().clone(), release, 2 * RELEASE_TIME);
                 }
             }
             drop(background.wait_for(|count| *count == 0).await);
@@ -171,7 +209,7 @@ impl Leases for Broker {
         let broker = TicketBroker(self);
         let known = broker.held().contains_key(&token);
         if !known {
-            broker.release_later(key, token, RELEASE_TIME);
+            broker.release_later(key, Action::release(token, None), RELEASE_TIME);
         }
     }
 }
@@ -214,6 +252,17 @@ pub(crate) fn check_key(key: &str) -> Result<Arc<str>, Error> {
         return Err(Error::new(ErrorKind::InvalidKey, why));
     }
     Ok(key.into())
+}
+
+/// Checks a cooldown or a minimum.
+pub(crate) fn check_cooldown(name: &str, time: Duration) -> Result<(), Error> {
+    if time > MAX_COOLDOWN {
+        return Err(Error::new(
+            ErrorKind::UnsupportedDuration,
+            format!("the {name} must be 0 to 7 days, not {time:?}"),
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the lease in whole seconds.

@@ -54,6 +54,7 @@ impl Default for Builder {
                 addrs: Vec::new(),
                 name: String::new(),
                 token: Arc::new(|| Ok(Vec::new())),
+                trace: Arc::new(|| None),
                 tls: TlsMode::Off,
                 server_name: None,
                 certificate: None,
@@ -65,9 +66,9 @@ impl Default for Builder {
 }
 
 impl Builder {
-    /// Sets the addresses of the servers. One address means a single server, two or more mean the
-    /// nodes of one cluster. The default port is 5225. Spell the addresses exactly as in the
-    /// servers' configuration. Each address must always lead to the same server.
+    /// Sets the address of a single server, or addresses that lead to the nodes of one cluster, also
+    /// through a load balancer. The default port is 5225. For older servers, spell the addresses
+    /// exactly as in their configuration.
     pub fn addrs<I: IntoIterator<Item: Into<String>>>(mut self, addrs: I) -> Self {
         self.addrs = addrs.into_iter().map(Into::into).collect();
         self
@@ -122,6 +123,14 @@ impl Builder {
     /// wait in the client, within their deadline.
     pub fn max_pending(mut self, limit: usize) -> Self {
         self.max_pending = limit;
+        self
+    }
+
+    /// Makes the server's spans part of your traces. The function returns the W3C `traceparent` header
+    /// of the current span. It is called in the caller's task for each acquire and release. A release
+    /// without a header continues the trace of its acquire. An invalid header is ignored.
+    pub fn trace_parent_fn(mut self, header: impl Fn() -> Option<String> + Send + Sync + 'static) -> Self {
+        self.config.trace = Arc::new(header);
         self
     }
 

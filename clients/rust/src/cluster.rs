@@ -1,8 +1,11 @@
 //! The nodes, a session to each, and which of them takes the requests (docs/CLIENT.md, section 6).
 
+mod search;
+
 use std::{
     convert::Infallible,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, atomic::AtomicBool},
+    mem, ptr,
+    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
     time::Duration,
 };
 
@@ -17,8 +20,11 @@ use crate::{
     Error, ErrorKind, Token,
     config::{Config, MAX_NODES, parse_address},
     connect::{self, Connection, REDIAL_PAUSE, Ready},
-    session::{Router, Session},
+    error::CROWDED,
+    requests::Role,
+    session::{Route, Router, Session},
 };
+use search::Search;
 
 /// The first and the longest pause before another attempt to connect.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -39,7 +45,7 @@ pub(crate) trait Leases: Send + Sync {
 }
 
 pub(crate) struct Cluster {
-    config: Config,
+    pub config: Config,
     runtime: Handle,
     broker: Weak<dyn Leases>,
     nodes: Mutex<Vec<Node>>,
@@ -66,6 +72,33 @@ struct Serving {
     problem: Option<Error>,
     /// The broker is closed, and nothing can be sent.
     stopped: bool,
+    /// The broker leaves the connections of a crowded server to others.
+    away: bool,
+    /// The session has owed an answer for so long that another node may lead.
+    silent: bool,
+    /// What the last `L` of any session said.
+    leader: Option<Arc<str>>,
+    /// Rises when a session starts to serve or the leader changes. The search then starts again.
+    round: u64,
+}
+
+impl Serving {
+    fn is(&self, session: &Session) -> bool {
+        self.session.as_deref().is_some_and(|serving| ptr::eq(serving, session))
+    }
+
+    fn is_closing(&self) -> bool {
+        self.problem.as_ref().is_some_and(|problem| problem.is(ErrorKind::Closed))
+    }
+}
+
+/// The broker has no connections until this is dropped, or a call needs one.
+pub(crate) struct Away<'a>(&'a Cluster);
+
+impl Drop for Away<'_> {
+    fn drop(&mut self) {
+        self.0.come_back();
+    }
 }
 
 impl Cluster {
@@ -106,28 +139,43 @@ impl Cluster {
 
     /// Keeps a session to one node.
     async fn keep_connected(self: Arc<Self>, addr: Arc<str>, configured: bool, kick: Arc<Notify>) {
-        let probes = Arc::new(AtomicBool::new(true));
-        let (mut next, mut fails) = (None, 0);
+        let route = Arc::new(Route::new(addr.clone()));
+        let (mut next, mut fails, mut search) = (None, 0, Search::default());
         loop {
             let connection = match next.take() {
                 Some(connection) => Ok(connection),
-                None => connect::open(&self.config, &addr, || self.lease_at_risk(&addr)).await,
+                None => {
+                    self.until(|serving| !serving.away).await;
+                    self.open(&route, &mut search).await
+                }
             };
             let opened = Instant::now();
-            let end = match connection.and_then(|c| self.open_session(&addr, configured, &probes, c)) {
+            let end = match connection.and_then(|c| self.open_session(&route, configured, c)) {
                 Err(why) => why,
                 Ok((session, run)) => {
                     let mut run = Box::pin(run);
-                    tokio::select! {
-                        end = &mut run => end,
-                        connection = self.replacement(&session) => {
-                            next = Some(connection);
+                    let replaced = tokio::select! { biased;
+                        end = &mut run => Err(end),
+                        connection = self.replacement(&route) => Ok(connection),
+                        connection = self.search_beside(&session, &mut search) => Ok(connection),
+                    };
+                    match replaced {
+                        Err(end) => end,
+                        Ok(connection) => {
+                            if !self.serving.borrow().is(&session) {
+                                session.retire(RETIRE_TIME);
+                            }
+                            (next, fails) = (Some(connection), 0);
                             self.spawn(async { drop(run.await) }); // until it has answered everything
                             continue;
                         }
                     }
                 }
             };
+            if self.serving.borrow().away {
+                self.failed(&addr, Error::new(ErrorKind::NotConnected, CROWDED));
+                continue;
+            }
             let stable = opened.elapsed() >= LONGEST_PAUSE;
             if (stable || fails == 0) && !end.is(ErrorKind::Closed) {
                 tracing::warn!(node = %addr, error = %end, "no connection");
@@ -161,7 +209,7 @@ impl Cluster {
     /// then shortens the outage that the holder survives.
     fn lease_at_risk(&self, addr: &str) -> bool {
         let renewing = self.broker.upgrade().is_some_and(|broker| broker.is_renewing());
-        renewing && self.serving.borrow().session.as_ref().is_none_or(|session| *session.addr == *addr)
+        renewing && self.serving.borrow().session.as_ref().is_none_or(|session| *session.route.addr == *addr)
     }
 
     async fn until_at_risk(&self, addr: &str) {
@@ -181,13 +229,13 @@ impl Cluster {
     /// Starts a session on a new connection. The future runs until its end.
     fn open_session(
         self: &Arc<Self>,
-        addr: &Arc<str>,
+        route: &Arc<Route>,
         configured: bool,
-        probes: &Arc<AtomicBool>,
         Connection { stream, input, ready }: Connection,
     ) -> Result<(Arc<Session>, impl Future<Output = Error> + Send + use<>), Error> {
+        let addr = &route.addr;
         let leader = match ready {
-            Ready::Leader(leader) => Some(leader),
+            Ready::Leader(leader) => Some(leader.into()),
             Ready::Single if configured && self.config.addrs.len() == 1 => None,
             Ready::Single => {
                 let why =
@@ -200,25 +248,28 @@ impl Cluster {
             }
         };
         tracing::debug!(node = %addr, "connected");
-        let session = Arc::new(Session::new(addr.clone(), probes.clone(), leader.is_some()));
+        let session = Arc::new(Session::new(route.clone(), leader));
         if let Some(node) = self.nodes().iter_mut().find(|node| node.addr == *addr) {
             node.session = Some(session.clone());
             node.why = Error::new(ErrorKind::NotConnected, "not the leader");
         }
-        match leader {
+        let away = self.serving.borrow().away;
+        match session.role() {
+            _ if away => session.retire(Duration::ZERO),
             None => self.serve(&session),
-            Some(leader) => self.leader_named(&session, &leader),
+            Some(role) => self.leader_named(&session, &role),
         }
         Ok((session.clone(), session.run(self.clone(), stream, input)))
     }
 
-    /// Waits until a session seems dead, and connects again beside it.
-    async fn replacement(&self, session: &Session) -> Connection {
+    /// Waits until the serving session to this address seems dead, and connects again beside it.
+    async fn replacement(&self, route: &Route) -> Connection {
         loop {
-            session.suspect.notified().await;
-            let at_risk = || self.lease_at_risk(&session.addr);
-            while at_risk() && session.is_silent_for(REDIAL_PAUSE) {
-                match connect::open(&self.config, &session.addr, at_risk).await {
+            route.suspect.notified().await;
+            let at_risk = || self.lease_at_risk(&route.addr);
+            let silent = || self.serving.borrow().session.as_ref().is_some_and(|s| s.is_silent_for(REDIAL_PAUSE));
+            while at_risk() && silent() {
+                match connect::open(&self.config, &route.addr, at_risk).await {
                     Ok(connection) => return connection,
                     Err(err) if err.is(ErrorKind::AuthenticationFailed) => sleep(LONGEST_PAUSE).await,
                     Err(_) => sleep(REDIAL_PAUSE).await,
@@ -244,25 +295,77 @@ impl Cluster {
         });
     }
 
-    /// Sends all requests to this session from now on.
+    /// Sends all requests to this session from now on, unless its node already serves at another address.
     fn serve(&self, session: &Arc<Session>) {
-        if !session.is_open() {
-            return;
-        }
+        let leader = |session: &Session| session.role().map(|role| role.leader);
+        let same_node = |other: &Session| leader(other) == leader(session);
         let mut before = None;
-        self.serving.send_if_modified(|serving| {
-            if serving.session.as_ref().is_some_and(|s| Arc::ptr_eq(s, session)) {
+        let changed = self.serving.send_if_modified(|serving| {
+            // Two addresses of one leader would replace each other for ever.
+            let other_route = |other: &Session| other.route.addr != session.route.addr && same_node(other);
+            if serving.stopped
+                || !session.is_open()
+                || serving.is(session)
+                || serving.session.as_deref().is_some_and(other_route)
+            {
                 return false;
             }
             before = serving.session.replace(session.clone());
+            (serving.silent, serving.round) = (false, serving.round + 1);
             serving.problem.take_if(|problem| problem.is(ErrorKind::AuthenticationFailed));
             true
         });
         if let Some(before) = before {
-            let same = before.addr == session.addr;
-            before.retire(if same { REPLACE_TIME } else { RETIRE_TIME });
+            before.retire(if same_node(&before) { REPLACE_TIME } else { RETIRE_TIME });
         }
-        tracing::debug!(node = %session.addr, "the node is serving");
+        if changed {
+            tracing::debug!(node = %session.route.addr, "the node is serving");
+        }
+    }
+
+    /// Sends no more requests to this session. Returns whether it was serving.
+    fn stop_serving(&self, session: &Session) -> bool {
+        self.serving.send_if_modified(|serving| serving.is(session) && serving.session.take().is_some())
+    }
+
+    /// The latest session of each address, and the serving one, which may be among them.
+    fn sessions(&self) -> Vec<Arc<Session>> {
+        let serving = self.serving.borrow().session.clone();
+        self.nodes().iter().filter_map(|node| node.session.clone()).chain(serving).collect()
+    }
+
+    async fn until(&self, condition: impl FnMut(&Serving) -> bool) {
+        drop(self.serving.subscribe().wait_for(condition).await);
+    }
+
+    pub fn is_closing(&self) -> bool {
+        self.serving.borrow().is_closing()
+    }
+
+    pub async fn until_closing(&self) {
+        self.until(Serving::is_closing).await;
+    }
+
+    /// Waits until a session serves that is not this one.
+    pub async fn until_replaced(&self, session: &Session) {
+        self.until(|serving| serving.session.is_some() && !serving.is(session)).await;
+    }
+
+    /// Closes all sessions if the broker is idle. Followers count too: one of them is the next leader.
+    pub fn leave(&self, idle: impl FnOnce() -> bool) -> Option<Away<'_>> {
+        // Under the lock, so that a new call either counts or sees that it must come back.
+        if !self.serving.send_if_modified(|serving| idle() && !mem::replace(&mut serving.away, true)) {
+            return None;
+        }
+        for session in self.sessions() {
+            self.stop_serving(&session);
+            session.retire(REPLACE_TIME); // it ends at once, unless a call has just come back
+        }
+        Some(Away(self))
+    }
+
+    fn come_back(&self) {
+        self.serving.send_if_modified(|serving| mem::take(&mut serving.away));
     }
 
     /// Waits for a session that serves. New acquires are `strict`: they fail at once if the client
@@ -271,11 +374,12 @@ impl Cluster {
         let known = |serving: &Serving| match (&serving.session, &serving.problem) {
             (_, problem) if serving.stopped => Some(Err(problem.clone().unwrap_or_else(Error::closed))),
             (_, Some(problem)) if strict => Some(Err(problem.clone())),
-            (session, _) => session.clone().map(Ok),
+            (session, _) => session.clone().filter(|_| !serving.away).map(Ok),
         };
         if let Some(result) = known(&self.serving.borrow()) {
             return result;
         }
+        self.come_back();
         let mut changes = self.serving.subscribe();
         let result = timeout_at(deadline, changes.wait_for(|serving| known(serving).is_some())).await;
         match result {
@@ -310,7 +414,7 @@ impl Cluster {
             if let Some(session) = &self.serving.borrow().session
                 && session.is_silent_for(time)
             {
-                session.suspect.notify_one();
+                session.route.suspect.notify_one();
             }
         }
     }
@@ -318,14 +422,13 @@ impl Cluster {
     /// Fails new acquires with this error, and cancels those in progress.
     pub fn refuse(&self, problem: Error) {
         self.serving.send_modify(|serving| serving.problem = Some(problem));
-        let sessions: Vec<_> = self.nodes().iter().filter_map(|node| node.session.clone()).collect();
-        sessions.iter().for_each(|session| session.withdraw_all());
+        self.sessions().iter().for_each(|session| session.withdraw_all());
     }
 
     /// Closes all connections. Await the result to know that they are closed.
     pub fn stop(&self) -> JoinSet<()> {
         self.serving.send_modify(|serving| (serving.session, serving.stopped) = (None, true));
-        let mut tasks = std::mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut tasks = mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.abort_all();
         tasks
     }
@@ -336,22 +439,41 @@ impl Router for Cluster {
         &self.config.name
     }
 
-    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, leader: &str) {
-        if *session.addr == *leader {
-            self.serve(session);
-            return;
+    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, role: &Role) {
+        self.serving.send_if_modified(|serving| {
+            let changed = serving.leader.replace(role.leader.clone()) != serving.leader;
+            serving.round += u64::from(changed);
+            changed
+        });
+        self.role_changed(session, role);
+        if !role.leads(&session.route.addr) {
+            self.hint(&session.route.addr, &role.leader);
         }
-        if self.stop_serving(session) {
-            session.retire(RETIRE_TIME);
-        }
-        self.hint(&session.addr, leader);
     }
 
-    fn stop_serving(&self, session: &Arc<Session>) -> bool {
-        self.serving.send_if_modified(|serving| {
-            let old = serving.session.take_if(|s| Arc::ptr_eq(s, session));
-            old.is_some()
-        })
+    fn role_changed(&self, session: &Arc<Session>, role: &Role) {
+        if role.leads(&session.route.addr) {
+            self.serve(session);
+        } else if self.stop_serving(session) {
+            session.retire(RETIRE_TIME);
+        }
+    }
+
+    fn ended(&self, session: &Arc<Session>) {
+        if !self.stop_serving(session) {
+            return;
+        }
+        let leader = self.serving.borrow().leader.clone();
+        for other in &self.sessions() {
+            if other.role().is_some_and(|role| role.leads(&other.route.addr) && Some(role.leader) == leader) {
+                self.serve(other);
+            }
+        }
+    }
+
+    fn set_silent(&self, session: &Session, silent: bool) {
+        self.serving
+            .send_if_modified(|serving| serving.is(session) && mem::replace(&mut serving.silent, silent) != silent);
     }
 
     fn is_serving(&self) -> bool {

@@ -29,12 +29,16 @@ pub enum TlsMode {
 /// Returns the client token, for each new connection.
 type TokenSource = Arc<dyn Fn() -> io::Result<Vec<u8>> + Send + Sync>;
 
+/// Returns the W3C `traceparent` header of the caller.
+type TraceSource = Arc<dyn Fn() -> Option<String> + Send + Sync>;
+
 /// What connections need to know.
 #[derive(Clone)]
 pub(crate) struct Config {
     pub addrs: Vec<Arc<str>>,
     pub name: String,
     pub token: TokenSource,
+    pub trace: TraceSource,
     pub tls: TlsMode,
     pub server_name: Option<String>,
     pub certificate: Option<(PathBuf, PathBuf)>,

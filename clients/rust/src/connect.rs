@@ -22,7 +22,7 @@ const PEER_TIME: Duration = Duration::from_secs(10);
 /// While a lease is at risk: the time between two attempts to connect to a node that doesn't answer.
 pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
 /// The limit of each additional attempt, so at most four are in progress.
-const REDIAL_TIME: Duration = Duration::from_secs(1);
+pub(crate) const REDIAL_TIME: Duration = Duration::from_secs(1);
 
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -1,5 +1,7 @@
 use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
+pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
+
 /// What went wrong. [`Error::is`] tests for a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -46,6 +48,12 @@ pub enum ErrorKind {
     /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
     /// would wait for its own caller. Nothing was sent.
     Nested,
+    /// The server is too old for a cooldown or a minimum, or its feature level is too low. The request
+    /// had no effect.
+    Unsupported,
+    /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
+    /// confirmed the cooldown. The job may run again elsewhere.
+    NoCooldown,
 }
 
 impl fmt::Display for ErrorKind {
@@ -67,6 +75,8 @@ impl fmt::Display for ErrorKind {
             Self::Config => "invalid configuration",
             Self::Held => "another client holds the lock",
             Self::Nested => "the caller already holds this lock",
+            Self::Unsupported => "not supported by the server",
+            Self::NoCooldown => "the work succeeded, but its cooldown is not confirmed",
         })
     }
 }
@@ -81,6 +91,8 @@ pub struct Error {
     call: Option<Call>,
     /// With `Held`: how long the request was on the server.
     pub(crate) queued: Duration,
+    /// With `Busy`: the server needs its last connections for holders.
+    pub(crate) crowded: bool,
 }
 
 /// What the caller asked for.
@@ -94,15 +106,30 @@ struct Call {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, why: impl Into<Cow<'static, str>>) -> Self {
-        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO }
+        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO, crowded: false }
     }
 
     pub(crate) fn closed() -> Self {
         Self::new(ErrorKind::Closed, "")
     }
 
-    pub(crate) fn held(queued: Duration) -> Self {
-        Self { queued, ..Self::new(ErrorKind::Timeout, "").because(ErrorKind::Held) }
+    /// A `T`, with the rest of the key's cooldown.
+    pub(crate) fn held(queued: Duration, cooldown: Duration) -> Self {
+        let why = if cooldown.is_zero() {
+            String::new()
+        } else {
+            format!("the key is cooling down for another {cooldown:?}")
+        };
+        Self { queued, ..Self::new(ErrorKind::Timeout, why).because(ErrorKind::Held) }
+    }
+
+    /// A `B` with this code.
+    pub(crate) fn busy(code: &str) -> Self {
+        match code {
+            "" => Self::new(ErrorKind::Busy, "try again later"),
+            "crowded" => Self { crowded: true, ..Self::new(ErrorKind::Busy, CROWDED) },
+            _ => Self::new(ErrorKind::Busy, format!("reason {code:?}; try again later")),
+        }
     }
 
     /// Adds a second kind: what lies behind the first one.

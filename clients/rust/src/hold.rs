@@ -10,13 +10,17 @@ use std::{
 
 use tokio::{
     task::{AbortHandle, JoinSet},
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use crate::{
     Error, ErrorKind, Lock, Ticket, TicketBroker,
-    broker::{check_key, check_lease},
-    wire,
+    acquire::{Attempt, TURN},
+    broker::{LATER_TIME, check_cooldown, check_key, check_lease},
+    claim::Claim,
+    requests::Action,
+    session::Session,
+    wire::extension::MAX_LONG_WAIT,
 };
 
 /// The default lease of a hold. After a holder dies, others wait at most this long.
@@ -28,9 +32,12 @@ const ELECTION_TIME: Duration = Duration::from_secs(10);
 /// The first and the longest pause after an attempt without a certain answer.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
-/// How long a lock that could not be released is released in the background. Its lease doesn't run
-/// while no node serves, so others would have to wait for it after an outage.
-const LATER_TIME: Duration = Duration::from_mins(5);
+/// The same after a crowded server has rejected the waiter.
+const FIRST_CROWDED_PAUSE: Duration = Duration::from_secs(2);
+const LONGEST_CROWDED_PAUSE: Duration = Duration::from_secs(8);
+/// The wait of an attempt without a limit. It has a reserve, so that a request that is written late still
+/// has the longest wait, which the server shows as endless.
+const ENDLESS: Duration = MAX_LONG_WAIT.saturating_add(Duration::from_hours(24));
 /// When the function of `on_waiting` is called first, and then how often.
 const FIRST_REPORT: Duration = Duration::from_secs(5);
 const NEXT_REPORT: Duration = Duration::from_mins(1);
@@ -50,6 +57,8 @@ pub struct Hold {
     lease: Duration,
     wait: Option<Duration>,
     once: bool,
+    minimum: Duration,
+    cooldown: Duration,
     waiting: Box<dyn Fn(&str) + Send + Sync>,
 }
 
@@ -63,7 +72,16 @@ impl TicketBroker {
 
 impl Hold {
     fn new(broker: TicketBroker, keys: Vec<String>) -> Self {
-        Self { broker, keys, lease: DEFAULT_LEASE, wait: None, once: false, waiting: Box::new(|_| {}) }
+        Self {
+            broker,
+            keys,
+            lease: DEFAULT_LEASE,
+            wait: None,
+            once: false,
+            minimum: Duration::ZERO,
+            cooldown: Duration::ZERO,
+            waiting: Box::new(|_| {}),
+        }
     }
 
     /// Sets how long the locks stay held after this process dies or loses its connection: 1 to 250 s.
@@ -86,6 +104,13 @@ impl Hold {
         self
     }
 
+    /// Keeps the keys unavailable for at least this time from their grant, up to 7 days, also if the work
+    /// fails or this process dies. It is void if `run` gives up before the work starts.
+    pub fn minimum(mut self, minimum: Duration) -> Self {
+        self.minimum = minimum;
+        self
+    }
+
     /// Calls a function with the reason after a wait of 5 s, and then once a minute.
     pub fn on_waiting(mut self, waiting: impl Fn(&str) + Send + Sync + 'static) -> Self {
         self.waiting = Box::new(waiting);
@@ -96,7 +121,8 @@ impl Hold {
     /// releases them. `work` receives the locks in the order of the keys.
     ///
     /// `run` retries until the wait is over: after a busy server, a lost connection, a change of the
-    /// leader or an unknown result. Each attempt starts at the end of the key's queue.
+    /// leader or an unknown result. It keeps its place in the key's queue, unless the server is below
+    /// feature level 3.
     ///
     /// **If a lock can't be renewed, the future of `work` is dropped before the lease can end.** Tasks
     /// and threads that it started go on: stop them when [`Lock::expired`] returns.
@@ -108,17 +134,44 @@ impl Hold {
     /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks. Locks are
     ///   not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
+    /// - [`ErrorKind::Unsupported`]: the server is too old for a minimum or a cooldown. `work` was not called.
     /// - `AuthenticationFailed`, `InvalidKey`, `UnsupportedDuration` or `Closed`.
     ///
     /// # Cancellation safety
     ///
     /// If the future is dropped, `work` is dropped, and the locks are released in the background.
     pub async fn run<F: Future>(self, work: impl FnOnce(Vec<Lock>) -> F) -> Result<F::Output, Error> {
+        self.run_and_release(work, |_| false).await
+    }
+
+    /// Like [`run`](Self::run), but if `work` returns `Ok`, the keys stay unavailable for `cooldown` after
+    /// their release: up to 7 days. With [`try_once`](Self::try_once), a job that starts on several
+    /// machines then runs only once. After an `Err`, another machine can try at once.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`run`](Self::run), and [`ErrorKind::NoCooldown`] if `work` succeeded, but no server
+    /// confirmed the cooldown within 5 s. The broker then keeps trying in the background.
+    pub async fn run_with_cooldown<T, E, F: Future<Output = Result<T, E>>>(
+        mut self,
+        cooldown: Duration,
+        work: impl FnOnce(Vec<Lock>) -> F,
+    ) -> Result<Result<T, E>, Error> {
+        self.cooldown = cooldown;
+        self.run_and_release(work, Result::is_ok).await
+    }
+
+    async fn run_and_release<F: Future>(
+        self,
+        work: impl FnOnce(Vec<Lock>) -> F,
+        cools_down: fn(&F::Output) -> bool,
+    ) -> Result<F::Output, Error> {
         let keys = self.check()?;
         let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
         self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
-        let kept = self.acquire_all(&keys).await?;
+        let mut kept = self.acquire_all(&keys).await?;
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO)); // from here on, a minimum holds
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
@@ -129,6 +182,9 @@ impl Hold {
             },
             lost = self.first_lost(&kept) => Err(lost),
         };
+        if result.as_ref().is_ok_and(cools_down) {
+            kept.iter_mut().for_each(|kept| kept.ticket.plan_release(self.cooldown));
+        }
         let released = self.release(kept).await;
         result.and_then(|output| released.map(|()| output))
     }
@@ -136,6 +192,8 @@ impl Hold {
     /// Returns the keys in the order in which they are acquired, so that two callers can't deadlock.
     fn check(&self) -> Result<Vec<Arc<str>>, Error> {
         check_lease(self.lease)?;
+        check_cooldown("minimum", self.minimum)?;
+        check_cooldown("cooldown", self.cooldown)?;
         let mut keys = self.keys.iter().map(|key| check_key(key)).collect::<Result<Vec<_>, _>>()?;
         keys.sort();
         if keys.is_empty() || keys.windows(2).any(|pair| pair[0] == pair[1]) {
@@ -220,17 +278,18 @@ impl Hold {
         until: &mut Option<Instant>,
         reason: &Mutex<String>,
     ) -> Result<Ticket, Error> {
-        let longest = Duration::from_secs(wire::MAX_WAIT);
-        let left = |until: Option<Instant>| until.map_or(longest, |at| at.saturating_duration_since(Instant::now()));
-        let mut pause = FIRST_PAUSE;
+        let claim = Arc::new(Claim::new(self.minimum, !(self.minimum + self.cooldown).is_zero())?);
+        let _cancel = CancelOnDrop { broker: &self.broker, key, claim: &claim };
+        let left = |until: Option<Instant>| until.map_or(ENDLESS, |at| at.saturating_duration_since(Instant::now()));
+        let (mut pause, mut crowded_pause) = (FIRST_PAUSE, FIRST_CROWDED_PAUSE);
         // With `try_once`: how long an attempt of ours may hold the lock.
         let mut behind = Duration::ZERO;
-        // An attempt with an unknown result may hold the lock.
+        // An attempt without the claim and with an unknown result may hold the lock.
         let mut may_be_own = false;
         let lease = check_lease(self.lease)?;
         let mut last: Option<Error> = None;
         loop {
-            let mut wait = left(*until).min(longest);
+            let mut wait = left(*until).min(ENDLESS);
             if wait.is_zero() {
                 let err = match last {
                     Some(err) if err.kind() == ErrorKind::Timeout => err,
@@ -242,27 +301,29 @@ impl Hold {
             if self.once {
                 wait = wait.min(behind);
             }
-            let began = Instant::now();
-            let result = self.broker.acquire_once(key, wait, lease, Duration::ZERO).await;
-            let mut err = match result {
+            let (began, attempts) = (Instant::now(), claim.attempts());
+            let mut attempt =
+                Attempt { key, wait, lease, min_work: Duration::ZERO, claim: Some(&claim), session: None };
+            let mut err = match self.broker.acquire_once(&mut attempt).await {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,
             };
-            let held = err.is(ErrorKind::Held);
+            let (held, crowded, claimed) = (err.is(ErrorKind::Held), err.crowded, claim.attempts() > attempts);
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
-            may_be_own = err.is(ErrorKind::Indeterminate) || may_be_own && err.queued.as_secs() < lease.into();
-            if held && may_be_own {
+            let outlasted = err.queued.as_secs() >= lease.into();
+            may_be_own = err.is(ErrorKind::Indeterminate) && !claimed || may_be_own && !outlasted;
+            if held && (may_be_own || claim.may_hold() && !outlasted) {
                 let why = "the key is locked, possibly by an earlier attempt of this call whose answer was lost";
                 err = Error::new(ErrorKind::Timeout, why).during("acquire", key, None, began.elapsed());
             }
             match err.kind() {
                 ErrorKind::Timeout if held && self.once => return Err(err),
-                ErrorKind::Timeout if held && began.elapsed() >= wait => {
+                ErrorKind::Timeout if held && began.elapsed() >= wait.min(TURN) => {
                     last = Some(err);
-                    continue; // at the end of the queue
+                    continue;
                 }
-                ErrorKind::Indeterminate if self.once && behind.is_zero() => {
-                    behind = (self.lease + ELECTION_TIME).min(longest);
+                ErrorKind::Indeterminate if self.once && !claimed && behind.is_zero() => {
+                    behind = (self.lease + ELECTION_TIME).min(TURN);
                     *until = (*until).max(Some(Instant::now() + pause + behind));
                 }
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
@@ -270,9 +331,26 @@ impl Hold {
             }
             *reason.lock().unwrap_or_else(PoisonError::into_inner) = err.to_string();
             last = Some(err);
-            sleep(pause.mul_f64(0.5 + fastrand::f64() / 2.0).min(left(*until))).await;
+            let jitter = |pause: Duration| pause.mul_f64(0.5 + fastrand::f64() / 2.0).min(left(*until));
+            if crowded {
+                let _away = self.broker.leave_if_idle();
+                self.pause(jitter(crowded_pause), None).await;
+                crowded_pause = (2 * crowded_pause).min(LONGEST_CROWDED_PAUSE);
+            } else {
+                self.pause(jitter(pause), attempt.session.as_deref().filter(|_| claimed)).await;
+                pause = (2 * pause).min(LONGEST_PAUSE);
+            }
             reason.lock().unwrap_or_else(PoisonError::into_inner).clear();
-            pause = (2 * pause).min(LONGEST_PAUSE);
+        }
+    }
+
+    /// Waits between two attempts. A claim that was sent on a session goes to the next one at once,
+    /// because a new leader waits only briefly for the queue to return.
+    async fn pause(&self, time: Duration, sent_on: Option<&Session>) {
+        let cluster = self.broker.cluster();
+        match sent_on {
+            Some(session) => drop(timeout(time, cluster.until_replaced(session)).await),
+            None => drop(timeout(time, cluster.until_closing()).await),
         }
     }
 
@@ -301,34 +379,48 @@ impl Hold {
         why.unwrap_or_else(lost).during("hold", lock.shared_key(), None, Duration::ZERO)
     }
 
-    /// Releases all locks at once. Fails if the server says that one was lost.
+    /// Releases all locks at once. Fails if the server says that one was lost, or confirms no cooldown.
     async fn release(&self, kept: Vec<Kept>) -> Result<(), Error> {
         let connected = self.broker.ready().is_ok();
         let mut releases = JoinSet::new();
         for Kept { ticket, renewals } in kept {
             drop(renewals);
-            if !connected {
+            let cooling = matches!(ticket.ending, Action::Release { cooldown, .. } if !cooldown.is_zero());
+            if !connected && !cooling {
                 ticket.release_later(LATER_TIME);
                 continue;
             }
             let broker = self.broker.clone();
             releases.spawn(async move {
-                let (key, token) = (ticket.shared_key().clone(), ticket.token());
-                match ticket.release().await {
-                    Err(err) if err.kind() == ErrorKind::NotCurrent => {
-                        let lost = Error::new(ErrorKind::Lost, "the server no longer knew the lock");
-                        let certain = !err.is(ErrorKind::Indeterminate);
-                        if certain { Err(lost.during("hold", &key, None, Duration::ZERO)) } else { Ok(()) }
-                    }
-                    Err(_) => {
-                        broker.release_later(key, token, LATER_TIME);
-                        Ok(())
-                    }
-                    Ok(()) => Ok(()),
+                let (key, ending) = (ticket.shared_key().clone(), ticket.ending.clone());
+                let err = ticket.end_grant().await.err()?;
+                let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
+                if err.kind() != ErrorKind::NotCurrent {
+                    broker.release_later(key.clone(), ending, LATER_TIME);
+                } else if !err.is(ErrorKind::Indeterminate) {
+                    return Some(failed(ErrorKind::Lost, "the server no longer knew the lock".into()));
                 }
+                cooling.then(|| failed(ErrorKind::NoCooldown, err.why().into()))
             });
         }
-        releases.join_all().await.into_iter().collect()
+        let errors = releases.join_all().await.into_iter().flatten();
+        errors.max_by_key(|err| err.is(ErrorKind::Lost)).map_or(Ok(()), Err)
+    }
+}
+
+/// Frees what a claim may hold when its hold gives up or is dropped. It must outlive the attempts, so
+/// that none follows the cancel.
+struct CancelOnDrop<'a> {
+    broker: &'a TicketBroker,
+    key: &'a Arc<str>,
+    claim: &'a Arc<Claim>,
+}
+
+impl Drop for CancelOnDrop<'_> {
+    fn drop(&mut self) {
+        if self.claim.may_hold() {
+            self.broker.release_later(self.key.clone(), Action::Cancel(self.claim.clone()), LATER_TIME);
+        }
     }
 }
 

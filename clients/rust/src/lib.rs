@@ -5,10 +5,12 @@
 mod acquire;
 mod broker;
 mod builder;
+mod claim;
 mod clock;
 mod cluster;
 mod config;
 mod connect;
+mod encode;
 mod error;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 pub mod fence;

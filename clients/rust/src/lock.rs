@@ -11,7 +11,7 @@ use std::{
 
 use tokio::{sync::Notify, time::sleep};
 
-use crate::clock::Moment;
+use crate::{clock::Moment, wire::extension::Trace};
 
 /// How often a lock is checked against the clock that counts while the machine sleeps.
 const CHECK_TIME: Duration = Duration::from_secs(1);
@@ -67,6 +67,7 @@ struct Shared {
     key: Arc<str>,
     token: Token,
     domain: Domain,
+    trace: Option<Trace>,
     lease: Mutex<Lease>,
     over: Notify,
 }
@@ -75,15 +76,15 @@ struct Lease {
     end: Moment,
     /// Released, lost, or expired by this client's count. It never comes back.
     over: bool,
-    /// A [`Hold`](crate::Hold) releases this lock itself.
+    /// A [`Hold`](crate::Hold) or a release with a cooldown ends this lock, also if the broker closes.
     kept: bool,
 }
 
 impl Lock {
-    pub(crate) fn new(key: Arc<str>, token: Token, durable: bool, end: Moment) -> Self {
+    pub(crate) fn new(key: Arc<str>, token: Token, durable: bool, end: Moment, trace: Option<Trace>) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
         let lease = Mutex::new(Lease { end, over: false, kept: false });
-        Self(Arc::new(Shared { key, token, domain, lease, over: Notify::new() }))
+        Self(Arc::new(Shared { key, token, domain, trace, lease, over: Notify::new() }))
     }
 
     /// The key of the lock.
@@ -144,6 +145,11 @@ impl Lock {
         &self.0.key
     }
 
+    /// The trace context of the acquire.
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        self.0.trace
+    }
+
     pub(crate) fn end(&self) -> Moment {
         self.lease().end
     }
@@ -164,7 +170,7 @@ impl Lock {
         self.0.over.notify_waiters();
     }
 
-    /// Leaves the release to a `Hold`.
+    /// Keeps `close` from releasing the lock.
     pub(crate) fn keep(&self) {
         self.lease().kept = true;
     }

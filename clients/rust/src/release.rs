@@ -1,4 +1,4 @@
-//! Releases and renewals, which name their token and so can be sent twice (docs/CLIENT.md, sections 3 and 4).
+//! Releases, renewals and cancels of claims, which can all be sent twice (docs/CLIENT.md, sections 3 to 5).
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,10 +10,14 @@ use tracing::{Instrument, debug_span, field::Empty};
 
 use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
-    broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_key, check_lease, place},
+    broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_cooldown, check_key, check_lease, place},
     clock::Moment,
-    requests::{Change, Changed},
+    requests::{Action, Change, Changed},
 };
+
+/// How long `close` tries to cancel a claim without a minimum. Most such claims only waited, and a grant
+/// would end with its lease.
+const CLOSE_CANCEL_TIME: Duration = Duration::from_secs(1);
 
 impl TicketBroker {
     /// Releases the lock `key` that was granted with `token`, also by another process. This takes at
@@ -30,11 +34,24 @@ impl TicketBroker {
     ///
     /// If the future is dropped, the lock may or may not be released.
     pub async fn release(&self, key: &str, token: Token) -> Result<(), Error> {
-        self.release_lock(&check_key(key)?, token).await
+        self.release_with_cooldown(key, token, Duration::ZERO).await
     }
 
-    pub(crate) async fn release_lock(&self, key: &Arc<str>, token: Token) -> Result<(), Error> {
-        self.change(b'R', 0, key, token, Instant::now() + RELEASE_TIME).await.map(drop)
+    /// Like [`release`](Self::release), but the key stays unavailable for `cooldown`: up to 7 days,
+    /// rounded up to milliseconds.
+    ///
+    /// # Errors
+    ///
+    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
+    pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
+        self.release_lock(&check_key(key)?, &Action::Release { token, cooldown, trace: self.trace() }).await
+    }
+
+    pub(crate) async fn release_lock(&self, key: &Arc<str>, action: &Action) -> Result<(), Error> {
+        if let Action::Release { cooldown, .. } = action {
+            check_cooldown("cooldown", *cooldown).map_err(|err| err.during("release", key, None, Duration::ZERO))?;
+        }
+        self.change(key, action, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
     /// Extends the lease of the lock `key` that was granted with `token`, also by another process. See
@@ -49,7 +66,7 @@ impl TicketBroker {
     /// If the future is dropped, the server may still renew the lease.
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
-        self.change(b'K', lease, &key, token, Instant::now() + RELEASE_TIME).await.map(drop)
+        self.change(&key, &Action::Renew { token, lease }, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
     /// Renews a lock of this broker. Returns the moment from which the new lease counts.
@@ -59,10 +76,13 @@ impl TicketBroker {
         if lock.remaining().is_zero() {
             return Err(lost("the ticket no longer holds the lock"));
         }
-        let result = self.change(b'K', lease, key, token, lock.end().timer).await;
+        let result = self.change(key, &Action::Renew { token, lease }, lock.end().timer).await;
         match &result {
             Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {
-                self.release_later(key.clone(), token, RELEASE_TIME);
+                // A plain release must not overtake the cooldown or the cancel of a hold.
+                if !lock.is_kept() {
+                    self.release_later(key.clone(), Action::release(token, lock.trace()), RELEASE_TIME);
+                }
                 return Err(lost("renewed too late; the lock is being released"));
             }
             Err(err) if err.kind() == ErrorKind::NotCurrent => lock.finish(),
@@ -71,22 +91,15 @@ impl TicketBroker {
         result
     }
 
-    /// Releases (`R`) or renews (`K`) a lock, with retries until the deadline: a request that names its
-    /// token can be sent twice. Returns the moment before the request was sent.
-    async fn change(
-        &self,
-        op: u8,
-        lease: u8,
-        key: &Arc<str>,
-        token: Token,
-        deadline: Instant,
-    ) -> Result<Moment, Error> {
+    /// Sends a request, with retries until the deadline. Returns the moment before it was sent.
+    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Moment, Error> {
         let broker = &*self.0;
-        let (operation, places) = match op {
-            b'R' => ("release", &broker.releases),
-            _ => ("renew", &broker.renewals),
+        let (operation, places) = match action {
+            Action::Release { .. } => ("release", &broker.releases),
+            Action::Cancel(_) => ("cancel", &broker.releases),
+            Action::Renew { .. } => ("renew", &broker.renewals),
         };
-        let span = debug_span!("change", operation, key = &**key, token = token.get(), error = Empty);
+        let span = debug_span!("change", operation, key = &**key, token = action.token(), error = Empty);
         let began = Instant::now();
         let (mut node, mut maybe_sent) = (None, false);
         let attempts = async {
@@ -94,17 +107,19 @@ impl TicketBroker {
             loop {
                 let place = place(places, deadline).await?;
                 let session = broker.cluster.session(deadline, false).await?;
-                node = Some(session.addr.clone());
+                node = Some(session.route.addr.clone());
                 let (answer, answered) = oneshot::channel();
                 let (key, answer) = (key.clone(), Some(answer));
-                session.change(Change { op, lease, token, key, answer, place, sent: None });
+                let id = self.next_id()?;
+                session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
                 match timeout_at(deadline, answered).await {
                     Ok(Ok(Changed::Done(sent))) => return Ok(sent),
                     Ok(Ok(Changed::NotCurrent)) => {
                         let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
-                        let retried = op == b'R' && maybe_sent;
+                        let retried = !action.is_renewal() && maybe_sent;
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
                     }
+                    Ok(Ok(Changed::Rejected(err))) => return Err(err),
                     Ok(Ok(Changed::Lost { sent })) => maybe_sent |= sent,
                     Ok(Err(_)) | Err(_) => maybe_sent = true,
                 }
@@ -127,20 +142,28 @@ impl TicketBroker {
 
     /// Releases a lock that no ticket holds. If too many of these releases are pending, the key is free
     /// when its lease expires.
-    pub(crate) fn release_later(&self, key: Arc<str>, token: Token, within: Duration) {
-        match self.0.later.clone().try_acquire_owned() {
-            Ok(place) => self.release_with(place, key, token, within),
+    pub(crate) fn release_later(&self, key: Arc<str>, action: Action, within: Duration) {
+        let places = if matches!(action, Action::Cancel(_)) { &self.0.cancels } else { &self.0.later };
+        match places.clone().try_acquire_owned() {
+            Ok(place) => self.release_with(place, key, action, within),
             Err(_) => {
                 tracing::warn!(key = &*key, "too many pending releases; the key stays locked until its lease ends")
             }
         }
     }
 
-    pub(crate) fn release_with(&self, place: OwnedSemaphorePermit, key: Arc<str>, token: Token, within: Duration) {
+    pub(crate) fn release_with(&self, place: OwnedSemaphorePermit, key: Arc<str>, action: Action, within: Duration) {
         let background = self.work_in_background();
         self.0.runtime.spawn(async move {
             let Background(broker) = &background;
-            let result = broker.change(b'R', 0, &key, token, Instant::now() + within).await;
+            let closed = async {
+                broker.cluster().until_closing().await;
+                sleep(CLOSE_CANCEL_TIME).await;
+            };
+            let result = tokio::select! { biased;
+                result = broker.change(&key, &action, Instant::now() + within) => result,
+                () = closed, if matches!(&action, Action::Cancel(claim) if claim.minimum.is_zero()) => return,
+            };
             drop(place);
             if let Err(err) = result
                 && err.kind() != ErrorKind::NotCurrent

@@ -12,7 +12,16 @@ use tokio::{
     time::Instant,
 };
 
-use crate::{Error, ErrorKind, Token, clock::Moment, connect::closed_by_server, wire::Reply};
+use crate::{
+    Error, ErrorKind, Token,
+    claim::Claim,
+    clock::Moment,
+    connect::closed_by_server,
+    wire::{
+        Reply,
+        extension::{Frame, Trace},
+    },
+};
 
 /// The longest pause between probes.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
@@ -20,6 +29,9 @@ const PROBE_PAUSE: Duration = Duration::from_secs(1);
 /// What a session's lock guards.
 pub(crate) struct State {
     pub phase: Phase,
+    pub server: Server,
+    /// An acquire was sent with a claim.
+    pub sent_claims: bool,
     /// Tokens of this server increase across restarts.
     pub durable: bool,
     /// Nothing came after the ready frame yet.
@@ -36,6 +48,41 @@ pub(crate) struct State {
     pub unsent: VecDeque<Change>,
     pub sent: VecDeque<Change>,
     pub probe: Probe,
+}
+
+/// What a server said about itself.
+#[derive(Default)]
+pub(crate) struct Server {
+    /// The negotiation is over, so requests that want the extension can be written.
+    pub known: bool,
+    pub level: u64,
+    /// What the last `S` said.
+    serving: Option<bool>,
+    /// What the last `L` said. A single server sends none.
+    leader: Option<Arc<str>>,
+}
+
+/// The role of a node in its cluster.
+pub(crate) struct Role {
+    pub leader: Arc<str>,
+    serving: Option<bool>,
+}
+
+impl Server {
+    pub fn is_extended(&self) -> bool {
+        self.serving.is_some()
+    }
+
+    pub fn role(&self) -> Option<Role> {
+        Some(Role { leader: self.leader.clone()?, serving: self.serving })
+    }
+}
+
+impl Role {
+    /// Reports whether the node that was dialed at this address is the leader.
+    pub fn leads(&self, addr: &str) -> bool {
+        self.serving.unwrap_or(*self.leader == *addr)
+    }
 }
 
 pub(crate) enum Phase {
@@ -63,12 +110,35 @@ pub(crate) struct Acquire {
     pub immediate: bool,
     pub lease: u8,
     pub deadline: Instant,
-    /// Is called once, also if the caller has given up: it must release a late grant.
-    pub answer: Box<dyn FnOnce(Result<Grant, Failed>) + Send>,
-    #[expect(dead_code, reason = "it is held until the answer")]
-    pub place: OwnedSemaphorePermit,
+    pub trace: Option<Trace>,
+    pub claim: Option<Arc<Claim>>,
+    /// The number of the attempt, if it was sent with the claim. Otherwise 0.
+    pub attempt: u64,
+    /// `None` once the claim has moved to another session.
+    pub caller: Option<Caller>,
     pub sent: Option<Moment>,
     pub withdrawn: bool,
+}
+
+impl Acquire {
+    pub fn is_claimed(&self) -> bool {
+        self.attempt > 0
+    }
+}
+
+/// The receiver of an acquire's outcome.
+pub(crate) struct Caller {
+    /// Is called also if the caller has given up: it must release a late grant without a claim.
+    pub answer: Box<dyn FnOnce(Result<Grant, Failed>) + Send>,
+    pub place: OwnedSemaphorePermit,
+}
+
+impl Caller {
+    pub fn deliver(self, outcome: Result<Grant, Failed>) {
+        // `close` must find either the place or the ticket. A rejected caller must find the broker idle.
+        let _place = outcome.is_ok().then_some(self.place);
+        (self.answer)(outcome);
+    }
 }
 
 /// What an `A` says.
@@ -79,27 +149,60 @@ pub(crate) struct Grant {
     pub durable: bool,
     /// It came after the deadline or a cancel.
     pub late: bool,
+    pub trace: Option<Trace>,
+    /// The claim that the acquire was sent with.
+    pub claim: Option<Arc<Claim>>,
 }
 
 /// Why an acquire gives no ticket.
 pub(crate) enum Failed {
     /// Granted after the deadline or a cancel. The lock is being released.
     Late,
-    /// A `T`, this long after the request was sent.
-    Timeout(Duration),
-    Busy,
+    /// A `T`, `B` or `F`, or the server lacks a feature.
+    Rejected(Error),
     /// Certainly not sent.
     Unsent,
     /// The session ended before the answer.
     Lost(Error),
 }
 
-/// A release or a renewal on its way.
+/// A request that names its grant, and so can be sent twice.
+#[derive(Clone)]
+pub(crate) enum Action {
+    Release { token: Token, cooldown: Duration, trace: Option<Trace> },
+    Renew { token: Token, lease: u8 },
+    Cancel(Arc<Claim>),
+}
+
+impl Action {
+    /// A release without a cooldown.
+    pub fn release(token: Token, trace: Option<Trace>) -> Self {
+        Self::Release { token, cooldown: Duration::ZERO, trace }
+    }
+
+    /// The token, or 0 for a cancel.
+    pub fn token(&self) -> u64 {
+        match self {
+            Self::Release { token, .. } | Self::Renew { token, .. } => token.get(),
+            Self::Cancel(_) => 0,
+        }
+    }
+
+    pub fn is_renewal(&self) -> bool {
+        matches!(self, Self::Renew { .. })
+    }
+
+    pub fn needs_claim_level(&self) -> bool {
+        !matches!(self, Self::Renew { .. } | Self::Release { cooldown: Duration::ZERO, .. })
+    }
+}
+
+/// An action on its way.
 pub(crate) struct Change {
-    /// `R` or `K`.
-    pub op: u8,
-    pub lease: u8,
-    pub token: Token,
+    pub action: Action,
+    pub id: u64,
+    /// It was sent as an extended request, so its reply has the ID.
+    pub extended: bool,
     pub key: Arc<str>,
     /// `None` once nobody waits for the answer.
     pub answer: Option<oneshot::Sender<Changed>>,
@@ -108,11 +211,13 @@ pub(crate) struct Change {
     pub sent: Option<Moment>,
 }
 
-/// The outcome of a release or a renewal.
+/// The outcome of an action.
 pub(crate) enum Changed {
     /// Done. This is the moment before the request was sent.
     Done(Moment),
     NotCurrent,
+    /// An `F`, or the server lacks a feature.
+    Rejected(Error),
     /// The session takes or answers no more requests. This one may have been sent.
     Lost {
         sent: bool,
@@ -120,11 +225,15 @@ pub(crate) enum Changed {
 }
 
 /// What follows from a reply. It is done without the session's lock.
+#[expect(clippy::large_enum_variant, reason = "nearly all events are answers")]
 pub(crate) enum Event {
     Answer(Answer),
     /// A grant that no acquire waits for.
     Stray(Arc<str>, Token),
-    Leader(String),
+    /// An `L`.
+    Leader(Role),
+    /// An `S` that may start or end the service of the session.
+    Role(Role),
     Moved(String),
 }
 
@@ -137,7 +246,11 @@ pub(crate) enum Answer {
 impl Answer {
     pub fn deliver(self) {
         match self {
-            Self::Acquired(call, outcome) => (call.answer)(outcome),
+            Self::Acquired(call, outcome) => {
+                if let Some(caller) = call.caller {
+                    caller.deliver(outcome);
+                }
+            }
             Self::Changed(change, outcome) => {
                 if let Some(answer) = change.answer {
                     drop(answer.send(outcome));
@@ -148,10 +261,12 @@ impl Answer {
 }
 
 impl State {
-    pub fn new(durable: bool) -> Self {
+    pub fn new(leader: Option<Arc<str>>) -> Self {
         Self {
             phase: Phase::Open,
-            durable,
+            durable: leader.is_some(),
+            server: Server { leader, ..Server::default() },
+            sent_claims: false,
             fresh: true,
             last_read: Instant::now(),
             named: None,
@@ -170,47 +285,20 @@ impl State {
         match reply.op {
             // A second empty frame: the server keeps its locks on disk.
             b'\n' => self.durable |= fresh,
-            b'A' | b'T' | b'B' => {
-                let owner = reply.owner;
-                let known = self.acquires.get(&owner).is_some_and(|c| c.sent.is_some() && *c.key == *reply.text);
-                let Some(call) = known.then(|| self.acquires.remove(&owner)).flatten() else {
-                    if reply.op == b'A' {
-                        events.extend(stray(reply));
-                    }
-                    return Err(unexpected(reply));
-                };
-                let sent = call.sent.expect("only sent acquires are answered");
-                let outcome = match reply.op {
-                    b'A' => Ok(self.grant(&call, sent, reply)),
-                    b'T' => Err(Failed::Timeout(sent.timer.elapsed())),
-                    _ => Err(Failed::Busy),
-                };
-                events.push(Event::Answer(Answer::Acquired(call, outcome)));
-            }
-            b'N' if reply.token == 0 && self.probe.key.as_deref() == Some(reply.text) => {
+            b'S' => self.take_state(&reply.extended.unwrap_or_default(), events),
+            b'A' | b'T' | b'B' | b'Q' => self.take_for_acquire(reply, events)?,
+            b'F' if self.acquires.contains_key(&reply.owner) => self.take_for_acquire(reply, events)?,
+            b'N' if reply.token == 0 && reply.extended.is_none() && self.probe.key.as_deref() == Some(reply.text) => {
                 self.probe.key = None;
                 self.probe.floor = self.probe.sent.take();
+                self.server.known = true;
             }
-            b'R' | b'K' | b'N' => {
-                // Requests of one token are answered in the order in which they were sent.
-                let oldest = |c: &Change| c.token.get() == reply.token && *c.key == *reply.text;
-                let Some(at) = self.sent.iter().position(oldest) else {
-                    return Err(unexpected(reply));
-                };
-                if reply.op != b'N' && reply.op != self.sent[at].op {
-                    return Err(unexpected(reply));
-                }
-                let change = self.sent.remove(at).expect("it was found");
-                let outcome = match change.sent {
-                    Some(sent) if reply.op != b'N' => Changed::Done(sent),
-                    _ => Changed::NotCurrent,
-                };
-                events.push(Event::Answer(Answer::Changed(change, outcome)));
-            }
+            b'R' | b'K' | b'N' | b'F' => self.take_for_change(reply, events)?,
             b'L' => {
                 self.named = None;
                 self.durable = true;
-                events.push(Event::Leader(reply.text.to_owned()));
+                self.server.leader = Some(reply.text.into());
+                events.extend(self.server.role().map(Event::Leader));
             }
             b'M' => {
                 events.push(Event::Moved(reply.text.to_owned()));
@@ -226,12 +314,90 @@ impl State {
         Ok(())
     }
 
+    fn take_state(&mut self, state: &Frame<'_>, events: &mut Vec<Event>) {
+        let serving = state.serving != 0;
+        let first = self.server.serving.replace(serving).is_none();
+        if serving {
+            (self.server.known, self.server.level) = (true, state.level);
+        }
+        // Otherwise the name of the new leader follows.
+        if first || !serving {
+            events.extend(self.server.role().map(Event::Role));
+        }
+    }
+
+    fn take_for_acquire(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
+        let call = self.acquires.get(&reply.owner).filter(|call| reply.op == b'F' || *call.key == *reply.text);
+        let Some(call @ &Acquire { sent: Some(sent), .. }) = call else {
+            events.extend(self.stray(reply));
+            return Err(unexpected(reply));
+        };
+        let fields = Frame { kind: reply.op, ..reply.extended.unwrap_or_default() };
+        if let Some(claim) = call.claim.as_ref().filter(|_| call.is_claimed()) {
+            claim.note(call.attempt, call.withdrawn, &fields);
+        }
+        let outcome = match reply.op {
+            b'Q' => return Ok(()),
+            b'A' => Ok(self.grant(call, sent, reply)),
+            b'T' => Err(Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown))),
+            b'B' => Err(Error::busy(fields.code)),
+            _ => Err(failure(&fields)),
+        };
+        let call = self.acquires.remove(&reply.owner).expect("it was found");
+        events.push(Event::Answer(Answer::Acquired(call, outcome.map_err(Failed::Rejected))));
+        Ok(())
+    }
+
+    fn take_for_change(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
+        // Plain requests of one token are answered in the order in which they were sent.
+        let matches = |c: &Change| match reply.extended {
+            Some(_) => c.extended && c.id == reply.owner,
+            None => !c.extended && c.action.token() == reply.token && *c.key == *reply.text,
+        };
+        let at = self.sent.iter().position(matches).ok_or_else(|| unexpected(reply))?;
+        let outcome = match (reply.op, self.sent[at].action.is_renewal()) {
+            (b'K', true) | (b'R', false) => Changed::Done(self.sent[at].sent.expect("it was sent")),
+            (b'N', _) => Changed::NotCurrent,
+            (b'F', _) => Changed::Rejected(failure(&reply.extended.unwrap_or_default())),
+            _ => return Err(unexpected(reply)),
+        };
+        events.push(Event::Answer(Answer::Changed(self.sent.remove(at).expect("it was found"), outcome)));
+        Ok(())
+    }
+
+    /// Has an unexpected grant released, unless it may belong to a claim: a later attempt can receive
+    /// the same token.
+    pub fn stray(&self, reply: &Reply<'_>) -> Option<Event> {
+        let token = Token::new(reply.token)?;
+        let claimed = self.sent_claims && reply.extended.is_some();
+        (reply.op == b'A' && !claimed).then(|| Event::Stray(reply.text.into(), token))
+    }
+
+    /// Withdraws the attempts of claims, and returns their callers, which can send them elsewhere.
+    pub fn take_claims(&mut self) -> Vec<Caller> {
+        let mut callers = Vec::new();
+        for (owner, call) in self.acquires.iter_mut().filter(|(_, call)| call.is_claimed() && !call.withdrawn) {
+            call.withdrawn = true;
+            self.cancels.push(*owner);
+            callers.extend(call.caller.take());
+        }
+        callers
+    }
+
     fn grant(&self, call: &Acquire, sent: Moment, reply: &Reply<'_>) -> Grant {
         let start = self.probe.floor.map_or(sent, |floor| sent.max(floor));
         let lease_end = start.after(Duration::from_secs(call.lease.into()));
         let token = Token::new(reply.token).expect("the decoder rejects token 0");
         let late = call.withdrawn || Instant::now() > call.deadline;
-        Grant { key: call.key.clone(), token, lease_end, durable: self.durable, late }
+        let claim = call.claim.clone().filter(|_| call.is_claimed());
+        Grant { key: call.key.clone(), token, lease_end, durable: self.durable, late, trace: call.trace, claim }
+    }
+
+    /// For how long the server has owed an answer and sent nothing, if it owes one.
+    pub fn silence(&self) -> Option<Duration> {
+        let asked = self.sent.front().and_then(|change| change.sent).map(|sent| sent.timer);
+        let probed = self.probe.sent.map(|sent| sent.timer);
+        [asked, probed, self.named].into_iter().flatten().min().map(|since| since.max(self.last_read).elapsed())
     }
 
     /// Asks for a probe if an acquire has waited for longer than the pause between probes.
@@ -261,8 +427,10 @@ impl State {
     }
 }
 
-pub(crate) fn stray(reply: &Reply<'_>) -> Option<Event> {
-    Some(Event::Stray(reply.text.into(), Token::new(reply.token)?))
+/// The error for an `F`.
+fn failure(reply: &Frame<'_>) -> Error {
+    let kind = if matches!(reply.code, "level" | "unsupported") { ErrorKind::Unsupported } else { ErrorKind::Protocol };
+    Error::new(kind, format!("{:?}: {:?}", reply.code, reply.message))
 }
 
 fn unexpected(reply: &Reply<'_>) -> Error {

@@ -12,27 +12,27 @@ use std::{
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    sync::{Notify, oneshot},
+    sync::Notify,
     task::yield_now,
     time::{Instant, MissedTickBehavior, interval},
 };
 
 use crate::{
     Error, ErrorKind, Token,
-    clock::Moment,
     connect::{Stream, malformed},
-    requests::{Acquire, Answer, Change, Changed, Event, Failed, Phase, State, stray},
-    wire::{self, Request},
+    encode::MAX_WRITE,
+    requests::{Acquire, Answer, Change, Changed, Event, Failed, Phase, Role, State},
+    wire::{self, Request, extension::HELLO},
 };
 
 /// How much is read at once, in bytes: some thousand replies.
 const READ_BUFFER: usize = 32 << 10;
-/// The size in bytes at which a write is long enough. It has some hundred requests.
-const MAX_WRITE: usize = 32 << 10;
 /// How often a session checks what is late, while it has requests: the shortest pause between probes.
 const TICK: Duration = Duration::from_millis(100);
 /// How long a server may owe an answer, or accept no data, before the session is closed.
 const SILENT_TIME: Duration = Duration::from_secs(10);
+/// How long the serving session may owe an answer before the search for another leader starts.
+const SEARCH_TIME: Duration = Duration::from_secs(2);
 
 /// What a session needs from the set of all nodes.
 pub(crate) trait Router {
@@ -40,29 +40,60 @@ pub(crate) trait Router {
     fn name(&self) -> &str;
     /// Reports whether any session serves.
     fn is_serving(&self) -> bool;
-    /// Sends no more requests to this session. Returns whether it was serving.
-    fn stop_serving(&self, session: &Arc<Session>) -> bool;
-    /// Takes an `L`. Only an `L` that names the session's own node makes it serve.
-    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, leader: &str);
+    /// Sends no more requests to a session that ends.
+    fn ended(&self, session: &Arc<Session>);
+    /// Takes an `L`.
+    fn leader_named(self: &Arc<Self>, session: &Arc<Session>, role: &Role);
+    /// Lets a session start or stop serving.
+    fn role_changed(&self, session: &Arc<Session>, role: &Role);
+    /// Notes whether a session owes an answer for so long that another node may lead.
+    fn set_silent(&self, session: &Session, silent: bool);
     /// Looks for the leader where another node says that it is.
     fn hint(self: &Arc<Self>, from: &Arc<str>, addr: &str);
     /// Releases a lock that was granted to no acquire of this broker.
     fn release_stray(&self, key: Arc<str>, token: Token);
 }
 
-pub(crate) struct Session {
+/// What the sessions to one address have in common.
+pub(crate) struct Route {
     pub addr: Arc<str>,
     /// The server takes longer than expected, so another connection to it should be tried.
     pub suspect: Notify,
     /// Cleared when a server of this node answers a probe with anything but `N`.
-    probes: Arc<AtomicBool>,
+    probes: AtomicBool,
+    /// A server at this address has sent an `S`.
+    pub extended: AtomicBool,
+}
+
+impl Route {
+    pub fn new(addr: Arc<str>) -> Self {
+        Self { addr, suspect: Notify::new(), probes: true.into(), extended: false.into() }
+    }
+}
+
+pub(crate) struct Session {
+    pub route: Arc<Route>,
+    /// The first `S` has arrived.
+    pub greeted: Notify,
     wake: Notify,
     state: Mutex<State>,
 }
 
 impl Session {
-    pub fn new(addr: Arc<str>, probes: Arc<AtomicBool>, durable: bool) -> Self {
-        Self { addr, suspect: Notify::new(), probes, wake: Notify::new(), state: Mutex::new(State::new(durable)) }
+    pub fn new(route: Arc<Route>, leader: Option<Arc<str>>) -> Self {
+        let mut state = State::new(leader);
+        state.server.known = !route.probes.load(Ordering::Relaxed); // it might never answer
+        Self { route, greeted: Notify::new(), wake: Notify::new(), state: Mutex::new(state) }
+    }
+
+    /// Returns `None` for a single server.
+    pub fn role(&self) -> Option<Role> {
+        self.state().server.role()
+    }
+
+    /// Reports whether an unanswered acquire was sent with its claim.
+    pub fn is_claimed(&self, owner: u64) -> bool {
+        self.state().acquires.get(&owner).is_some_and(Acquire::is_claimed)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -79,7 +110,7 @@ impl Session {
             self.wake.notify_one();
         } else {
             drop(state);
-            (call.answer)(Err(Failed::Unsent));
+            Answer::Acquired(call, Err(Failed::Unsent)).deliver();
         }
     }
 
@@ -118,7 +149,7 @@ impl Session {
         sent.into_iter().for_each(|owner| self.withdraw(owner));
     }
 
-    /// Takes a release or a renewal, or answers it with `Lost`.
+    /// Takes an action, or answers it with `Lost`.
     pub fn change(&self, change: Change) {
         let mut state = self.state();
         if matches!(state.phase, Phase::Open) {
@@ -133,7 +164,7 @@ impl Session {
         }
     }
 
-    /// Takes no more requests. Unsent requests and unanswered renewals can move to another session.
+    /// Takes no more requests. Unsent requests, claims and unanswered renewals can move to another session.
     pub fn retire(&self, within: Duration) {
         let mut state = self.state();
         if !matches!(state.phase, Phase::Open) {
@@ -141,12 +172,16 @@ impl Session {
         }
         state.phase = Phase::Retiring(Instant::now() + within);
         let answers = state.take_unsent();
+        let claims = state.take_claims();
         let mut renewals = Vec::new();
-        for renewal in state.sent.iter_mut().filter(|change| change.op == b'K') {
+        for renewal in state.sent.iter_mut().filter(|change| change.action.is_renewal()) {
             renewals.extend(renewal.answer.take());
         }
         drop(state);
         answers.into_iter().for_each(Answer::deliver);
+        for caller in claims {
+            caller.deliver(Err(Failed::Lost(Error::new(ErrorKind::NotConnected, "it no longer serves"))));
+        }
         for answer in renewals {
             drop(answer.send(Changed::Lost { sent: true }));
         }
@@ -172,7 +207,9 @@ impl Session {
     pub async fn run(self: Arc<Self>, router: Arc<impl Router>, stream: Box<dyn Stream>, mut input: Vec<u8>) -> Error {
         let (mut reader, mut writer) = tokio::io::split(stream);
         let mut output = Cursor::new(Vec::new());
-        Request { op: b'I', key: router.name(), ..Request::default() }.append(output.get_mut());
+        for key in [HELLO, router.name()] {
+            Request { op: b'I', key, ..Request::default() }.append(output.get_mut());
+        }
         let mut write_began = Instant::now();
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -185,8 +222,9 @@ impl Session {
                 match event {
                     Event::Answer(answer) => answer.deliver(),
                     Event::Stray(key, token) => router.release_stray(key, token),
-                    Event::Leader(addr) => router.leader_named(&self, &addr),
-                    Event::Moved(addr) => router.hint(&self.addr, &addr),
+                    Event::Leader(role) => router.leader_named(&self, &role),
+                    Event::Role(role) => router.role_changed(&self, &role),
+                    Event::Moved(addr) => router.hint(&self.route.addr, &addr),
                 }
             }
             if let Some(end) = end {
@@ -215,11 +253,17 @@ impl Session {
                 () = self.wake.notified(), if !writing => {
                     yield_now().await; // other callers are about to send too: one write for all
                     write_began = Instant::now();
-                    self.fill(output.get_mut()).into_iter().for_each(Answer::deliver);
+                    let answers = self.state().fill(output.get_mut());
+                    answers.into_iter().for_each(Answer::deliver);
+                    if output.get_ref().len() >= MAX_WRITE {
+                        self.wake.notify_one();
+                    }
                     busy = true;
                 }
                 _ = ticks.tick(), if busy || writing => {
                     (busy, end) = self.check(router.is_serving());
+                    let silence = self.state().silence();
+                    router.set_silent(&self, silence >= Some(SEARCH_TIME));
                     if writing && write_began.elapsed() > SILENT_TIME {
                         end = Some(Error::new(ErrorKind::NotConnected, "the server does not accept data"));
                     }
@@ -228,55 +272,11 @@ impl Session {
         }
     }
 
-    /// Puts what is to be sent into a buffer. From here on, it may have been sent. Returns the requests
-    /// that are no longer worth sending.
-    fn fill(&self, out: &mut Vec<u8>) -> Vec<Answer> {
-        let mut answers = Vec::new();
-        let now = Moment::now(); // no lease starts earlier
-        let mut state = self.state();
-        let state = &mut *state;
-        if let (Some(key), None) = (&state.probe.key, state.probe.sent) {
-            Request { op: b'R', key, ..Request::default() }.append(out);
-            state.probe.sent = Some(now);
-        }
-        while let Some(mut change) = state.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
-            if change.answer.as_ref().is_some_and(oneshot::Sender::is_closed) {
-                answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
-                continue;
-            }
-            let (token, key) = (change.token.get(), &*change.key);
-            Request { op: change.op, lease: change.lease, token, key, ..Request::default() }.append(out);
-            change.sent = Some(now);
-            state.sent.push_back(change);
-        }
-        while let Some(owner) = state.queue.pop_front_if(|_| out.len() < MAX_WRITE) {
-            let Some(call) = state.acquires.get_mut(&owner) else {
-                continue; // withdrawn
-            };
-            let left = call.deadline.saturating_duration_since(now.timer);
-            if left.is_zero() {
-                answers.extend(state.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(Failed::Unsent))));
-                continue;
-            }
-            let wait = if call.immediate { 0 } else { seconds(left) as u8 };
-            Request { op: b'A', wait, lease: call.lease, owner, token: 0, key: &call.key }.append(out);
-            call.sent = Some(now);
-        }
-        for owner in state.cancels.drain(..) {
-            if let Some(call) = state.acquires.get(&owner) {
-                Request { op: b'C', owner, key: &call.key, ..Request::default() }.append(out);
-            }
-        }
-        if !(state.unsent.is_empty() && state.queue.is_empty()) {
-            self.wake.notify_one();
-        }
-        answers
-    }
-
     /// Takes the replies that arrived. Returns the reason if they end the session.
     fn receive(&self, input: &mut Vec<u8>, events: &mut Vec<Event>) -> Option<Error> {
         let mut state = self.state();
         state.last_read = Instant::now();
+        let (known, extended) = (state.server.known, state.server.is_extended());
         let (mut used, mut end) = (0, None);
         loop {
             match wire::decode(&input[used..]) {
@@ -285,8 +285,8 @@ impl Session {
                     used += length;
                     if end.is_none() {
                         end = state.take(&reply, events).err();
-                    } else if reply.op == b'A' {
-                        events.extend(stray(&reply));
+                    } else {
+                        events.extend(state.stray(&reply));
                     }
                 }
                 Err(fault) => {
@@ -296,8 +296,17 @@ impl Session {
             }
         }
         input.drain(..used);
-        if state.probe.sent.is_some() && end.as_ref().is_some_and(|end| end.is(ErrorKind::Protocol)) {
-            self.probes.store(false, Ordering::Relaxed);
+        if state.server.known && !known {
+            self.wake.notify_one();
+        }
+        if state.server.is_extended() && !extended {
+            self.route.extended.store(true, Ordering::Relaxed);
+            self.route.probes.store(true, Ordering::Relaxed);
+            self.greeted.notify_one();
+        }
+        let probing = state.probe.sent.is_some() && !state.server.is_extended();
+        if probing && end.as_ref().is_some_and(|end| end.is(ErrorKind::Protocol)) {
+            self.route.probes.store(false, Ordering::Relaxed);
         }
         end
     }
@@ -309,10 +318,8 @@ impl Session {
         if serving {
             state.named = None;
         }
-        let asked = state.sent.front().and_then(|change| change.sent).map(|sent| sent.timer);
-        let probed = state.probe.sent.map(|sent| sent.timer);
-        let owed = [asked, probed, state.named].into_iter().flatten().min();
-        if owed.is_some_and(|since| now.duration_since(since.max(state.last_read)) >= SILENT_TIME) {
+        let owed = state.silence();
+        if owed >= Some(SILENT_TIME) {
             return (false, Some(Error::new(ErrorKind::NotConnected, "the server does not respond")));
         }
         let pending = !(state.acquires.is_empty() && state.sent.is_empty() && state.unsent.is_empty());
@@ -321,7 +328,7 @@ impl Session {
         {
             return (false, Some(Error::new(ErrorKind::Closed, "another connection took over")));
         }
-        if self.probes.load(Ordering::Relaxed) && state.ask_probe(now) {
+        if self.route.probes.load(Ordering::Relaxed) && state.ask_probe(now) {
             self.wake.notify_one();
         }
         (pending || owed.is_some(), None)
@@ -330,7 +337,6 @@ impl Session {
     /// Answers everything that is left. Acquires that may have been sent are indeterminate.
     fn end(&self, why: &Error) {
         let mut state = self.state();
-        state.phase = Phase::Ended;
         let mut answers = state.take_unsent();
         let lost = state.acquires.drain().map(|(_, call)| Answer::Acquired(call, Err(Failed::Lost(why.clone()))));
         answers.extend(lost);
@@ -349,12 +355,8 @@ struct LastWord<R: Router> {
 
 impl<R: Router> Drop for LastWord<R> {
     fn drop(&mut self) {
-        self.router.stop_serving(&self.session);
+        self.session.state().phase = Phase::Ended; // first, so that it can't be chosen to serve again
+        self.router.ended(&self.session);
         self.session.end(&self.why);
     }
-}
-
-/// Rounds up to whole seconds.
-pub(crate) fn seconds(time: Duration) -> u64 {
-    time.as_secs() + u64::from(time.subsec_nanos() > 0)
 }

@@ -1,12 +1,15 @@
 //! What docs/CLIENT.md promises, against a scripted server in fake time.
 
 mod acquire;
+mod claims;
+mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
 mod hold;
 mod input;
 pub(crate) mod lab;
 mod outcomes;
+mod routes;
 mod sessions;
 mod tickets;
 
@@ -29,7 +32,9 @@ fn modules_import_only_those_before_them() {
         "config TlsMode",
         "tls",
         "connect",
+        "claim",
         "requests",
+        "encode",
         "session",
         "cluster",
         "broker TicketBroker",

@@ -1,6 +1,10 @@
-use std::{fmt, ops::Deref, sync::Arc, time::Duration};
+use std::{fmt, ops::Deref, time::Duration};
 
-use crate::{Error, Lock, TicketBroker, Token, broker::check_lease, clock::Moment};
+use crate::{
+    Error, Lock, TicketBroker, Token,
+    broker::{LATER_TIME, RELEASE_TIME, check_lease},
+    requests::{Action, Grant},
+};
 
 /// A held lock. Dropping it releases the lock in the background: call [`Ticket::release`] if you
 /// need the result.
@@ -10,13 +14,28 @@ pub struct Ticket {
     broker: TicketBroker,
     /// Dropping the ticket releases the lock.
     armed: bool,
+    /// The request that ends the grant.
+    pub(crate) ending: Action,
 }
 
 impl Ticket {
-    pub(crate) fn new(broker: TicketBroker, key: Arc<str>, token: Token, durable: bool, end: Moment) -> Self {
-        let lock = Lock::new(key, token, durable, end);
-        broker.held().insert(token, lock.clone());
-        Self { lock, broker, armed: true }
+    pub(crate) fn new(broker: TicketBroker, grant: Grant) -> Self {
+        let lock = Lock::new(grant.key, grant.token, grant.durable, grant.lease_end, grant.trace);
+        let mut ending = Action::release(grant.token, grant.trace);
+        if let Some(claim) = grant.claim {
+            lock.keep();
+            claim.hand_over();
+            if !claim.minimum.is_zero() {
+                ending = Action::Cancel(claim); // the minimum is void unless the work starts
+            }
+        }
+        broker.held().insert(grant.token, lock.clone());
+        Self { lock, broker, armed: true, ending }
+    }
+
+    /// Has the grant end with a release that has this cooldown.
+    pub(crate) fn plan_release(&mut self, cooldown: Duration) {
+        self.ending = Action::Release { token: self.token(), cooldown, trace: self.broker.trace().or(self.trace()) };
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.
@@ -31,8 +50,32 @@ impl Ticket {
     ///
     /// If the future is dropped, the lock is released in the background.
     pub async fn release(mut self) -> Result<(), Error> {
+        self.plan_release(Duration::ZERO);
+        self.end_grant().await
+    }
+
+    /// Like [`release`](Self::release), but the key stays unavailable for `cooldown`: up to 7 days,
+    /// rounded up to milliseconds.
+    ///
+    /// # Errors
+    ///
+    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`](crate::ErrorKind::Unsupported) or
+    /// an invalid duration, the key stays locked until the lease expires.
+    ///
+    /// # Cancellation safety
+    ///
+    /// If the future is dropped after its first poll, the release goes on in the background, with the
+    /// cooldown.
+    pub async fn release_with_cooldown(mut self, cooldown: Duration) -> Result<(), Error> {
+        let _running = self.broker.work_in_background();
+        self.keep();
+        self.plan_release(cooldown);
+        self.end_grant().await
+    }
+
+    pub(crate) async fn end_grant(mut self) -> Result<(), Error> {
         self.lock.finish();
-        let result = self.broker.release_lock(self.lock.shared_key(), self.lock.token()).await;
+        let result = self.broker.release_lock(self.lock.shared_key(), &self.ending).await;
         self.armed = false;
         self.broker.held().remove(&self.lock.token());
         result
@@ -75,7 +118,7 @@ impl Ticket {
         self.armed = false;
         self.lock.finish();
         self.broker.held().remove(&self.lock.token());
-        self.broker.release_later(self.lock.shared_key().clone(), self.lock.token(), within);
+        self.broker.release_later(self.lock.shared_key().clone(), self.ending.clone(), within);
     }
 }
 
@@ -90,7 +133,8 @@ impl Deref for Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.armed {
-            self.release_in_background(crate::broker::RELEASE_TIME);
+            // The end of the lease can't replace a cooldown or a cancel.
+            self.release_in_background(if self.ending.needs_claim_level() { LATER_TIME } else { RELEASE_TIME });
         }
     }
 }

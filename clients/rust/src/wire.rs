@@ -1,5 +1,9 @@
 //! The wire protocol, as docs/PROTOCOL.md specifies it.
 
+pub(crate) mod extension;
+
+use std::time::Duration;
+
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
 /// The port of an address that has none.
@@ -48,7 +52,8 @@ impl Request<'_> {
 }
 
 /// One frame from the server to the client. Fields that the op doesn't have are 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Default)]
+#[cfg_attr(test, derive(Debug, PartialEq))]
 pub(crate) struct Reply<'a> {
     /// The op, or a newline for an empty frame.
     pub op: u8,
@@ -56,6 +61,8 @@ pub(crate) struct Reply<'a> {
     pub owner: u64,
     /// The key, the address of the leader, or the reason of an error.
     pub text: &'a str,
+    /// All fields of an extended reply. Its kind is the op, and its ID the owner.
+    pub extended: Option<extension::Frame<'a>>,
 }
 
 /// Finds the first reply in `data` and the number of its bytes. `None` means that more bytes are
@@ -66,6 +73,7 @@ pub(crate) fn decode(data: &[u8]) -> Result<Option<(Reply<'_>, usize)>, &'static
     };
     let header = match op {
         b'\n' => return Ok(Some((Reply { op, ..Reply::default() }, 1))),
+        b'X' => return extension::Frame::decode(data)?.map(|(x, used)| Ok((x.into_reply()?, used))).transpose(),
         b'A' => 16,
         b'T' | b'B' | b'R' | b'K' | b'N' => 8,
         b'M' | b'L' | b'E' => 0,
@@ -94,6 +102,11 @@ pub(crate) fn decode(data: &[u8]) -> Result<Option<(Reply<'_>, usize)>, &'static
         return Err("bad_key");
     }
     Ok(Some((reply, 2 + header + length)))
+}
+
+/// Rounds up to whole seconds.
+pub(crate) fn seconds(time: Duration) -> u64 {
+    time.as_secs() + u64::from(time.subsec_nanos() > 0)
 }
 
 /// Reports whether a server accepts the key.
@@ -164,8 +177,8 @@ mod tests {
     use super::*;
     use serde_json::Value;
 
-    fn vectors() -> Value {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../core/wire/testdata/vectors.json");
+    fn vectors(name: &str) -> Value {
+        let path = format!("{}/../../core/wire/testdata/{name}.json", env!("CARGO_MANIFEST_DIR"));
         serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
     }
 
@@ -199,7 +212,7 @@ mod tests {
 
     fn reply(frame: &Value) -> Reply<'_> {
         let text = if frame["key"].is_string() { text(frame, "key") } else { text(frame, "text") };
-        Reply { op: op(frame), token: number(frame, "token"), owner: number(frame, "owner"), text }
+        Reply { op: op(frame), token: number(frame, "token"), owner: number(frame, "owner"), text, extended: None }
     }
 
     /// Decodes all replies, and returns the error or the number of bytes of an unfinished frame.
@@ -219,7 +232,7 @@ mod tests {
 
     #[test]
     fn frames_match_the_vectors() {
-        let all = vectors();
+        let all = vectors("vectors");
         for vector in list(&all, "requests") {
             let (bytes, frame) = (hex(text(vector, "hex")), request(&vector["frame"]));
             let mut encoded = Vec::new();
@@ -241,7 +254,7 @@ mod tests {
 
     #[test]
     fn streams_and_faults_match_the_vectors() {
-        let all = vectors();
+        let all = vectors("vectors");
         for vector in list(&all, "streams").iter().filter(|v| v["side"] == "reply") {
             let bytes: Vec<u8> = list(vector, "chunks").iter().flat_map(|c| hex(c.as_str().unwrap())).collect();
             let (replies, rest) = decode_all(&bytes);
@@ -258,9 +271,68 @@ mod tests {
         }
     }
 
+    fn extended(vector: &Value) -> extension::Frame<'_> {
+        let fields = &vector["fields"];
+        let number = |name| fields[name].as_u64().unwrap_or(0);
+        extension::Frame {
+            kind: text(vector, "kind").as_bytes()[0],
+            id: vector["id"].as_u64().unwrap(),
+            key: text(fields, "key"),
+            code: text(fields, "code"),
+            message: text(fields, "message"),
+            token: number("token"),
+            lease: number("lease"),
+            wait: number("wait"),
+            attempt: number("attempt"),
+            minimum: number("minimum"),
+            cooldown: number("cooldown"),
+            waited: number("waited"),
+            level: number("level"),
+            serving: number("serving"),
+            claim: hex(text(fields, "claim")).try_into().ok(),
+            stamp: hex(text(fields, "stamp")).try_into().ok(),
+            trace: hex(text(fields, "trace")).try_into().ok(),
+        }
+    }
+
+    #[test]
+    fn extended_frames_match_the_vectors() {
+        // Only servers check the fields of requests.
+        for vector in vectors("extension").as_array().unwrap().iter().filter(|v| v["failed"].is_null()) {
+            let bytes = hex(text(vector, "hex"));
+            if vector["error"].is_string() {
+                assert_eq!(decode(&bytes), Err(text(vector, "error")), "{vector}");
+                continue;
+            }
+            let (frame, mut encoded) = (extended(vector), Vec::new());
+            frame.append(&mut encoded);
+            assert!(encoded == bytes || vector["decode_only"] == true, "{vector}");
+            if vector["side"] == "reply" {
+                let (reply, used) = decode(&bytes).unwrap().unwrap();
+                assert_eq!((reply.extended, used), (Some(frame), bytes.len()), "{vector}");
+            }
+            assert!((0..bytes.len()).all(|cut| decode(&bytes[..cut]) == Ok(None)), "{vector}");
+        }
+    }
+
+    #[test]
+    fn damaged_extended_frames_are_rejected_or_stay_within_their_length() {
+        let mut random = fastrand::Rng::with_seed(1);
+        for vector in vectors("extension").as_array().unwrap() {
+            let intact = hex(text(vector, "hex"));
+            for _ in 0..1000 {
+                let mut bytes = intact.clone();
+                bytes[random.usize(1..intact.len())] = random.u8(..);
+                if let Ok(Some((reply, used))) = decode(&bytes) {
+                    assert!(bytes[used - 1] == b'\n' && (reply.op != b'A' || reply.token != 0), "{bytes:?}");
+                }
+            }
+        }
+    }
+
     #[test]
     fn handshakes_match_the_vectors() {
-        let all = vectors();
+        let all = vectors("vectors");
         for vector in list(&all, "handshakes") {
             let line = text(vector, "challenge").trim_end_matches('\n');
             let answer = answer_challenge(line.as_bytes(), text(vector, "token").as_bytes());

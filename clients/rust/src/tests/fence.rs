@@ -6,12 +6,14 @@ use crate::{
     Ticket, TicketBroker, Token,
     clock::Moment,
     fence::{Dialect, Fence, FenceError},
+    requests::Grant,
 };
 use sqlx::{Pool, pool::PoolOptions};
 
 fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
     let end = Moment::now().after(secs(30));
-    Ticket::new(broker.clone(), "rust-42".into(), Token::new(token).unwrap(), durable, end)
+    let (key, token) = ("rust-42".into(), Token::new(token).unwrap());
+    Ticket::new(broker.clone(), Grant { key, token, lease_end: end, durable, late: false, trace: None, claim: None })
 }
 
 async fn check<DB: Dialect>(pool: Pool<DB>) {

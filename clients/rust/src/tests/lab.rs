@@ -15,9 +15,13 @@ use tokio::{
 };
 
 use crate::{
-    Builder, Error, Ticket, TicketBroker,
+    Builder, Error, Hold, Ticket, TicketBroker,
     connect::Stream,
-    wire::{Reply, Request, server},
+    wire::{
+        Reply, Request,
+        extension::{Frame, HELLO},
+        server,
+    },
 };
 
 pub(crate) type Dial = Arc<dyn Fn(&str) -> io::Result<Box<dyn Stream>> + Send + Sync>;
@@ -37,6 +41,8 @@ pub(super) struct Peer {
     input: Vec<u8>,
     /// The test sees probes. Otherwise they are answered by themselves.
     pub probes: bool,
+    /// The client has asked for the extension.
+    hello: bool,
 }
 
 /// A request that the client sent.
@@ -48,6 +54,18 @@ pub(super) struct Asked {
     pub owner: u64,
     pub token: u64,
     pub key: String,
+    /// The other fields of an extended request.
+    pub extended: Option<Frame<'static>>,
+}
+
+impl Asked {
+    pub fn fields(&self) -> Frame<'static> {
+        self.extended.expect("the request is plain")
+    }
+
+    pub fn reply(&self, kind: u8) -> Frame<'_> {
+        Frame { kind, id: self.owner, key: &self.key, ..Frame::default() }
+    }
 }
 
 impl Net {
@@ -73,13 +91,20 @@ impl Node {
     /// Returns the next connection, before its handshake.
     pub async fn accept(&mut self) -> Peer {
         let stream = timeout(Duration::from_secs(60), self.0.recv()).await.expect("no connection").unwrap();
-        Peer { stream, input: Vec::new(), probes: false }
+        Peer { stream, input: Vec::new(), probes: false, hello: false }
     }
 
     /// Returns the next connection after the handshake with this ready frame.
     pub async fn session(&mut self, ready: &str) -> Peer {
         let mut peer = self.accept().await;
         peer.greet(ready).await;
+        peer
+    }
+
+    /// The same, followed by an `S` with this level.
+    pub async fn session_at(&mut self, ready: &str, level: u64) -> Peer {
+        let mut peer = self.session(ready).await;
+        peer.state(level).await;
         peer
     }
 
@@ -103,9 +128,23 @@ impl Peer {
         drop(self.stream.write_all(bytes).await); // the client may have closed the connection
     }
 
-    pub async fn send(&mut self, op: u8, asked: &Asked, token: u64) {
+    pub async fn frame(&mut self, frame: Frame<'_>) {
         let mut out = Vec::new();
-        server::append(&Reply { op, token, owner: asked.owner, text: &asked.key }, &mut out);
+        frame.append(&mut out);
+        self.raw(&out).await;
+    }
+
+    /// Sends an `S`. Level 0 means that the node doesn't serve.
+    pub async fn state(&mut self, level: u64) {
+        self.frame(Frame { kind: b'S', level, serving: (level > 0).into(), ..Frame::default() }).await;
+    }
+
+    pub async fn send(&mut self, op: u8, asked: &Asked, token: u64) {
+        if asked.extended.is_some() {
+            return self.frame(Frame { token, ..asked.reply(op) }).await;
+        }
+        let mut out = Vec::new();
+        server::append(&Reply { op, token, owner: asked.owner, text: &asked.key, extended: None }, &mut out);
         self.raw(&out).await;
     }
 
@@ -116,9 +155,19 @@ impl Peer {
     /// Returns the next request, or `None` when the client closed the connection.
     pub async fn read(&mut self) -> Option<Asked> {
         loop {
-            if let Some((request, used)) = server::decode(&self.input) {
+            if self.input.starts_with(b"X") {
+                assert!(self.hello, "an extended request without the hello");
+                if let Some((x, used)) = Frame::decode(&self.input).unwrap() {
+                    let (key, extended) =
+                        (x.key.into(), Frame::decode(self.input[..used].to_vec().leak()).unwrap().map(|(x, _)| x));
+                    let asked = Asked { op: x.kind, wait: 0, lease: 0, owner: x.id, token: x.token, key, extended };
+                    self.input.drain(..used);
+                    return Some(asked);
+                }
+            } else if let Some((request, used)) = server::decode(&self.input) {
                 let Request { op, wait, lease, owner, token, key } = request;
-                let asked = Asked { op, wait, lease, owner, token, key: key.into() };
+                let asked = Asked { op, wait, lease, owner, token, key: key.into(), extended: None };
+                self.hello |= key == HELLO;
                 self.input.drain(..used);
                 if op == b'R' && token == 0 && !self.probes {
                     self.send(b'N', &asked, 0).await;
@@ -138,6 +187,13 @@ impl Peer {
         let asked = timeout(Duration::from_secs(3600), self.read()).await.expect("the client asked nothing");
         let asked = asked.expect("the client closed the connection");
         assert_eq!((char::from(asked.op), &*asked.key), (op, key), "{asked:?}");
+        asked
+    }
+
+    /// The same, and answers it with `reply` and the token 7.
+    pub async fn answer(&mut self, op: char, key: &str, reply: u8) -> Asked {
+        let asked = self.next(op, key).await;
+        self.send(reply, &asked, 7).await;
         asked
     }
 
@@ -165,6 +221,13 @@ pub(super) async fn open() -> (TicketBroker, Node, Peer) {
     (broker, node, peer)
 }
 
+/// The same with the extension, at this feature level.
+pub(super) async fn open_at(level: u64) -> (TicketBroker, Node, Peer) {
+    let (broker, node, mut peer) = open().await;
+    peer.state(level).await;
+    (broker, node, peer)
+}
+
 pub(super) fn secs(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
@@ -177,6 +240,11 @@ pub(super) fn millis(millis: u64) -> Duration {
 pub(super) fn acquire(broker: &TicketBroker, key: &'static str, wait: u64) -> JoinHandle<Result<Ticket, Error>> {
     let broker = broker.clone();
     tokio::spawn(async move { broker.acquire(key, secs(wait), secs(30), Duration::ZERO).await })
+}
+
+/// A hold beside the test, whose work is done at once.
+pub(super) fn start(hold: Hold) -> JoinHandle<Result<(), Error>> {
+    tokio::spawn(hold.run(async |_| ()))
 }
 
 /// A broker with a ticket of the key `k` and the token 7.

@@ -141,7 +141,7 @@ async fn an_unanswered_renewal_moves_to_the_next_session() {
 async fn a_second_grant_of_a_held_lock_does_not_release_it() {
     let (_broker, mut node, mut peer, ticket) = held().await;
     let mut again = Vec::new();
-    server::append(&Reply { op: b'A', token: 7, owner: 1, text: "k" }, &mut again);
+    server::append(&Reply { op: b'A', token: 7, owner: 1, text: "k", extended: None }, &mut again);
     peer.raw(&again).await;
     peer.closed(secs(1)).await; // no acquire waits for it
     node.session("\n").await.quiet(secs(5)).await;

@@ -1,0 +1,87 @@
+//! Claims, which make an acquire safe to send again (docs/CLIENT.md, section 5).
+
+use std::{
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use ring::rand::{SecureRandom, SystemRandom};
+use tokio::time::Instant;
+
+use crate::{
+    Error, ErrorKind,
+    wire::extension::{Frame, millis},
+};
+
+/// What the attempts of a hold for one key have in common.
+pub(crate) struct Claim {
+    pub secret: [u8; 16],
+    pub minimum: Duration,
+    /// An acquire without the claim can't replace it.
+    pub required: bool,
+    began: Instant,
+    progress: Mutex<Progress>,
+}
+
+#[derive(Default)]
+struct Progress {
+    attempts: u64,
+    stamp: Option<[u8; 16]>,
+    /// Whether the latest attempt, or any before it, may have a grant that no ticket holds.
+    latest_may_hold: bool,
+    earlier_may_hold: bool,
+}
+
+impl Claim {
+    pub fn new(minimum: Duration, required: bool) -> Result<Self, Error> {
+        let mut secret = [0; 16];
+        let no_random = |_| Error::new(ErrorKind::Config, "the system provides no random numbers");
+        SystemRandom::new().fill(&mut secret).map_err(no_random)?;
+        Ok(Self { secret, minimum, required, began: Instant::now(), progress: Mutex::default() })
+    }
+
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Makes an acquire the next attempt, right before it is sent.
+    pub fn attach(&self, acquire: &mut Frame<'_>) {
+        let mut progress = self.progress();
+        if progress.attempts > 0 {
+            acquire.waited = millis(self.began.elapsed());
+        }
+        progress.attempts += 1;
+        progress.earlier_may_hold |= progress.latest_may_hold;
+        progress.latest_may_hold = true;
+        (acquire.claim, acquire.minimum) = (Some(self.secret), millis(self.minimum));
+        (acquire.attempt, acquire.stamp) = (progress.attempts, progress.stamp);
+    }
+
+    /// Records what the reply to an attempt says about the claim.
+    pub fn note(&self, attempt: u64, withdrawn: bool, reply: &Frame<'_>) {
+        let mut progress = self.progress();
+        if attempt == progress.attempts {
+            progress.stamp = reply.stamp.or(progress.stamp);
+            progress.latest_may_hold = matches!(reply.kind, b'A' | b'Q');
+            // The `T` for a withdrawal says nothing about earlier attempts.
+            progress.earlier_may_hold &= reply.kind != b'T' || withdrawn;
+        }
+    }
+
+    /// Records that a ticket holds the grant.
+    pub fn hand_over(&self) {
+        let mut progress = self.progress();
+        (progress.latest_may_hold, progress.earlier_may_hold) = (false, false);
+    }
+
+    /// How many acquires were sent with the claim.
+    pub fn attempts(&self) -> u64 {
+        self.progress().attempts
+    }
+
+    /// Reports whether the claim may have a grant that no ticket holds.
+    pub fn may_hold(&self) -> bool {
+        let progress = self.progress();
+        progress.latest_may_hold || progress.earlier_may_hold
+    }
+}

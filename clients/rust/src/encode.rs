@@ -1,0 +1,155 @@
+//! Chooses between the plain and the extended form of each request, when it is written.
+
+use std::{sync::Arc, time::Duration};
+
+use tokio::sync::oneshot;
+
+use crate::{
+    Error, ErrorKind,
+    clock::Moment,
+    requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, State},
+    wire::{
+        self, Request,
+        extension::{CLAIM_LEVEL, Frame, millis},
+        seconds,
+    },
+};
+
+/// The size in bytes at which a write is long enough. It has some hundred requests.
+pub(crate) const MAX_WRITE: usize = 32 << 10;
+
+impl State {
+    /// Puts what is to be sent into a buffer. From here on, it may have been sent. Returns the requests
+    /// that will never be sent.
+    pub fn fill(&mut self, out: &mut Vec<u8>) -> Vec<Answer> {
+        let mut answers = Vec::new();
+        let now = Moment::now(); // no lease starts earlier
+        // An older server ignores the hello. Only the answer to a probe shows that.
+        if !self.server.known && self.probe.key.is_none() {
+            self.probe.key = self.key_that_needs_negotiation();
+        }
+        if let (Some(key), None) = (&self.probe.key, self.probe.sent) {
+            Request { op: b'R', key, ..Request::default() }.append(out);
+            self.probe.sent = Some(now);
+        }
+        self.fill_changes(out, now, &mut answers);
+        self.fill_acquires(out, now, &mut answers);
+        for owner in self.cancels.drain(..) {
+            if let Some(call) = self.acquires.get(&owner) {
+                Request { op: b'C', owner, key: &call.key, ..Request::default() }.append(out);
+            }
+        }
+        answers
+    }
+
+    fn key_that_needs_negotiation(&self) -> Option<Arc<str>> {
+        let changes = self.unsent.iter().filter(|change| change.wants_extension()).map(|change| &change.key);
+        let acquires = self.queue.iter().filter_map(|owner| self.acquires.get(owner));
+        changes.chain(acquires.filter(|call| call.wants_extension()).map(|call| &call.key)).next().cloned()
+    }
+
+    fn fill_changes(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
+        let mut deferred = Vec::new();
+        while let Some(mut change) = self.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
+            if change.answer.as_ref().is_some_and(oneshot::Sender::is_closed) {
+                answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
+            } else if change.wants_extension() && !self.server.known {
+                deferred.push(change);
+            } else if let Err(err) = change.append(&self.server, out) {
+                answers.push(Answer::Changed(change, Changed::Rejected(err)));
+            } else {
+                change.sent = Some(now);
+                self.sent.push_back(change);
+            }
+        }
+        deferred.into_iter().rev().for_each(|change| self.unsent.push_front(change));
+    }
+
+    fn fill_acquires(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
+        let mut deferred = Vec::new();
+        while let Some(owner) = self.queue.pop_front_if(|_| out.len() < MAX_WRITE) {
+            let Some(call) = self.acquires.get_mut(&owner) else {
+                continue; // withdrawn
+            };
+            if call.wants_extension() && !self.server.known {
+                deferred.push(owner);
+            } else if let Err(why) = call.append(owner, now, &self.server, out) {
+                answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(why))));
+            } else {
+                call.sent = Some(now);
+                self.sent_claims |= call.is_claimed();
+            }
+        }
+        deferred.into_iter().rev().for_each(|owner| self.queue.push_front(owner));
+    }
+}
+
+impl Acquire {
+    fn wants_extension(&self) -> bool {
+        self.claim.is_some() || self.trace.is_some()
+    }
+
+    fn append(&mut self, owner: u64, now: Moment, server: &Server, out: &mut Vec<u8>) -> Result<(), Failed> {
+        let left = match self.deadline.saturating_duration_since(now.timer) {
+            Duration::ZERO => return Err(Failed::Unsent),
+            _ if self.immediate => Duration::ZERO,
+            left => left,
+        };
+        let (key, lease, wait) = (&*self.key, self.lease, seconds(left).min(wire::MAX_WAIT));
+        let extended = |wait| {
+            let lease = 1000 * u64::from(lease);
+            Frame { kind: b'A', id: owner, key, lease, wait, trace: self.trace, ..Frame::default() }
+        };
+        match &self.claim {
+            Some(claim) if server.level >= CLAIM_LEVEL => {
+                let mut frame = extended(millis(left));
+                claim.attach(&mut frame);
+                frame.append(out);
+                self.attempt = frame.attempt;
+            }
+            Some(claim) if claim.required => return Err(Failed::Rejected(server.unsupported())),
+            _ if self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
+            _ => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
+        }
+        Ok(())
+    }
+}
+
+impl Change {
+    fn wants_extension(&self) -> bool {
+        self.action.needs_claim_level() || matches!(self.action, Action::Release { trace: Some(_), .. })
+    }
+
+    fn append(&mut self, server: &Server, out: &mut Vec<u8>) -> Result<(), Error> {
+        if self.action.needs_claim_level() && server.level < CLAIM_LEVEL {
+            return Err(server.unsupported());
+        }
+        self.extended = self.wants_extension() && server.is_extended();
+        let (id, key, token) = (self.id, &*self.key, self.action.token());
+        match self.action {
+            Action::Cancel(ref claim) => {
+                Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
+            }
+            Action::Release { cooldown, trace, .. } if self.extended => {
+                Frame { kind: b'R', id, key, token, cooldown: millis(cooldown), trace, ..Frame::default() }.append(out);
+            }
+            Action::Release { .. } => Request { op: b'R', token, key, ..Request::default() }.append(out),
+            Action::Renew { lease, .. } => Request { op: b'K', lease, token, key, ..Request::default() }.append(out),
+        }
+        Ok(())
+    }
+}
+
+impl Server {
+    fn unsupported(&self) -> Error {
+        if !self.is_extended() {
+            return Error::new(ErrorKind::Unsupported, "it is too old for cooldowns and minimums; upgrade it");
+        }
+        let why = format!(
+            "cooldowns and minimums need feature level {CLAIM_LEVEL}, but the level is {}; \
+             upgrade all nodes, then run \"ticketing upgrade finalize\"",
+            self.level
+        );
+        Error::new(ErrorKind::Unsupported, why)
+    }
+}
