@@ -38,8 +38,9 @@ build/debian.tar:
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
 
-appliance-test: build ## boot the appliance's disk image in qemu, for up to an hour
-	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h ./deploy/appliance
+appliance-test: build ## boot the appliance's disk image in qemu, as root, for up to an hour
+	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h \
+		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./deploy/appliance $(ARGS)
 
 test: ## run the quick tests, and list the skipped ones
 	@go run ./internal/runtests quick

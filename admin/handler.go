@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/pprof"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,13 +37,13 @@ func (s *Server) handler() http.Handler {
 	return c.Access.Handler(limitBody(limitUnauthenticated(mux)))
 }
 
-// updatePath receives updates of the appliance, which are far larger than bodyMax.
-const updatePath = "/api/v1/actions/install-update"
+// uploads receive files that are larger than bodyMax. Their handlers limit the size.
+var uploads = []string{"/api/v1/actions/install-update", "/api/v1/actions/configure-appliance", "/api/v1/actions/restore-snapshot"}
 
-// limitBody limits the body of each request, except for updates from administrators.
+// limitBody limits the body of each request, except for uploads from administrators.
 func limitBody(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != updatePath || access.Of(r.Context()).Role < access.Admin {
+		if !slices.Contains(uploads, r.URL.Path) || access.Of(r.Context()).Role < access.Admin {
 			r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
 		}
 		next.ServeHTTP(w, r)

@@ -196,7 +196,8 @@ func TestLargeRequestsAreRejected(t *testing.T) {
 		role   access.Role
 		status int
 	}{
-		{updatePath, access.Admin, 200}, {updatePath, access.Operator, 413}, {updatePath, access.None, 413}, {"/api/v1/actions/drain", access.Admin, 413},
+		{"/api/v1/actions/configure-appliance", access.Admin, 200}, {"/api/v1/actions/restore-snapshot", access.Admin, 200},
+		{uploads[0], access.Admin, 200}, {uploads[0], access.Operator, 413}, {uploads[0], access.None, 413}, {"/api/v1/actions/drain", access.Admin, 413},
 	} {
 		r := httptest.NewRequest("POST", "http://localhost"+test.path, bytes.NewReader(make([]byte, bodyMax+1)))
 		if test.role != access.None {

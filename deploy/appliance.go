@@ -3,32 +3,35 @@ package deploy
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"net/netip"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/volume"
 )
 
-// An appliance configures itself from a volume with this label. It contains the node's directory as
-// an archive.
-const (
-	volumeFile    = "appliance.iso"
-	volumeLabel   = "TICKETING"
-	volumeArchive = "NODE.TAR"
-	networkFile   = "appliance.network"
-)
+// volumeFile is the volume from which an appliance configures itself.
+const volumeFile = "appliance.iso"
 
 // applianceVolume adds the volume of a node with its files.
 func (m *maker) applianceVolume(n *Node, files []File) error {
 	if n.Address != "" {
-		network, err := expand(networkFile, n)
+		network, err := expand(volume.NetworkFile, n)
 		if err != nil {
 			return err
 		}
-		m.out.put(nodeDir(n.ID)+"/"+networkFile, modeOpen, network)
-		files = append(files, File{networkFile, modeOpen, network})
+		m.out.put(nodeDir(n.ID)+"/"+volume.NetworkFile, modeOpen, network)
+		files = append(files, File{volume.NetworkFile, modeOpen, network})
+	}
+	if len(m.s.TimeServers) > 0 || m.s.SyslogServer != "" {
+		services, err := json.Marshal(volume.Services{Format: volume.ServicesFormat, TimeServers: m.s.TimeServers, SyslogServer: m.s.SyslogServer})
+		if err != nil {
+			return err
+		}
+		files = append(files, File{volume.ServicesFile, modeOpen, services})
 	}
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
@@ -43,7 +46,7 @@ func (m *maker) applianceVolume(n *Node, files []File) error {
 	if err := w.Close(); err != nil {
 		return fmt.Errorf("pack the files of node %s: %w", n.ID, err)
 	}
-	m.out.put(nodeDir(n.ID)+"/"+volumeFile, modeSecret, isoImage(volumeLabel, volumeArchive, archive.Bytes()))
+	m.out.put(nodeDir(n.ID)+"/"+volumeFile, modeSecret, volume.Image(archive.Bytes()))
 	return nil
 }
 
@@ -76,5 +79,23 @@ func (c *checker) appliance(i int) {
 		if _, err := netip.ParseAddr(server); err != nil {
 			c.fault(at(fmt.Sprintf("dns[%d]", j)), "invalid address %q: use the IP address of a name server", server)
 		}
+	}
+}
+
+// applianceServices checks the time servers and the syslog server.
+func (c *checker) applianceServices() {
+	check := func(field string, err error) {
+		if !c.s.has(TargetAppliance) {
+			c.fault(field, "only the target %s configures the operating system: remove it", TargetAppliance)
+		} else if err != nil {
+			c.fault(field, "%v", err)
+		}
+	}
+	for i, host := range c.s.TimeServers {
+		check(fmt.Sprintf("time_servers[%d]", i), volume.CheckHost(host))
+	}
+	if c.s.SyslogServer != "" {
+		_, err := volume.ParseSyslog(c.s.SyslogServer)
+		check("syslog_server", err)
 	}
 }

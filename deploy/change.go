@@ -43,7 +43,7 @@ func (s *Spec) installStep(keys bool) string {
 	case TargetSystemd, TargetDeb:
 		return "Install each node's directory again, one node at a time, with install.sh " + options + ". " + guideFile + " has the commands under \"Install\"."
 	case TargetAppliance:
-		return "Attach each node's new " + volumeFile + " to its machine and restart it, one node at a time."
+		return "Send each node its new " + volumeFile + " with ticketing appliance configure. " + guideFile + " has the commands."
 	case TargetCompose:
 		var ids []string
 		for _, n := range s.Nodes {

@@ -13,7 +13,7 @@ import (
 func TestRenewStepsMatchTheTarget(t *testing.T) {
 	for target, want := range map[string]string{
 		TargetSystemd: "install.sh --replace-keys --start", TargetDeb: "install.sh --replace-keys --start",
-		TargetAppliance: "Attach each node's new appliance.iso",
+		TargetAppliance: "ticketing appliance configure",
 		TargetCompose:   `docker compose -f DIR/compose.yaml exec "$id" ticketing reload`, TargetKubernetes: "kubectl apply -k DIR/ && DIR/restart.sh",
 	} {
 		c, err := Renew(render(t, specOf("a", target), Options{}), Options{Now: testTime})

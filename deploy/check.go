@@ -98,6 +98,7 @@ func (c *checker) all() {
 	c.clashes()
 	c.users()
 	c.target()
+	c.applianceServices()
 	c.oldChoices()
 }
 

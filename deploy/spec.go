@@ -43,6 +43,10 @@ type Spec struct {
 	OTLPEndpoint string `toml:"otlp_endpoint,omitempty" json:"otlp_endpoint,omitempty"`
 	// Metrics adds the credential and configuration for Prometheus. The default is true.
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
+	// TimeServers are the NTP servers of appliances. The default is those from DHCP, or else Debian's.
+	TimeServers []string `toml:"time_servers,omitempty" json:"time_servers,omitempty"`
+	// SyslogServer receives the logs of appliances: tcp://HOST:PORT or udp://HOST:PORT.
+	SyslogServer string `toml:"syslog_server,omitempty" json:"syslog_server,omitempty"`
 
 	// Targets, KeyType and NameConstraints are for clusters that commit 98929e1 created. Targets
 	// replaces Target in a bundle with several. KeyType is p256 (the default) or ed25519.

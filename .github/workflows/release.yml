@@ -1,4 +1,4 @@
-# Publishes a release when a tag such as v0.1.0 is pushed: the packages as a GitHub release, and the container image in
+# Publishes a release when a tag such as v0.1.0 is pushed: the packages and the appliance as a GitHub release, and the container image in
 # the registry of this repository, ghcr.io. CONTRIBUTING.md has the steps before that.
 name: Release
 on:
@@ -41,9 +41,49 @@ jobs:
             build/notes.md
           if-no-files-found: error
 
+  # Only this job has the key that signs updates.
+  appliance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: release
+    container:
+      image: debian:12
+      options: --privileged # mmdebstrap mounts /proc and /dev
+    permissions:
+      contents: read
+    steps:
+      - name: Install the tools
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends ca-certificates git make \
+            mmdebstrap squashfs-tools systemd-boot-efi dosfstools mtools fdisk e2fsprogs binutils openssl qemu-utils
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache: false
+      - name: Store the signing key
+        env:
+          KEY: ${{ secrets.APPLIANCE_SIGNING_KEY }}
+        run: |
+          umask 077
+          printf '%s\n' "${KEY:?set the secret APPLIANCE_SIGNING_KEY, as CONTRIBUTING.md describes}" > "$RUNNER_TEMP/signing-key.pem"
+      - run: make appliance SIGNING_KEY="$RUNNER_TEMP/signing-key.pem"
+      - uses: actions/upload-artifact@v7.0.0
+        with:
+          name: appliance
+          path: |
+            build/appliance/*.qcow2
+            build/appliance/*.update
+          if-no-files-found: error
+
   # Only this job can write. It runs no code of the repository.
   publish:
-    needs: build
+    needs: [build, appliance]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -55,6 +95,13 @@ jobs:
       - uses: actions/download-artifact@v8.0.1
         with:
           name: release
+      - uses: actions/download-artifact@v8.0.1
+        with:
+          name: appliance
+          path: dist
+      - name: Add the appliance to the checksums
+        working-directory: dist
+        run: sha256sum ticketing-*-appliance.qcow2 ticketing-*-appliance.update >> SHA256SUMS
       - name: Push the container image
         run: |
           version=${GITHUB_REF_NAME#v}

@@ -105,7 +105,9 @@ type Config struct {
 	Generator Generator
 	// Update verifies an update of the appliance and stores it for installation; nil elsewhere.
 	Update func(io.Reader) error
-	Logger *slog.Logger
+	// Appliance is nil on other machines.
+	Appliance Appliance
+	Logger    *slog.Logger
 }
 
 // API handles the requests below /api/v1. Call Stop to end its streams.
@@ -191,6 +193,9 @@ func (a *API) routes() []route {
 		act("snapshot", a.snapshot),
 		{http.MethodPost, "/actions/restore-snapshot", access.Admin, []string{"reason", "without_grace_period"}, a.restoreSnapshot},
 		{http.MethodPost, "/actions/install-update", access.Admin, []string{"reason"}, a.installUpdate},
+		{http.MethodPost, "/actions/configure-appliance", access.Admin, []string{"reason"}, a.configureAppliance},
+		only(access.Admin, get("/backups", a.backups)),
+		act("download-backup", a.downloadBackup),
 		{http.MethodPost, "/deploy/check", access.Admin, nil, a.deploy(func(d *Deploy) handler { return d.check })},
 		{http.MethodPost, "/deploy/bundle", access.Admin, nil, a.deploy(func(d *Deploy) handler { return d.bundle })},
 	}

@@ -102,6 +102,7 @@ func TestRoutesCheckTheRole(t *testing.T) {
 
 func TestAnswersMatchTheDescription(t *testing.T) {
 	w := newWorld(t)
+	w.api.Appliance = &fakeAppliance{}
 	d := readDescription(t)
 	c, _ := w.session()
 	w.acquire(c, "k", 0)

@@ -401,6 +401,31 @@ paths:
       responses:
         "200": {description: "the update is complete and signed; the appliance installs it now", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /actions/configure-appliance:
+    post:
+      summary: "Validate and apply this node's appliance.iso, without a restart"
+      x-role: admin
+      parameters:
+        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
+      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+      responses:
+        "200": {description: "stored and applied", content: {application/json: {schema: {$ref: "#/components/schemas/Configured"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /backups:
+    get:
+      summary: "List the daily backups of this appliance, newest first"
+      x-role: admin
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Backups"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/download-backup:
+    post:
+      summary: "Download a daily backup of this appliance"
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [id, reason], properties: {id: {type: string}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      responses:
+        "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /deploy/check:
     post:
       summary: "Preview the bundle for a cluster.toml, without secrets"
@@ -432,6 +457,26 @@ components:
       additionalProperties: false
       required: [done]
       properties: {done: {type: boolean}, rollback_ended: {type: boolean, description: "a restore has raised the feature level"}}
+    Configured:
+      type: object
+      additionalProperties: false
+      required: [done, changed, need_restart]
+      properties:
+        done: {type: boolean}
+        changed: {type: array, items: {type: string}, description: "files of the node"}
+        need_restart: {type: array, items: {type: string}, description: "settings that are stored, but not in effect yet"}
+    Backups:
+      type: object
+      additionalProperties: false
+      required: [backups]
+      properties:
+        backups:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, saved, bytes]
+            properties: {id: {type: string, description: "the weekday"}, saved: {type: string, format: date-time}, bytes: {type: integer}}
     Peer:
       type: object
       additionalProperties: false

@@ -16,29 +16,43 @@ const UpdateTime = 10 * time.Minute
 // MaxUpdate is the size of the largest update in bytes. A slot of the appliance is smaller.
 const MaxUpdate = 512 << 20
 
-// installUpdate passes an update to the appliance, which installs it and restarts.
+func tooLarge(what string, limit int) error {
+	return &answer.Problem{
+		Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,
+		Message: fmt.Sprintf("%s is too large: the limit is %d bytes", what, limit), Hint: "Nothing was changed. Check the name of the file.",
+	}
+}
+
+// installUpdate passes an update to the appliance, which installs it and restarts. It rejects a wrong file
+// after its first bytes.
 func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
 	of := &action{Reason: r.URL.Query().Get("reason")}
 	if err := checkReason(of.Reason); err != nil {
 		return err
 	}
 	if r.ContentLength > MaxUpdate {
-		return &answer.Problem{
-			Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,
-			Message: fmt.Sprintf("update is too large: the limit is %d bytes", MaxUpdate), Hint: "Nothing was changed. Check the name of the file.",
-		}
-	}
-	r.Body = http.MaxBytesReader(w, r.Body, MaxUpdate)
-	// The client reads the answer only after it has sent the whole file.
-	defer func() { _, _ = io.Copy(io.Discard, r.Body) }()
-	if a.Update == nil {
-		return &answer.Problem{
-			Status: http.StatusConflict, Code: answer.Rejected,
-			Message: "this server does not run on an appliance", Hint: "Update its package or its container image instead.",
-		}
+		return tooLarge("update", MaxUpdate)
 	}
 	if err := allowTime(w, UpdateTime); err != nil {
 		return err
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, MaxUpdate)
+	if err := a.receiveUpdate(w, r, of); err != nil {
+		c := http.NewResponseController(w)
+		duplex := c.EnableFullDuplex() == nil
+		answer.Refuse(w, problemOf(err))
+		if duplex {
+			_ = c.Flush() // an error means that the client has disconnected
+		}
+	}
+	// A browser reads the answer only after it has sent the whole file.
+	_, err := io.Copy(io.Discard, r.Body)
+	return ignored(err)
+}
+
+func (a *API) receiveUpdate(w http.ResponseWriter, r *http.Request, of *action) error {
+	if a.Update == nil {
+		return noAppliance("Update its package or its container image instead.")
 	}
 	return a.do(w, r, "install-update", of, func(context.Context) error {
 		if err := a.Update(r.Body); err != nil {

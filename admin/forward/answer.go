@@ -166,7 +166,9 @@ func (f *Forwarder) answer(w http.ResponseWriter, r *http.Request, k kind, who U
 		}
 	}
 	r = r.WithContext(ctx)
-	r.Body = http.MaxBytesReader(w, r.Body, k.maxBody())
+	if !uploads(r) {
+		r.Body = http.MaxBytesReader(w, r.Body, k.maxBody())
+	}
 	local.ServeHTTP(out, r)
 }
 

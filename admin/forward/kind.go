@@ -29,8 +29,10 @@ func kindOf(r *http.Request) kind {
 		return localKind // the router redirects unclean paths
 	}
 	switch rest {
-	case "node", "session", "session/link", "session/code", "actions/drain", "actions/install-update", "deploy/check", "deploy/bundle", "audit":
+	case "node", "session", "session/link", "session/code", "actions/drain", "deploy/check", "deploy/bundle", "audit":
 		return localKind // generated secrets stay on this node, and /audit asks the other nodes itself
+	case "actions/install-update", "actions/configure-appliance", "backups", "actions/download-backup":
+		return localKind // they are about this machine
 	case "actions/snapshot", "actions/restore-snapshot":
 		return snapshot
 	case "feed", "events":
@@ -59,4 +61,9 @@ func (k kind) maxBody() int64 {
 		return node.MaxSnapshot
 	}
 	return maxBody
+}
+
+// uploads reports whether a request brings a file to an appliance. Its handler limits the size.
+func uploads(r *http.Request) bool {
+	return r.URL.Path == prefix+"actions/install-update" || r.URL.Path == prefix+"actions/configure-appliance"
 }

@@ -1,21 +1,27 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net/url"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/volume"
 )
 
 func newAppliance(p *program) *cobra.Command {
-	return group("appliance", "Update appliances", `Manage machines that run the appliance's disk image.
+	return group("appliance", "Configure, back up and update appliances", `Manage machines that run the appliance's disk image.
 
-`+remoteHelp, newApplianceUpdate(p))
+`+remoteHelp, newApplianceConfigure(p), newApplianceBackups(p), newApplianceDownload(p), newApplianceUpdate(p))
 }
 
 func newApplianceUpdate(p *program) *cobra.Command {
@@ -32,10 +38,7 @@ are healthy. So you can send the update to all nodes of a cluster at once.`,
 		Args:    exactArgs("FILE"),
 	}
 	reason := reasonFlag(cmd)
-	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
-		if err := c.KeepNamedServer(); err != nil {
-			return usageFault(cmd, err)
-		}
+	return applianceCommand(p, cmd, func(ctx context.Context, c *call) error {
 		data, err := input.ReadBytes(c.args[0], api.MaxUpdate)
 		if err != nil {
 			return &fault{exitError, err, advice{"Nothing was updated.", "Check the name of the file."}}
@@ -47,5 +50,110 @@ are healthy. So you can send the update to all nodes of a cluster at once.`,
 			return err
 		}
 		return c.show(map[string]any{"done": true}, "accepted: the appliance installs the update and restarts")
+	})
+}
+
+// applianceCommand is remoteCommand for a request that only the named node may answer.
+func applianceCommand(p *program, cmd *cobra.Command, run func(ctx context.Context, c *call) error) *cobra.Command {
+	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
+		if err := c.KeepNamedServer(); err != nil {
+			return usageFault(cmd, err)
+		}
+		return run(ctx, c)
+	})
+}
+
+func newApplianceConfigure(p *program) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "configure FILE",
+		Short: "Apply new tokens, certificates and settings without a restart",
+		Long: `Apply a node's new tokens, certificates, credentials and settings. FILE is its appliance.iso
+from the bundle. The appliance validates it first, and locks stay held. The changes survive a
+restart, even if the old appliance.iso is still attached.
+
+Only the node that the flags name is configured. The command lists settings that need a restart.`,
+		Example: "  ticketing appliance configure locks/nodes/a/appliance.iso --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
+		Args:    exactArgs("FILE"),
+	}
+	reason := reasonFlag(cmd)
+	return applianceCommand(p, cmd, func(ctx context.Context, c *call) error {
+		data, err := input.ReadBytes(c.args[0], volume.MaxSize)
+		if err == nil {
+			_, err = volume.Read(bytes.NewReader(data))
+		}
+		if err != nil {
+			return &fault{exitError, err, advice{"Nothing was changed.", "Use the file nodes/ID/appliance.iso of the bundle."}}
+		}
+		var result api.Configured
+		err = c.Ask(ctx, &adminclient.Request{
+			Path: "/actions/configure-appliance", Query: url.Values{"reason": {reason()}}, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+		}, adminclient.Decode(&result))
+		if err != nil {
+			return err
+		}
+		text := "the node already has this configuration"
+		if len(result.Changed) > 0 {
+			text = "applied: " + printable(strings.Join(result.Changed, ", "))
+		}
+		if len(result.NeedRestart) > 0 {
+			text += "\nrestart the machine to apply: " + printable(strings.Join(result.NeedRestart, ", "))
+		}
+		return c.show(result, text)
+	})
+}
+
+const firstBackup = "An appliance with a bundle saves the first one a few minutes after its cluster has started."
+
+func newApplianceBackups(p *program) *cobra.Command {
+	return applianceCommand(p, &cobra.Command{
+		Use:     "backups",
+		Short:   "List the daily backups of an appliance",
+		Long:    "List the daily backups of the node that the flags name, newest first. It keeps one for each weekday.",
+		Example: "  ticketing appliance backups --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
+		Args:    exactArgs(),
+	}, func(ctx context.Context, c *call) error {
+		var all api.Backups
+		if err := c.Get(ctx, "/backups", nil, &all); err != nil {
+			return err
+		}
+		if len(all.Backups) == 0 {
+			return c.show(all, "No backups yet. "+firstBackup)
+		}
+		const row = "%-9s  %-20s  %v"
+		rows := []string{fmt.Sprintf(row, "DAY", "SAVED", "BYTES")}
+		for _, b := range all.Backups {
+			rows = append(rows, fmt.Sprintf(row, printable(b.ID), b.Saved.Format(time.RFC3339), b.Bytes))
+		}
+		return c.show(all, strings.Join(rows, "\n"))
+	})
+}
+
+func newApplianceDownload(p *program) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "download FILE",
+		Short: "Download a daily backup from an appliance",
+		Long: `Download a daily backup from the node that the flags name, for "ticketing snapshot restore".
+This works without a leader. FILE is as for "ticketing snapshot save": it is replaced only after the
+backup is complete and verified.`,
+		Example: "  ticketing appliance download locks.snapshot --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
+		Args:    exactArgs("FILE"),
+	}
+	var day string
+	textVar(cmd.Flags(), &day, "day", "WEEKDAY", "backup to download, such as monday (default the newest)")
+	reason := reasonFlag(cmd)
+	return applianceCommand(p, cmd, func(ctx context.Context, c *call) error {
+		var all api.Backups
+		if err := c.Get(ctx, "/backups", nil, &all); err != nil {
+			return err
+		}
+		for _, b := range all.Backups {
+			if day == "" || strings.EqualFold(day, b.ID) {
+				return fetchSnapshot(ctx, p, c, "download-backup", fields{"id": b.ID, "reason": reason()}, b.Saved)
+			}
+		}
+		if len(all.Backups) == 0 {
+			return &fault{exitError, errors.New("no backups yet"), advice{firstBackup, "To save one now, use ticketing snapshot save."}}
+		}
+		return &fault{exitError, fmt.Errorf("no backup for --day %q", day), advice{"Nothing was downloaded.", "List the backups with: ticketing appliance backups"}}
 	})
 }

@@ -20,7 +20,19 @@ import (
 // newApplianceService returns the commands that the appliance's services run.
 func newApplianceService(p *program) *cobra.Command {
 	cmd := &cobra.Command{Use: "on-appliance", Short: "Commands of the appliance's services", Hidden: true}
-	cmd.AddCommand(newApplianceSetup(), newApplianceScreen(p), newApplianceInstall())
+	cmd.AddCommand(newApplianceSetup(), newApplianceScreen(p), newApplianceInstall(), &cobra.Command{
+		Use:   "configure",
+		Short: "Store the appliance.iso on standard input",
+		Args:  exactArgs(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return appliance.Configure(cmd.Context(), cmd.InOrStdin(), p.stdout)
+		},
+	}, &cobra.Command{
+		Use:   "services",
+		Short: "Apply the time servers and the syslog server",
+		Args:  exactArgs(),
+		RunE:  func(cmd *cobra.Command, _ []string) error { return appliance.ApplyServices(cmd.Context()) },
+	})
 	return cmd
 }
 

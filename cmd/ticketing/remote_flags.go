@@ -184,7 +184,7 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 	if base.Scheme == "http" && r.Header != nil && !loopback.Is(base.Hostname()) {
 		return nil, usageFault(cmd, fmt.Errorf("cannot send the credential without TLS: use https://%s", base.Host))
 	}
-	transport := &http.Transport{DisableKeepAlives: true}
+	transport := &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: adminclient.ContinueTimeout}
 	if f.ca != "" {
 		pem, err := input.ReadPEM(f.ca)
 		pool := x509.NewCertPool()

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -120,13 +121,21 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 	log := logs.New(stderr, cfg.LogFormat, &level)
 	logWarnings(log, append(unknownEnv, warnings...))
 	v := thisVersion()
+	var started atomic.Pointer[instance.Instance] // the console serves before Start returns
+	machine := appliance.Manage(func() ([]string, error) {
+		if server := started.Load(); server != nil {
+			return reload(log, server, sources)
+		}
+		return nil, errors.New("the server is still starting")
+	})
 	server, err := instance.Start(ctx, instance.Config{
 		Node: cfg, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
-		Env: sources.Env, Stdout: stdout, Logger: log, Level: &level,
+		Appliance: machine, Env: sources.Env, Stdout: stdout, Logger: log, Level: &level,
 	})
 	if err != nil {
 		return startFault(cfg, err)
 	}
+	started.Store(server)
 	supervised, end := context.WithCancel(ctx)
 	defer end()
 	go systemd.Supervise(supervised, server, log)
@@ -135,7 +144,7 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 		select {
 		case sig := <-received:
 			if sig == syscall.SIGHUP {
-				reload(log, server, sources)
+				_, _ = reload(log, server, sources) // both are in the log
 				continue
 			}
 			first = sig
@@ -178,8 +187,9 @@ func drain(log *slog.Logger, server *instance.Instance, received <-chan os.Signa
 	}
 }
 
-// reload loads the configuration again and applies the settings that can change while the server runs.
-func reload(log *slog.Logger, server *instance.Instance, sources config.Sources) {
+// reload loads the configuration again and applies the settings that can change while the server runs. It
+// returns the others that have changed.
+func reload(log *slog.Logger, server *instance.Instance, sources config.Sources) (needRestart []string, err error) {
 	cfg, warnings, err := config.Load(sources)
 	if err == nil {
 		logWarnings(log, warnings)
@@ -194,7 +204,10 @@ func reload(log *slog.Logger, server *instance.Instance, sources config.Sources)
 		log.Error("reload failed; the previous configuration stays in effect", "errors", len(faults))
 	case err != nil:
 		log.Error("reload failed; the previous configuration stays in effect", "error", err)
+	default:
+		needRestart = config.NeedRestart(server.Node, cfg)
 	}
+	return needRestart, err
 }
 
 func logWarnings(log *slog.Logger, warnings config.Warnings) {

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -43,19 +44,28 @@ standard output.`,
   ticketing snapshot save /var/backups/locks/`,
 		Args: exactArgs("FILE"),
 	}, func(ctx context.Context, c *call) error {
-		var result snapshotJSON
-		var err error
-		if name := c.args[0]; name == standardStream {
-			result, err = printSnapshot(ctx, c.remote, c.stdout)
-			c.stdout = p.stderr // the summary must not follow the snapshot
-		} else {
-			result, err = saveSnapshot(ctx, c.remote, datedFile(name, time.Now()))
-		}
-		if err != nil {
-			return err
-		}
-		return c.show(result, fmt.Sprintf("saved %s: %d bytes, locks held: %d%s, next token: %s", printable(result.File), result.Bytes, result.Held, coolingText(result.Cooling), result.Next))
+		return fetchSnapshot(ctx, p, c, "snapshot", fields{"reason": "ticketing snapshot save"}, time.Now())
 	})
+}
+
+// fetchSnapshot requests an action that answers with a snapshot, and writes it to the command's FILE.
+func fetchSnapshot(ctx context.Context, p *program, c *call, action string, of fields, saved time.Time) error {
+	body, err := json.Marshal(of)
+	if err != nil {
+		return err
+	}
+	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Timeout: adminclient.TransferTimeout}
+	var result snapshotJSON
+	if name := c.args[0]; name == standardStream {
+		result, err = printSnapshot(ctx, c.remote, request, c.stdout)
+		c.stdout = p.stderr // the summary must not follow the snapshot
+	} else {
+		result, err = saveSnapshot(ctx, c.remote, request, datedFile(name, saved))
+	}
+	if err != nil {
+		return err
+	}
+	return c.show(result, fmt.Sprintf("saved %s: %d bytes, locks held: %d%s, next token: %s", printable(result.File), result.Bytes, result.Held, coolingText(result.Cooling), result.Next))
 }
 
 // standardStream is the file name for standard input and output.
@@ -90,12 +100,6 @@ func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
 	return snapshotJSON{file, len(data), m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Level(), m.Summary().Cooling}, nil
 }
 
-// snapshot requests a snapshot and passes it to read, which is called again for a second attempt.
-func (r *remote) snapshot(ctx context.Context, read func(io.Reader) error) error {
-	body := []byte(`{"reason":"ticketing snapshot save"}`)
-	return r.Ask(ctx, &adminclient.Request{Path: "/actions/snapshot", Body: body, Timeout: adminclient.TransferTimeout}, read)
-}
-
 // receive copies a snapshot from a server.
 func receive(to io.Writer, snapshot io.Reader) error {
 	n, err := io.Copy(to, io.LimitReader(snapshot, node.MaxSnapshot))
@@ -106,9 +110,9 @@ func receive(to io.Writer, snapshot io.Reader) error {
 }
 
 // printSnapshot requests a snapshot, verifies it and writes it to out.
-func printSnapshot(ctx context.Context, r *remote, out io.Writer) (snapshotJSON, error) {
+func printSnapshot(ctx context.Context, r *remote, request *adminclient.Request, out io.Writer) (snapshotJSON, error) {
 	var data bytes.Buffer
-	err := r.snapshot(ctx, func(snapshot io.Reader) error {
+	err := r.Ask(ctx, request, func(snapshot io.Reader) error {
 		data.Reset()
 		return receive(&data, snapshot)
 	})
@@ -124,13 +128,13 @@ func printSnapshot(ctx context.Context, r *remote, out io.Writer) (snapshotJSON,
 }
 
 // saveSnapshot requests a snapshot and saves it to a file. After an error, an existing file is unchanged.
-func saveSnapshot(ctx context.Context, r *remote, name string) (snapshotJSON, error) {
+func saveSnapshot(ctx context.Context, r *remote, request *adminclient.Request, name string) (snapshotJSON, error) {
 	var result snapshotJSON
 	var requestErr error
 	step := "create a temporary file for " + name
 	err := durable.Replace(name, func(file *os.File) (err error) {
 		step = "store the snapshot"
-		requestErr = r.snapshot(ctx, func(snapshot io.Reader) error {
+		requestErr = r.Ask(ctx, request, func(snapshot io.Reader) error {
 			if err := truncate(file); err != nil {
 				return adminclient.LocalError{Err: fileFault("write "+file.Name(), err)}
 			}

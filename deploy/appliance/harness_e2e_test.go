@@ -63,7 +63,7 @@ func newMachine(t *testing.T, size string) *machine {
 	m := &machine{t: t, disk: filepath.Join(dir, "disk.qcow2"), locks: freeAddress(t), console: freeAddress(t)}
 	m.must("qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", image(t, "qcow2"), m.disk, size)
 	m.must("cp", "/usr/share/OVMF/OVMF_VARS_4M.fd", m.disk+".vars")
-	m.network = fmt.Sprintf("user,id=net,hostfwd=tcp:%s-:5225,hostfwd=tcp:%s-:5280", m.locks, m.console)
+	m.network = fmt.Sprintf("user,id=net,restrict=on,hostfwd=tcp:%s-:5225,hostfwd=tcp:%s-:5280", m.locks, m.console)
 	return m
 }
 
@@ -162,6 +162,9 @@ type screen struct {
 func (s *screen) Write(data []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if testing.Verbose() {
+		os.Stdout.Write(data)
+	}
 	return s.all.Write(data)
 }
 

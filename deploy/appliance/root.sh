@@ -24,10 +24,13 @@ printf '127.0.0.1 localhost ticketing\n::1 localhost\n' > "$root/etc/hosts"
 ln -sf /run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 : > "$root/etc/machine-id" # systemd writes a new one on first start
 
-systemctl --root="$root" --quiet enable appliance-setup appliance-screen appliance-update.path appliance-fallback.timer ticketing nftables systemd-networkd systemd-resolved systemd-timesyncd
+systemctl --root="$root" --quiet enable appliance-setup appliance-screen appliance-configure.socket appliance-update.path appliance-fallback.timer ticketing nftables systemd-networkd systemd-resolved systemd-timesyncd
 # A new version is confirmed when the server has started. systemd knows that from its readiness.
 mkdir -p "$root/usr/lib/systemd/system/boot-complete.target.requires"
 ln -s ../ticketing.service "$root/usr/lib/systemd/system/boot-complete.target.requires/"
+# appliance-syslog replaces this unit, which would copy the journal to files that nothing rotates.
+systemctl --root="$root" --quiet disable rsyslog.service
+systemctl --root="$root" --quiet mask rsyslog.service
 # Nobody can log in.
 systemctl --root="$root" --quiet mask getty@.service serial-getty@.service console-getty.service debug-shell.service
 chroot "$root" passwd --quiet --lock root

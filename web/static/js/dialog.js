@@ -19,16 +19,22 @@ export function Dialog({ title, onClose, children }) {
       before?.focus();
     };
   }, []);
-  return html`<dialog ref=${element} aria-labelledby="dialog-title" onCancel=${(/** @type {Event} */ e) => { e.preventDefault(); onClose(); }}>
+  /** A file input sends this event too, when its picker closes without a change. @param {Event} e */
+  const cancel = (e) => {
+    if (e.target !== element.current) return;
+    e.preventDefault();
+    onClose();
+  };
+  return html`<dialog ref=${element} aria-labelledby="dialog-title" onCancel=${cancel}>
     ${html`<div class="body"><h2 id="dialog-title">${title}</h2>${children}</div>`}
   </dialog>`;
 }
 
 /**
- * Asks for a reason and, for dangerous actions, a text to confirm. Then it sends the request. upload is the label of
+ * Asks for a reason and, for dangerous actions, a text to confirm. Then it sends the request. upload describes
  * a file that the request sends instead of the body.
  * @param {{title: string, path: string, body: Record<string, any>, says: any, button: string, typed?: string, typedName?: string,
- *   done: string, file?: string, upload?: string, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[]}} props
+ *   done: string | ((answer: any) => string), file?: string, upload?: Upload, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[]}} props
  */
 export function ActionDialog({ title, path, body, says, button, typed, typedName, done, file, upload, onClose, onDone, fields = [] }) {
   const [reason, setReason] = useState('');
@@ -48,10 +54,11 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
     setProblem(null);
     try {
       const sent = { ...body, ...values, reason: reason.trim() };
-      if (uploaded) await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, uploaded);
+      let answer;
+      if (upload && uploaded) answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
       else if (file) save(await download(path, sent), file);
-      else await post(path, sent);
-      notify(done);
+      else answer = await post(path, sent);
+      notify(typeof done === 'string' ? done : done(answer));
       onDone?.();
       onClose();
     } catch (err) {
@@ -68,7 +75,7 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
     <form style=${{ padding: 0 }} onSubmit=${act}>
       ${fields.map((f) => html`<label class="field">${f.label}<input name=${f.name} value=${values[f.name] ?? ''} maxlength="255" autocomplete="off"
         onInput=${typing((v) => setValues({ ...values, [f.name]: v }))}/><small>${f.hint}</small></label>`)}
-      ${upload && html`<label class="field">${upload}<input type="file" name="file" onChange=${(/** @type {Event} */ e) => setUploaded(/** @type {HTMLInputElement} */ (e.target).files?.[0])}/></label>`}
+      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${(/** @type {Event} */ e) => setUploaded(/** @type {HTMLInputElement} */ (e.target).files?.[0])}/></label>`}
       ${typed !== undefined && html`<label class="field">Type the ${typedName} to confirm
         <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)}/></label>`}
       <label class="field">Reason<input name="reason" value=${reason} maxlength="500" autocomplete="off" onInput=${typing(setReason)}/>
@@ -78,6 +85,15 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
         <button type="submit" class="primary danger" disabled=${!ready || acting}>${acting ? 'Working…' : button}</button></div>
     </form>
   </${Dialog}>`;
+}
+
+/** @typedef {{label: string, offset: number, magic: string, wrong: string}} Upload a file that has the text magic at an offset */
+
+/** Rejects a wrong file at once: a browser would send all of it first. @param {File} file @param {Upload} upload */
+async function checked(file, { offset, magic, wrong }) {
+  const found = await file.slice(offset, offset + magic.length).text().catch(() => null);
+  if (found === magic) return file;
+  throw new Problem(0, { code: 'bad_request', message: found === null ? 'cannot read the file' : wrong, hint: 'Nothing was sent. Choose the file again.' });
 }
 
 /** @param {Blob} blob @param {string} name */

@@ -33,6 +33,8 @@ const (
 	RequestTimeout = 20 * time.Second
 	// TransferTimeout is the timeout for requests that transfer a snapshot.
 	TransferTimeout = node.SnapshotTime + RequestTimeout
+	// ContinueTimeout is how long an upload waits for the server's consent before it begins anyway.
+	ContinueTimeout = 5 * time.Second
 	// maxResponse is the largest response in bytes, except for snapshots.
 	maxResponse = 4 << 20
 )
@@ -48,8 +50,9 @@ type Endpoint struct {
 // NewEndpoint returns an endpoint that connects with dial.
 func NewEndpoint(name, url string, dial func(context.Context) (net.Conn, error)) Endpoint {
 	return Endpoint{Name: name, URL: url, Transport: &http.Transport{
-		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
-		DisableKeepAlives: true, // a change must not be sent over a connection that may be dead
+		DialContext:           func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
+		DisableKeepAlives:     true, // a change must not be sent over a connection that may be dead
+		ExpectContinueTimeout: ContinueTimeout,
 	}}
 }
 
@@ -186,6 +189,9 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	maps.Copy(req.Header, c.Header)
 	if q.Body != nil {
 		req.Header.Set("Content-Type", cmp.Or(q.Kind, "application/json"))
+	}
+	if q.Kind != "" { // or a rejected credential would break the upload, and look like an unknown result
+		req.Header.Set("Expect", "100-continue")
 	}
 	resp, err := s.Transport.RoundTrip(req)
 	switch {

@@ -1,5 +1,5 @@
 // Package appliance is the software of the bootable appliance besides the lock server. The directory
-// appliance builds the image. Start reading at Setup and Screen.
+// deploy/appliance builds the image. Start reading at Setup, Manage and Show.
 package appliance
 
 import (

@@ -191,15 +191,15 @@ const (
 // Updates returns the function that receives updates, or nil if this machine is not an appliance. current is the
 // version of this program.
 func Updates(current string) func(io.Reader) error {
-	if _, err := os.Stat(updateDir); err != nil {
+	if !Here() {
 		return nil
 	}
 	return func(from io.Reader) error {
-		key, err := publicKey(updateKey)
+		key, err := publicKey(path(updateKey))
 		if err != nil {
 			return err
 		}
-		return receive(from, key, updateDir, current)
+		return receive(from, key, path(updateDir), current)
 	}
 }
 

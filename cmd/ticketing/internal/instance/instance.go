@@ -34,6 +34,7 @@ type Config struct {
 	Revision  string
 	Generator api.Generator         // renders bundles for the console
 	Update    func(io.Reader) error // receives updates on an appliance; nil elsewhere
+	Appliance api.Appliance         // nil elsewhere
 	Env       func(string) (string, bool)
 	Stdout    io.Writer // receives the one-time sign-in link
 	Logger    *slog.Logger

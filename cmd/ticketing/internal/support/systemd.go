@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/appliance"
 )
 
 // unit is the name of the systemd unit in packages and bundles.
@@ -24,13 +26,22 @@ func Service(ctx context.Context, to io.Writer) error {
 	return output(ctx, to, "systemctl", "show", unit, "--property="+properties)
 }
 
-// Log writes the newest messages of the server's systemd unit, and those of systemd about it.
+// Log writes the newest messages of the server's systemd unit, and those of systemd about it. On an appliance,
+// it adds the other services, because nobody can log in to read their messages.
 func Log(ctx context.Context, to io.Writer) error {
-	return journal(ctx, to, "--unit="+unit, "--lines=20000")
+	args := []string{"--unit=" + unit, "--lines=20000"}
+	if appliance.Here() {
+		args = append(args, "--unit=appliance-*", "--unit=ticketing-backup", "--unit=systemd-timesyncd", "--unit=systemd-networkd")
+	}
+	return journal(ctx, to, args...)
 }
 
-// KernelLog writes the newest errors of the kernel, such as a failed disk or too little memory.
+// KernelLog writes the newest errors of the kernel, such as a failed disk or too little memory. On an
+// appliance, it writes the other messages too.
 func KernelLog(ctx context.Context, to io.Writer) error {
+	if appliance.Here() {
+		return journal(ctx, to, "_TRANSPORT=kernel", "--lines=3000")
+	}
 	return journal(ctx, to, "--dmesg", "--boot=all", "--priority=err", "--lines=500")
 }
 

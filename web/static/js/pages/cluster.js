@@ -1,5 +1,6 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Answer, Badge, Empty, usePoll } from '../ui.js';
+import { Appliance } from '../appliance.js';
 import { ActionDialog } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
 import { feed, hasRole, overview } from '../state.js';
@@ -15,12 +16,12 @@ export function Cluster() {
   return html`<${Title} title="Cluster" question="Members, health and replication">
       ${hasRole('admin') && hasLeader && html`${clustered && html`<button type="button" onClick=${() => setDialog(add)}>Add member…</button>`}
         ${here.data?.durable && html`<button type="button" onClick=${() => setDialog(snapshot)}>Save snapshot…</button>`}
-        ${here.data?.appliance && html`<button type="button" onClick=${() => setDialog(update(here.data.id))}>Update appliance…</button>`}
         <button type="button" class="danger" onClick=${() => setDialog(drain(here.data?.id))}>Drain ${here.data?.id ? `node ${here.data.id}` : 'this server'}…</button>`}
     </${Title}>
     ${here.data?.draining && html`<div class="banner">${here.data.id ? `Node ${here.data.id}` : 'This server'} is draining. It does not serve clients until it is restarted.</div>`}
     <${Upgrade} onAct=${setDialog}/>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => (d.clustered ? html`<${Members} of=${d} onAct=${setDialog}/>` : html`<${Single} durable=${here.data?.durable}/>`)}</${Answer}>
+    ${hasRole('admin') && here.data?.appliance && html`<${Appliance} id=${here.data.id} onAct=${setDialog}/>`}
     ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${() => { answer.reload(); here.reload(); }}/>`}`;
 }
 
@@ -135,11 +136,6 @@ const snapshot = {
   title: 'Save snapshot', path: '/actions/snapshot', body: {}, button: 'Save snapshot', done: 'Snapshot saved.', file: 'locks.snapshot',
   says: html`<p>The file contains all locks acknowledged so far, with their holders. To restore it into a new cluster, use <code>ticketing snapshot restore</code>.</p>`,
 };
-/** @param {string} [id] */
-const update = (id) => ({
-  title: id ? `Update the appliance of node ${id}` : 'Update this appliance', path: '/actions/install-update', body: {}, upload: 'Signed update file', button: 'Update and restart', done: 'The appliance installs the update and restarts.',
-  says: html`<p>The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.${id && ' Before it restarts, it waits until all other nodes are healthy.'}</p>`,
-});
 /** @param {string} [id] */
 const drain = (id) => ({
   title: id ? `Drain node ${id}` : 'Drain this server', path: '/actions/drain', body: {}, typed: id || 'drain', typedName: id ? 'node id' : 'word drain',

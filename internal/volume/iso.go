@@ -1,4 +1,4 @@
-package deploy
+package volume
 
 import (
 	"encoding/binary"

@@ -1,0 +1,154 @@
+package api
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/volume"
+)
+
+// ConfigureTime is the longest time in which an appliance applies a configuration.
+const ConfigureTime = 2 * time.Minute
+
+// Appliance is the machine of a server that runs on the appliance's disk image.
+type Appliance interface {
+	// Configure validates, stores and applies a node's appliance.iso. Its error is an *answer.Problem.
+	Configure(ctx context.Context, image []byte) (Configured, error)
+	// Backups returns the directory with the daily backups. It may not exist yet.
+	Backups() fs.FS
+}
+
+// Configured is the answer to a new configuration.
+type Configured struct {
+	Done        bool     `json:"done"`
+	Changed     []string `json:"changed"`      // files of the node
+	NeedRestart []string `json:"need_restart"` // settings that are stored, but not in effect yet
+}
+
+// Backups are the daily backups of an appliance, newest first.
+type Backups struct {
+	Backups []Backup `json:"backups"`
+}
+
+// Backup is a stored snapshot.
+type Backup struct {
+	ID    string    `json:"id"` // the weekday
+	Saved time.Time `json:"saved"`
+	Bytes int64     `json:"bytes"`
+}
+
+const backupSuffix = ".snapshot"
+
+func noAppliance(hint string) error {
+	return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this server does not run on an appliance", Hint: hint}
+}
+
+// configureAppliance applies the appliance.iso in the body. The audit log identifies it by its hash.
+func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
+	of := &action{Reason: r.URL.Query().Get("reason")}
+	if err := checkReason(of.Reason); err != nil {
+		return err
+	}
+	if err := allowTime(w, ConfigureTime); err != nil {
+		return err
+	}
+	image, err := io.ReadAll(http.MaxBytesReader(w, r.Body, volume.MaxSize))
+	if _, big := errors.AsType[*http.MaxBytesError](err); big {
+		return tooLarge("configuration", volume.MaxSize)
+	}
+	if err != nil {
+		return badRequest("cannot read the request body")
+	}
+	if a.Appliance == nil {
+		return noAppliance("Change its files and reload it instead.")
+	}
+	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))
+	var result Configured
+	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
+		result, err = a.Appliance.Configure(ctx, image)
+		return err
+	})
+	if err == nil {
+		answer.JSON(w, result)
+	}
+	return err
+}
+
+func (a *API) backups(w http.ResponseWriter, _ *http.Request) error {
+	list, err := a.listBackups()
+	if err == nil {
+		answer.JSON(w, Backups{list})
+	}
+	return err
+}
+
+func (a *API) listBackups() ([]Backup, error) {
+	if a.Appliance == nil {
+		return nil, noAppliance("Use ticketing snapshot save instead.")
+	}
+	entries, err := fs.ReadDir(a.Appliance.Backups(), ".")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, unreadable(err)
+	}
+	list := []Backup{}
+	for _, entry := range entries {
+		if id, ok := strings.CutSuffix(entry.Name(), backupSuffix); ok {
+			info, err := entry.Info()
+			if err != nil {
+				return nil, unreadable(err)
+			}
+			list = append(list, Backup{id, info.ModTime().UTC(), info.Size()})
+		}
+	}
+	slices.SortFunc(list, func(a, b Backup) int { return b.Saved.Compare(a.Saved) })
+	return list, nil
+}
+
+func unreadable(err error) error {
+	return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "cannot read the backups: " + err.Error(), Hint: "Use those of another node."}
+}
+
+// downloadBackup answers with a daily backup. It needs no leader, because backups matter most without one.
+func (a *API) downloadBackup(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "id")
+	if err != nil {
+		return err
+	}
+	list, err := a.listBackups()
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(list, func(b Backup) bool { return b.ID == body.ID }) {
+		return &answer.Problem{
+			Status: http.StatusNotFound, Code: answer.NotFound,
+			Message: "backup not found: " + quoted(body.ID), Hint: "List the backups with: ticketing appliance backups",
+		}
+	}
+	if err := allowTime(w, node.SnapshotTime); err != nil {
+		return err
+	}
+	out := &download{w: w}
+	err = a.perform(r, "download-backup", body, func(context.Context) error {
+		file, err := a.Appliance.Backups().Open(body.ID + backupSuffix)
+		if err != nil {
+			return unreadable(err)
+		}
+		defer file.Close()
+		_, err = io.Copy(out, file)
+		return err
+	})
+	if err != nil && out.begun {
+		panic(http.ErrAbortHandler) // the client must notice that the file is incomplete
+	}
+	return err
+}

@@ -1,0 +1,107 @@
+package appliance
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/volume"
+)
+
+// newVolumes returns the volumes of the nodes a and b of a new bundle.
+func newVolumes(t *testing.T) (a, b volume.Volume) {
+	t.Helper()
+	s := deploy.Spec{Name: "locks", Target: deploy.TargetAppliance, Clients: []deploy.Client{{Name: "app"}}, Admins: []deploy.Admin{{Name: "ops", Role: "admin"}}}
+	for _, id := range []string{"a", "b", "c"} {
+		s.Nodes = append(s.Nodes, deploy.Node{ID: id, Hosts: []string{id + ".example"}})
+	}
+	bundle, err := deploy.Render(s, deploy.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, _ = volume.Read(bytes.NewReader(bundle.File("nodes/a/appliance.iso")))
+	b, _ = volume.Read(bytes.NewReader(bundle.File("nodes/b/appliance.iso")))
+	return a, b
+}
+
+func installFiles(t *testing.T, v volume.Volume) {
+	t.Helper()
+	t.Setenv("DESTDIR", t.TempDir())
+	if err := writeTree(path(configDir), path("/"), v.Files); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// edited returns a volume in which a text of a file is replaced.
+func edited(v volume.Volume, name, old, text string) volume.Volume {
+	v.Files = maps.Clone(v.Files)
+	v.Files[name] = bytes.Replace(v.Files[name], []byte(old), []byte(text), 1)
+	return v
+}
+
+func TestInvalidConfigurationChangesNothing(t *testing.T) {
+	a, b := newVolumes(t)
+	foreign, _ := newVolumes(t)
+	installFiles(t, a)
+	rejects := func(v volume.Volume, now time.Time, want string) {
+		t.Helper()
+		if _, err := store(v, now); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		dirs, _ := os.ReadDir(path("/etc"))
+		if files, _ := readTree(path(configDir)); !reflect.DeepEqual(files, a.Files) || len(dirs) != 1 {
+			t.Fatalf("%s: files have changed", want)
+		}
+	}
+	for want, v := range map[string]volume.Volume{
+		"for node b, but this is node a":  b,
+		"another bundle":                  foreign,
+		"ticketing.toml:1":                edited(a, configFile, "", "log_level = 'loud'\n"),
+		"cannot change cluster.data_dir":  edited(a, configFile, "/var/lib/ticketing", "/var/lib/ticketing/empty"),
+		"cannot change admin.listen":      edited(a, configFile, "':5280'", "':8080'"),
+		"cannot change appliance.network": edited(a, volume.NetworkFile, "", "[Match]"),
+		"cannot change ticketing.env":     edited(a, envFile, "", "A=b"),
+		"must be the relative path":       edited(a, configFile, "'tokens'", "'../ticketing/tokens'"),
+		"does not match":                  edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
+		"invalid line":                    edited(a, "tokens", "", "a b c\n"),
+		"no credential has the role":      edited(a, "admin-credentials", "'admin'", "'viewer'"),
+		"unsupported format 2":            edited(a, volume.ServicesFile, "", `{"format":2}`),
+	} {
+		rejects(v, time.Now(), want)
+	}
+	rejects(a, time.Now().AddDate(2, 0, 0), "correct the clock")
+	rejects(a, time.Now().AddDate(0, -1, 0), "correct the clock")
+}
+
+func TestUploadBringsOnlyData(t *testing.T) {
+	a, _ := newVolumes(t)
+	installFiles(t, a)
+	for _, name := range []string{"tokens", "install.sh", "local.env", "../other", "tls/../../other.pem"} {
+		a = edited(a, name, "", "# uploaded\n")
+	}
+	if changed, err := store(a, time.Now()); err != nil || strings.Join(changed, " ") != "tokens" {
+		t.Fatalf("got %v, %v", changed, err)
+	}
+	files, _ := readTree(path("/"))
+	for name, data := range files {
+		if bytes.HasPrefix(data, []byte("# uploaded")) != (name == "etc/ticketing/tokens") {
+			t.Errorf("%s has the wrong content", name)
+		}
+	}
+}
+
+func TestFirstBundleNeedsARestart(t *testing.T) {
+	t.Setenv("DESTDIR", t.TempDir())
+	if err := Setup(path(configDir), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	a, _ := newVolumes(t)
+	if _, err := store(a, time.Now()); err == nil || !strings.Contains(err.Error(), "attach appliance.iso") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,148 @@
+//go:build e2e
+
+package appliance_test
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// inside makes a script use the working directory as the appliance's root.
+const inside = "export DESTDIR=$PWD PATH=$PWD/stubs:$PATH; "
+
+// simulated is an appliance without qemu: the real setup script, server and configuration service. The
+// commands of the operating system only record their arguments.
+type simulated struct {
+	operator
+	powerOff func()
+}
+
+func newSimulated(t *testing.T) *simulated {
+	dir := t.TempDir()
+	// The ports of an appliance are fixed, so it gets a loopback address of its own.
+	host := fmt.Sprintf("127.77.%d.%d", rand.N(256), 1+rand.N(254))
+	s := &simulated{operator{t, dir, filepath.Join(dir, "bin/ticketing"), host, time.Minute}, func() {}}
+	if out, err := exec.Command("go", "build", "-o", s.program, "../../cmd/ticketing").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	s.must(`mkdir -p stubs dev/disk/by-label run/appliance/volume var/lib/ticketing-update var/lib/ticketing-backup usr/share/ticketing
+		openssl genpkey -algorithm ed25519 | openssl pkey -pubout > usr/share/ticketing/update-key.pem
+		for name in mount umount udevadm hostname systemctl journalctl; do
+			printf '#!/bin/sh\necho "$*" | tee -a "$DESTDIR/calls"\n' > stubs/$name
+		done
+		chmod +x stubs/*`)
+	ln, err := net.Listen("unix", filepath.Join(dir, "run/appliance-configure"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { ln.Close(); s.powerOff() })
+	go func() {
+		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
+			service := s.command(t.Context(), inside+"ticketing on-appliance configure")
+			service.Stdin, service.Stdout = conn, conn
+			service.Run()
+			conn.Close()
+		}
+	}()
+	return s
+}
+
+// attach attaches the volume of a bundle. Its archive starts at sector 21, and its size is in sector 20.
+func (s *simulated) attach(bundle string) {
+	s.must(`iso=dev/disk/by-label/TICKETING; cp ` + bundle + `/nodes/a/appliance.iso $iso
+		tail -c +43009 $iso | head -c $(od -An -tu4 -j 41038 -N 4 $iso) > run/appliance/volume/node.tar`)
+}
+
+func (s *simulated) boot() {
+	s.t.Helper()
+	s.powerOff()
+	setup, _ := filepath.Abs("files/usr/lib/appliance/setup")
+	s.must(inside + "rm -rf calls run/systemd run/*.conf; '" + setup + "'")
+	ctx, cancel := context.WithCancel(s.t.Context())
+	server := s.command(ctx, inside+"exec ticketing serve --config etc/ticketing/ticketing.toml --cluster-data-dir var/lib/ticketing 2> server.log")
+	if err := server.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	s.powerOff = func() { cancel(); server.Wait() }
+	s.await("cat server.log; as ops status")
+}
+
+func TestManageSimulated(t *testing.T) {
+	s := newSimulated(t)
+	s.render(`time_servers = ["127.0.0.2"]`, "")
+	s.attach("first")
+	s.boot()
+	const services = "cat calls run/systemd/timesyncd.conf.d/* run/appliance-syslog.conf"
+	s.must("! as oncall appliance configure locks/nodes/a/appliance.iso", "admin")
+	s.must("! as ops appliance configure cluster.toml", "not the appliance.iso")
+	s.must("ticketing generate render cluster.toml --out foreign; ! as ops appliance configure foreign/nodes/a/appliance.iso", "another bundle", "Nothing was changed")
+	s.rotateDuringJob(5 * time.Second)
+	s.must(`grep "$(sha256sum < locks/nodes/a/appliance.iso | cut -c -64)" var/lib/ticketing/audit.jsonl`, "configure-appliance", `"ops"`, `"done"`)
+	s.must(`ticketing appliance configure locks/nodes/a/appliance.iso --config etc/ticketing/ticketing.toml`, "already has")
+	s.must(`edit 's/127.0.0.2/127.0.0.3/; 1i syslog_server = "tcp://127.0.0.4"\nsettings = {max_waiters = 9, log_level = "debug"}'; configure;`+services,
+		"restart the machine to apply: max_waiters\n", "NTP=127.0.0.3\n", `protocol="tcp" target="127.0.0.4" port="514"`, "restart appliance-syslog")
+	for _, ca := range []string{"cluster", "service"} {
+		for _, step := range []string{"begin", "switch", "finish"} {
+			s.must("ticketing generate rotate-ca locks " + ca + " --step " + step + "; configure")
+		}
+	}
+	s.must("cp locks/clients/app/ca.pem first/clients/app/")
+
+	t.Log("the first volume doesn't bring the old files back")
+	s.boot()
+	s.checkRotated()
+	s.must(services, "NTP=127.0.0.3\n", "127.0.0.4", "restart systemd-timesyncd", "restart appliance-syslog", "start ticketing-backup.timer")
+
+	t.Log("nor does one that was attached before an upload, but never installed")
+	s.must("ticketing generate renew locks")
+	s.attach("locks")
+	s.must("ticketing generate renew locks; configure")
+	s.boot()
+	s.checkRotated()
+
+	t.Log("a new volume replaces uploaded files")
+	s.must("edit 's/debug/warn/'; ticketing generate rotate-token locks app; ticketing generate rotate-token locks app --finish")
+	s.attach("locks")
+	s.boot()
+	s.must("for file in tokens ticketing.toml; do cmp locks/nodes/a/$file etc/ticketing/$file; done")
+
+	s.must("! as ops appliance download copy", "no backups yet")
+	s.must("as ops snapshot save var/lib/ticketing-backup/monday.snapshot; as ops appliance backups", "\nmonday ")
+	s.must("as ops appliance download copy; echo damaged > var/lib/ticketing-backup/friday.snapshot; ! as ops appliance download copy", "invalid snapshot")
+	s.must("as ops appliance download - --day Monday | cmp - copy; cmp copy var/lib/ticketing-backup/monday.snapshot")
+	s.must(unpackSupport+"cat support/kernel.txt support/log.txt", "_TRANSPORT=kernel", "--unit=systemd-timesyncd")
+	s.rejectsUnfinishedUpdate()
+	s.must("head -c 20M /dev/zero > zeros; ! as ops appliance update zeros", "invalid update")
+}
+
+// rejectsUnfinishedUpdate sends only the start of a large file of zeros.
+func (s *simulated) rejectsUnfinishedUpdate() {
+	body, upload := io.Pipe()
+	defer upload.Close()
+	defer time.AfterFunc(s.timeout, func() { upload.Close() }).Stop()
+	go upload.Write(make([]byte, 64<<10))
+	token, _ := os.ReadFile(filepath.Join(s.dir, "locks/admins/ops/admin-token"))
+	request, _ := http.NewRequest(http.MethodPost, "https://"+s.host+":5280/api/v1/actions/install-update?reason=test", body)
+	request.ContentLength = 500 << 20
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	request.Header.Set("Content-Type", "application/octet-stream")
+	response, err := (&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}).RoundTrip(request)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusBadRequest {
+		s.t.Errorf("an update of zeros: got %s", response.Status)
+	}
+}

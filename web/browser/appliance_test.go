@@ -1,0 +1,69 @@
+package browser
+
+import (
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// The test stands in for the appliance's configuration service. The node has no leader.
+func TestManageAnAppliance(t *testing.T) {
+	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
+	t.Setenv("DESTDIR", root)
+	for name, content := range map[string]string{
+		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",
+	} {
+		os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700)
+		if err := os.WriteFile(filepath.Join(root, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ln, err := net.Listen("unix", root+"/run/appliance-configure")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	go func() {
+		for _, outcome := range []string{`{"Error":"the file is for node n2, but this is node n1"}`, `{"Stored":true,"Changed":["tokens"]}`} {
+			if conn, err := ln.Accept(); err == nil {
+				if got, _ := io.ReadAll(conn); string(got) == image {
+					io.WriteString(conn, outcome)
+				}
+				conn.Close()
+			}
+		}
+	}()
+	c := startCluster(t)
+	b := openTab(t)
+	b.expects("409", "502", "503", "WebSocket")
+	b.signIn(c.nodes[0], c.tokens["admin"])
+	b.to("/cluster")
+	b.awaitText("Appliance of node n1")
+	b.awaitText("friday")
+	b.accessible(t, loadAxe(t), themes[0])
+	c.nodes[1].kill()
+	c.nodes[2].kill()
+
+	b.button("Configure appliance…")
+	b.fill("dialog input[name=reason]", "yearly renewal")
+	for _, step := range [][2]string{{"cluster.toml", "Nothing was sent"}, {"appliance.iso", "is for node n2"}, {"appliance.iso", "Configuration applied."}} {
+		b.do(chromedp.SetUploadFiles("dialog input[type=file]", []string{root + "/run/" + step[0]}, chromedp.ByQuery))
+		b.click("dialog button[type=submit]:enabled")
+		b.awaitText(step[1])
+	}
+
+	b.downloads(root)
+	b.button("Download…")
+	b.fill("dialog input[name=reason]", "off-site copy")
+	b.click("dialog button[type=submit]:enabled")
+	eventually(t, "the backup is downloaded", func() bool {
+		found, _ := filepath.Glob(root + "/locks-*.snapshot")
+		data, _ := os.ReadFile(strings.Join(found, ""))
+		return string(data) == "locks"
+	})
+}
