@@ -107,7 +107,7 @@ function Table({ list, chosen, keys }) {
   return html`<div class="scroll entries" ref=${box} tabindex="0"><table><thead><tr><th scope="col">Time</th><th scope="col">${keys ? 'Key' : 'Client'}</th><th scope="col" class="wider">Waited</th><th scope="col" class="num wide">Held for</th><th scope="col">Result</th></tr></thead>
     <tbody>${list.map((e) => html`<tr class="row" key=${e.id} aria-current=${e === chosen ? 'true' : undefined}>
       <td class="mono">${e.key ? html`<a href=${whyLink(e.key, e.at)} title="Why did it wait?">${moment(new Date(e.at), new Date())}</a>` : moment(new Date(e.at), new Date())}</td>
-      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : html`<${Who} of=${e} brief/>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
+      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : e.kind === 'action' || e.kind === 'cooldown_ended' ? html`<span class="muted">an operator</span>` : html`<${Who} of=${e} brief/>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
         <td class="num wide">${e.kind === 'held' ? html`<span class="muted">until now</span>` : e.until ? duration(e.until - e.at) : '–'}</td>` : html`<td class="prose">${e.kind === 'leader' && 'New leader: '}${keyText(e.text)}</td><td class="wider"></td><td class="wide"></td>`}
       <td>${result(e)}${e.cooldown && html`<div class="muted cooled">cooldown <span>${duration(e.cooldown)}</span></div>`}</td></tr>`)}</tbody></table></div>`;
 }

@@ -69,9 +69,14 @@ export function Lease({ of }) {
 /** The holder of a key in a list, or why it has none. @param {{of: import('./table.js').Timed}} props */
 export function KeyState({ of }) {
   if (of.held) return html`<${Who} of=${of} brief/>`;
-  if (!of.cooldown_ms) return html`<${Badge}>${of.in_progress ? 'granting' : 'free'}</${Badge}>`;
+  return html`<${Badge}>${of.cooldown_ms ? 'cooling down' : of.in_progress ? 'granting' : 'free'}</${Badge}>`;
+}
+
+/** What is left of a key's lease or cooldown. @param {{of: import('./table.js').Timed}} props */
+export function TimeLeft({ of }) {
+  if (!of.cooldown_ms) return of.held ? html`<${Lease} of=${of}/>` : '–';
   tick.value;
-  return html`<span class="cooling"><${Badge}>cooling down</${Badge}> <span class="muted" role="timer" aria-live="off">${running(of.deadline - serverNow())}</span></span>`;
+  return html`<span class="cooling muted" title="Until the cooldown ends" role="timer" aria-live="off">${running(of.deadline - serverNow())}</span>`;
 }
 
 /** Time since a moment of the server's clock. @param {{from: number}} props */

@@ -81,7 +81,7 @@ function state(m) {
   if (m.role === 'leader' && !down(m)) return html`<${Badge} kind="accent">leader</${Badge}>`;
   const { kind, text } = health[m.health];
   const since = m.health !== 'healthy' && m.health_for_ms > 0 && `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
-  return html`<${Badge} kind=${kind}>${text}</${Badge}> ${since && html`<span class="muted" title=${`for ${duration(m.health_for_ms)}`}>${since}</span>`}`;
+  return html`<${Badge} kind=${kind}>${text}</${Badge}> ${since && html`<span class="muted since" title=${`for ${duration(m.health_for_ms)}`}>${since}</span>`}`;
 }
 
 /** @param {any} m */

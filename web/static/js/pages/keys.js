@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Key, Name, KeyState, Empty, Loading, Sortable, Lease, Elapsed, usePoll } from '../ui.js';
+import { html, Title, Key, Name, KeyState, Empty, Loading, Sortable, TimeLeft, Elapsed, usePoll } from '../ui.js';
 import { count } from '../format.js';
 import { feed, rows, currentPage, replaceParams, href, feedState } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
@@ -101,7 +101,7 @@ export function Keys() {
               <td class="wide of-name"><${KeyState} of=${r}/></td><td class="mono wider">${r.address || '–'}</td>
               <td class="num">${r.waiters ? html`<b>${count(r.waiters)}</b>` : html`<span class="muted">0</span>`}</td>
               <td class="num wide">${r.held ? html`<${Elapsed} from=${r.granted}/>` : '–'}</td>
-              <td class="num">${r.held ? html`<${Lease} of=${r}/>` : '–'}</td></tr>`)}
+              <td class="num"><${TimeLeft} of=${r}/></td></tr>`)}
             <tr class="spacer" aria-hidden="true"><td colspan="6" style=${{ height: `${below}px` }}></td></tr>
           </tbody></table>`}
       </div>

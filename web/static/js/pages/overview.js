@@ -1,5 +1,5 @@
 import { useState, useEffect, useMemo } from '../../vendor/hooks.mjs';
-import { html, Title, Badge, Key, KeyState, Who, Answer, Empty, Loading, usePoll, Lease } from '../ui.js';
+import { html, Title, Badge, Key, KeyState, Who, Answer, Empty, Loading, usePoll, TimeLeft } from '../ui.js';
 import { Chart } from '../chart.js';
 import { count, rate, duration } from '../format.js';
 import { timed } from '../table.js';
@@ -74,7 +74,7 @@ function Contended({ of, at }) {
     ${list.length === 0 ? html`<${NoWaiters} waiters=${of.locks.waiters}><p>No client is waiting for a lock.</p></${NoWaiters}>` : html`<div class="scroll" tabindex="0"><table>
       <thead><tr><th scope="col">Key</th><th scope="col" class="wider">Holder</th><th scope="col" class="num">Waiters</th><th scope="col" class="num">Expires in</th></tr></thead>
       <tbody>${list.map((/** @type {any} */ r) => html`<tr class="row" key=${r.key} data-key=${r.key}><td class="of-key"><${Key} of=${r.key}/><div class="narrow early"><${KeyState} of=${r}/></div></td><td class="wider of-name"><${KeyState} of=${r}/></td>
-        <td class="num"><b>${count(r.waiters)}</b></td><td class="num">${r.held ? html`<${Lease} of=${r}/>` : '–'}</td></tr>`)}</tbody></table></div>`}</section>`;
+        <td class="num"><b>${count(r.waiters)}</b></td><td class="num"><${TimeLeft} of=${r}/></td></tr>`)}</tbody></table></div>`}</section>`;
 }
 
 /** @param {{waits: any[]}} props */

@@ -47,7 +47,8 @@ function List() {
 
 /** @param {{id: string}} props */
 function OneTrace({ id }) {
-  const answer = usePoll(`/traces/${encodeURIComponent(id)}?${new URLSearchParams({ span: currentPage().query.get('span') ?? '' })}`, 0);
+  const span = currentPage().query.get('span'); // an older leader rejects this parameter
+  const answer = usePoll(`/traces/${encodeURIComponent(id)}?${new URLSearchParams(span ? { span } : {})}`, 0);
   useKeys({ Escape: () => back('/traces') });
   return html`<${Title} title="Trace" question="Where this acquire spent its time"><a class="button" href=${href('/traces')}>All traces</a></${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ t) => html`<div class="grid">

@@ -1,0 +1,76 @@
+package browser
+
+import (
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/released"
+)
+
+// inspect checks the current page in light, dark and on a phone, and saves screenshots.
+func (b *tab) inspect(name, axe string) {
+	b.t.Helper()
+	for _, th := range []theme{themes[2], themes[5], themes[0]} {
+		b.setTheme(th)
+		b.await("document.documentElement.scrollWidth <= document.documentElement.clientWidth") // charts resize later
+		b.cut(b.t, th)
+		save(b.t, filepath.Join(artefacts, name+"-"+th.name+".png"), b.screenshot())
+		b.accessible(b.t, axe, th)
+	}
+}
+
+func TestEndCooldown(t *testing.T) {
+	s, tokens := startSingle(t)
+	if out, err := exec.Command(program, "run", "nightly-report", "--addr", s.client, "--try", "--cooldown", "14m", "--", "true").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	b := connectWith(t, client.Config{Addrs: []string{s.client}, Name: "batch-2 report.sh[311]"})
+	acquire(t, b, "stock/berlin", 200*time.Second)
+	next := wait(t, b, "nightly-report", 200*time.Second)
+	w, axe := openTab(t), loadAxe(t)
+	w.signIn(s, tokens["admin"])
+	w.await("document.querySelector('tr[data-key] .cooling')")
+	w.inspect("cooling-overview", "")
+	w.click("a[href='#/keys?cooling=1']")
+	w.awaitText("1 of 2 keys")
+	w.inspect("cooling-keys", "")
+	w.click("tr[data-key='nightly-report'] a")
+	w.await("document.querySelector('[data-cooldown] .who') && document.querySelector('.lane .cooling') && !/expir|Force release/i.test(document.body.innerText)")
+	w.await(`/waiting .*\d s,/.test(document.querySelector('.queue').textContent)`) // only such a wait is explained
+	w.inspect("cooling-key", axe)
+	w.button("End cooldown…")
+	w.fill(`dialog input[name="reason"]`, "wrong input")
+	w.button("End cooldown")
+	w.awaitText("cooldown ended")
+	if <-next == nil {
+		t.Error("the waiter got no grant")
+	}
+	w.awaitText("for the cooldown")
+	w.inspect("cooling-ended", "")
+	w.to("/audit")
+	w.awaitText("end-cooldown")
+}
+
+func TestFinalizeUpgrade(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", filepath.Join(released.Files(t, released.Second, "single"), "single"))
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.click(".upgrade a")
+	w.await("document.querySelector('.upgrade button')")
+	w.inspect("upgrade", loadAxe(t))
+	w.button("Finalize…")
+	w.fill(`dialog input[name="reason"]`, "a week without problems")
+	if !eval[bool](w, "document.querySelector('dialog [type=submit]').disabled") {
+		t.Error("finalizing needs no confirmation")
+	}
+	w.fill(`dialog input[name="typed"]`, "finalize")
+	w.inspect("upgrade-dialog", "")
+	w.button("Finalize")
+	w.awaitText("Upgrade finalized.")
+	w.await("!document.querySelector('.upgrade')")
+	w.to("/audit")
+	w.awaitText("finalize-upgrade")
+}
