@@ -120,10 +120,10 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 // abandonedLongWait reports whether an acquire waited for at least longWait and nearly its whole
 // wait, without getting the lock. Clients round waits up to whole seconds, so they may cancel up
 // to a second before the server's timeout. An earlier cancel usually means that the program was
-// stopped.
+// stopped. An extended acquire requests only what is left of its wait after connecting.
 func abandonedLongWait(e *service.AcquireEvent) bool {
 	ended := e.Result == service.AcquireTimedOut || e.Result == service.AcquireCancelled
-	return ended && e.Wait >= longWait && e.Waited > e.Wait-time.Second && !e.Standby()
+	return ended && e.Wait > longWait-time.Second && e.Waited > e.Wait-time.Second && !e.Standby()
 }
 
 // Renewal counts a finished renewal.

@@ -114,6 +114,7 @@ func TestAbandonedLongWaitsAreCounted(t *testing.T) {
 		{"a standby", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 255 * time.Second, Waited: 255 * time.Second}, 0},
 		{"a standby after a change of leader", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 250 * time.Second, Waited: 250 * time.Second}, 0},
 		{"a job with a claim", service.AcquireEvent{Result: service.AcquireTimedOut, Attempt: 2, Wait: time.Hour, Waited: time.Hour}, 1},
+		{"a minute minus the time to connect", service.AcquireEvent{Result: service.AcquireTimedOut, Attempt: 1, Wait: 59996 * time.Millisecond, Waited: 59996 * time.Millisecond}, 1},
 		{"a fail-over", service.AcquireEvent{Result: service.AcquireInterrupted, Attempt: 1, Wait: time.Hour, Waited: time.Hour}, 0},
 		{"a stopped program", service.AcquireEvent{Result: service.AcquireCancelled, Wait: 2 * time.Minute, Waited: time.Minute}, 0},
 		{"a short wait", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 30 * time.Second, Waited: 30 * time.Second}, 0},
