@@ -85,7 +85,7 @@ func TestOnlyEndCooldownEndsACooldownAndNothingElse(t *testing.T) {
 	})
 }
 
-// A standby is replaced by its own attempt, loses a connection, and gets its grant twice.
+// A standby is replaced by its own attempt, loses a connection, steps out of the queue, and gets its grant twice.
 func TestAllAttemptsOfAClaimAreOneWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const months = 100 * 24 * time.Hour
@@ -99,14 +99,15 @@ func TestAllAttemptsOfAClaimAreOneWait(t *testing.T) {
 		}
 		attempt(2)
 		w.service.Leave(attempt(3))
-		attempt(4)
+		w.service.Cancel(attempt(4), "k", 0)
+		attempt(5)
 		waited := time.Since(first).Milliseconds()
 		var k KeyDetails
 		if w.get("/key?key=k", &k); len(k.Queue) != 1 || !k.Queue[0].Unlimited || k.Queue[0].Waited != waited {
 			t.Errorf("got the queue %+v", k.Queue)
 		}
 		w.service.Release(holder, "k", 100)
-		attempt(5)
+		attempt(6)
 		got := w.wantTimeline("granted", "released", "granted")
 		if got.Events[0].Waited != waited || got.Minutes[0].MaxWait != math.MaxUint32 {
 			t.Errorf("got %+v", got)

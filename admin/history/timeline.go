@@ -200,7 +200,7 @@ func (s *Store) minutesOf(name string, since int64) []Minute {
 // that still counts as one wait, in µs.
 const retryPause = 2e6
 
-// lastAttempts removes the attempts of a claim whose wait continued on another connection.
+// lastAttempts removes the attempts of a claim whose wait continued, such as on another connection.
 // Events don't have the claim, but all its attempts count their waits from the same time.
 // The list must be sorted, the newest first.
 func lastAttempts(all []Event) []Event {
@@ -213,7 +213,7 @@ func lastAttempts(all []Event) []Event {
 		who := waiter{e.Key, e.Client}
 		l := later[who]
 		apart := l.At - 1000*l.Waited - (e.At - 1000*e.Waited)
-		if e.Kind == disconnected && e.Attempt < l.Attempt && max(apart, -apart) <= retryPause {
+		if (e.Kind == disconnected || e.Kind == cancelled) && e.Attempt < l.Attempt && max(apart, -apart) <= retryPause {
 			return true
 		}
 		if e.Attempt > 1 {
@@ -223,8 +223,11 @@ func lastAttempts(all []Event) []Event {
 	})
 }
 
-// disconnected is the kind of an acquire whose connection closed first.
-const disconnected events.Kind = "disconnected"
+// The kinds of acquires that left their queues on the client's side.
+const (
+	disconnected events.Kind = "disconnected"
+	cancelled    events.Kind = "cancelled"
+)
 
 // joined combines repeated timeouts of a client into one wait. A client that waits without a limit
 // acquires again every four minutes. The list must be sorted, the newest first.
