@@ -92,7 +92,7 @@ done
 
 if [[ ${BENCH_GO:-1} == 1 ]]; then
   go_benchmark core/lock '^BenchmarkGrantRelease$'
-  go_benchmark core/node '^Benchmark(HeldKeys|IdleConnections|Waiters|MassExpiry|Renewals)$' -test.benchtime 1x
+  go_benchmark core/node '^Benchmark(HeldKeys|ClaimedKeys|IdleConnections|Waiters|MassExpiry|Renewals)$' -test.benchtime 1x
 fi
 
 echo "$(machine), Redis ${redis:-not installed};" \

@@ -27,6 +27,7 @@ type metric struct {
 var benchmarkGoals = map[string]string{
 	"GrantRelease ns/op":           "under 500",
 	"GrantRelease allocs/op":       "under 2",
+	"ClaimedKeys B/key":            "under 350",
 	"HeldKeys B/key":               "under 300",
 	"IdleConnections B/connection": "under 12,288",
 	"Waiters B/waiter":             "under 1,024",

@@ -2,10 +2,12 @@
 # Compares a cluster of three nodes with one of etcd, built from its Go module, and prints Markdown
 # tables. Both write each step to disk before they answer. See README.md.
 #
-#   BENCH_ROUNDS      number of measurements of each workload (5)
+#   BENCH_ROUNDS      number of measurements of each workload; 0 skips them (5)
 #   BENCH_SECONDS     length of a measurement in seconds, such as 1.5 (2)
 #   BENCH_PAIRS       number of pairs in the workload without a fixed length (40000)
 #   BENCH_REST        length in seconds of the measurement without clients; 0 skips it (20)
+#   BENCH_KILLS       number of leader kills (50)
+#   BENCH_ETCD_KILLS  the same for etcd (BENCH_KILLS)
 #   BENCH_RESTARTS    number of measured restarts (3)
 #   BENCH_KEYS        number of held keys during a restart (58000)
 #   BENCH_LOG         seconds of load that the nodes replay from their logs after a restart (25)
@@ -18,6 +20,8 @@ rounds=${BENCH_ROUNDS:-5}
 seconds=${BENCH_SECONDS:-2}
 pairs=${BENCH_PAIRS:-40000}
 rest_seconds=${BENCH_REST:-20}
+kills=${BENCH_KILLS:-50}
+etcd_kills=${BENCH_ETCD_KILLS:-$kills}
 restarts=${BENCH_RESTARTS:-3}
 held_keys=${BENCH_KEYS:-58000}
 log_seconds=${BENCH_LOG:-25}
@@ -70,8 +74,6 @@ follower() {
     fi
   done
 }
-
-figure() { printf '{"figure":"%s","round":%d,"value":%s}\n' "$1" "$round" "$2" >>"$results"; }
 
 # ticks PID: print the CPU time of a process in hundredths of a second.
 ticks() { awk '{ print $14 + $15 }' "/proc/$1/stat"; }
@@ -128,6 +130,22 @@ without_a_follower() {
   node "$n"
   await_port "ticketing-$n" "${client[$n]}"
   sleep 1
+}
+
+# kill_leader SYSTEM PEER ADDRS LEADER START: measure the stall of a busy key. Then the function START starts
+# the killed node again.
+kill_leader() {
+  local n
+  for n in "${nodes[@]}"; do
+    [[ $4 == "${client[$n]}" || $4 == "${etcd_client[$n]}" ]] || continue
+    disown "${pids[$1-$n]}" # or bash would report its end
+    bounded "$peers" stall "$2" "$3" "${pids[$1-$n]}"
+    say "$1, kill $round: $(cat "$work/out") s"
+    figure "stall-$1" "$(cat "$work/out")"
+    "$5" "$n"
+    await_port "$1-$n" "$4"
+    sleep 1 # to catch up
+  done
 }
 
 # restart: measure a restart of a new cluster with held_keys keys in its snapshot, and the log of log_seconds
@@ -197,6 +215,14 @@ for ((round = 1; round <= rounds; round++)); do
 done
 
 rest_all "-after"
+for ((round = 1; round <= kills; round++)); do
+  leader=$("$peers" leader "$all")
+  kill_leader ticketing hold "$all" "$leader" node
+done
+for ((round = 1; etcd == 1 && round <= etcd_kills; round++)); do
+  leader=$("$peers" etcd-leader "$etcd_all")
+  kill_leader etcd etcd "$etcd_all" "$leader" etcd_node
+done
 stop TERM "${!pids[@]}"
 for ((round = 1; round <= restarts; round++)); do
   restart

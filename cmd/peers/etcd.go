@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -28,4 +30,30 @@ func (e etcdLocker) lock(ctx context.Context, key string) (func() error, error) 
 		return nil, err
 	}
 	return func() error { return mutex.Unlock(ctx) }, nil
+}
+
+// printEtcdLeader waits until all nodes know a leader, and prints its address.
+func printEtcdLeader(addrs []string, out io.Writer) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	client, err := clientv3.New(clientv3.Config{Endpoints: addrs, DialTimeout: etcdConnectTimeout})
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for wait(ctx, nil, retryInterval) == nil {
+		leader, known := "", 0
+		for _, addr := range addrs {
+			if s, err := client.Status(ctx, addr); err == nil && s.Leader != 0 {
+				if known++; s.Leader == s.Header.MemberId {
+					leader = addr
+				}
+			}
+		}
+		if known == len(addrs) && leader != "" {
+			_, err := fmt.Fprintln(out, leader)
+			return err
+		}
+	}
+	return fmt.Errorf("etcd has no leader: %w", ctx.Err())
 }

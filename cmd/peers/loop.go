@@ -18,6 +18,25 @@ type locker interface {
 	lock(ctx context.Context, key string) (unlock func() error, err error)
 }
 
+// opener connects the client of one worker.
+type opener = func(ctx context.Context, addrs []string) (locker, error)
+
+// pair calls work while client holds key.
+func pair(ctx context.Context, client locker, key string, work func()) error {
+	if h, ok := client.(holdLocker); ok {
+		return h.hold(ctx, key, work)
+	}
+	unlock, err := client.lock(ctx, key)
+	if err != nil {
+		return fmt.Errorf("acquire %s: %w", key, err)
+	}
+	work()
+	if err := unlock(); err != nil {
+		return fmt.Errorf("release %s: %w", key, err)
+	}
+	return nil
+}
+
 // measurement is the result of one run of the loop. Its JSON has the same names as the output of
 // ticketing bench --json.
 type measurement struct {
@@ -59,7 +78,7 @@ type load struct {
 
 // measure runs the loop. If a worker fails, the measurement fails, because rates with errors can't be
 // compared.
-func measure(ctx context.Context, open func(context.Context, []string) (locker, error), addrs []string, how load) (measurement, error) {
+func measure(ctx context.Context, open opener, addrs []string, how load) (measurement, error) {
 	l := newLoop(how.workers, how.keys)
 	lockers := make([]locker, how.workers)
 	for w := range lockers {
@@ -126,17 +145,16 @@ func (l *loop) work(ctx context.Context, client locker, worker int) ([]time.Dura
 			k = (worker + i) % len(l.keys)
 		}
 		start := time.Now()
-		unlock, err := client.lock(ctx, l.keys[k])
+		var took time.Duration
+		err := pair(ctx, client, l.keys[k], func() {
+			took = time.Since(start)
+			if l.held[k].Add(1) != 1 {
+				l.doubleGrants.Add(1)
+			}
+			l.held[k].Add(-1)
+		})
 		if err != nil {
-			return nil, fmt.Errorf("acquire %s: %w", l.keys[k], err)
-		}
-		took := time.Since(start)
-		if l.held[k].Add(1) != 1 {
-			l.doubleGrants.Add(1)
-		}
-		l.held[k].Add(-1)
-		if err := unlock(); err != nil {
-			return nil, fmt.Errorf("release %s: %w", l.keys[k], err)
+			return nil, err
 		}
 		if l.measuring.Load() {
 			samples = append(samples, took)

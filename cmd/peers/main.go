@@ -25,6 +25,11 @@ const usage = `Usage:
   peers echo ADDR        run the floor: an echo server
   peers ports N          print N free loopback addresses
   peers leader ADDRS     wait for the leader of a cluster and print its address
+  peers etcd-leader ADDRS
+                         the same for etcd
+  peers stall PEER ADDRS PID
+                         kill the leader PID while six clients share a key, and print
+                         the longest time without a grant in seconds
   peers ready ADDRS      print the seconds until a client has acquired and released a lock
   peers hold ADDRS N     acquire N keys with the longest lease, and don't release them
   peers collector ADDR [-hang]
@@ -60,6 +65,10 @@ func command(args []string, out io.Writer) error {
 		return printFreePorts(args[0], out)
 	case name == "leader" && len(args) == 1:
 		return printLeader(split(args[0]), out)
+	case name == "etcd-leader" && len(args) == 1:
+		return printEtcdLeader(split(args[0]), out)
+	case name == "stall" && len(args) == 3:
+		return printStall(args[0], split(args[1]), args[2], out)
 	case name == "ready" && len(args) == 1:
 		return printReady(split(args[0]), out)
 	case name == "hold" && len(args) == 2:
@@ -78,10 +87,12 @@ func command(args []string, out io.Writer) error {
 
 func split(addrs string) []string { return strings.Split(addrs, ",") }
 
-// peers are the systems that can be measured. Each function connects the client of one worker.
-var peers = map[string]func(ctx context.Context, addrs []string) (locker, error){
+// peers are the systems that can be measured.
+var peers = map[string]opener{
 	"echo":      openEcho,
 	"ticketing": openTicketing,
+	"acquire":   openAcquire,
+	"hold":      openHold,
 	"redis":     openRedis,
 	"etcd":      openEtcd,
 	"zookeeper": openZooKeeper,
@@ -93,9 +104,10 @@ const timeout = 30 * time.Second
 
 func runCommand(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	peer := flags.String("peer", "ticketing", "echo, ticketing, redis, etcd or zookeeper")
+	peer := flags.String("peer", "ticketing", "echo, ticketing, redis, etcd, zookeeper, or the Go library's acquire or hold")
 	addr := flags.String("addr", "127.0.0.1:5225", "comma-separated addresses")
 	workers := flags.Int("workers", 16, "concurrent workers, each with a connection of its own")
+	share := flags.Bool("shared", false, "with acquire or hold: all workers share one broker")
 	keys := flags.Int("keys", 0, "keys shared by all workers; 0 gives each worker its own")
 	length := flags.Duration("time", 5*time.Second, "measured time, after a warm-up of a fifth of it")
 	server := flags.Int("server", 0, "PID of the server, to measure its processor time")
@@ -105,6 +117,9 @@ func runCommand(args []string, out io.Writer) error {
 	open, ok := peers[*peer]
 	if !ok {
 		return fmt.Errorf("unknown peer %q", *peer)
+	}
+	if *share {
+		open = shared(open)
 	}
 	if *workers < 1 || *keys < 0 || *length <= 0 {
 		return errors.New("workers and time must be positive, and keys not negative")

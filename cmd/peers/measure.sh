@@ -114,6 +114,9 @@ measure() {
     "$workload" "$round" "$(tr -d '\n' <"$work/out")" >>"$results"
 }
 
+# figure NAME VALUE: record a figure other than a rate.
+figure() { printf '{"figure":"%s","round":%d,"value":%s}\n' "$1" "$round" "$2" >>"$results"; }
+
 # loop WORKLOAD PEER ADDR WORKERS [FLAGS]: measure the loop of "peers run" with a system.
 loop() {
   measure "$1" "$peers" run -peer "$2" -addr "$3" -workers "$4" -time "${seconds}s" "${@:5}"

@@ -58,11 +58,19 @@ func pipeline(tb testing.TB, c *rawClient, n int, key func(i int) string, wait, 
 }
 
 // BenchmarkHeldKeys measures the memory of a held key, with 900,000 of them.
-func BenchmarkHeldKeys(b *testing.B) {
+func BenchmarkHeldKeys(b *testing.B) { benchmarkHeldKeys(b, false) }
+
+// BenchmarkClaimedKeys does the same for keys with a claim.
+func BenchmarkClaimedKeys(b *testing.B) { benchmarkHeldKeys(b, true) }
+
+func benchmarkHeldKeys(b *testing.B, claims bool) {
 	const keys = 900_000
 	for b.Loop() {
 		addr, p := startServer(b)
 		c := dialRaw(b, addr, "")
+		if claims {
+			c.useClaims(b)
+		}
 		before := residentBytes(b, p)
 		start := time.Now()
 		pipeline(b, c, keys, func(i int) string { return fmt.Sprintf("order-%07d", i) }, 0, wire.MaxLease)

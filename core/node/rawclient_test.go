@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -16,6 +17,7 @@ type rawClient struct {
 	replies wire.ReplyDecoder
 	buf     [16 << 10]byte
 	out     []byte
+	claims  bool   // acquires have a claim
 	leader  string // from the ready frame; empty for a single server
 }
 
@@ -62,7 +64,21 @@ func (c *rawClient) authenticate(token string) error {
 
 // acquire buffers an acquire; flush sends what is buffered.
 func (c *rawClient) acquire(key string, wait, lease uint8, owner uint64) {
-	c.out = wire.Request{Op: wire.OpAcquire, Wait: wait, Lease: lease, Owner: owner, Key: key}.Append(c.out)
+	r := wire.Request{Op: wire.OpAcquire, Wait: wait, Lease: lease, Owner: owner, Key: key}
+	if c.claims {
+		r.Ext = &wire.Fields{Wait: time.Duration(wait) * time.Second, Lease: time.Duration(lease) * time.Second, Claim: wire.Claim{1}, Attempt: 1}
+	}
+	c.out = r.Append(c.out)
+}
+
+func (c *rawClient) useClaims(tb testing.TB) {
+	c.claims = true
+	c.replies.Extend()
+	c.out = wire.Request{Op: wire.OpIdentify, Key: wire.Hello}.Append(c.out)
+	c.flush()
+	if r, err := c.read(); err != nil || r.Op != wire.OpState {
+		tb.Fatalf("hello: got %+v, %v", r, err)
+	}
 }
 
 func (c *rawClient) release(key string, token uint64) {

@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# Compares this version with a released one, and prints a Markdown table. Each version runs its own server and
+# its own Go library. See README.md.
+#
+#   BENCH_RELEASE     the commit to compare with (35354a9)
+#   BENCH_SETUPS      "single cluster", or one of them
+#   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
+#                     64 goroutines on one broker with Acquire or with Hold
+#   BENCH_ROUNDS      number of measurements of each workload (5)
+#   BENCH_SECONDS     length of a measurement in seconds (2)
+#   BENCH_DIR         data directory of the nodes; must be on a disk (build)
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+release=${BENCH_RELEASE:-35354a9}
+rounds=${BENCH_ROUNDS:-5}
+seconds=${BENCH_SECONDS:-2}
+scratch=${BENCH_DIR:-build}
+mkdir -p "$scratch"
+scratch=$(realpath "$scratch")
+# shellcheck source=cmd/peers/measure.sh
+source cmd/peers/measure.sh
+
+# build_release: build the released server, and today's peers with the released library.
+build_release() {
+  mkdir "$work/old" "$work/source"
+  git archive "$release" | tar -x -C "$work/source" --exclude cmd/peers
+  cp -r cmd/peers "$work/source/cmd"
+  go build -C "$work/source" -buildvcs=false -o "$work/old" ./cmd/ticketing
+  go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -o "$work/old" .
+}
+
+declare -A programs=([old]=$work/old [new]=$work) addrs
+
+# start SETUP VERSION: start a single server or a cluster.
+start() {
+  local n ports members='' program=${programs[$2]}/ticketing
+  mapfile -t ports < <("$peers" ports 9)
+  if [[ $1 == single ]]; then
+    launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
+    addrs[$2]=${ports[0]}
+  else
+    for n in 0 1 2; do
+      members+=,n$n=${ports[n + 3]}=${ports[n]}
+    done
+    for n in 0 1 2; do
+      launch "$2-$n" "$program" serve --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
+        --cluster-data-dir "$work/data-$2-$n" --cluster-listen "${ports[n + 3]}" --cluster-members "${members#,}"
+    done
+    addrs[$2]=${ports[0]},${ports[1]},${ports[2]}
+  fi
+  bounded "$peers" ready "${addrs[$2]}"
+}
+
+build
+build_release
+declare -A rate
+for setup in ${BENCH_SETUPS:-single cluster}; do
+  start "$setup" old
+  start "$setup" new
+  for ((round = 1; round <= rounds; round++)); do
+    for client in ${BENCH_CLIENTS:-ticketing acquire hold}; do
+      flags=(-workers 64 -shared)
+      [[ $client != ticketing ]] || flags=(-workers 16)
+      for version in $(shuf -e old new); do
+        bounded "${programs[$version]}/peers" run -peer "$client" -addr "${addrs[$version]}" -time "${seconds}s" "${flags[@]}"
+        rate[$version]=$(sed 's/.*"pairs_per_second":\([0-9]*\).*/\1/' "$work/out")
+      done
+      say "round $round of $rounds, $setup, $client: ${rate[new]} pairs/s, ${rate[old]} with $release"
+      figure "release-$setup-$client" "$(awk -v new="${rate[new]}" -v old="${rate[old]}" 'BEGIN { print 100 * new / old }')"
+    done
+  done
+  stop KILL "${!pids[@]}"
+done
+
+echo "$(machine); compared with $release, medians of $rounds rounds of $seconds s."
+"$peers" table "$results"
