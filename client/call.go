@@ -80,6 +80,7 @@ type call struct {
 	// What needs the extension.
 	claim    *claim        // acquire of Hold, cancel
 	claimed  bool          // acquire: it was sent with its claim
+	inQueue  bool          // acquire: its Q has arrived
 	cooldown time.Duration // release
 	trace    *wire.Trace   // acquire, release; nil outside a trace
 

@@ -234,8 +234,24 @@ func TestFreeKeyIsNotHeldRightAfterAnElection(t *testing.T) {
 		c := l.realCluster()
 		b := l.broker(c.expose(""))
 		c.elect(0)
-		h := l.holdKeys(b, HoldOptions{Wait: 20 * time.Millisecond}, "k")
-		l.sleep(time.Second)
-		h.succeed()
+		l.holdKeys(b, HoldOptions{Wait: 20 * time.Millisecond}, "k").wantError("indeterminate", "timeout")
+		l.wantFree(b, "k", true)
 	})
+}
+
+// The acquire of a free key may be stuck behind a slow commit when the client cancels it.
+func TestCancelledClaimIsHeldOnlyIfItWasQueued(t *testing.T) {
+	for queued, want := range map[bool][]string{true: {"held", "timeout"}, false: {"timeout"}} {
+		inLab(t, func(l *lab) {
+			b, _, p := l.openExtended(wire.ClaimLevel)
+			h := l.holdKeys(b, HoldOptions{Wait: time.Second}, "k")
+			a := p.acquire("k")
+			if queued {
+				p.send(extended(answer(wire.OpQueued, a), wire.Fields{}))
+			}
+			p.cancelled(a)
+			p.send(extended(answer(wire.OpTimeout, a), wire.Fields{}))
+			h.wantError(want...)
+		})
+	}
 }

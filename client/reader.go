@@ -125,6 +125,8 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	switch r.Op {
 	case wire.OpAcquire:
 		s.b.granted(c, r.Token, now)
+	case wire.OpQueued:
+		c.inQueue = true
 	case wire.OpTimeout, wire.OpBusy:
 		f := refusal(r)
 		if c.cancelled != nil {
@@ -132,6 +134,8 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		}
 		if f.kind == ErrHeld && r.Op == wire.OpBusy { // B crossed the cancel at the end of the wait
 			f = &fault{kind: ErrTimeout, cause: ErrBusy}
+		} else if f.kind == ErrHeld && c.cancelled != nil && c.claimed && !c.inQueue {
+			f = &fault{kind: ErrTimeout, detail: "the server did not decide in time"}
 		}
 		s.b.finish(c, f, now.mono)
 	}

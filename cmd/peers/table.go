@@ -152,7 +152,9 @@ func tableCommand(path string, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	writeMeasurements(out, run)
+	if len(run) > 0 {
+		writeMeasurements(out, run)
+	}
 	writeRatios(out, run, ratios, 2)
 	writeRatios(out, run, telemetryRatios, 3)
 	writeErrors(out, run)
