@@ -79,5 +79,6 @@ lint: ## check the house rules, gofmt, vet, staticcheck and shellcheck
 bench: ## compare a single server with Redis, for 10 minutes
 	cmd/peers/bench.sh
 
-bench-cluster: ## compare a cluster of three nodes with etcd, for 5 minutes
+bench-cluster: ## compare a cluster of three nodes with etcd and the last release, for 15 minutes
 	cmd/peers/cluster.sh
+	cmd/peers/release.sh
