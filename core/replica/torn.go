@@ -75,7 +75,8 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 	case *raft.RequestPreVoteRequest:
 		return recovering || g.MayVote()
 	case *raft.RequestVoteRequest:
-		if string(request.Candidate) == recoveringCandidate { //lint:ignore SA1019 see recoveringCandidate
+		//lint:ignore SA1019 see recoveringCandidate
+		if string(request.Candidate) == recoveringCandidate {
 			if recovering {
 				g.ballots.recovering = max(g.ballots.recovering, request.Term)
 			}

@@ -194,6 +194,7 @@ func TestElectionsOfRecoveringNodesAreSeparate(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		g, _ := s.nodes[0].current()
 		ordinary := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9}}
+		//lint:ignore SA1019 see recoveringCandidate
 		recovering := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9, Candidate: []byte(recoveringCandidate)}}
 		for _, tail := range []Tail{TailIntact, TailTorn, TailRecovering} {
 			s.must(g.r.updateNote(func(n *note) { n.Tail = tail }))

@@ -25,7 +25,7 @@ const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 const tags = "e2e,dist,appliance"
 
 // toolTime limits one run of a tool, including its download and build.
-const toolTime = 8 * time.Minute
+const toolTime = 15 * time.Minute
 
 // installAttempts is how often an install is tried, because downloads can fail.
 const installAttempts = 3
