@@ -153,7 +153,7 @@ func (g *generation) open() error {
 	go g.forward(notify)
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, g.log, stable, watchedSnapshots{stores.Snapshots, r.snapshotStored},
-		&parallelTransport{campaign{g.transport, g}, g.log}, g.fail)
+		&parallelTransport{campaign{g.transport, g}, g.log}, g.raftFailed)
 	close(g.ready)
 	if err != nil {
 		close(g.down)

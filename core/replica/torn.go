@@ -302,7 +302,20 @@ func (g *generation) checkReplaced(index uint64) error {
 	}
 	list, err := g.stores.Snapshots.List()
 	if err == nil && len(list) > 0 && index <= list[0].Index {
-		return errors.Join(errDiverged, g.r.updateNote(func(n *note) { n.Diverged = true }))
+		return g.r.recordDiverged()
 	}
 	return errors.Join(errReplaced, err)
+}
+
+// raftFailed ends the generation. If replaced entries are only in the snapshot, raft never gets to checkReplaced.
+func (g *generation) raftFailed(err error) {
+	if errors.Is(err, raftfix.ErrContradicted) {
+		err = fmt.Errorf("%w: %w", g.r.recordDiverged(), err)
+	}
+	g.fail(err)
+}
+
+// recordDiverged keeps this node out of service for good, and returns errDiverged.
+func (r *Replica) recordDiverged() error {
+	return errors.Join(errDiverged, r.updateNote(func(n *note) { n.Diverged = true }))
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 )
 
 // bugsDir has a patch for each planted bug. It changes one file. Its first line describes the bug, and the
@@ -67,12 +68,13 @@ func plantAll(c *campaign, p part) (string, error) {
 				return "", err
 			}
 		}
-		if _, err := b.directed.run(c, controls[b.directed.dir]); err != nil {
+		if _, err := b.directed.run(c, controls[b.directed.dir], directedTimeout); err != nil {
 			return "", fmt.Errorf("without a planted bug: %w", err)
 		}
 	}
 	rows := make([]string, len(bugs))
 	err = inParallel(len(bugs), func(i int) (err error) {
+		fmt.Fprintln(os.Stderr, "planting", bugs[i].name)
 		if rows[i], err = bugs[i].hunt(c, p.size); err != nil {
 			return fmt.Errorf("%s: %w", bugs[i].name, err)
 		}
@@ -89,21 +91,21 @@ func (b bug) hunt(c *campaign, runs uint64) (row string, err error) {
 	}
 	program := filepath.Join(c.work, b.name+".test")
 	defer os.Remove(program)
-	catches := func(s suite) (caught bool, out string, err error) {
+	catches := func(s suite, timeout time.Duration) (caught bool, out string, err error) {
 		if err := s.build(c, program, flag); err != nil {
 			return false, "", err
 		}
-		if out, err = s.run(c, program, fmt.Sprint("SEED=", c.seed), fmt.Sprint("RUNS=", runs), "HISTORIES="); errors.Is(err, errFailed) {
+		if out, err = s.run(c, program, timeout, fmt.Sprint("SEED=", c.seed), fmt.Sprint("RUNS=", runs), "HISTORIES="); errors.Is(err, errFailed) {
 			return true, out, nil
 		}
 		return false, out, err
 	}
 	random, directed := "missed", "caught by "
-	caught, out, errRandom := catches(simulations)
+	caught, out, errRandom := catches(simulations, campaignTimeout)
 	if caught {
 		random = fmt.Sprintf("caught in run %d: `%s`", strings.Count(out, "=== RUN   "+simulations.test+"/"), finding(out))
 	}
-	if caught, _, err = catches(b.directed); !caught {
+	if caught, _, err = catches(b.directed, directedTimeout); !caught {
 		directed, err = "**missed** by ", cmp.Or(err, errors.New("its directed test passes"))
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s |\n", b.name, b.what, random, directed+b.directed.test), errors.Join(errRandom, err)

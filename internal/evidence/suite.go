@@ -17,8 +17,11 @@ import (
 	"time"
 )
 
-// testTimeout limits one process of a test.
-const testTimeout = 20 * time.Minute
+// Limits for one process of a test. A planted bug can make a directed test hang.
+const (
+	campaignTimeout = 20 * time.Minute
+	directedTimeout = time.Minute
+)
 
 // suite is a Go test. It reports its figures in lines such as "count: 3 kills".
 type suite struct {
@@ -42,7 +45,7 @@ func (s suite) campaign(c *campaign, p part) (string, error) {
 	err := inParallel(len(outputs), func(i int) (err error) {
 		done := uint64(i) * batch
 		seed, size := fmt.Sprint("SEED=", c.seed+done), fmt.Sprint(p.variable, "=", min(batch, p.size-done))
-		if outputs[i], err = s.run(c, program, seed, size, "HISTORIES="+c.output); err == nil {
+		if outputs[i], err = s.run(c, program, campaignTimeout, seed, size, "HISTORIES="+c.output); err == nil {
 			return nil
 		}
 		name := fmt.Sprintf("%s-%d.log", p.name, c.seed+done)
@@ -59,18 +62,18 @@ func (s suite) build(c *campaign, program, flag string) error {
 }
 
 // run runs the test up to its first failure.
-func (s suite) run(c *campaign, program string, env ...string) (string, error) {
+func (s suite) run(c *campaign, program string, timeout time.Duration, env ...string) (string, error) {
 	if s.batch > 0 {
 		env = append(env, "GOMAXPROCS=1", "GOGC=400")
 	}
-	out, err := c.command(s.dir, env, program, "-test.v", "-test.failfast", "-test.run=^"+s.test+"$", "-test.timeout="+testTimeout.String())
+	out, err := c.command(s.dir, env, program, "-test.v", "-test.failfast", "-test.run=^"+s.test+"$", "-test.timeout="+timeout.String())
 	return out, s.verdict(out, err)
 }
 
 func (s suite) verdict(out string, exit error) error {
 	switch {
 	case strings.Contains(out, "panic: test timed out"):
-		return fmt.Errorf("%s did not end within %v", s.test, testTimeout)
+		return fmt.Errorf("%s did not end in time", s.test)
 	case exit != nil && (strings.Contains(out, "--- FAIL: "+s.test) || strings.Contains(out, "\npanic: ")):
 		return fmt.Errorf("%s %w", s.test, errFailed)
 	case exit == nil && !strings.Contains(out, "--- PASS: "+s.test+" "):

@@ -51,12 +51,22 @@ func TestRepeatedEntriesAfterASnapshotAreAccepted(t *testing.T) {
 		if n.LastIndex() != 11 || n.AppliedIndex() != 11 {
 			t.Errorf("got entries up to %d, applied up to %d, want 11", n.LastIndex(), n.AppliedIndex())
 		}
-		for _, last := range []uint64{9, 12} {
-			if accepted(n.send(entries(position{8, 2}, position{last, 4}, 0), nil)) {
-				t.Errorf("entries up to %d were accepted, but contradict the snapshot", last)
-			}
-		}
 	})
+}
+
+// Otherwise, the leader would send its snapshot again and again.
+func TestOnlyACurrentLeaderCanContradictASnapshot(t *testing.T) {
+	for last, want := range map[position]bool{{12, 2}: false, {9, 4}: true, {12, 4}: true} {
+		withNode(t, func(t *testing.T, n *node) {
+			n.mustInstall(position{10, 3})
+			if accepted(n.send(entries(position{8, 2}, last, 0), nil)) {
+				t.Errorf("the entries up to %v were accepted", last)
+			}
+			if got := len(n.failed) > 0 && errors.Is(<-n.failed, ErrContradicted); got != want {
+				t.Errorf("entries up to %v: contradicted is %t", last, got)
+			}
+		})
+	}
 }
 
 func TestSnapshotReplacesALongerLog(t *testing.T) {

@@ -13,7 +13,13 @@ func (r *Raft) receive() {
 			case *raft.InstallSnapshotRequest:
 				go r.download(rpc, downloaded)
 			case *raft.AppendEntriesRequest:
-				rpc.Command = skipSnapshot(request, *r.snapshot.Load())
+				rest, fits := skipSnapshot(request, *r.snapshot.Load())
+				if !fits && request.Term >= r.CurrentTerm() {
+					rpc.Respond(nil, ErrContradicted)
+					r.fail(ErrContradicted)
+					return
+				}
+				rpc.Command = rest
 				r.pass(rpc)
 			default:
 				r.pass(rpc)

@@ -1,6 +1,7 @@
 package raftfix
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -149,7 +150,13 @@ func TestRejectionsDoNotStopReplication(t *testing.T) {
 				}
 			}
 		}()
-		n.peers.pipeline = func() (raft.AppendPipeline, error) { return wire.AppendEntriesPipeline("c", "c") }
+		running, end := context.WithCancel(t.Context())
+		defer end()
+		n.peers.pipeline = func() (raft.AppendPipeline, error) {
+			p, err := wire.AppendEntriesPipeline("c", "c")
+			context.AfterFunc(running, func() { p.Close() }) // a blocked one would keep raft from shutting down
+			return p, err
+		}
 		n.peers.onAppend = func(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 			return wire.AppendEntries("c", "c", q, r)
 		}

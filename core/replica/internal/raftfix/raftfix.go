@@ -20,6 +20,8 @@ var (
 	ErrRestart = errors.New("raft is restarting")
 	// ErrInconsistent means that raft can't start, because entries are missing or contradict the snapshot.
 	ErrInconsistent = errors.New("the log does not continue the newest snapshot")
+	// ErrContradicted means that the other nodes have lost committed entries which this node can't take back.
+	ErrContradicted = errors.New("the leader's log contradicts this node's snapshot")
 )
 
 // Raft is a raft.Raft with the workarounds.

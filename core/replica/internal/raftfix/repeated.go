@@ -9,17 +9,17 @@ import "github.com/hashicorp/raft"
 // skipSnapshot returns a request without the part that this node's snapshot covers. That part is committed,
 // so it matches the leader's log. The result names no previous entry, and raft looks for none. A request
 // that contradicts the snapshot stays as it is.
-func skipSnapshot(a *raft.AppendEntriesRequest, snapshot position) *raft.AppendEntriesRequest {
+func skipSnapshot(a *raft.AppendEntriesRequest, snapshot position) (_ *raft.AppendEntriesRequest, fits bool) {
 	if a.PrevLogEntry > snapshot.index || IsHeartbeat(a) {
-		return a
+		return a, true
 	}
 	n := min(snapshot.index-a.PrevLogEntry, uint64(len(a.Entries)))
 	covered, rest := *a, *a
 	covered.Entries, rest.Entries = a.Entries[:n], a.Entries[n:]
 	last := lastOf(&covered)
 	if last.term > snapshot.term || last.index == snapshot.index && last.term != snapshot.term {
-		return a
+		return a, false
 	}
 	rest.PrevLogEntry, rest.PrevLogTerm = 0, 0
-	return &rest
+	return &rest, true
 }
