@@ -15,7 +15,7 @@ import (
 
 var (
 	errCrashed = errors.New("the process has crashed")
-	errOpen    = errors.New("the stores are already open")
+	errMisused = errors.New("the stores were misused")
 	errBroken  = errors.New("the log is broken because the disk was full")
 )
 
@@ -44,6 +44,7 @@ type Disk struct {
 	deleted func(logs []raft.Log)              // called for deleted entries that no snapshot covers
 	crashes func(writeKind, *rand.Rand) bool   // called before each write, with mu held; true if Crash will follow
 
+	gap     error      // set if an entry was rejected because of its index
 	torn    bool       // the log has a torn tail
 	batch   uint64     // first index of the last batch; 0 if unknown
 	damaged []raft.Log // destroyed by damageTail
@@ -167,7 +168,8 @@ func (d *Disk) appendBatch(logs []*raft.Log) error {
 // appendEntry adds an entry to the log.
 func (d *Disk) appendEntry(l *raft.Log) error {
 	if d.last != 0 && l.Index != d.last+1 {
-		return fmt.Errorf("entry %d does not follow entry %d", l.Index, d.last)
+		d.gap = fmt.Errorf("entry %d does not follow entry %d", l.Index, d.last)
+		return d.gap
 	}
 	entry := *l
 	entry.Data = append([]byte(nil), l.Data...)
@@ -225,10 +227,12 @@ func (d *Disk) open(run int) (closed func() error, err error) {
 	switch {
 	case d.run != run:
 		return nil, errCrashed
+	case d.gap != nil:
+		return nil, fmt.Errorf("%w: %w", errMisused, d.gap)
 	case d.full:
 		return nil, syscall.ENOSPC
 	case d.opened > 0:
-		return nil, errOpen
+		return nil, fmt.Errorf("%w: they are already open", errMisused)
 	}
 	d.opened++
 	return func() error {

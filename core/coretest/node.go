@@ -110,7 +110,7 @@ func (n *Node) options() replica.Options {
 func (n *Node) openStores(run int) (*replica.Stores, error) {
 	d := n.Disk
 	closed, err := d.open(run)
-	if errors.Is(err, errOpen) {
+	if errors.Is(err, errMisused) {
 		n.cluster.Ledger.Violation("%s: %v", n.Name, err)
 	}
 	if err != nil {
