@@ -102,6 +102,7 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)
 	g.wg.Go(g.watchPeers)
+	g.wg.Go(g.watchSilence)
 	g.wg.Go(g.watchTail)
 	unobserve := g.observe()
 	<-g.stop

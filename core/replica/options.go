@@ -11,8 +11,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Timers configures raft. Raft adds a random part of up to 100 % to Heartbeat, Election
-// and SnapshotInterval.
+// Timers configures raft. Heartbeat gets a random part of up to 25 %, Election and
+// SnapshotInterval one of up to 100 %.
 type Timers struct {
 	Heartbeat   time.Duration // a follower without contact to the leader for this long starts an election
 	Election    time.Duration // a candidate without a majority starts another election after this time

@@ -1,0 +1,44 @@
+package replica
+
+import (
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// silenceJitter: followers wait up to 1/4 longer than Timers.Heartbeat, so that they don't split the vote.
+const silenceJitter = 4
+
+// watchSilence makes a follower notice on time that its leader is silent. Raft itself looks only every
+// one to two timeouts, and an election needs a majority that has noticed.
+func (g *generation) watchSilence() {
+	timeout := g.r.opts.Timers.Heartbeat
+	for {
+		left := timeout
+		if _, leader := g.raft.LeaderWithID(); leader != "" && g.raft.State() == raft.Follower {
+			left -= time.Since(g.raft.LastContact())
+		}
+		if left <= 0 {
+			g.checkContact()
+			left = timeout
+		}
+		select {
+		case <-time.After(left + rand.N(timeout/silenceJitter)):
+		case <-g.stop:
+			return
+		}
+	}
+}
+
+// checkContact makes raft check its last contact at once, as it does whenever its timeout is lowered.
+func (g *generation) checkContact() {
+	usual := g.raft.ReloadableConfig()
+	longer := usual
+	longer.HeartbeatTimeout++
+	longer.ElectionTimeout++
+	if err := errors.Join(g.raft.ReloadConfig(longer), g.raft.ReloadConfig(usual)); err != nil {
+		g.r.log.Debug("cannot make raft check its leader", "error", err)
+	}
+}
