@@ -132,6 +132,7 @@ impl TicketBroker {
                 trace,
                 claim: claim.cloned(),
                 attempt: 0,
+                queued: false,
                 caller: Some(Caller { answer, place }),
                 sent: None,
                 withdrawn: false,
@@ -150,7 +151,7 @@ impl TicketBroker {
                     let why = "granted too late; the lock is being released";
                     return Err(Error::new(ErrorKind::Indeterminate, why));
                 }
-                Err(Failed::Rejected(err)) if err.is(ErrorKind::Held) => {
+                Err(Failed::Rejected(err)) if err.is(ErrorKind::Timeout) => {
                     // A broker that is being closed cancels its acquires.
                     return Err(self.0.cluster.problem().unwrap_or(err));
                 }

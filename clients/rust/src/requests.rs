@@ -114,6 +114,8 @@ pub(crate) struct Acquire {
     pub claim: Option<Arc<Claim>>,
     /// The number of the attempt, if it was sent with the claim. Otherwise 0.
     pub attempt: u64,
+    /// A `Q` has arrived.
+    pub queued: bool,
     /// `None` once the claim has moved to another session.
     pub caller: Option<Caller>,
     pub sent: Option<Moment>,
@@ -337,7 +339,14 @@ impl State {
             claim.note(call.attempt, call.withdrawn, &fields);
         }
         let outcome = match reply.op {
-            b'Q' => return Ok(()),
+            b'Q' => {
+                self.acquires.entry(reply.owner).and_modify(|call| call.queued = true);
+                return Ok(());
+            }
+            // The key may be free behind a slow commit.
+            b'T' if call.is_claimed() && call.withdrawn && !call.queued => {
+                Err(Error::new(ErrorKind::Timeout, "the server did not decide in time"))
+            }
             b'A' => Ok(self.grant(call, sent, reply)),
             b'T' => Err(Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown))),
             b'B' => Err(Error::busy(fields.code)),

@@ -91,6 +91,19 @@ async fn a_withdrawal_leaves_a_lost_attempt_in_doubt() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_withdrawn_attempt_is_held_only_if_it_was_queued() {
+    let (broker, _node, mut peer) = open_at(3).await;
+    for queued in [true, false] {
+        let hold = start(broker.hold(["k"]).wait(secs(2)));
+        let asked = if queued { queue(&mut peer).await } else { peer.next('A', "k").await };
+        peer.next('C', "k").await;
+        peer.send(b'T', &asked, 0).await;
+        let err = hold.await.unwrap().unwrap_err();
+        assert_eq!((err.kind(), err.is(ErrorKind::Held)), (ErrorKind::Timeout, queued), "{err}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_dropped_hold_cancels_its_claim_until_a_server_answers() {
     for granted in [false, true] {
         let (broker, mut node, mut peer) = open_at(3).await;
