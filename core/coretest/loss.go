@@ -57,8 +57,8 @@ func (c *Cluster) lostToDamage() bool {
 	return false
 }
 
-// appliedAfterFork checks that an entry has the same outcome on all nodes, and that no token is granted twice.
-// It records the grants for CheckAnswers.
+// appliedAfterFork checks that an entry has the same outcome on all nodes. It records the grants for
+// CheckAnswers.
 func (l *Ledger) appliedAfterFork(node string, index uint64, e *lock.Entry, out *lock.Outcome) {
 	if first := l.outcomes[position{index, out.Term}]; first != nil {
 		if !sameOutcome(first, out) {
@@ -71,10 +71,10 @@ func (l *Ledger) appliedAfterFork(node string, index uint64, e *lock.Entry, out 
 	for i, r := range out.Results {
 		c := &e.Commands[i]
 		switch t := l.tokens[max(c.Token, r.Token)]; {
+		case r.Status == lock.Granted && t != nil:
+			// A recovery has committed a survivor's old entry, whose token the lost nodes used too. It stays
+			// unrecorded, so CheckAnswers fails if a client receives it.
 		case r.Status == lock.Granted:
-			if t != nil {
-				l.violation("entry %d grants token %d a second time", index, r.Token)
-			}
 			l.tokens[r.Token] = &Grant{Key: strings.Clone(c.Key), Token: r.Token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt}
 			l.grants = append(l.grants, l.tokens[r.Token])
 		case t == nil:
