@@ -181,3 +181,15 @@ func TestBusyFollowerAnswersHeartbeats(t *testing.T) {
 		}
 	})
 }
+
+func TestNonVoterStartsNoElection(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		demoted := members.Clone()
+		demoted.Servers[0].Suffrage = raft.Nonvoter
+		must(t, n.store.StoreLog(&raft.Log{Index: 2, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(demoted)}))
+		must(t, n.restart())
+		if n.send(&raft.TimeoutNowRequest{RPCHeader: from("b")}, nil); n.CurrentTerm() != 1 {
+			t.Errorf("the non-voter is now %v in term %d", n.State(), n.CurrentTerm())
+		}
+	})
+}

@@ -21,6 +21,8 @@ func (r *Raft) receive() {
 				}
 				rpc.Command = rest
 				r.pass(rpc)
+			case *raft.TimeoutNowRequest:
+				r.passTimeoutNow(rpc)
 			default:
 				r.pass(rpc)
 			}
