@@ -332,3 +332,15 @@ func TestAShortWaitForAFreeKeyDoesNotTimeOut(t *testing.T) {
 		c.want("5ms A k owner=11 token=2")
 	})
 }
+
+func TestStepDownAnswersAClaimThatWaitsForOthersToReturn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeader(t, DefaultLimits(), nil)
+		w.s.Follow("")
+		w.s.Lead("self")
+		c := w.open()
+		c.claim(1, 1, waitADay)
+		w.s.Follow("")
+		c.want("0s L self", "0s B k owner=11")
+	})
+}

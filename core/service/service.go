@@ -219,11 +219,14 @@ func (s *Service) refuseRound() (more bool) {
 	defer s.unlock()
 	for range maxRound {
 		w, ok := s.waits.First()
-		if !ok && s.ready.len == 0 {
+		switch q, blocked := s.blocked.First(); {
+		case ok:
+		case s.ready.len > 0:
+			w = s.ready.first().waiters.first() // an acquire of a free key may have no deadline
+		case blocked:
+			w = q.waiters.first() // the same during Regroup
+		default:
 			return false
-		}
-		if !ok {
-			w = s.ready.first().waiters.first() // an immediate attempt or a reclaim, which has no deadline
 		}
 		s.refuse(w, Busy, RefusedDraining)
 	}
