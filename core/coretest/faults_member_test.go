@@ -106,3 +106,20 @@ func TestVoterWithErasedDiskDoesNotVote(t *testing.T) {
 		}
 	})
 }
+
+// Only the leader has its own removal. It starts no election, and its log is too new to vote for the others.
+func TestTornNodeIsNeededBesideAHalfRemovedLeader(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+		leader, torn, _ := roles(c)
+		c.Isolate(leader)
+		c.damageTails(torn)()
+		if leader.Replica().RemoveMember(within(t, settleTime), leader.Name) == nil {
+			t.Fatal("an isolated leader has committed its removal")
+		}
+		c.Run(settleTime / 3)
+		c.Network.Heal()
+		if err := await(healTimeout, c.agrees); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -203,9 +203,11 @@ func (g *generation) mendTail(term uint64) error {
 // and returns since when that is so.
 func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
+	newer := func(a answer) bool {
+		return cmp.Or(cmp.Compare(a.status.LastTerm, own.LastTerm), cmp.Compare(a.status.Last, own.Last)) > 0
+	}
 	if slices.ContainsFunc(answers, func(a answer) bool {
-		newer := cmp.Or(cmp.Compare(a.status.LastTerm, own.LastTerm), cmp.Compare(a.status.Last, own.Last)) > 0
-		return a.err == nil && newer && a.status.Supports >= lock.RecoveryLevel && g.votes(a.member.ID)
+		return a.err == nil && newer(a) && a.status.Supports >= lock.RecoveryLevel && g.votes(a.member.ID)
 	}) && own.Tail != TailIntact {
 		g.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
 	} else {
@@ -225,7 +227,8 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 			continue
 		}
 		voters++
-		if a.err != nil || len(a.status.Voters) == 0 {
+		// A node that has its own removal starts no election, and votes for nobody who lacks that entry.
+		if a.err != nil || len(a.status.Voters) == 0 || newer(a) && !slices.Contains(a.status.Voters, a.member.ID) {
 			continue
 		}
 		if a.status.Tail == TailIntact {
