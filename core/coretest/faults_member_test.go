@@ -109,7 +109,7 @@ func TestVoterWithErasedDiskDoesNotVote(t *testing.T) {
 
 // Only the leader has its own removal. It starts no election, and its log is too new to vote for the others.
 func TestTornNodeIsNeededBesideAHalfRemovedLeader(t *testing.T) {
-	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+	inCluster(t, 4, func(t *testing.T, c *Cluster) {
 		leader, torn, _ := roles(c)
 		c.Isolate(leader)
 		c.damageTails(torn)()

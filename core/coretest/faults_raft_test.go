@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// roles returns the leader and the followers of a cluster of three, when the leader knows their health.
+// roles returns the leader and two followers, when the leader knows their health.
 func roles(c *Cluster) (leader, a, b *Node) {
 	c.Run(3 * time.Second)
 	leader = c.Leader()
