@@ -127,7 +127,7 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 		n.Hosts, n.SANs, n.Address, n.Gateway, n.DNS = old.Hosts, old.SANs, old.Address, old.Gateway, old.DNS
 		fill(&n.Listen, old.Listen)
 	}
-	s.Nodes[i], o.change.remove = n, id
+	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID
 	s = s.withDefaults()
 	if !s.has(TargetKubernetes) {
 		steps = append(steps, fmt.Sprintf("Start node %s with an empty data directory. DIR/%s has the commands under \"Install\".", n.ID, guideFile))
@@ -151,7 +151,7 @@ func (b *Bundle) specWith(id string) (Spec, int, error) {
 // removeSteps returns the steps that remove node i from the running cluster.
 func (s *Spec) removeSteps(i int) []string {
 	id := s.Nodes[i].ID
-	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. Continue only after that has succeeded. DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
+	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\". DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
 	if s.has(TargetKubernetes) {
 		return append(steps, s.podSteps(i)...)
 	}

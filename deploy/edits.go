@@ -79,14 +79,18 @@ func (m *maker) putNotedEdit(name string, generated, edit []byte) {
 }
 
 // putConfig adds the configuration of node i. An edited one gets the current members and the settings
-// that have changed in the Spec, and keeps all others.
+// that have changed in the Spec, and keeps all others. A replacement starts from the file of the old node.
 func (m *maker) putConfig(name string, i int) error {
 	id, settings := m.s.Nodes[i].ID, m.s.settings(i)
 	generated, err := m.nodeConfig(id, settings)
 	if err != nil {
 		return err
 	}
-	f := m.editOf(name)
+	from := id
+	if id == m.change.heir {
+		from = m.change.remove
+	}
+	f := m.editOf(path.Join(nodeDir(from), path.Base(name)))
 	var table map[string]any
 	if f == nil || toml.Unmarshal(f.Data, &table) != nil {
 		m.out.put(name, modeOpen, generated)
@@ -95,12 +99,15 @@ func (m *maker) putConfig(name string, i int) error {
 	edit := map[string]any{}
 	flatten(edit, "", table)
 	merged := maps.Clone(edit)
-	if j := m.before.Cluster.index(id); j >= 0 && !m.before.old {
+	if j := m.before.Cluster.index(from); j >= 0 && !m.before.old {
 		before := m.before.Cluster
 		if slices.Contains(before.Targets, m.s.Target) {
 			before.Target = m.s.Target
 		}
 		applyChanges(merged, before.settings(j), settings)
+	}
+	if from != id {
+		maps.Copy(merged, m.s.generated(i)) // its own ID, addresses and paths
 	}
 	merged[membersSetting] = settings[membersSetting]
 	text := f.Data
@@ -144,7 +151,14 @@ func (m *maker) saveEdits() {
 			name = fmt.Sprintf("%s%s-%d", f.Path, savedSuffix, n)
 		}
 		m.out.put(name, modeSecret, f.Data)
-		m.out.Notes = append(m.out.Notes, Note{f.Path, "was edited, and had to change. Your version is saved as " + name + ": copy what you still need, then delete it"})
+		what, todo := "had to change", "copy what you still need"
+		if _, merged := m.edited[f.Path]; merged {
+			what, todo = "was rewritten with your settings, except those that this change sets", "copy any comments"
+			m.out.Notes = slices.DeleteFunc(m.out.Notes, func(n Note) bool { return n.Field == f.Path })
+		} else if m.out.lookup(f.Path) == nil {
+			what = "is no longer part of the bundle"
+		}
+		m.out.Notes = append(m.out.Notes, Note{f.Path, fmt.Sprintf("was edited, and %s. Your version is saved as %s: %s, then delete it", what, name, todo)})
 	}
 }
 

@@ -135,3 +135,25 @@ func TestSavedTokensAreMasked(t *testing.T) {
 		t.Error(f.Masked())
 	}
 }
+
+func TestEditedSettingsSurviveAReplacementWithOneNotePerFile(t *testing.T) {
+	o, s := Options{Now: testTime}, specOf("abc")
+	s.Settings = map[string]any{"max_waiters": 7}
+	e := editBundle(t, s)
+	e.replace("nodes/b/ticketing.toml", "max_waiters = 7", "max_waiters = 8")
+	e.replace("nodes/c/ticketing.toml", "max_waiters = 7", "max_waiters = 9")
+	e.apply(ReplaceNode(e.load(), "c", Node{ID: "d"}, o))
+	if len(e.b.Notes) != 3 || strings.Contains(fmt.Sprint(e.b.Notes), "had to change") {
+		t.Errorf("want one note each for b, c and d, got %v", e.b.Notes)
+	}
+	e.apply(Renew(e.load(), o))
+	for id, want := range map[string]string{"a": "7", "b": "8", "d": "9"} {
+		text := string(e.b.File("nodes/" + id + "/ticketing.toml"))
+		if !strings.Contains(text, "max_waiters = "+want) || strings.Contains(text, "'c'") {
+			t.Errorf("want max_waiters %s and no node c in\n%s", want, text)
+		}
+	}
+	if r := verify(t, e.dir, testTime); r.Faults != nil {
+		t.Error(r.Faults)
+	}
+}

@@ -34,6 +34,7 @@ type change struct {
 	ca     string // clusterCA or serviceCA
 	step   CAStep
 	remove string // ID of a node that leaves the bundle
+	heir   string // ID of the node that replaces it
 }
 
 // Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, lacks a node of
