@@ -180,7 +180,7 @@ func shellWord(text string) string {
 
 // recoverFault returns the fault for a failed recovery.
 func recoverFault(cfg config.Config, err error) error {
-	f := &fault{exitError, err, advice{"The node was not recovered.", "Correct the error and try again. If you have a backup of the data directory, restore it first."}}
+	f := &fault{exitError, err, advice{"The node was not recovered.", "Correct the error and try again."}}
 	refusal, refused := errors.AsType[*replica.Refusal](err)
 	switch {
 	case refused:

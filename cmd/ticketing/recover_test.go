@@ -75,3 +75,25 @@ func makeFolder(t *testing.T, data string) {
 		t.Fatal(err)
 	}
 }
+
+func TestRecoverChecksThePeersFile(t *testing.T) {
+	const a = `{"id":"a","address":"a:1"}`
+	for _, c := range [][2]string{
+		{"\ufeff[" + a + "]\r\n", "nothing to recover"}, // the file was accepted
+		{strings.Repeat(" ", 1<<20), "file too large"},
+		{`[{"id":"a"}]`, "node 1 needs"},
+		{`[` + a + `,{"id":"a","address":"b:1"}]`, "node 2 repeats"},
+		{`[` + a + `,{"id":"b","address":"a:1"}]`, "node 2 repeats"},
+		{`[{"id":"a","address":"a:1","non_voter":true}]`, "no voter"},
+	} {
+		dir, file, data := stoppedNode(t)
+		makeFolder(t, data)
+		peers := filepath.Join(dir, "peers.json")
+		if err := os.WriteFile(peers, []byte(c[0]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r := ticketing(t, nil, "recover", "--config", file, "--peers", peers); !strings.Contains(r.stderr, c[1]) {
+			t.Errorf("want %q, got %v", c[1], r)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // termJump separates the terms before and after a recovery, which continues at its next multiple.
@@ -50,11 +52,10 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 		return 0, err
 	}
 	defer r.unlock()
-	configuration, err := raft.ReadConfigJSON(peersFile)
+	servers, err := readPeersFile(peersFile)
 	if err != nil {
 		return 0, fmt.Errorf("read the peers file: %w", err)
 	}
-	servers := sortedServers(configuration.Servers)
 	switch {
 	case !hasServer(servers, o.NodeID):
 		return 0, refuse("this node, %q, is not in the peers file: run recover only on the nodes that the file lists", o.NodeID)
@@ -83,6 +84,42 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 		last = max(last, list[0].Index)
 	}
 	return len(servers), r.updateNote(func(n *note) { n.Plan, n.Diverged = &plan{servers, waive, last}, false })
+}
+
+// maxPeersFile is the size limit of a peers file, in bytes.
+const maxPeersFile = 64 << 10
+
+// readPeersFile returns the servers of a peers.json, sorted by ID. It has the checks of
+// raft.ReadConfigJSON, which reads only plain UTF-8, and without a limit.
+func readPeersFile(name string) (servers []raft.Server, err error) {
+	text, err := input.ReadText(name, maxPeersFile)
+	if err != nil {
+		return nil, err
+	}
+	var peers []struct {
+		ID       raft.ServerID      `json:"id"`
+		Address  raft.ServerAddress `json:"address"`
+		NonVoter bool               `json:"non_voter"`
+	}
+	if err := json.Unmarshal(text, &peers); err != nil {
+		return nil, err
+	}
+	for i, p := range peers {
+		server := raft.Server{ID: p.ID, Address: p.Address, Suffrage: raft.Voter}
+		switch {
+		case p.ID == "" || p.Address == "":
+			return nil, fmt.Errorf(`node %d needs an "id" and an "address"`, i+1)
+		case slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == p.ID || s.Address == p.Address }):
+			return nil, fmt.Errorf("node %d repeats the ID or address of another node", i+1)
+		case p.NonVoter:
+			server.Suffrage = raft.Nonvoter
+		}
+		servers = append(servers, server)
+	}
+	if !slices.ContainsFunc(servers, func(s raft.Server) bool { return s.Suffrage == raft.Voter }) {
+		return nil, errors.New("it lists no voter")
+	}
+	return sortedServers(servers), nil
 }
 
 func sortedServers(servers []raft.Server) []raft.Server {
