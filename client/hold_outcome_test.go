@@ -135,3 +135,15 @@ func TestLossNamesRevokedToken(t *testing.T) {
 		wantKinds(l, b.WaitReady(h.ctx), "authentication refused")
 	})
 }
+
+func TestHoldErrorHasTheTimeOfAllAttempts(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.node(testAddr).set(func(n *fakeNode) { n.refuse = true })
+		h := l.holdKeys(l.broker(), HoldOptions{Try: true}, "job")
+		l.sleep(2 * tryTimeout)
+		h.join()
+		if e, ok := errors.AsType[*callError](h.err); !ok || e.took < h.took-holdRetryLongest || e.took > h.took {
+			l.Fatalf("after %s: %v", h.took, h.err)
+		}
+	})
+}

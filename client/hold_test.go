@@ -386,7 +386,7 @@ func TestHoldReportsWhyItWaits(t *testing.T) {
 		h.join()
 		mu.Lock()
 		defer mu.Unlock()
-		if len(reasons) != 3 || !strings.Contains(reasons[0], "another client holds the lock") || !strings.Contains(reasons[2], "connection refused") {
+		if len(reasons) != 3 || !strings.Contains(reasons[0], "holds the lock, or the key is cooling down") || !strings.Contains(reasons[2], "connection refused") {
 			l.Fatalf("reasons: got %q", reasons)
 		}
 	})

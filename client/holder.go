@@ -160,7 +160,7 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 
 // attempt makes as many attempts as necessary. Each may reach a server with or without claims.
 func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, error) {
-	b, pause := h.b, holdRetryFirst
+	b, pause, start := h.b, holdRetryFirst, h.b.clock.mono()
 	var last error
 	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
 	mayBeOwn := false          // a lost attempt without the claim may hold the lock
@@ -180,6 +180,9 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			return t, nil
 		}
 		now := b.clock.mono()
+		if e, ok := errors.AsType[*callError](err); ok && last != nil {
+			e.took = now - start // the caller has waited for all attempts
+		}
 		held, unknown := errors.Is(err, ErrHeld), errors.Is(err, ErrIndeterminate)
 		if k.sentOn == nil {
 			mayBeOwn = mayBeOwn || unknown
@@ -279,7 +282,7 @@ func (h *holder) waitingReason() string {
 	case reason != "":
 		return reason
 	}
-	return "another client holds the lock"
+	return "another client holds the lock, or the key is cooling down"
 }
 
 // reportWaiting calls HoldOptions.Waiting from time to time until stop is called.

@@ -115,7 +115,7 @@ var outcomes = []outcome{
 		advice{"This process has too many requests in flight. Nothing was acquired.", "Send fewer requests at once."},
 		advice{"This process has too many requests in flight. Nothing was released.", "Send fewer requests at once."}},
 	{client.ErrHeld, "timeout", exitTimeout, runHeld,
-		advice{"The key stayed locked for the entire wait. Nothing was acquired.", "Try again, or wait longer with --wait."},
+		advice{"The key was held or cooling down for the entire wait. Nothing was acquired.", "Try again, or wait longer with --wait. To see the holder or the cooldown: ticketing locks show KEY"},
 		advice{}},
 	{client.ErrNested, "nested", exitError, runError,
 		advice{"The caller holds the lock already, and would wait for itself.", "Use different keys."},
@@ -160,6 +160,9 @@ var outcomes = []outcome{
 
 // tokenTodo is the advice for a rejected client token.
 const tokenTodo = "Set the server's token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN: the token alone, without its name."
+
+// jobTokenTodo replaces tokenTodo inside a job that has no client token.
+const jobTokenTodo = "ticketing run does not pass TICKETING_TOKEN on to its command. Put the server's token in a file, and set TICKETING_TOKEN_FILE or --token-file."
 
 // unknownError is the outcome of all errors that are not in outcomes.
 var unknownError = outcome{nil, "other", exitError, runError,

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/client"
 )
 
@@ -65,5 +66,14 @@ func TestErrorListsFewProcesses(t *testing.T) {
 	pids := make([]int, 1000)
 	if text := unkillableFault(pids, advice{}).Error(); !strings.Contains(text, "and 990 more") || len(text) > 200 {
 		t.Errorf("got %q", text)
+	}
+}
+
+func TestUnknownEndpointAsksForAnUpgrade(t *testing.T) {
+	for message, want := range map[string]bool{`endpoint not found: POST "/x"`: true, "there is no POST of that path": true, "lock not found": false} {
+		f, _ := errors.AsType[*fault](new(remote).fault(t.Context(), &answer.Problem{Code: answer.NotFound, Message: message}))
+		if strings.Contains(f.todo, "Upgrade all nodes first") != want || f.exit != exitRefused {
+			t.Errorf("%s: got advice %q and exit code %d", message, f.todo, f.exit)
+		}
 	}
 }

@@ -132,3 +132,12 @@ func TestErrorNamesTheSignal(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceInsideAJobSaysThatTheTokenIsNotPassedOn(t *testing.T) {
+	s := startServer(t, "--client-tokens-file", writeFile(t, "tokens", "the-first-token-of-all\n"))
+	for fence, want := range map[string]string{"": tokenTodo, "7": jobTokenTodo} {
+		if r := programResult(t, s.env("TICKETING_FENCE="+fence), "run", "inner", "--", "true"); !strings.Contains(r.stderr, want) {
+			t.Errorf("want %q, got %v", want, r)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"strings"
 
@@ -32,6 +33,10 @@ func (r *remote) fault(ctx context.Context, err error) error {
 		if p.Code == answer.Unauthenticated {
 			r.unauthenticated(f)
 		}
+		if unknownEndpoint(p) {
+			f.err = fmt.Errorf("the server or its leader is too old for this command: %w", err)
+			f.todo = "Upgrade all nodes first, then run it again."
+		}
 	}
 	if e, ok := errors.AsType[*adminclient.RequestError](err); ok {
 		f.todo = "Try again."
@@ -59,6 +64,12 @@ func (r *remote) fault(ctx context.Context, err error) error {
 		f.exit = signals.ExitBase + int(i.Signal)
 	}
 	return f
+}
+
+// unknownEndpoint reports whether a server lacks the route of a request. In released versions, only the
+// text tells this from a missing lock or member.
+func unknownEndpoint(p *answer.Problem) bool {
+	return p.Code == answer.NotFound && (strings.HasPrefix(p.Message, "endpoint not found: ") || strings.HasSuffix(p.Message, " of that path"))
 }
 
 // unauthenticated explains why a server rejected the request's credential.

@@ -58,6 +58,9 @@ func (p *program) execute(ctx context.Context, args []string) int {
 			f.todo = fmt.Sprintf("Did you mean %q?", "ticketing "+similar[0])
 		}
 	}
+	if f.todo == tokenTodo && p.getenv("TICKETING_FENCE") != "" && p.getenv(tokenEnv) == "" && p.getenv("TICKETING_TOKEN_FILE") == "" {
+		f.todo = jobTokenTodo
+	}
 	f.print(p.stderr, name)
 	return f.exit
 }

@@ -61,6 +61,8 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
                       smaller than the last one it saw
   TICKETING_DEADLINE  with --timeout: time at which run stops the command (RFC 3339)
 
+run does not pass TICKETING_TOKEN on. If COMMAND uses locks itself, use TICKETING_TOKEN_FILE.
+
 When COMMAND exits, its children get --kill-after to finish under the lock. Then run stops
 them and prints their names. --wait-children waits without limit. Daemons, which have their own
 session, keep running.
