@@ -699,10 +699,11 @@ components:
       description: "an upgrade that is not finalized"
       type: object
       additionalProperties: false
-      required: [level, target, enables, waiting_for, message, hint]
+      required: [level, target, enables, waiting_for, can_roll_back, message, hint]
       properties:
         level: {type: integer, description: "current feature level"}
         target: {type: integer, description: "newest feature level that a member supports"}
+        can_roll_back: {type: boolean, description: "false after a restore or a recovery"}
         enables: {type: array, items: {type: string}}
         waiting_for: {type: array, items: {type: string}, description: "members that are not upgraded; if none, finalizing is due"}
         message: {type: string}

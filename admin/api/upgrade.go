@@ -13,10 +13,11 @@ import (
 // Upgrade describes an upgrade that is not finalized. Health ignores it, because a rolling upgrade
 // waits for a healthy cluster after each node.
 type Upgrade struct {
-	Level   uint32   `json:"level"`       // the replicated feature level
-	Target  uint32   `json:"target"`      // the newest that a member supports
-	Enables []string `json:"enables"`     // what the target adds, as far as this node knows
-	Waiting []string `json:"waiting_for"` // members not known to support the target; if none, finalizing is due
+	Level    uint32   `json:"level"`         // the replicated feature level
+	Target   uint32   `json:"target"`        // the newest that a member supports
+	Enables  []string `json:"enables"`       // what the target adds, as far as this node knows
+	Waiting  []string `json:"waiting_for"`   // members not known to support the target; if none, finalizing is due
+	Rollback bool     `json:"can_roll_back"` // false after a restore or a recovery
 	Notice
 }
 
@@ -37,9 +38,12 @@ func upgradeOf(st *node.State, members []Member) *Upgrade {
 	u.Enables = lock.Features(u.Level, u.Target)
 	u.Message = fmt.Sprintf("the upgrade can be finalized: feature level %d enables %s", u.Target, strings.Join(u.Enables, "; "))
 	u.Hint = "Until then, you can roll back. When you no longer need to: ticketing upgrade finalize"
+	if u.Rollback = u.Level != lock.RecoveryLevel; !u.Rollback { // no release has that level
+		u.Hint = "A restore or recovery has already ended rollback. Run: ticketing upgrade finalize"
+	}
 	if len(u.Waiting) > 0 {
 		u.Message = fmt.Sprintf("an upgrade to feature level %d is in progress: waiting for %s", u.Target, strings.Join(u.Waiting, ", "))
-		u.Hint = "Upgrade the remaining nodes one at a time, or roll back the others."
+		u.Hint = "Upgrade the remaining nodes one at a time."
 	}
 	return &u
 }

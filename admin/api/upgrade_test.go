@@ -20,6 +20,7 @@ func TestOverviewSaysWhenToFinalize(t *testing.T) {
 		"still replaying":  {node.State{Level: 1}, []Member{a, b}, ""},
 		"one node is old":  {node.State{Serving: true, Level: 1}, []Member{a, b, old}, "waiting for c"},
 		"all are upgraded": {node.State{Serving: true, Level: 1}, []Member{a, b}, "enables restore and recovery"},
+		"recovered":        {node.State{Serving: true, Level: lock.RecoveryLevel}, nil, "already ended rollback"},
 		"a single server":  {node.State{Serving: true, Level: 1}, nil, "ticketing upgrade finalize"},
 	} {
 		u := upgradeOf(&c.state, c.members)

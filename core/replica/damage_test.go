@@ -315,6 +315,9 @@ func TestTokensRiseIfTheDamageHidesEarlierRecoveries(t *testing.T) {
 			if next := s.nodes[0].Status().Next; next < s.highest+lock.TokenJump {
 				s.t.Fatalf("without %v: token %d follows %d", lost, next, s.highest)
 			}
+			if level := s.nodes[0].Status().Level; level != lock.Level {
+				s.t.Fatalf("without %v: the level fell to %d", lost, level)
+			}
 			s.expire()
 		}
 	})

@@ -169,7 +169,7 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		return stepBootstrap, nil
 	case countedBy != "":
 		return stepWait, fmt.Errorf("%w: reported by %s; remove %q from the cluster, then add this node with a new ID", ErrEmptied, countedBy, self)
-	case !prepared && (2*notVoter > len(answers) || len(answers) == 0 && !listed):
+	case !prepared && (2*notVoter > len(answers) || quorumAnswered(answers) || len(answers) == 0 && !listed):
 		// If this node had been made a voter, one member of any majority would know it.
 		return stepJoin, nil
 	case len(waiting) > 0:
@@ -187,6 +187,20 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		return stepWait, errors.New("the other members are not prepared yet")
 	}
 	return stepBootstrap, nil
+}
+
+// quorumAnswered reports whether a serving leader and a majority of its voters have answered. After a
+// recovery, they can be a minority of the configured members.
+func quorumAnswered(answers []answer) bool {
+	return slices.ContainsFunc(answers, func(leader answer) bool {
+		voters := 0
+		for _, a := range answers {
+			if a.err == nil && len(a.status.Voters) > 0 && slices.Contains(leader.status.Voters, a.member.ID) {
+				voters++
+			}
+		}
+		return leader.status.Role == Leader && leader.status.Ready && 2*voters > len(leader.status.Voters)
+	})
 }
 
 // askAll requests the status of all given members concurrently.

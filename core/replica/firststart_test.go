@@ -76,6 +76,9 @@ func TestFirstStartDecision(t *testing.T) {
 		{name: "unlisted new node, one is unreachable", unlisted: true, b: empty, bErr: down, c: withoutA, want: stepWait},
 		{name: "unlisted new node, but the cluster has not started", unlisted: true, b: empty, c: prepared, want: stepWait},
 		{name: "not a voter of the running cluster", b: withoutA, c: withoutA, want: stepJoin},
+		{name: "the only survivor serves", bErr: down, c: Status{Role: Leader, Ready: true, Voters: []string{"c"}}, want: stepJoin},
+		{name: "the only survivor doesn't serve", bErr: down, c: Status{Role: Leader, Voters: []string{"c"}}, want: stepWait},
+		{name: "a leader without its majority", bErr: down, c: Status{Role: Leader, Ready: true, Voters: withoutA.Voters}, want: stepWait},
 		{name: "another new node is joining", b: joining, c: empty, want: stepWait},
 	} {
 		t.Run(c.name, func(t *testing.T) {

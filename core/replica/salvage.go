@@ -28,7 +28,7 @@ type Salvaged struct {
 // Salvage makes the damaged data directory of a stopped single server usable again. It keeps the locks
 // up to the damage, and moves the previous files aside. The server then continues far above all earlier
 // tokens, and grants no locks for GracePeriod, unless waive is true. The feature level rises to
-// lock.RecoveryLevel.
+// lock.RecoveryLevel if it was lower.
 //
 // Salvage does nothing if the server can start. If it is interrupted, the server doesn't start until it
 // is repeated. Its errors include ErrInUse, ErrNotData and ErrTooNew.
@@ -117,7 +117,8 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	if recovery.Skipped = skipped - lock.TokenJump; m.Skipped() >= skipped {
 		recovery.Jump = 0 // m has the recovery of an interrupted attempt
 	}
-	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{{Kind: lock.KindRecover, Recovery: recovery}}}
+	level := lock.Command{Kind: lock.KindLevel, Level: uint32(min(*r.hints.level.value.Load(), lock.Level))} // the damage may hide it
+	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{{Kind: lock.KindRecover, Recovery: recovery}, level}}
 	next := &raft.Log{Index: remains.Index + 1, Term: remains.Term + 1, Type: raft.LogCommand, Data: lock.AppendEntry(nil, &e)}
 	if err := store.Rebuild(r.storeOptions(func(error) {}), aside, m.Snapshot(), raft.Configuration{Servers: singleServers()}, next); err != nil {
 		return err

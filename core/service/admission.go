@@ -93,7 +93,7 @@ func (s *Service) admit(a *arrival, q *queue, held, own bool) (Outcome, Refusal)
 		return admitted, 0
 	case s.gates[GateAcquires].closed:
 		return Busy, RefusedAcquires
-	case a.attempt > 1 && s.summary.Grace: // the key may be held by its own grant, whose claim is erased
+	case taken && s.summary.Grace: // the grant may have ended in the lost data, and TimedOut would skip a job
 		return Busy, RefusedGracePeriod
 	case taken && a.Wait == 0:
 		return TimedOut, 0

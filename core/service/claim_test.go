@@ -197,6 +197,20 @@ func TestOutageDoesNotProlongACooldown(t *testing.T) {
 	})
 }
 
+// A job would take a T for the run of another machine, and skip its own.
+func TestRestoredLockIsBusyDuringTheGracePeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, DefaultLimits(), nil)
+		w.open().claim(1, 1, tryOnce)
+		w.s.ProposeCommand(lock.Command{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: time.Minute}}, func(lock.Result, error) {})
+		c := w.open()
+		c.claim(1, 2, tryOnce)
+		c.claim(2, 1, waitADay)
+		c.acquire(7, "k", 0, time.Second)
+		c.want("0s B k owner=12", "0s B k owner=21", "0s B k owner=7")
+	})
+}
+
 func TestFeaturesAboveTheLevelFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := startWorld(t, struct{ Proposer }{newWorld(t, DefaultLimits(), nil).s.proposer}, nil, DefaultLimits(), nil)

@@ -32,7 +32,7 @@ export function Upgrade({ onAct }) {
   const due = u.waiting_for.length === 0;
   return html`<section class="banner upgrade" aria-label="Upgrade"><div>
       <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>
-      <small>${due ? 'Until then, new features are off, and you can roll back.' : u.hint}</small></div>
+      <small>${due && u.can_roll_back ? 'Until then, new features are off, and you can roll back.' : u.hint}</small></div>
     ${due && hasRole('admin') && (onAct ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>` : html`<a href="#/cluster">Finalize on the Cluster page</a>`)}</section>`;
 }
 
