@@ -66,7 +66,7 @@ var nextPort = func() *atomic.Int64 {
 // freeAddr returns an unused address.
 func freeAddr(t testing.TB) string {
 	t.Helper()
-	const lowest, highest = 10000, 32000
+	const lowest, highest = 10000, 14000 // suites that run at once have their own ranges
 	for range highest - lowest {
 		addr := fmt.Sprintf("127.0.0.1:%d", lowest+nextPort.Add(1)%(highest-lowest))
 		if ln, err := net.Listen("tcp", addr); err == nil {
