@@ -3,6 +3,7 @@ package coretest
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -26,12 +27,12 @@ type keyState struct {
 // nothing here: they could only forbid outcomes that are legal without them.
 var lockModel = porcupine.Model{
 	Init: func() any { return keyState{} },
-	Step: func(state, input, _ any) (bool, any) {
+	Step: func(state, input, previous any) (bool, any) {
 		s, o := state.(keyState), input.(*Operation)
 		mayHaveEnded := s.token == 0 || o.end.at >= s.until
 		switch o.Outcome {
 		case Granted:
-			return mayHaveEnded && o.Token > s.highest, keyState{o.Token, o.call.at + o.Lease, o.Token}
+			return mayHaveEnded && o.Token > s.highest && previous == any(s.highest), keyState{o.Token, o.call.at + o.Lease, o.Token}
 		case Released:
 			return s.token == o.Token, keyState{highest: s.highest}
 		case Renewed:
@@ -70,6 +71,7 @@ func CheckModel(operations []Operation) error {
 		})
 	}
 	for key, history := range keys {
+		chainGrants(history)
 		switch porcupine.CheckOperationsTimeout(lockModel, history, checkTimeout) {
 		case porcupine.Illegal:
 			return fmt.Errorf("the operations on %s are not linearizable", key)
@@ -78,4 +80,20 @@ func CheckModel(operations []Operation) error {
 		}
 	}
 	return nil
+}
+
+// chainGrants sets the output of each grant to the next lower token that was granted. No other order is legal,
+// but the search would try every subset of the waiters after an outage to find that out.
+func chainGrants(history []porcupine.Operation) {
+	tokens := []uint64{0}
+	for _, h := range history {
+		if o := h.Input.(*Operation); o.Outcome == Granted {
+			tokens = append(tokens, o.Token)
+		}
+	}
+	slices.Sort(tokens)
+	for i, h := range history {
+		at, _ := slices.BinarySearch(tokens, h.Input.(*Operation).Token)
+		history[i].Output = tokens[max(at, 1)-1]
+	}
 }
