@@ -248,7 +248,7 @@ func (m *maker) continueOldRotations(tokens map[string]string) {
 // operator may end that, because a tool that prunes would delete it with all data.
 func (m *maker) appliesSetup() bool {
 	old := string(m.keep.File("kustomization.yaml"))
-	return m.s.has(TargetKubernetes) && (m.before.Format == 1 || m.before.AppliesSetup && (old == "" || strings.Contains(old, "setup.yaml")))
+	return m.s.inPods() && (m.before.Format == 1 || m.before.AppliesSetup && (old == "" || strings.Contains(old, "setup.yaml")))
 }
 
 // noteOldForms adds the notes that apply only to this change, and so are not part of README.md.
