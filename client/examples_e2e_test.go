@@ -31,7 +31,7 @@ import (
 const exampleAddr = `"127.0.0.1:5225"`
 
 var (
-	exampleKeys = []string{"nightly-import", "order-42", "key"}
+	exampleKeys = []string{"nightly-import", "hourly-report", "order-42", "key"}
 	takesLock   = regexp.MustCompile(`(?i)\.(hold|acquire)\(`)
 	didWork     = regexp.MustCompile(`token \d+|is paid`)
 )
