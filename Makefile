@@ -60,7 +60,7 @@ race: ## run the tests with the race detector
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
-	SEED=$(SEED) RUNS=$(or $(RUNS),100) HISTORIES=$(HISTORIES) go test -count=1 -v -timeout 1h -run '^TestSimulations$$' ./core/coretest
+	SEED=$(or $(SEED),$$(date +%s)) RUNS=$(or $(RUNS),100) HISTORIES=$(HISTORIES) go test -count=1 -v -timeout 1h -run '^TestSimulations$$' ./core/coretest
 
 evidence: ## test the promises of docs/guarantees.md for 15 minutes; PARTS selects parts
 	go run ./internal/evidence

@@ -174,9 +174,10 @@ func (o *operator) restore() error {
 	}
 	time.Sleep(upTo(o.random, 3*time.Second))
 	o.c.hidden.Store(true)
+	defer o.c.hidden.Store(false)
 	o.c.rebuild()
 	o.c.Network.events.count("restores")
-	err := o.command("restore the backup", func(ctx context.Context, r *replica.Replica) error {
+	return o.command("restore the backup", func(ctx context.Context, r *replica.Replica) error {
 		if leader := o.c.Node(r.Self().ID); o.random.IntN(2) == 0 { // a restore is too short for the other faults
 			interrupt := pick(o.random, []func(){leader.reboot, func() { o.c.isolateFor(leader, 2*time.Second) }})
 			defer time.AfterFunc(upTo(o.random, 6*latency), interrupt).Stop()
@@ -187,7 +188,4 @@ func (o *operator) restore() error {
 		}
 		return err
 	})
-	o.c.hidden.Store(false)
-	// A recovery from a node that has missed the restore would not know the old tokens (docs/guarantees.md).
-	return errors.Join(err, o.repeat("finish the restore", o.c.agrees))
 }

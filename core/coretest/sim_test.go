@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 // defaultRuns is how many simulations run by default.
@@ -29,7 +28,7 @@ func envNumber(t *testing.T, name string, byDefault uint64) uint64 {
 // Afterwards the cluster must recover. SEED repeats the faults and the workload of a run, and RUNS
 // sets the number of runs (make sim).
 func TestSimulations(t *testing.T) {
-	seed := envNumber(t, "SEED", uint64(time.Now().UnixMicro()))
+	seed := envNumber(t, "SEED", 1)
 	total := map[string]int{}
 	for i := range envNumber(t, "RUNS", defaultRuns) {
 		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, DefaultSimulation(seed+i), total) })

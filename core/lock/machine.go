@@ -131,7 +131,7 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		m.level = max(m.level, c.Level)
 		return Result{Status: Done}
 	case KindRecover:
-		m.recover(c.Recovery)
+		m.recover(m.allowForRestore(*c.Recovery))
 		m.doubt(c.Recovery)
 		return Result{Status: Done}
 	case KindStage:

@@ -15,6 +15,10 @@ const TokenJump = 1 << 46
 // backup from before them still restores to higher ones.
 const TailJump = 1 << 24
 
+// UnknownSkipped stands in for a number of skipped tokens that is lost. It is enough for 16 restores and
+// recoveries.
+const UnknownSkipped = 16 * TokenJump
+
 // tailTime is how much time the end of the log can cover. A leader commits the time every second, and
 // gives up after a commit of 5 s.
 const tailTime = 6 * time.Second
@@ -60,6 +64,15 @@ func (m *Machine) recover(r *Recovery) {
 		return
 	}
 	m.clock.graceEnd = max(m.clock.graceEnd, m.clock.now+min(r.Grace, maxLease))
+}
+
+// allowForRestore returns the recovery of a machine that may have missed a restore, with all tokens that
+// the backup had skipped. Only one that has never granted a lock can.
+func (m *Machine) allowForRestore(r Recovery) *Recovery {
+	if r.Jump >= TokenJump && r.Skipped == 0 && !m.HasGranted() {
+		r.Skipped = UnknownSkipped
+	}
+	return &r
 }
 
 // doubt ends the renewals of grants that may have expired in the lost part of the log. Another client

@@ -79,6 +79,17 @@ func TestRecoveryMakesUpForLostRecoveries(t *testing.T) {
 	}
 }
 
+func TestTokensRiseIfTheSurvivorHasMissedARestore(t *testing.T) {
+	restored, survivor := startedMachine(t, 1), startedMachine(t, 1)
+	for range 3 { // two in the backup, and the restore
+		restored.Recover(0)
+	}
+	survivor.Apply(&Entry{First: 2, Commands: []Command{{Kind: KindRecover, Recovery: &Recovery{Jump: TokenJump}}}}, &Outcome{})
+	if survivor.NextToken() <= restored.NextToken() {
+		t.Errorf("token %d follows %d", survivor.NextToken(), restored.NextToken())
+	}
+}
+
 func TestRestoreIsAllOrNothing(t *testing.T) {
 	grant := func(key string) Entry {
 		return Entry{First: 1, Commands: []Command{{Kind: KindGrant, Key: key, Lease: time.Minute}}}

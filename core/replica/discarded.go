@@ -10,8 +10,8 @@ import (
 // Clients may still hold them. So the new server or cluster starts with a recovery.
 
 // unknownSkipped stands in for the number in an empty grantedFile. Scripts create one for the data of
-// releases that didn't write it. It is enough for 16 restores and recoveries.
-const unknownSkipped = 16 * lock.TokenJump
+// releases that didn't write it.
+const unknownSkipped = lock.UnknownSkipped
 
 // inheritDiscarded copies the grantedFile of the other members before the first start of a cluster, because
 // any of them may become the first leader.

@@ -116,6 +116,8 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	recovery := r.opts.Timers.operatorRecovery(waive)
 	if recovery.Skipped = skipped - lock.TokenJump; m.Skipped() >= skipped {
 		recovery.Jump = 0 // m has the recovery of an interrupted attempt
+	} else if !m.HasGranted() {
+		recovery.Skipped, recovery.Jump = skipped, 0 // the number is known, so m needn't allow for a missed restore
 	}
 	level := lock.Command{Kind: lock.KindLevel, Level: uint32(min(*r.hints.level.value.Load(), lock.Level))} // the damage may hide it
 	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{{Kind: lock.KindRecover, Recovery: recovery}, level}}
