@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -213,7 +214,7 @@ func TestRestoredLockIsBusyDuringTheGracePeriod(t *testing.T) {
 
 func TestFeaturesAboveTheLevelFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := startWorld(t, struct{ Proposer }{newWorld(t, DefaultLimits(), nil).s.proposer}, nil, DefaultLimits(), nil)
+		w := startWorld(t, struct{ Proposer }{local.New(1)}, nil, DefaultLimits(), nil)
 		c := w.open()
 		c.acquire(7, "k", 0, time.Second)
 		c.take()
