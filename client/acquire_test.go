@@ -459,7 +459,7 @@ func TestGrantReadTogetherWithCancelIsReleased(t *testing.T) {
 		r := p.acquire("k")
 		// Holding mu keeps the caller from running between the grant and the cancel.
 		b.mu.Lock()
-		c := b.serving.sentOwners[r.Owner]
+		c := b.serving.sentOwners.get(r.Owner)
 		b.granted(c, 7, b.clock.now())
 		cancel()
 		b.unlock()

@@ -296,7 +296,7 @@ func (l *lab) runChaos(seed uint64) {
 	for _, n := range b.nodes {
 		for _, sl := range n.slots {
 			s := sl.sess
-			if s != nil && (!s.empty() || len(s.sentOwners) != 0 || len(s.sentTokens) != 0) {
+			if s != nil && (!s.empty() || s.sentOwners.n != 0 || s.sentTokens.n != 0) {
 				l.Errorf("calls left on a session: %d %d %d %d", s.releases.n, s.acquires.n, s.sentReleases.n, s.sentAcquires.n)
 			}
 		}

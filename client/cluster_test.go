@@ -58,6 +58,9 @@ func (c memberConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
+// Len is all that followers read of the shared table, and they don't hold the leader's lock.
+func (*cluster) Len() int { return 0 }
+
 func (c *cluster) Summary() lock.Summary {
 	s := c.Proposer.Summary()
 	s.Era = c.era

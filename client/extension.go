@@ -92,7 +92,7 @@ func (s *session) sentRelease(id uint64) *call {
 
 // handleFailure handles an F.
 func (s *session) handleFailure(r wire.Reply, now time.Duration) {
-	c := s.sentOwners[r.Owner]
+	c := s.sentOwners.get(r.Owner)
 	if c == nil {
 		c = s.sentRelease(r.Owner)
 	}

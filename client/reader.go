@@ -113,7 +113,7 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 
 // handleAcquireReply handles A, T, B and Q.
 func (s *session) handleAcquireReply(r wire.Reply, now instant) {
-	c := s.sentOwners[r.Owner]
+	c := s.sentOwners.get(r.Owner)
 	if c == nil || c.key != r.Text {
 		s.unexpectedReply(r, now.mono)
 		return
@@ -183,7 +183,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		s.endNegotiation()
 		return
 	}
-	c := s.sentTokens[r.Token]
+	c := s.sentTokens.get(r.Token)
 	for c != nil && c.key != r.Text {
 		c = c.nextSameToken
 	}

@@ -95,8 +95,8 @@ type session struct {
 	acquires callList
 
 	// Sent, but not answered.
-	sentOwners   map[uint64]*call // acquires by owner
-	sentTokens   map[uint64]*call // the oldest release or renewal of each token
+	sentOwners   table // acquires by owner
+	sentTokens   table // the oldest release or renewal of each token
 	sentAcquires callList
 	sentReleases callList // releases and renewals
 
@@ -118,9 +118,6 @@ func newSession(b *Broker, sl *slot, raw net.Conn) *session {
 		batch: make([]wire.Reply, 0, replyBatch),
 		wake:  make(chan struct{}, 1),
 		stop:  make(chan struct{}),
-
-		sentOwners: map[uint64]*call{},
-		sentTokens: map[uint64]*call{},
 	}
 	s.dec.Extend()
 	return s
@@ -190,15 +187,15 @@ func (s *session) empty() bool {
 // addSent records that c is being sent, so that its answer can be matched.
 func (s *session) addSent(c *call) {
 	if c.op == wire.OpAcquire {
-		s.sentOwners[c.owner] = c
+		s.sentOwners.set(c.owner, c)
 		s.sentAcquires.push(c)
 		return
 	}
 	c.nextSameToken = nil
 	s.sentReleases.push(c)
-	last := s.sentTokens[c.token]
+	last := s.sentTokens.get(c.token)
 	if last == nil {
-		s.sentTokens[c.token] = c
+		s.sentTokens.set(c.token, c)
 		return
 	}
 	for last.nextSameToken != nil {
@@ -210,15 +207,15 @@ func (s *session) addSent(c *call) {
 // removeSent removes c from the calls that wait for an answer.
 func (s *session) removeSent(c *call) {
 	if c.op == wire.OpAcquire {
-		delete(s.sentOwners, c.owner)
+		s.sentOwners.remove(c.owner)
 		return
 	}
-	first := s.sentTokens[c.token]
+	first := s.sentTokens.get(c.token)
 	switch {
 	case first == c && c.nextSameToken == nil:
-		delete(s.sentTokens, c.token)
+		s.sentTokens.remove(c.token)
 	case first == c:
-		s.sentTokens[c.token] = c.nextSameToken
+		s.sentTokens.set(c.token, c.nextSameToken)
 	default:
 		for first.nextSameToken != c {
 			first = first.nextSameToken
@@ -245,11 +242,11 @@ func (s *session) replaceSent(c, substitute *call) {
 	}
 	c.list, c.prev, c.next = nil, nil, nil
 	if c.op == wire.OpAcquire {
-		s.sentOwners[c.owner] = substitute
+		s.sentOwners.set(c.owner, substitute)
 		return
 	}
-	if first := s.sentTokens[c.token]; first == c {
-		s.sentTokens[c.token] = substitute
+	if first := s.sentTokens.get(c.token); first == c {
+		s.sentTokens.set(c.token, substitute)
 	} else {
 		for first.nextSameToken != c {
 			first = first.nextSameToken

@@ -248,6 +248,7 @@ func TestLeaseGrantedDuringSleepStartsBeforeIt(t *testing.T) {
 func TestWithoutBootClockMonotonicClockDecides(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
+		synctest.Wait() // the session's goroutines read the clock
 		b.clock.readBoot = func() time.Duration { return 0 }
 		ticket := l.acquireTicket(b, p, "k", 10*time.Second, 7)
 		l.sleep(4 * time.Second)
