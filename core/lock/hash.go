@@ -11,17 +11,23 @@ type hasher struct {
 }
 
 func (h *hasher) of(g *grant) uint64 {
-	if !h.on {
-		return 0
-	}
 	if h.buf = appendGrant(h.buf[:0], g); g.terms != nil {
 		h.buf = appendTerms(h.buf, g.terms)
 	}
 	return xxhash.Sum64(h.buf)
 }
 
-func (h *hasher) add(g *grant)    { h.grants += h.of(g) }
-func (h *hasher) remove(g *grant) { h.grants -= h.of(g) }
+func (h *hasher) add(g *grant) {
+	if h.on {
+		h.grants += h.of(g)
+	}
+}
+
+func (h *hasher) remove(g *grant) {
+	if h.on {
+		h.grants -= h.of(g)
+	}
+}
 
 // Hash returns a hash of everything that a snapshot contains. Unlike Digest, it reads all grants
 // only at the first call, so it can follow every entry. Like Apply, it needs exclusive access.

@@ -58,7 +58,8 @@ func (a *arrival) waited() time.Duration {
 // place rejects, grants or queues an acquire.
 func (s *Service) place(a *arrival) {
 	q := s.queues[a.Key]
-	current, held := s.current(a.Key, s.now)
+	current, held := s.proposer.Current(a.Key, s.now)
+	held = held && !s.overdue(&current)
 	own := a.claimed() && (current.Claim == a.claim || a.attempt > 1 && s.hasKey(&a.terms, a.Key))
 	if outcome, why := s.admit(a, q, held, own); outcome != admitted {
 		s.answerArrival(a, outcome, why, 0)

@@ -8,10 +8,9 @@ import (
 // no queue, so they are decided here, each with an entry of its own. All other requests, and those
 // that find something else due, go through the queue and seal, as in a cluster.
 
-// applyAtOnce applies a command. It does nothing and returns nil in a cluster, and while other work
-// is due.
+// applyAtOnce applies a command. It does nothing and returns nil while other work is due.
 func (s *Service) applyAtOnce(cmd *lock.Command) *lock.Result {
-	if !s.immediate || s.busy || s.hasWork() {
+	if s.busy || s.hasWork() {
 		return nil
 	}
 	s.entry.Elapsed = s.now
@@ -22,6 +21,9 @@ func (s *Service) applyAtOnce(cmd *lock.Command) *lock.Result {
 
 // grantAtOnce grants a free key. If it returns false, it has done nothing.
 func (s *Service) grantAtOnce(a *arrival) bool {
+	if !s.immediate {
+		return false
+	}
 	cmd := lock.Command{Kind: lock.KindGrant, Key: a.Key, Owner: a.Owner, Lease: a.Lease, Holder: a.session.holder}
 	s.addTerms(&cmd, &a.terms)
 	r := s.applyAtOnce(&cmd)
@@ -36,7 +38,7 @@ func (s *Service) grantAtOnce(a *arrival) bool {
 // releaseAtOnce handles a release if the key has no waiters. If it returns false, it has done
 // nothing.
 func (s *Service) releaseAtOnce(r *tokenRequest) bool {
-	if r.renew != 0 || r.revoke || s.queues[r.key] != nil {
+	if !s.immediate || r.renew != 0 || r.revoke || s.queues[r.key] != nil {
 		return false
 	}
 	cmd := s.commandOf(r)

@@ -18,10 +18,12 @@ func (s *Service) overdueAt(wallEnd time.Duration) time.Duration {
 	return s.now + wallEnd + wallSlack - s.wall()
 }
 
+func (s *Service) overdue(g *lock.Grant) bool { return g.Cooling && s.overdueAt(g.WallEnd) <= s.now }
+
 // current returns the grant or the cooldown that makes a key unavailable. It ignores an overdue
 // cooldown, which the next entry ends first.
 func (s *Service) current(key string, at time.Duration) (g lock.Grant, taken bool) {
-	if g, taken = s.proposer.Current(key, at); g.Cooling && s.overdueAt(g.WallEnd) <= s.now {
+	if g, taken = s.proposer.Current(key, at); s.overdue(&g) {
 		return lock.Grant{}, false
 	}
 	return g, taken
