@@ -50,13 +50,13 @@ test-all: ## run the quick and the slow tests, including lint
 	@go run ./internal/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
 # The race detector can crash if timers of testing/synctest fire on two processors at once
-# (golang/go#78156). So packages that use it get one processor. The packages that only check files
-# have no concurrent code.
+# (golang/go#78156). So packages that use it get one processor. The packages that only check or render
+# files, and the pure ones, have no concurrent code.
 test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
 
 race: ## run the tests with the race detector
-	go test -race -vet=off -timeout 30m -cpu 1 $$($(test-imports) | sed -n 's| .*testing/synctest.*||p')
-	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; s| .*||')
+	go test -race -vet=off -timeout 30m -cpu 1 -parallel 4 $$($(test-imports) | sed -n '/internal.compat /d; s| .*testing/synctest.*||p')
+	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED

@@ -29,6 +29,9 @@ var quickSuites = []suite{
 	{rustDir, rustDir, []string{"cargo", "test", "--locked"}},
 }
 
+// longest are the slow suites that start first, the last one at once. So none runs alone at the end.
+var longest = []string{"client/fence/fencetest", "dashboards", "web/browser", "core/internal/lint", "cmd/ticketing"}
+
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
 	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
@@ -64,6 +67,7 @@ func slowSuites() (suites []suite, err error) {
 	for _, dir := range modules {
 		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "./...")})
 	}
+	slices.SortStableFunc(suites, func(a, b suite) int { return slices.Index(longest, b.name) - slices.Index(longest, a.name) })
 	return suites, err
 }
 
