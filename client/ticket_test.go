@@ -247,9 +247,15 @@ func TestLeaseGrantedDuringSleepStartsBeforeIt(t *testing.T) {
 
 func TestWithoutBootClockMonotonicClockDecides(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.open()
-		synctest.Wait() // the session's goroutines read the clock
+		n := l.node(testAddr)
+		b, err := newBroker(Config{Addrs: []string{testAddr}, Dial: l.dial})
+		if err != nil {
+			l.Fatal(err)
+		}
 		b.clock.readBoot = func() time.Duration { return 0 }
+		b.start()
+		l.cleanup(func() { b.Close() })
+		p := n.session(singleReady)
 		ticket := l.acquireTicket(b, p, "k", 10*time.Second, 7)
 		l.sleep(4 * time.Second)
 		if left := ticket.Remaining(); left != 6*time.Second {
