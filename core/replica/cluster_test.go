@@ -334,6 +334,21 @@ func TestInvalidMemberAddressesAreRejected(t *testing.T) {
 	}
 }
 
+// It would vote for none of the current voters.
+func TestMemberWithAnOldConfigurationIsNotPromoted(t *testing.T) {
+	inMesh(t, 1, func(o *Options) {
+		o.Ask = func(context.Context, Member) (Status, error) {
+			return Status{Role: NonVoter, Supports: lock.Level, Applied: 1000, Voters: []string{"lost"}}, nil
+		}
+	}, func(t *testing.T, m *mesh) {
+		if err := m.leader(t).AddMember(t.Context(), meshMember("x")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		wantRefusal(t, m.leader(t).PromoteMember(t.Context(), "x"), "has not caught up")
+	})
+}
+
 func isRefusal(err error) bool {
 	var r *Refusal
 	return errors.As(err, &r)

@@ -239,7 +239,7 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 				return err
 			}
 		}
-		if !r.isHealthy(id) {
+		if !r.isHealthy(id) || !r.knowsVoters(s) {
 			return refuse("%q is unreachable or has not caught up yet: as a voter it would slow down the cluster", id)
 		}
 		if err := await(ctx, g.raft.AddVoter(s.ID, s.Address, 0, changeTimeout)); err != nil {
@@ -248,6 +248,13 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 		return nil
 	}
 	return refuse("%q is not a member", id)
+}
+
+// knowsVoters reports whether a member has the current voters. Raft rejects candidates that it doesn't
+// know, so a new voter with an older configuration could block all elections.
+func (r *Replica) knowsVoters(s raft.Server) bool {
+	a := r.askAll(membersOf([]raft.Server{s}))[0]
+	return a.err == nil && slices.Equal(a.status.Voters, r.Status().Voters)
 }
 
 // TransferLeadership transfers the leadership to the given voter. If id is empty, it
