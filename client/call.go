@@ -77,7 +77,7 @@ type call struct {
 	minWork time.Duration
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
-	// What needs the extension.
+	// These need the extension.
 	claim    *claim        // acquire of Hold, cancel
 	claimed  bool          // acquire: it was sent with its claim
 	inQueue  bool          // acquire: its Q has arrived

@@ -33,7 +33,7 @@ type process struct {
 // su creates a session.
 type family struct {
 	group int // the command's process group; 0 if unknown or empty
-	guard int // PID of the guard, which is no member
+	guard int // PID of the guard, which is not a member
 	// sessions limits the family to the processes in these sessions and their descendants. The others are
 	// daemons. nil means no limit.
 	sessions  map[int]bool
