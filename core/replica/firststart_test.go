@@ -5,14 +5,28 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
+	"sync"
 	"testing"
 )
 
 // memoryNotes keeps a note in memory.
-type memoryNotes struct{ data []byte }
+type memoryNotes struct {
+	mu   sync.Mutex // tests read and write the note of a running node
+	data []byte
+}
 
-func (m *memoryNotes) Read() ([]byte, error)   { return m.data, nil }
-func (m *memoryNotes) Write(data []byte) error { m.data = data; return nil }
+func (m *memoryNotes) Read() ([]byte, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.data, nil
+}
+
+func (m *memoryNotes) Write(data []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.data = data
+	return nil
+}
 
 var threeMembers = []Member{
 	{ID: "a", Raft: "a:1", Client: "a:2"},

@@ -256,6 +256,7 @@ func TestAPlanIsVoidIfTheNodeHasRunSince(t *testing.T) {
 		m.reboot(t, n)
 		m.commitGrant(t, "x")
 		wantEqualStates(t, m.nodes...)
+		n.end(t)
 		noError(t, n.notes.Write(with))
 		m.reboot(t, n)
 		if m.run(100 * time.Millisecond); len(n.Status().Voters) != 3 || n.currentNote().Plan != nil {
