@@ -2,6 +2,7 @@ package lock
 
 import (
 	"crypto/sha256"
+	"slices"
 	"time"
 )
 
@@ -32,6 +33,7 @@ type terms struct {
 	phase   phase
 	minimum time.Duration // machine time until which the key is unavailable anyway; 0 for none
 	wallEnd time.Duration // Unix time at which the minimum or the cooldown ends
+	share   *Share        // nil if it is zero
 }
 
 // allTerms returns a copy of the row's terms, which are zero if it has none.
@@ -51,11 +53,15 @@ func (g *grant) claimedBy(c Claim) bool { return g.terms != nil && g.terms.claim
 
 // termsOf returns the terms of a new grant.
 func (m *Machine) termsOf(c *Command) *terms {
-	if c.Kind != KindClaim {
+	if c.Kind == KindGrant {
 		return nil
 	}
 	t := &terms{claim: c.Claim, attempt: c.Attempt}
-	if c.Cooldown > 0 {
+	share := c.share()
+	if share != (Share{}) {
+		t.share = new(share)
+	}
+	if c.Cooldown > 0 && share.Slots <= 1 {
 		t.minimum, t.wallEnd = m.clock.now+c.Cooldown, c.Wall+c.Cooldown
 	}
 	return t
@@ -72,10 +78,15 @@ func (m *Machine) reclaim(old *grant, c *Command) Result {
 
 // revoke ends a grant or a cooldown, without regard to a minimum.
 func (m *Machine) revoke(c *Command, out *Outcome) Result {
-	g := m.row(c.Key, out)
-	if g == nil || g.token() != c.Token && !g.claimedBy(c.Claim) || c.Attempt != 0 && c.Attempt != g.allTerms().attempt {
+	g := m.findCurrent(m.row(c.Key, out), c.Token, c.Claim, out)
+	if g == nil || c.Attempt != 0 && c.Attempt != g.allTerms().attempt {
 		return Result{Status: NotCurrent}
 	}
+	var report Report // none for a grant that was cancelled or undelivered
+	if c.Attempt == 0 && c.Claim == (Claim{}) {
+		report.Ending = Revoked
+	}
+	m.endRun(g, report, 0)
 	m.remove(g)
 	r := m.result(g, Released)
 	if r.Token = g.token(); g.cooling() {
@@ -84,10 +95,20 @@ func (m *Machine) revoke(c *Command, out *Outcome) Result {
 	return r
 }
 
+// Attempt returns the last attempt that has received the claim's grant, or 0 if neither that grant nor
+// its minimum is current.
+func (m *Machine) Attempt(key string, claim Claim) uint32 {
+	g := m.find(m.grants[key], 0, claim)
+	if g == nil || m.expired(g) && g.terms.minimum <= m.clock.now {
+		return 0
+	}
+	return g.terms.attempt
+}
+
 // eraseClaims makes sure that no grant is handed over again. Its release may be lost, and another
 // client may have held the key since.
 func (m *Machine) eraseClaims() {
-	for _, old := range m.grants {
+	for _, old := range slices.Collect(m.leases.All()) {
 		if t := old.allTerms(); t.claim != (Claim{}) {
 			t.claim, t.attempt = Claim{}, 0
 			m.replace(old, old.with(&t), old.DueAt())

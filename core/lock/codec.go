@@ -18,7 +18,7 @@ var (
 
 // Numbers are big-endian and have a fixed width, so every state has exactly one encoding. A
 // key is preceded by its length in one byte. A holder is preceded by the lengths of its
-// name and its address, one byte each. Texts of members have a length of two bytes.
+// name and its address, one byte each. Other texts have a length of two bytes.
 
 // appendKey appends a key. Like the functions below, it panics if the value can't be
 // decoded: such an entry in the log would stop every node at each start.
@@ -37,11 +37,17 @@ func appendHolder(dst []byte, h *Holder) []byte {
 	return append(append(dst, h.Name...), h.Addr...)
 }
 
-func appendText(dst []byte, s string) []byte {
-	if len(s) > math.MaxUint16 {
-		panic("lock: member ID or address too long to encode")
+func appendText(dst []byte, s string) []byte { return appendBounded(dst, s, math.MaxUint16) }
+
+func appendBounded(dst []byte, s string, limit int) []byte {
+	if len(s) > limit {
+		panic("lock: text too long to encode")
 	}
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
+}
+
+func appendShare(dst []byte, s Share) []byte {
+	return appendBounded(appendUint32(dst, s.Slots), s.Note, MaxNote)
 }
 
 func appendTime(dst []byte, d time.Duration) []byte {
@@ -188,7 +194,7 @@ func (d *decoder) terms() *terms {
 	if !d.bool() {
 		return nil
 	}
-	t := &terms{d.claim(), d.uint32(), phase(d.byte()), d.time(maxTime + maxLease), d.time(maxTime + maxLease)}
+	t := &terms{d.claim(), d.uint32(), phase(d.byte()), d.time(maxTime + maxLease), d.time(maxTime + maxLease), nil}
 	if t.phase > afterExpiry || t.phase != holding && t.minimum != 0 {
 		d.fail()
 	}
@@ -196,6 +202,16 @@ func (d *decoder) terms() *terms {
 }
 
 func (d *decoder) text() string { return string(d.take(int(d.uint16()))) }
+
+func (d *decoder) bounded(limit int) string {
+	s := d.text()
+	if len(s) > limit {
+		d.fail()
+	}
+	return s
+}
+
+func (d *decoder) share() Share { return Share{d.uint32(), d.bounded(MaxNote)} }
 
 func (d *decoder) member() Member {
 	return Member{Removed: d.bool(), ID: d.text(), Client: d.text(), Admin: d.text()}

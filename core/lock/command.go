@@ -59,8 +59,20 @@ const (
 	KindCool Kind = 11
 	// KindOverdue ends the cooldowns whose wall-clock end has passed.
 	KindOverdue Kind = 12
+	// KindStart is KindClaim for the run of a job.
+	KindStart Kind = 13
+	// KindFinish is KindCool with a report.
+	KindFinish Kind = 14
+	// KindAwait notes that the run of a period waits for its key.
+	KindAwait Kind = 15
+	// KindReset erases the period's end and the zone of a job that isn't running.
+	KindReset Kind = 16
+	// KindForget removes the record of a job that isn't running.
+	KindForget Kind = 17
+	// KindShare is KindClaim with slots or a note. An exclusive one can also be the run of a job.
+	KindShare Kind = 18
 
-	lastKind = KindOverdue
+	lastKind = KindShare
 )
 
 // Command is one operation of an entry.
@@ -79,9 +91,28 @@ type Command struct {
 	Cooldown time.Duration // KindCool; KindClaim: the minimum
 	Wall     time.Duration // KindClaim, KindCool, KindOverdue: the leader's Unix time
 
+	Options *Options // KindStart, KindAwait, KindShare
+	Report  Report   // KindFinish: an ending up to CutShort
+
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
 }
+
+// Options are what the levels above ClaimLevel add to an acquire.
+type Options struct {
+	Job bool // the key gets a record
+	Schedule
+	Share
+}
+
+func (c *Command) share() Share {
+	if c.Kind != KindShare {
+		return Share{}
+	}
+	return c.Options.Share
+}
+
+func (c *Command) isJob() bool { return c.Options != nil && c.Options.Job && c.share().Slots <= 1 }
 
 // Entry is a time and the commands that run at this time, in order. It is the unit of
 // replication.
@@ -110,7 +141,7 @@ type Status uint8
 const (
 	// Granted: the key was granted with the token in the result.
 	Granted Status = iota + 1
-	// Held: the key already has a current grant.
+	// Held: the key has no room for another grant, or the job to reset is running.
 	Held
 	// Exhausted: no token is available, because no epoch has started yet or because none is
 	// left. In the second case, no key can ever be granted again, but releases still work.
@@ -129,21 +160,29 @@ const (
 	Done
 	// Refused: the member is invalid, its ID was removed before, or there are already
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
-	// granted before the restore.
+	// granted before the restore. Or a grant that is not exclusive was released with a cooldown.
 	Refused
 	// Reclaimed: the claim already had the grant. It was renewed, and belongs to this attempt now.
 	Reclaimed
-	// Superseded: the same or a later attempt of the claim has the grant. Nothing has changed.
+	// Superseded: the same or a later attempt of the claim has the grant, or one with other slots. Nothing
+	// has changed.
 	Superseded
-	// Cooling: an earlier release of this token has started the cooldown. Nothing has changed.
+	// Cooling: an earlier release of this token has started the cooldown or made the report. Nothing has changed.
 	Cooling
 	// CooldownEnded: KindRevoke has ended a cooldown.
 	CooldownEnded
+	// Skipped: the job has already succeeded in this period, so nothing was granted.
+	Skipped
+	// OtherZone: the job's record has another time zone, so nothing was granted.
+	OtherZone
+	// JobsFull: the job needs a record and none can make room, so nothing was granted.
+	JobsFull
 )
 
 // Result is the outcome of one command with its details.
 type Result struct {
 	Status Status
+	Slots  uint32 // of the grant that was released or renewed
 	Token  uint64 // Granted, Reclaimed, and what KindRevoke has ended
 
 	// The grant that was released or renewed.
@@ -169,6 +208,14 @@ type Outcome struct {
 	Ended []Grant
 	// Cooled has the keys whose cooldown has passed with this entry.
 	Cooled []string
+	// Changes has every grant and cooldown that was added or removed, except by a restore.
+	Changes []Change
+}
+
+// Change says that a key has one grant or cooldown more (1) or less (-1).
+type Change struct {
+	Key string
+	By  int
 }
 
 // Grant is a lock that a client holds, or the last grant of a key that is cooling down.
@@ -185,4 +232,7 @@ type Grant struct {
 	Claim   Claim
 	Cooling bool          // nobody holds the key, and Deadline is the end of the cooldown
 	WallEnd time.Duration // Unix time at which its minimum or cooldown ends; 0 without one
+
+	Share
+	Holders int // only from Machine.Current, for a key that is not held exclusively
 }

@@ -30,6 +30,18 @@ import (
 //	revoke   key, token (8), claim (16), attempt (4)
 //	cool     key, token (8), cooldown (8), wall (8)
 //	overdue  wall (8)
+//
+// Format 4 adds:
+//
+//	start    as claim, then the schedule: period (8), start (8), end (8), zone, overdue (8)
+//	finish   as cool, then ending (1), code (4)
+//	await    key, wall (8), schedule
+//	reset    key
+//	forget   key
+//
+// Format 5 adds:
+//
+//	share    as claim, then slots (4), note, job (1), and the schedule of a job
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -39,7 +51,7 @@ func (e *Entry) version() byte {
 }
 
 // minCommandSize is the size of the smallest command in bytes.
-const minCommandSize = 1 + 4
+const minCommandSize = 1 + 1
 
 // AppendEntry appends the encoding of the entry to dst. It panics if DecodeEntry would
 // reject the result, for instance because a key is too long or a time is negative.
@@ -58,18 +70,34 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 func appendCommand(dst []byte, c *Command) []byte {
 	dst = append(dst, byte(c.Kind))
 	switch c.Kind {
-	case KindGrant, KindClaim:
+	case KindGrant, KindClaim, KindStart, KindShare:
 		dst = appendKey(dst, c.Key)
 		dst = appendUint64(dst, c.Owner)
 		dst = appendLease(dst, c.Lease)
 		if dst = appendHolder(dst, &c.Holder); c.Kind == KindGrant {
 			return dst
 		}
-		return appendWall(appendLease(appendClaim(dst, c.Claim, c.Attempt), c.Cooldown), c.Wall)
+		dst = appendWall(appendLease(appendClaim(dst, c.Claim, c.Attempt), c.Cooldown), c.Wall)
+		if c.Kind == KindShare {
+			dst = appendBool(appendShare(dst, c.Options.Share), c.Options.Job)
+		}
+		if c.Kind == KindStart || c.Kind == KindShare && c.Options.Job {
+			dst = appendSchedule(dst, &c.Options.Schedule)
+		}
+		return dst
+	case KindAwait:
+		return appendSchedule(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Schedule)
+	case KindReset, KindForget:
+		return appendKey(dst, c.Key)
 	case KindRevoke:
 		return appendClaim(appendUint64(appendKey(dst, c.Key), c.Token), c.Claim, c.Attempt)
-	case KindCool:
-		return appendWall(appendLease(appendUint64(appendKey(dst, c.Key), c.Token), c.Cooldown), c.Wall)
+	case KindCool, KindFinish:
+		if dst = appendWall(appendLease(appendUint64(appendKey(dst, c.Key), c.Token), c.Cooldown), c.Wall); c.Kind == KindCool {
+			return dst
+		}
+		if c.Report.Ending >= Succeeded && c.Report.Ending <= CutShort {
+			return appendReport(dst, c.Report)
+		}
 	case KindOverdue:
 		return appendWall(dst, c.Wall)
 	case KindRelease:
@@ -89,7 +117,7 @@ func appendCommand(dst []byte, c *Command) []byte {
 			return append(appendUint32(dst, uint32(len(c.Part))), c.Part...)
 		}
 	}
-	panic("lock: an unknown kind or level, or too long a part, can't be encoded")
+	panic("lock: an unknown kind, level or ending, or too long a part, can't be encoded")
 }
 
 // DecodeEntry decodes src into e and reuses e.Commands. The entry doesn't refer to src
@@ -124,15 +152,30 @@ func DecodeEntry(src []byte, e *Entry) error {
 func (d *decoder) command(c *Command) error {
 	*c = Command{Kind: Kind(d.byte())}
 	switch c.Kind {
-	case KindGrant, KindClaim:
+	case KindGrant, KindClaim, KindStart, KindShare:
 		c.Key, c.Owner, c.Lease, c.Holder = d.key(), d.uint64(), d.time(maxLease), d.holder()
-		if c.Kind == KindClaim {
+		if c.Kind != KindGrant {
 			c.Claim, c.Attempt, c.Cooldown, c.Wall = d.claim(), d.uint32(), d.time(maxLease), d.time(maxTime)
 		}
+		if c.Kind == KindStart {
+			c.Options = &Options{Job: true}
+		} else if c.Kind == KindShare {
+			c.Options = &Options{Share: d.share(), Job: d.bool()}
+		}
+		if c.Options != nil && c.Options.Job {
+			c.Options.Schedule = d.schedule()
+		}
+	case KindAwait:
+		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Job: true, Schedule: d.schedule()}
+	case KindReset, KindForget:
+		c.Key = d.key()
 	case KindRevoke:
 		c.Key, c.Token, c.Claim, c.Attempt = d.key(), d.uint64(), d.claim(), d.uint32()
-	case KindCool:
+	case KindCool, KindFinish:
 		c.Key, c.Token, c.Cooldown, c.Wall = d.key(), d.uint64(), d.time(maxLease), d.time(maxTime)
+		if c.Kind == KindFinish {
+			c.Report = d.report(Succeeded, CutShort)
+		}
 	case KindOverdue:
 		c.Wall = d.time(maxTime)
 	case KindRelease:

@@ -2,30 +2,41 @@ package lock
 
 import "github.com/cespare/xxhash/v2"
 
-// hasher keeps the sum of the hashes of all grants. A sum doesn't depend on the order, and a grant
+// hasher keeps the sum of the hashes of all grants and jobs. A sum doesn't depend on the order, and a grant
 // can be taken out again.
 type hasher struct {
-	on     bool // a machine whose hash nobody reads doesn't pay for it
-	grants uint64
-	buf    []byte
+	on  bool // a machine whose hash nobody reads doesn't pay for it
+	sum uint64
+	buf []byte
 }
 
 func (h *hasher) of(g *grant) uint64 {
 	if h.buf = appendGrant(h.buf[:0], g); g.terms != nil {
 		h.buf = appendTerms(h.buf, g.terms)
+		if g.terms.share != nil {
+			h.buf = appendShare(h.buf, *g.terms.share)
+		}
 	}
+	return xxhash.Sum64(h.buf)
+}
+
+func (h *hasher) ofJob(j *Job) uint64 {
+	if !h.on {
+		return 0
+	}
+	h.buf = appendJob(h.buf[:0], j)
 	return xxhash.Sum64(h.buf)
 }
 
 func (h *hasher) add(g *grant) {
 	if h.on {
-		h.grants += h.of(g)
+		h.sum += h.of(g)
 	}
 }
 
 func (h *hasher) remove(g *grant) {
 	if h.on {
-		h.grants -= h.of(g)
+		h.sum -= h.of(g)
 	}
 }
 
@@ -38,11 +49,14 @@ func (m *Machine) Hash() uint64 {
 	h := &m.hasher
 	if !h.on {
 		h.on = true
-		for _, g := range m.grants {
+		for g := range m.leases.All() {
 			h.add(g)
+		}
+		for _, j := range m.Jobs() {
+			h.sum += h.ofJob(j)
 		}
 	}
 	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members}
-	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.grants)
+	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.sum)
 	return xxhash.Sum64(h.buf)
 }

@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 3
+const Level = 5
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -12,12 +12,18 @@ const (
 	RecoveryLevel = 2
 	// ClaimLevel adds KindClaim, KindRevoke, KindCool and KindOverdue.
 	ClaimLevel = 3
+	// JobLevel adds KindStart, KindFinish, KindAwait, KindReset and KindForget.
+	JobLevel = 4
+	// ShareLevel adds KindShare.
+	ShareLevel = 5
 )
 
 // features says for operators what each level adds.
 var features = [Level + 1]string{
 	RecoveryLevel: "restore and recovery through the log",
 	ClaimLevel:    "waiters that keep their place, and exact cooldowns",
+	JobLevel:      "job records, and jobs that run once per period",
+	ShareLevel:    "semaphores, shared locks and notes",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -32,6 +38,10 @@ func Features(from, to uint32) []string {
 // Level returns the feature level that a command of this kind needs.
 func (k Kind) Level() uint32 {
 	switch {
+	case k >= KindShare:
+		return ShareLevel
+	case k >= KindStart:
+		return JobLevel
 	case k >= KindClaim:
 		return ClaimLevel
 	case k >= KindRecover:

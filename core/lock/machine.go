@@ -1,7 +1,9 @@
 package lock
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
@@ -15,19 +17,22 @@ const MaxEnded = 256
 // MaxToken is the last token. The counter never wraps.
 const MaxToken = math.MaxUint64
 
-// Machine is the replicated state: the current grants, the token counter, the members and
+// Machine is the replicated state: the current grants, the job records, the token counter, the members and
 // the feature level. It is not safe for concurrent use.
 type Machine struct {
 	clock     clock
 	tokens    tokens
 	level     uint32
 	members   members
-	grants    map[string]*grant
+	grants    map[string]*grant // of several rows of a key, the one that sets the limit
+	groups    map[string]*group
+	jobs      jobs
 	leases    due.Queue[*grant]
 	ages      ages
 	hasher    hasher
 	cooldowns cooldowns
 	overdue   time.Duration // set by KindOverdue for the rest of its entry
+	changes   []Change      // of the current entry
 	staged    []byte        // the parts of a backup so far
 }
 
@@ -50,13 +55,14 @@ func (g *grant) token() uint64 { return g.Order() }
 
 // New returns an empty machine. It grants nothing until an entry starts the first epoch.
 func New() *Machine {
-	return &Machine{level: firstLevel, grants: make(map[string]*grant)}
+	return &Machine{level: firstLevel, grants: make(map[string]*grant), groups: make(map[string]*group)}
 }
 
 // Apply applies an entry and stores the results in out, whose slices it reuses. Leases that
 // have expired at the entry's time end before the commands run.
 func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Results, out.Ended, out.Cooled = out.Results[:0], out.Ended[:0], out.Cooled[:0]
+	m.changes = slices.Grow(out.Changes[:0], len(e.Commands))
 	if e.First != 0 {
 		m.tokens.seed(e.First)
 		m.clock.begin(e.Elapsed)
@@ -69,6 +75,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
 	}
 	m.overdue = 0
+	out.Changes, m.changes = m.changes, nil
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)
 		m.staged, out.Now = nil, m.clock.now
@@ -84,7 +91,7 @@ func (m *Machine) sweep(out *Outcome) {
 		if !ok || !m.expired(g) {
 			return
 		}
-		if m.grants[g.key] != g {
+		if m.find(m.grants[g.key], g.token(), Claim{}) != g {
 			panic("lock: the heap contains a grant that is not in the table")
 		}
 		m.expire(g, out)
@@ -97,6 +104,7 @@ func (m *Machine) expire(g *grant, out *Outcome) {
 		out.Cooled = append(out.Cooled, g.key)
 	} else {
 		out.Ended = append(out.Ended, g.export())
+		m.endRun(g, Report{Ending: Lost}, 0)
 	}
 	m.end(g, afterExpiry, 0, 0)
 }
@@ -111,12 +119,22 @@ func (m *Machine) row(key string, out *Outcome) *grant {
 	return g
 }
 
+// findCurrent is find, but first ends the row if it has expired. first is the result of row.
+func (m *Machine) findCurrent(first *grant, token uint64, claim Claim, out *Outcome) *grant {
+	g := m.find(first, token, claim)
+	if g != nil && m.expired(g) {
+		m.expire(g, out)
+		return nil
+	}
+	return g
+}
+
 func (m *Machine) apply(c *Command, out *Outcome) Result {
 	m.level = max(m.level, c.Kind.Level())
 	switch c.Kind {
-	case KindGrant, KindClaim:
+	case KindGrant, KindClaim, KindStart, KindShare:
 		return m.grant(c, out)
-	case KindRelease, KindCool:
+	case KindRelease, KindCool, KindFinish:
 		return m.release(c)
 	case KindRenew:
 		return m.renew(c)
@@ -125,6 +143,10 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 	case KindOverdue:
 		m.endOverdue(c.Wall, out)
 		return Result{Status: Done}
+	case KindAwait:
+		return Result{Status: m.await(c)}
+	case KindReset, KindForget:
+		return Result{Status: m.reset(c)}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:
@@ -146,16 +168,22 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	if m.clock.graceEnd != 0 {
 		return Result{Status: InGracePeriod}
 	}
-	switch g := m.row(c.Key, out); {
+	first, slots := m.row(c.Key, out), c.share().Slots
+	switch g := m.findCurrent(first, 0, c.Claim, out); {
 	case g == nil:
-	case !g.claimedBy(c.Claim):
-		return Result{Status: Held}
-	case c.Attempt <= g.terms.attempt:
+	case c.Attempt <= g.terms.attempt, max(slots, 1) != max(g.share().Slots, 1):
 		return Result{Status: Superseded}
 	case !g.cooling():
 		return m.reclaim(g, c)
 	default: // the grant has expired without arriving, so its minimum is void
 		m.remove(g)
+		first = nil
+	}
+	if status := m.checkJob(c); status != 0 {
+		return Result{Status: status}
+	}
+	if !m.fits(first, slots) {
+		return Result{Status: Held}
 	}
 	token, ok := m.tokens.take()
 	if !ok {
@@ -163,17 +191,22 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	}
 	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease, terms: m.termsOf(c)}
 	m.add(g, m.clock.now+c.Lease, token)
+	m.startRun(c, token)
 	return Result{Status: Granted, Token: token}
 }
 
 func (m *Machine) release(c *Command) Result {
 	g := m.current(c.Key, c.Token)
 	if g == nil {
-		if g = m.grants[c.Key]; c.Kind == KindCool && g != nil && g.token() == c.Token && g.allTerms().phase == afterRelease {
+		if g = m.grants[c.Key]; c.Kind != KindRelease && g != nil && g.token() == c.Token && g.allTerms().phase == afterRelease || m.reported(c) {
 			return Result{Status: Cooling}
 		}
 		return Result{Status: NotCurrent}
 	}
+	if c.Cooldown > 0 && g.shared() {
+		return Result{Status: Refused}
+	}
+	m.endRun(g, cmp.Or(c.Report, Report{Ending: Finished}), c.Wall)
 	r := m.result(g, Released)
 	r.Left = m.end(g, afterRelease, c.Cooldown, c.Wall)
 	return r
@@ -199,20 +232,20 @@ func (m *Machine) extend(old, g *grant, lease time.Duration) Result {
 
 // replace puts a row in the place of one with the same key, token and phase.
 func (m *Machine) replace(old, g *grant, deadline time.Duration) {
-	m.grants[g.key] = g
 	if !g.cooling() {
 		m.ages.replace(old, g)
 	}
 	m.hasher.remove(old)
 	m.leases.Remove(old)
 	m.leases.Add(g, deadline, old.token())
+	m.index(g)
 	m.hasher.add(g)
 }
 
 // current returns the grant of the key if it has this token and has not expired, or nil.
 func (m *Machine) current(key string, token uint64) *grant {
-	g := m.grants[key]
-	if g == nil || g.token() != token || g.cooling() || m.expired(g) {
+	g := m.find(m.grants[key], token, Claim{})
+	if g == nil || g.cooling() || m.expired(g) {
 		return nil
 	}
 	return g
@@ -220,13 +253,14 @@ func (m *Machine) current(key string, token uint64) *grant {
 
 // result returns the result of releasing or renewing the grant.
 func (m *Machine) result(g *grant, s Status) Result {
-	return Result{Status: s, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals}
+	return Result{Status: s, Slots: g.share().Slots, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals}
 }
 
 // add adds a row to the table. The token of a grant must be higher than those of all other grants.
 func (m *Machine) add(g *grant, deadline time.Duration, token uint64) {
-	m.grants[g.key] = g
 	m.leases.Add(g, deadline, token)
+	m.index(g)
+	m.changes = append(m.changes, Change{g.key, 1})
 	m.hasher.add(g)
 	if g.cooling() {
 		m.cooldowns.add(g)
@@ -238,7 +272,8 @@ func (m *Machine) add(g *grant, deadline time.Duration, token uint64) {
 func (m *Machine) remove(g *grant) {
 	m.hasher.remove(g)
 	m.leases.Remove(g)
-	delete(m.grants, g.key)
+	m.unindex(g)
+	m.changes = append(m.changes, Change{g.key, -1})
 	if g.cooling() {
 		m.cooldowns.remove(g)
 	} else {
@@ -257,6 +292,6 @@ func (g *grant) export() Grant {
 	return Grant{
 		Key: g.key, Token: g.token(), Owner: g.owner, Holder: g.holder,
 		Since: g.since, Deadline: g.DueAt(), Lease: g.lease, Renewals: g.renewals,
-		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd,
+		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd, Share: g.share(),
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// maxRecord is the size of the largest record of a snapshot in bytes, which is a member.
-const maxRecord = 1 + 3*(2+MaxMemberText)
+// maxRecord is the size of the largest record of a snapshot in bytes, which is a member or a job.
+const maxRecord = max(1+3*(2+MaxMemberText), maxJobRecord)
 
 // Read reads a snapshot that Snapshot.WriteTo wrote, up to the end of r. It checks the
 // checksum, and that a machine can actually be in this state. Errors match ErrCorrupt or
@@ -41,6 +41,9 @@ func read(from io.Reader) (*Machine, error) {
 	if err := r.grants(m, head.grants); err != nil {
 		return nil, err
 	}
+	if err := r.jobs(m, head.jobs); err != nil {
+		return nil, err
+	}
 	if err := r.end(); err != nil {
 		return nil, err
 	}
@@ -54,6 +57,7 @@ type head struct {
 	tokens                   tokens
 	level                    uint32
 	members, removed, grants int
+	jobs                     uint32
 }
 
 func (h *head) valid() bool {
@@ -61,7 +65,7 @@ func (h *head) valid() bool {
 	return h.level > 0 &&
 		(c.graceEnd == 0 || c.graceEnd > c.now && c.graceEnd-c.now <= maxLease) &&
 		(t.seeded || !t.granted) && t.last >= t.skipped &&
-		h.members <= MaxMembers && h.removed <= MaxRemoved && h.grants <= maxGrants
+		h.members <= MaxMembers && h.removed <= MaxRemoved && h.grants <= maxGrants && h.jobs <= MaxJobs
 }
 
 // snapshotReader reads a snapshot record by record and computes its checksum.
@@ -107,6 +111,9 @@ func (r *snapshotReader) head() (h head, err error) {
 		}
 		h.tokens = tokens{seeded: d.bool(), granted: d.bool(), reseed: d.bool(), skipped: d.uint64(), last: d.uint64()}
 		h.members, h.removed, h.grants = int(d.uint16()), int(d.uint16()), int(d.uint32())
+		if h.level >= JobLevel {
+			h.jobs = d.uint32()
+		}
 		if uint32(h.version) != h.level || !h.valid() {
 			d.fail()
 		}
@@ -161,12 +168,34 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 			if m.level >= ClaimLevel {
 				g.terms = d.terms()
 			}
+			if m.level >= ShareLevel && g.terms != nil {
+				if share := d.share(); share != (Share{}) {
+					g.terms.share = new(share)
+				}
+			}
 			if d.bad || token <= last || !m.validGrant(&g, deadline, token) {
 				d.fail()
 				return
 			}
 			m.add(&g, deadline, token)
-			last = token
+			last, m.changes = token, m.changes[:0]
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *snapshotReader) jobs(m *Machine, count uint32) error {
+	for range count {
+		err := r.record("job", func(d *decoder) {
+			j := d.job()
+			if d.bad || m.Job(j.Key) != nil || j.Running.Token != 0 && m.find(m.grants[j.Key], j.Running.Token, Claim{}) == nil {
+				d.fail()
+				return
+			}
+			m.putJob(j)
 		})
 		if err != nil {
 			return err
@@ -178,8 +207,11 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 // validGrant reports whether the machine could have made the grant after those that were
 // read so far.
 func (m *Machine) validGrant(g *grant, deadline time.Duration, token uint64) bool {
-	_, twice := m.grants[g.key]
-	if twice || token == 0 || token > m.tokens.last || !m.tokens.granted {
+	first, t := m.grants[g.key], g.allTerms()
+	if !m.fits(first, g.share().Slots) || m.find(first, 0, t.claim) != nil || g.shared() && (g.cooling() || t.minimum != 0) {
+		return false
+	}
+	if token == 0 || token > m.tokens.last || !m.tokens.granted {
 		return false
 	}
 	if last := m.ages.newest; last != nil && (token <= last.token() || g.since < last.since) {

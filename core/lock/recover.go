@@ -28,7 +28,7 @@ const (
 	// which must arrive in time on a slow link too.
 	MaxPart = 16 << 10
 	// MaxBackup is the largest backup in bytes.
-	MaxBackup = 64 << 20
+	MaxBackup = 128 << 20
 )
 
 // Recovery says how a machine makes up for grants that may be lost.
@@ -85,7 +85,7 @@ func (m *Machine) doubt(r *Recovery) {
 	m.clock.doubtEnd = end
 }
 
-// Adopt restores a backup into m, the state of a cluster. The grants and the time come from
+// Adopt restores a backup into m, the state of a cluster. The grants, jobs and time come from
 // the backup, and the grants of m are lost. The token counter continues above both.
 // Members, level and epoch stay those of m, so the next entry of the epoch advances the
 // time as usual. The longer of the two remaining grace periods applies. The backup must not
@@ -98,7 +98,7 @@ func (m *Machine) Adopt(backup *Machine) {
 	}
 	m.tokens.adopt(&backup.tokens)
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
-	m.cooldowns = backup.cooldowns
+	m.cooldowns, m.groups, m.jobs = backup.cooldowns, backup.groups, backup.jobs
 }
 
 func (m *Machine) stage(part string) Status {

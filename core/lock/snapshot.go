@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"maps"
 	"slices"
 )
 
@@ -25,6 +24,13 @@ import (
 //
 // From format 3 on, each grant continues with whether it has terms (1), and if so: claim (16), attempt (4),
 // phase (1), minimum (8), wall-clock end (8).
+//
+// From format 4 on, the number of jobs (4) follows that of grants, and the jobs follow the grants in the order
+// of their last change: key, period (8), zone, period's end (8), overdue (8), created (8), used (8), the current run,
+// the last success, the last failure, the number of runs (1), runs. A run is: ending (1), code (4), token (8),
+// holder, start (8), end (8), period's end (8).
+//
+// From format 5 on, terms continue with slots (4) and note.
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -41,7 +47,8 @@ type Snapshot struct {
 	tokens  tokens
 	level   uint32
 	members members
-	grants  []*grant // shared with the machine
+	grants  []*grant  // shared with the machine
+	jobs    []*jobRow // the same
 }
 
 // Snapshot returns a copy of the state. It is fast, because WriteTo does the sorting and
@@ -49,7 +56,8 @@ type Snapshot struct {
 func (m *Machine) Snapshot() *Snapshot {
 	return &Snapshot{
 		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(),
-		grants: slices.AppendSeq(make([]*grant, 0, len(m.grants)), maps.Values(m.grants)),
+		grants: slices.AppendSeq(make([]*grant, 0, m.Len()), m.leases.All()),
+		jobs:   slices.Collect(m.jobs.spare.All()),
 	}
 }
 
@@ -80,9 +88,15 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		if w.buf = appendGrant(w.buf, g); s.level >= ClaimLevel {
 			w.buf = appendTerms(w.buf, g.terms)
 		}
-		if len(w.buf) >= snapshotChunk {
-			w.flush()
+		if s.level >= ShareLevel && g.terms != nil {
+			w.buf = appendShare(w.buf, g.share())
 		}
+		w.flushChunk()
+	}
+	slices.SortFunc(s.jobs, func(a, b *jobRow) int { return cmp.Compare(a.Order(), b.Order()) })
+	for _, row := range s.jobs {
+		w.buf = appendJob(w.buf, row.job)
+		w.flushChunk()
 	}
 	w.flush()
 }
@@ -104,7 +118,10 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	b = appendUint64(b, s.tokens.last)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.members.current)))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.members.removed)))
-	return appendUint32(b, uint32(len(s.grants)))
+	if b = appendUint32(b, uint32(len(s.grants))); s.level >= JobLevel {
+		b = appendUint32(b, uint32(len(s.jobs)))
+	}
+	return b
 }
 
 func (s *Snapshot) appendMembers(b []byte) []byte {
@@ -135,6 +152,12 @@ type snapshotWriter struct {
 	buf     []byte
 	written int64
 	err     error // the first error; nothing is written after it
+}
+
+func (w *snapshotWriter) flushChunk() {
+	if len(w.buf) >= snapshotChunk {
+		w.flush()
+	}
 }
 
 func (w *snapshotWriter) flush() {

@@ -6,9 +6,15 @@ import (
 	"time"
 )
 
-// Current returns the current grant of the key, or its cooldown.
+// Current returns the current grant of the key, or its cooldown. If the key is not held exclusively,
+// that is the grant that sets the limit, with the number of Holders and a Deadline that is never reached.
 func (m *Machine) Current(key string) (Grant, bool) {
 	g := m.grants[key]
+	if g != nil && g.shared() {
+		all := g.export()
+		all.Holders, all.Deadline = m.rows(g), maxTime
+		return all, true
+	}
 	if g != nil && m.expired(g) && g.allTerms().minimum > m.clock.now { // no entry has removed it yet
 		rest := g.export()
 		rest.Cooling, rest.Deadline = true, g.terms.minimum
@@ -20,29 +26,50 @@ func (m *Machine) Current(key string) (Grant, bool) {
 	return g.export(), true
 }
 
+// Grant returns the grant with this token. It may have expired, like those of Holders.
+func (m *Machine) Grant(key string, token uint64) (Grant, bool) {
+	if g := m.find(m.grants[key], token, Claim{}); g != nil && !g.cooling() {
+		return g.export(), true
+	}
+	return Grant{}, false
+}
+
+// Rows iterates over the keys, with their numbers of grants and cooldowns. These add up to Len.
+func (m *Machine) Rows() iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for key, g := range m.grants {
+			if !yield(key, m.rows(g)) {
+				return
+			}
+		}
+	}
+}
+
 // Len returns the number of grants and cooldowns. It includes expired grants that no entry
 // has removed yet.
-func (m *Machine) Len() int { return len(m.grants) }
+func (m *Machine) Len() int { return m.leases.Len() }
 
 // Held is Len without the cooldowns.
-func (m *Machine) Held() int { return len(m.grants) - m.cooldowns.ends.Len() }
+func (m *Machine) Held() int { return m.Len() - m.cooldowns.ends.Len() }
 
 // Grants returns a copy of the grants in the table, in no particular order. It includes
 // expired grants that no entry has removed yet.
 func (m *Machine) Grants() []Grant {
-	list := make([]Grant, 0, len(m.grants))
-	for _, g := range m.grants {
+	list := make([]Grant, 0, m.Len())
+	for g := range m.leases.All() {
 		list = append(list, g.export())
 	}
 	return list
 }
 
 // Oldest returns the keys of the oldest grants in the table, oldest first and at most
-// limit. Its cost depends only on limit.
+// limit. Its cost depends only on limit and on the holders of these keys.
 func (m *Machine) Oldest(limit int) []string {
 	var keys []string
 	for g := m.ages.oldest; g != nil && len(keys) < limit; g = g.newer {
-		keys = append(keys, g.key)
+		if !g.shared() || m.groups[g.key].ages.Front().Value.(*seat).grant == g {
+			keys = append(keys, g.key)
+		}
 	}
 	return keys
 }
@@ -119,6 +146,6 @@ func (m *Machine) Summary() Summary {
 	s := Summary{Level: m.level, Era: addTokens(m.tokens.last, m.clock.epoch), Cooling: m.cooldowns.ends.Len()}
 	s.WallEnd, _ = m.cooldowns.ends.Next()
 	s.Grace = m.clock.graceEnd != 0
-	s.OnlyCooling = s.Cooling > 0 && s.Cooling == len(m.grants) && !s.Grace
+	s.OnlyCooling = s.Cooling > 0 && s.Cooling == m.Len() && !s.Grace
 	return s
 }

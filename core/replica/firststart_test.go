@@ -133,7 +133,7 @@ func TestNote(t *testing.T) {
 		{name: "removed", note: `{"node_id":"a","removed":true}`, removed: true, text: "new ID"},
 		{name: "no note", note: `{`, text: "read node.json"},
 	} {
-		_, err := New(Options{NodeID: "a", Notes: &memoryNotes{[]byte(c.note)}, Stores: func() (*Stores, error) { return nil, nil }})
+		_, err := New(Options{NodeID: "a", Notes: &memoryNotes{data: []byte(c.note)}, Stores: func() (*Stores, error) { return nil, nil }})
 		if err == nil || errors.Is(err, ErrRemoved) != c.removed || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: got %v", c.name, err)
 		}

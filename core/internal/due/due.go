@@ -1,7 +1,10 @@
 // Package due implements a priority queue of deadlines, for leases and waits. See Queue.
 package due
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // Slot is an item's position in a Queue. A type becomes an Item by embedding a Slot.
 type Slot struct {
@@ -34,6 +37,17 @@ type Queue[T Item] struct{ items []entry[T] }
 
 // Len returns the number of items.
 func (q *Queue[T]) Len() int { return len(q.items) }
+
+// All iterates over the items, in no particular order. The queue must not change meanwhile.
+func (q *Queue[T]) All() iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for i := range q.items {
+			if !yield(q.items[i].item) {
+				return
+			}
+		}
+	}
+}
 
 // Add adds an item that is due at the given time. It panics if the item is already queued.
 func (q *Queue[T]) Add(item T, at time.Duration, order uint64) {

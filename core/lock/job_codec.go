@@ -1,0 +1,58 @@
+package lock
+
+// maxJobRecord is the size of the largest job in a snapshot in bytes.
+const maxJobRecord = 1 + MaxKey + 2 + MaxZone + 5*8 + 1 + (3+MaxRuns)*(1+4+8+2+MaxHolderName+3*8)
+
+func appendSchedule(b []byte, s *Schedule) []byte {
+	b = appendWall(appendWall(appendLease(b, s.Period), s.Start), s.End)
+	return appendLease(appendBounded(b, s.Zone, MaxZone), s.Overdue)
+}
+
+func (d *decoder) schedule() Schedule {
+	return Schedule{d.time(maxLease), d.time(maxTime), d.time(maxTime), d.bounded(MaxZone), d.time(maxLease)}
+}
+
+func appendReport(b []byte, r Report) []byte { return appendUint32(append(b, byte(r.Ending)), r.Code) }
+
+func (d *decoder) report(lowest, highest Ending) Report {
+	r := Report{Ending(d.byte()), d.uint32()}
+	if r.Ending < lowest || r.Ending > highest {
+		d.fail()
+	}
+	return r
+}
+
+func appendRun(b []byte, r *Run) []byte {
+	b = appendBounded(appendUint64(appendReport(b, r.Report), r.Token), r.Holder, MaxHolderName)
+	return appendWall(appendWall(appendWall(b, r.Start), r.End), r.PeriodEnd)
+}
+
+func (d *decoder) run() Run {
+	return Run{d.report(0, Missed), d.uint64(), d.bounded(MaxHolderName), d.time(maxTime), d.time(maxTime), d.time(maxTime)}
+}
+
+func appendJob(b []byte, j *Job) []byte {
+	b = appendBounded(appendLease(appendKey(b, j.Key), j.Period), j.Zone, MaxZone)
+	b = appendWall(appendWall(appendLease(appendWall(b, j.PeriodEnd), j.Overdue), j.Created), j.Used)
+	b = appendRun(appendRun(appendRun(b, &j.Running), &j.LastSuccess), &j.LastFailure)
+	b = append(b, byte(len(j.Runs)))
+	for i := range j.Runs {
+		b = appendRun(b, &j.Runs[i])
+	}
+	return b
+}
+
+func (d *decoder) job() *Job {
+	j := &Job{
+		Key: d.key(), Period: d.time(maxLease), Zone: d.bounded(MaxZone),
+		PeriodEnd: d.time(maxTime), Overdue: d.time(maxLease), Created: d.time(maxTime), Used: d.time(maxTime),
+		Running: d.run(), LastSuccess: d.run(), LastFailure: d.run(),
+	}
+	for range d.byte() {
+		j.Runs = append(j.Runs, d.run())
+	}
+	if len(j.Runs) > MaxRuns {
+		d.fail()
+	}
+	return j
+}
