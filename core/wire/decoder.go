@@ -54,8 +54,9 @@ type framer struct {
 	n    int    // length of the incomplete frame in part
 	part [MaxFrame]byte
 
-	body *body  // the last extended frame; nil while the extension is off
-	long []byte // an incomplete extended frame, which may not fit into part
+	body    *body // the last extended frame; nil while the extension is off
+	maxBody int
+	long    []byte // an incomplete extended frame, which may not fit into part
 }
 
 // feed provides the next input. It is dropped after an error.
@@ -96,15 +97,15 @@ func (f *framer) next(header func(Op) int) ([]byte, bool) {
 func (f *framer) nextExtended() ([]byte, bool) {
 	data, before := f.data, len(f.long)
 	if before > 0 {
-		f.long = append(f.long, data[:min(len(data), extendedHeader+MaxBody+1-before)]...)
+		f.long = append(f.long, data[:min(len(data), extendedHeader+f.maxBody+1-before)]...)
 		data = f.long
 	}
-	size := MaxBody
+	size := f.maxBody
 	if len(data) >= extendedHeader {
 		size = int(binary.BigEndian.Uint16(data[1:]))
 	}
 	switch end := extendedHeader + size; {
-	case size > MaxBody:
+	case size > f.maxBody:
 		f.fail(LineTooLong)
 	case size < bodyHeader || len(data) > end && data[end] != '\n':
 		f.fail(BadRequest)
@@ -227,7 +228,7 @@ func (d *RequestDecoder) Err() error { return d.f.err }
 func (d *RequestDecoder) Partial() bool { return d.f.partial() }
 
 // Extend makes the decoder accept extended frames. A server calls it after Hello.
-func (d *RequestDecoder) Extend() { d.f.body = new(body) }
+func (d *RequestDecoder) Extend() { d.f.body, d.f.maxBody = new(body), MaxBody }
 
 // parseRequest checks the fields in the order that the protocol defines: lease, key. lastKey is a
 // valid key or empty.
@@ -297,7 +298,7 @@ func (d *ReplyDecoder) Err() error { return d.f.err }
 func (d *ReplyDecoder) Partial() bool { return d.f.partial() }
 
 // Extend makes the decoder accept extended frames. A client calls it if it sends Hello.
-func (d *ReplyDecoder) Extend() { d.f.body = new(body) }
+func (d *ReplyDecoder) Extend() { d.f.body, d.f.maxBody = new(body), MaxReplyBody }
 
 func (d *ReplyDecoder) parse(frame []byte) (Reply, error) {
 	if len(frame) == 0 {

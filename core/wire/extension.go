@@ -16,12 +16,18 @@ const (
 	OpQueued Op = 'Q'
 	// OpFailed means that one request had no effect. The session continues.
 	OpFailed Op = 'F'
+	// OpDone means that an acquire was skipped, because its job has succeeded in this period.
+	OpDone Op = 'D'
+	// OpObserve asks who holds a key. As a reply, it lists the holders.
+	OpObserve Op = 'O'
 )
 
 // Limits of the extension.
 const (
-	// MaxBody is the longest body of an extended frame in bytes.
+	// MaxBody is the longest body of an extended request in bytes.
 	MaxBody = 2048
+	// MaxReplyBody is that of a reply. Only OpObserve exceeds MaxBody.
+	MaxReplyBody = 32 << 10
 	// MaxLongWait is the longest wait of an extended acquire.
 	MaxLongWait = 365 * 24 * time.Hour
 	// MaxCooldown is the longest cooldown and the longest minimum.
@@ -33,6 +39,10 @@ const (
 	CrowdedPercent = 90
 	// ClaimLevel is the feature level that claims, minimums and cooldowns need.
 	ClaimLevel = 3
+	// JobLevel is the feature level that periods and Overdue need.
+	JobLevel = 4
+	// ShareLevel is the feature level that slots and notes need.
+	ShareLevel = 5
 )
 
 // Codes of OpFailed.
@@ -45,6 +55,18 @@ const (
 	CodeLevel = "level"
 	// CodeSuperseded means that the claim was sent with a later attempt, or was cancelled.
 	CodeSuperseded = "superseded"
+	// CodeDenied means that the key's namespace doesn't allow the request for this client token.
+	CodeDenied = "denied"
+	// CodeOverQuota means that the key's namespace has as many locks or waiters as it may.
+	CodeOverQuota = "over_quota"
+	// CodeZone means that the job's record has another time zone.
+	CodeZone = "zone"
+	// CodeClock means that the client's clock is far from the server's, or the start in the future.
+	CodeClock = "clock"
+	// CodeJobsFull means that there is no room for the job's record.
+	CodeJobsFull = "jobs_full"
+	// CodeInMemory means that the server would forget a period's success when it restarts.
+	CodeInMemory = "in_memory"
 )
 
 // CodeCrowded is the code of OpBusy if the waiter would occupy one of the last connections.
@@ -66,7 +88,7 @@ type Trace [25]byte
 // Durations are rounded up to milliseconds.
 type Fields struct {
 	Lease    time.Duration // acquire, renew
-	Wait     time.Duration // acquire
+	Wait     time.Duration // acquire, observe
 	Claim    Claim         // acquire, cancel
 	Attempt  uint64        // acquire with a claim: 1, and higher with each send
 	Stamp    Stamp         // acquire with a claim; OpQueued, OpBusy
@@ -76,6 +98,7 @@ type Fields struct {
 	Serving  bool          // OpState
 	Waited   time.Duration // acquire: since its first attempt
 	Trace    Trace         // acquire, release
+	Options
 
 	// Code and Message are the reason of OpFailed and OpBusy. In a decoded request, a Code means that
 	// the request is invalid, and must be answered with OpFailed.

@@ -19,16 +19,25 @@ type extensionVector struct {
 		Key, Claim, Stamp, Trace, Code, Message string
 		Token, Attempt, Level, Serving          uint64
 		Lease, Wait, Minimum, Cooldown, Waited  time.Duration // in milliseconds
+
+		Zone, Note, Holding, Holders                            string
+		Period, Overdue                                         time.Duration
+		PeriodEnd                                               uint64 `json:"period_end"`
+		Start, Clock, Slots, Version, Job, Outcome, Exit, Count uint64
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	data, err := os.ReadFile("testdata/extension.json")
-	if err == nil {
-		err = json.Unmarshal(data, &list)
-	}
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"testdata/extension.json", "testdata/options.json"} {
+		var more []extensionVector
+		data, err := os.ReadFile(name)
+		if err == nil {
+			err = json.Unmarshal(data, &more)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, more...)
 	}
 	return list
 }
@@ -40,6 +49,16 @@ func (v *extensionVector) body() body {
 		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
 		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message,
 	}}
+	holding, _ := hex.DecodeString(f.Holding)
+	holders, _ := hex.DecodeString(f.Holders)
+	b.Options = Options{
+		Period: f.Period * ms, Start: f.Start, PeriodEnd: f.PeriodEnd, Zone: f.Zone, Clock: f.Clock, Overdue: f.Overdue * ms,
+		Job: f.Job == 1, Outcome: f.Outcome, Exit: f.Exit, Slots: f.Slots, Note: f.Note, Version: f.Version, Count: f.Count,
+		Holders: EncodeHolders(Holders(holders).List()),
+	}
+	for _, token := range Tokens(holding).List() {
+		b.Holding = b.Holding.With(token)
+	}
 	hex.Decode(b.Claim[:], []byte(f.Claim))
 	hex.Decode(b.Stamp[:], []byte(f.Stamp))
 	hex.Decode(b.Trace[:], []byte(f.Trace))

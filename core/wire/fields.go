@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -35,28 +36,45 @@ type field struct {
 
 // fields is sorted by tag.
 var fields = [...]field{
-	{1, "key", "ARKC", MaxKey},
+	{1, "key", "ARKCO", MaxKey},
 	{2, "token", "RK", math.MaxUint64},
 	{3, "lease", "AK", uint64(MaxLease * time.Second)},
-	{4, "wait", "A", uint64(MaxLongWait)},
+	{4, "wait", "AO", uint64(MaxLongWait)},
 	{5, "claim", "AC", 0},
 	{6, "attempt", "A", math.MaxUint32},
 	{7, "stamp", "A", 0},
 	{8, "minimum", "A", uint64(MaxCooldown)},
 	{9, "cooldown", "R", uint64(MaxCooldown)},
+	{10, "period", "A", uint64(MaxPeriod)},
+	{11, "start", "A", maxUnixMilli},
+	{12, "period_end", "A", maxUnixMilli},
+	{13, "zone", "A", MaxZone},
+	{14, "clock", "A", maxUnixMilli},
+	{15, "overdue", "A", uint64(MaxOverdue)},
+	{16, "slots", "A", Unlimited},
+	{17, "note", "A", MaxNote},
+	{18, "version", "O", math.MaxUint64},
 	{128, "waited", "A", uint64(MaxLongWait)},
 	{129, "trace", "AR", 0},
 	{130, "level", "", math.MaxUint32},
 	{131, "serving", "", 1},
 	{132, "code", "", MaxMessage},
 	{133, "message", "", MaxMessage},
+	{134, "job", "A", 1},
+	{135, "outcome", "R", OutcomeCutShort},
+	{136, "exit", "R", math.MaxUint32},
+	{137, "holding", "A", 8 * MaxHolding},
+	{138, "count", "", math.MaxUint32},
+	{139, "holders", "", MaxReplyBody},
 }
 
 // values returns pointers to the values, in the order of fields.
 func (b *body) values() [len(fields)]any {
 	return [...]any{
 		&b.key, &b.token, &b.Lease, &b.Wait, (*[16]byte)(&b.Claim), &b.Attempt, (*[16]byte)(&b.Stamp), &b.Minimum, &b.Cooldown,
+		&b.Period, &b.Start, &b.PeriodEnd, &b.Zone, &b.Clock, &b.Overdue, &b.Slots, &b.Note, &b.Version,
 		&b.Waited, &b.Trace, &b.Level, &b.Serving, &b.Code, &b.Message,
+		&b.Job, &b.Outcome, &b.Exit, &b.Holding, &b.Count, &b.Holders,
 	}
 }
 
@@ -68,6 +86,10 @@ func (b *body) append(dst []byte) []byte {
 		var number uint64
 		switch tag := fields[i].tag; v := value.(type) {
 		case *string:
+			dst = appendField(dst, tag, *v, *v != "")
+		case *Tokens:
+			dst = appendField(dst, tag, *v, *v != "")
+		case *Holders:
 			dst = appendField(dst, tag, *v, *v != "")
 		case *[16]byte:
 			dst = appendField(dst, tag, v[:], *v != [16]byte{})
@@ -90,7 +112,7 @@ func (b *body) append(dst []byte) []byte {
 	return append(dst, '\n')
 }
 
-func appendField[T string | []byte](dst []byte, tag byte, value T, present bool) []byte {
+func appendField[T ~string | []byte](dst []byte, tag byte, value T, present bool) []byte {
 	if !present {
 		return dst
 	}
@@ -133,6 +155,13 @@ func (f *field) decode(value []byte, into any) bool {
 	case *string:
 		*v = string(value)
 		return uint64(len(value)) <= f.limit && utf8.Valid(value)
+	case *Tokens:
+		*v = Tokens(value)
+		return uint64(len(value)) <= f.limit && len(value)%8 == 0
+	case *Holders:
+		*v = Holders(value)
+		_, ok := v.parse()
+		return ok
 	case *[16]byte:
 		return copy(v[:], value) == len(v) && len(value) == len(v)
 	case *Trace:
@@ -168,8 +197,31 @@ func (b *body) missing() string {
 		return "a claim"
 	case claimed && b.op == OpAcquire && b.Attempt == 0:
 		return "an attempt"
+	case b.op == OpObserve && b.Wait > MaxObserveWait:
+		return "a wait of at most 60 s"
+	case b.op != OpAcquire:
+	case !claimed && (b.Period != 0 || b.Overdue != 0 || b.Slots > 1 || b.Note != ""):
+		return "a claim"
+	case b.Slots > 1 && (b.Minimum != 0 || b.Period != 0 || b.Overdue != 0):
+		return "an exclusive lock, because it has a minimum, a period or overdue"
+	case b.Period == 0 && (b.Start|b.PeriodEnd|b.Clock != 0 || b.Zone != ""):
+		return "a period"
+	case b.Period != 0 && (b.Zone == "" || b.Clock == 0 || b.Start >= b.PeriodEnd || b.PeriodEnd-b.Start > uint64((b.Period+maxShift).Milliseconds())):
+		return "a zone, a clock, and a start inside its period"
 	}
 	return ""
+}
+
+// Check returns an error if a server would fail this extended request as invalid or unsupported.
+func (r Request) Check() error {
+	frame := r.Append(nil)
+	if len(frame) > extendedHeader+MaxBody+1 {
+		return fmt.Errorf("the request is longer than %d bytes", MaxBody)
+	}
+	if x := new(body).request(frame[:len(frame)-1]).Ext; x.Code != "" {
+		return errors.New(x.Message)
+	}
+	return nil
 }
 
 // request decodes an extended request. An invalid one has only its ID, a code and a message.
@@ -189,7 +241,7 @@ func (b *body) reply(frame []byte) (Reply, error) {
 	switch code, _ := b.parse(frame, false); {
 	case code != "":
 		return Reply{}, BadText
-	case strings.IndexByte("ATBRKNQFS", byte(b.op)) < 0:
+	case strings.IndexByte("ATBRKNQFSDO", byte(b.op)) < 0:
 		return Reply{}, BadOp
 	case b.op != OpState && b.op != OpFailed && !ValidKey(b.key):
 		return Reply{}, BadKey

@@ -1,0 +1,123 @@
+package wire
+
+import (
+	"encoding/binary"
+	"math"
+	"time"
+)
+
+// Limits of the Options.
+const (
+	// MaxPeriod is the longest period of a job.
+	MaxPeriod = 7 * 24 * time.Hour
+	// MaxOverdue is the longest Overdue. It suits a yearly job.
+	MaxOverdue = 400 * 24 * time.Hour
+	// MaxZone is the longest Zone in bytes.
+	MaxZone = 96
+	// Unlimited is the Slots of a shared lock.
+	Unlimited = math.MaxUint32
+	// MaxNote is the longest Note in bytes.
+	MaxNote = 256
+	// MaxHolding is the largest number of tokens in Holding.
+	MaxHolding = 16
+	// MaxListed is the largest number of Holders in a reply.
+	MaxListed = 64
+	// MaxObserveWait is the longest wait of OpObserve.
+	MaxObserveWait = time.Minute
+	// MaxObservers is how many OpObserve can be unanswered on all connections.
+	MaxObservers = 10_000
+
+	// maxShift is how much longer a change of the local time can make a period.
+	maxShift = 24 * time.Hour
+	// maxUnixMilli is in the year 2109.
+	maxUnixMilli = 1 << 42
+)
+
+// Values of Options.Outcome.
+const (
+	OutcomeSucceeded = iota + 1
+	OutcomeFailed
+	OutcomeSignalled
+	OutcomeTimedOut
+	OutcomeCutShort
+)
+
+// Options are the fields for jobs, shared locks and observers. Times are Unix milliseconds.
+type Options struct {
+	Period    time.Duration // acquire: the job succeeds once per period of this nominal length
+	Start     uint64        // with Period: when the run was started or scheduled
+	PeriodEnd uint64        // with Period: the end of the period that contains Start; OpDone: the stored one
+	Zone      string        // with Period: name and offsets, such as "Europe/Berlin +01:00/+02:00"
+	Clock     uint64        // with Period: the client's time at this attempt
+	Overdue   time.Duration // acquire: the job should succeed at least this often
+	Job       bool          // acquire with a claim: keep a record if that is possible
+	Outcome   uint64        // release
+	Exit      uint64        // release: the exit code or the signal
+	Holding   Tokens        // acquire: the grants that the caller keeps while it waits
+
+	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
+	Note  string // acquire: for observers
+
+	Version uint64  // observe: the state that the client knows; its reply: the current one
+	Count   uint64  // reply to observe: the number of holders
+	Holders Holders // reply to observe: the oldest of them
+}
+
+// Tokens is an encoded list of tokens.
+type Tokens string
+
+// With returns the list with another token. Beyond MaxHolding, it drops the first.
+func (t Tokens) With(token uint64) Tokens {
+	return Tokens(binary.BigEndian.AppendUint64([]byte(t[max(0, len(t)-8*(MaxHolding-1)):]), token))
+}
+
+// List returns the tokens.
+func (t Tokens) List() (list []uint64) {
+	for b := []byte(t); len(b) >= 8; b = b[8:] {
+		list = append(list, binary.BigEndian.Uint64(b))
+	}
+	return list
+}
+
+// Holder is what an observer learns about a grant.
+type Holder struct {
+	Token      uint64
+	Slots      uint32 // at least 1
+	Name, Note string
+}
+
+// Holders is an encoded list of holders.
+type Holders string
+
+const holderHeader = 8 + 4 + 2 + 2 // token, slots, lengths of name and note
+
+// EncodeHolders encodes at most MaxListed holders.
+func EncodeHolders(list []Holder) Holders {
+	var b []byte
+	for _, h := range list {
+		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, h.Token), h.Slots)
+		b = binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(b, uint16(len(h.Name))), uint16(len(h.Note)))
+		b = append(append(b, h.Name...), h.Note...)
+	}
+	return Holders(b)
+}
+
+// List returns the holders.
+func (h Holders) List() []Holder {
+	list, _ := h.parse()
+	return list
+}
+
+func (h Holders) parse() (list []Holder, ok bool) {
+	for len(h) >= holderHeader {
+		head := []byte(h[:holderHeader])
+		note := holderHeader + int(binary.BigEndian.Uint16(head[12:]))
+		end := note + int(binary.BigEndian.Uint16(head[14:]))
+		if end > len(h) {
+			break
+		}
+		list = append(list, Holder{binary.BigEndian.Uint64(head), binary.BigEndian.Uint32(head[8:]), string(h[holderHeader:note]), string(h[note:end])})
+		h = h[end:]
+	}
+	return list, h == ""
+}
