@@ -61,3 +61,6 @@ func (p *Proposer) NextDeadline() (time.Duration, bool) { return p.machine.NextD
 
 // Summary implements service.Summarizer.
 func (p *Proposer) Summary() lock.Summary { return p.machine.Summary() }
+
+// Read implements service.Summarizer.
+func (p *Proposer) Read(f func(*lock.Machine)) { f(p.machine) }

@@ -302,6 +302,9 @@ func (r *Replica) Summary() (s lock.Summary) {
 	return s
 }
 
+// Read implements service.Summarizer.
+func (r *Replica) Read(f func(*lock.Machine)) { r.view(f) }
+
 // Oldest returns the keys with the oldest grants, oldest first, at most limit.
 func (r *Replica) Oldest(limit int) (keys []string) {
 	r.view(func(m *lock.Machine) { keys = m.Oldest(limit) })

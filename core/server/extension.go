@@ -12,6 +12,7 @@ type extendedService interface {
 	ReleaseWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
 	RenewWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
 	CancelClaim(c *service.Session, id uint64, key string, secret wire.Claim)
+	Observe(c *service.Session, id uint64, key string, x *wire.Fields, crowded bool)
 	AbandonAttempt(key string, token uint64, attempt uint32)
 }
 
@@ -36,6 +37,8 @@ func (c *conn) handleExtended(req *wire.Request) {
 		s.RenewWith(c.session, req.Owner, req.Key, req.Token, x)
 	case wire.OpCancel:
 		s.CancelClaim(c.session, req.Owner, req.Key, x.Claim)
+	case wire.OpObserve:
+		s.Observe(c.session, req.Owner, req.Key, x, c.server.crowded.Load())
 	default: // the decoder has found a mistake
 		c.Deliver(service.Answer{Outcome: service.Failed, Owner: req.Owner, Ext: new(*x)})
 	}

@@ -34,6 +34,8 @@ var ops = [...]wire.Op{
 	service.Queued:     wire.OpQueued,
 	service.Failed:     wire.OpFailed,
 	service.State:      wire.OpState,
+	service.Skipped:    wire.OpDone,
+	service.Observed:   wire.OpObserve,
 }
 
 func reply(a *service.Answer) wire.Reply {

@@ -17,6 +17,10 @@ type Acquire struct {
 	Ext *wire.Fields
 	// Crowded means that few connections are left. A session then can't start to wait with a claim.
 	Crowded bool
+	// Stateless is for a claim whose client doesn't count attempts, so it may have accepted any earlier answer.
+	// The service counts them, and never releases the grant as undelivered. Neither may the caller. In
+	// the grant's answer, Ext.Waited is the time from the call to the start of the lease.
+	Stateless bool
 }
 
 // arrival is an acquire that has not joined a queue.
@@ -24,6 +28,7 @@ type arrival struct {
 	Acquire
 	terms
 	session  *Session
+	space    *space
 	parsedAt time.Duration // of its first attempt
 }
 
@@ -35,11 +40,18 @@ func (s *Service) Acquire(c *Session, request Acquire) {
 	s.lock(c)
 	defer s.unlock()
 	a.parsedAt = s.now - a.waited()
-	switch {
-	case (s.servingState != serving || c.ended) && !s.await(c, kindAcquire), !s.awaitEarlierAttempts(c, a.Key, &a.terms):
+	if a.stateless() {
+		a.options.arrivedAt = s.now
+	}
+	if (s.servingState != serving || c.ended) && !s.await(c, kindAcquire) || !s.awaitTable(c, a.Key, &a.terms) {
 		s.observeRedirected(a)
-	case a.claimed() && !s.draining && !s.hasLevel(c, a.Owner, lock.KindClaim):
-	case a.claimed() && !s.supersede(&a.terms):
+		return
+	}
+	switch a.space = s.spaces.of(a.Key); {
+	case !a.space.mayLock(c):
+		s.answerArrival(a, Busy, RefusedDenied, 0)
+	case a.claimed() && !s.draining && !s.hasLevel(c, a.Owner, s.kindOf(&a.terms)):
+	case a.claimed() && !s.supersede(&a.terms, a.Key):
 		s.answerArrival(a, Failed, 0, 0)
 	default:
 		s.place(a)
@@ -60,8 +72,9 @@ func (s *Service) place(a *arrival) {
 	q := s.queues[a.Key]
 	current, held := s.proposer.Current(a.Key, s.now)
 	held = held && !s.overdue(&current)
-	own := a.claimed() && (current.Claim == a.claim || a.attempt > 1 && s.hasKey(&a.terms, a.Key))
-	if outcome, why := s.admit(a, q, held, own); outcome != admitted {
+	own := a.claimed() && (current.Claim == a.claim || a.attempt > 1 && s.attemptOf(&a.terms, a.Key) != 0)
+	waits := !a.fits(&current, held) || q != nil && (q.parked > 0 || a.slots() == 1)
+	if outcome, why := s.admit(a, q, held, waits, own); outcome != admitted {
 		s.answerArrival(a, outcome, why, 0)
 		return
 	}
@@ -75,13 +88,17 @@ func (s *Service) place(a *arrival) {
 	w.stamp = s.stampOf(w.stamp)
 	first := q == nil
 	if first {
-		if q = s.addQueue(a.Key, held); current.Cooling && !own {
+		if q = s.addQueue(a.Key, a.space, held); current.Cooling && !own {
 			q.lastEnd = s.behind(a.Key)
 		}
 	}
-	if !own && (held || !first) {
+	q.shared = q.shared || a.slots() > 1 || current.Slots > 1
+	q.periods = q.periods || a.hasPeriod()
+	if !own && waits {
 		if s.park(q, w); first {
 			s.block(q, current.Token, current.Deadline)
+		} else if q.waiters.first() == w {
+			s.rescheduleShared(q)
 		}
 		return
 	}
@@ -98,13 +115,15 @@ func (s *Service) place(a *arrival) {
 func (s *Service) answerArrival(a *arrival, outcome Outcome, why Refusal, token uint64) {
 	answer := Answer{Outcome: outcome, Key: a.Key, Token: token, Owner: a.Owner}
 	answer.Sent = s.observeArrival(a, acquireResults[outcome], why, token)
-	s.addFields(&answer, &a.terms, why)
-	s.deliver(a.session, answer)
+	s.deliverAcquire(a.session, &answer, &a.terms, why)
 }
 
 // addTerms turns a grant into a claim if the acquire has one.
 func (s *Service) addTerms(grant *lock.Command, t *terms) {
 	if t.claimed() {
-		grant.Kind, grant.Claim, grant.Attempt, grant.Cooldown, grant.Wall = lock.KindClaim, t.claim, t.attempt, t.minimum, s.wall()
+		grant.Kind, grant.Claim, grant.Attempt, grant.Cooldown, grant.Wall = s.kindOf(t), t.claim, t.attempt, t.minimum, s.wall()
+		if grant.Kind != lock.KindClaim {
+			grant.Options = &t.options.Options
+		}
 	}
 }

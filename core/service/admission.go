@@ -65,7 +65,7 @@ type GateState struct {
 func (s *Service) updateGates() {
 	use := [gateCount]int{
 		GateAcquires: s.acquiring,
-		GateKeys:     s.proposer.Len() + s.unheld,
+		GateKeys:     s.activeKeys(),
 		GateWaiters:  s.parked,
 	}
 	for i := range s.gates {
@@ -75,13 +75,15 @@ func (s *Service) updateGates() {
 	}
 }
 
+// activeKeys counts a key once for each holder.
+func (s *Service) activeKeys() int { return s.proposer.Len() + s.unheld + s.reserved }
+
 // admitted is the result of admit for an acquire that is to be proposed or parked.
 const admitted Outcome = 255
 
 // admit checks an acquire against the limits. It returns admitted, or the answer and the reason.
-// own means that its claim has the key.
-func (s *Service) admit(a *arrival, q *queue, held, own bool) (Outcome, Refusal) {
-	taken := held || q != nil
+// taken means that it would have to wait, and own that its claim has the key.
+func (s *Service) admit(a *arrival, q *queue, held, taken, own bool) (Outcome, Refusal) {
 	switch {
 	case a.session.closed:
 		return gone, 0
@@ -91,7 +93,15 @@ func (s *Service) admit(a *arrival, q *queue, held, own bool) (Outcome, Refusal)
 		return Failed, 0
 	case own:
 		return admitted, 0
-	case s.gates[GateAcquires].closed:
+	case a.hasPeriod():
+		if outcome, why := s.admitPeriod(a, taken); outcome != admitted {
+			return outcome, why
+		}
+	}
+	switch {
+	case !held && q == nil && a.space.locksFull(): // sealShared checks further holders
+		return Busy, RefusedLockQuota
+	case s.gates[GateAcquires].closed, s.spaces.overShare(a.space.acquiring, s.acquiring, s.limits.Acquires):
 		return Busy, RefusedAcquires
 	case taken && s.summary.Grace: // the grant may have ended in the lost data, and TimedOut would skip a job
 		return Busy, RefusedGracePeriod
@@ -99,12 +109,35 @@ func (s *Service) admit(a *arrival, q *queue, held, own bool) (Outcome, Refusal)
 		return TimedOut, 0
 	case taken && a.Crowded && a.claimed() && a.session.waiters.len == 0:
 		return Busy, RefusedCrowded
-	case taken && s.gates[GateWaiters].closed:
-		return Busy, RefusedWaiters
-	case taken && q != nil && q.parked >= s.limits.WaitersPerKey:
-		return Busy, RefusedKeyWaiters
+	case taken && s.waiterRefusal(a.space, q) != 0:
+		return Busy, s.waiterRefusal(a.space, q)
 	case !taken && s.gates[GateKeys].closed:
 		return Busy, RefusedKeys
 	}
 	return admitted, 0
+}
+
+// waiterRefusal returns why no further acquire may wait, or 0. q may be nil.
+func (s *Service) waiterRefusal(p *space, q *queue) Refusal {
+	switch {
+	case p.waitersFull():
+		return RefusedWaiterQuota
+	case s.gates[GateWaiters].closed || s.parked >= s.limits.Waiters:
+		return RefusedWaiters
+	case q != nil && q.parked >= s.limits.WaitersPerKey:
+		return RefusedKeyWaiters
+	}
+	return 0
+}
+
+// lateRefusal is waiterRefusal for an acquire that was admitted without waiting, and must wait after all.
+// An exclusive key has one of those at most, so only a quota rejects it.
+func (s *Service) lateRefusal(w *waiter) Refusal {
+	switch q := w.queue; {
+	case !q.space.mayLock(w.session):
+		return RefusedDenied
+	case !w.inArrivals.listed() && (q.shared || q.space.waitersFull()):
+		return s.waiterRefusal(q.space, q)
+	}
+	return 0
 }

@@ -15,7 +15,10 @@ func (s *Service) applyAtOnce(cmd *lock.Command) *lock.Result {
 	}
 	s.entry.Elapsed = s.now
 	s.entry.Commands = append(s.entry.Commands[:0], *cmd)
+	s.entries++
 	out, _ := s.proposer.Propose(&s.entry)
+	s.countChanges(out)
+	s.answerWatches(out)
 	return &out.Results[0]
 }
 

@@ -33,14 +33,11 @@ func (a *attempts) set(c lock.Claim, attempt uint32) {
 	a.newer[c] = attempt
 }
 
-// awaitEarlierAttempts blocks until the table shows whether an earlier attempt has the grant, and the
-// head of the queue is free for it. It returns false like await.
-func (s *Service) awaitEarlierAttempts(c *Session, key string, t *terms) bool {
-	for t.attempt > 1 && !s.draining {
-		q := s.queues[key]
-		if !s.outcomeLost && (q == nil || q.proposed == nil || q.proposed.claim != t.claim && !s.hasKey(t, key)) {
-			break
-		}
+// awaitTable blocks until the table shows what an acquire must know: whether an earlier attempt has the
+// grant, and how much of a quota is used. It returns false like await.
+func (s *Service) awaitTable(c *Session, key string, t *terms) bool {
+	resent := t.attempt > 1 || t.stateless()
+	for !s.draining && (s.outcomeLost && (resent || s.spaces.of(key).limitsLocks()) || resent && s.inTheWay(s.queues[key], t)) {
 		// The next entry may be sealed before this call runs again. It can't contain that grant forever:
 		// a waiter is not proposed again while another grant is current.
 		s.wait(c)
@@ -51,18 +48,39 @@ func (s *Service) awaitEarlierAttempts(c *Session, key string, t *terms) bool {
 	return true
 }
 
-// hasKey reports whether the key's row in the table has the claim of a resend. A lease that expires
+// inTheWay reports whether the entry in flight has an earlier attempt of a claim, or takes the head of
+// the queue from its grant. q may be nil.
+func (s *Service) inTheWay(q *queue, t *terms) bool {
+	if q == nil || q.proposed.len == 0 {
+		return false
+	}
+	for w := range q.proposed.all() {
+		if w.claim == t.claim {
+			return true
+		}
+	}
+	return !q.shared && s.attemptOf(t, q.key) != 0
+}
+
+// attemptOf returns the attempt of a claim that has the key in the table, or 0. A lease that expires
 // with the next entry counts, because its minimum may follow.
-func (s *Service) hasKey(t *terms, key string) bool {
-	g, _ := s.proposer.Current(key, -never)
-	return g.Claim == t.claim
+func (s *Service) attemptOf(t *terms, key string) (attempt uint32) {
+	claim := t.claim
+	s.read(func(m *lock.Machine) { attempt = m.Attempt(key, claim) })
+	return attempt
 }
 
 // supersede makes an attempt the latest of its claim, in the place of a waiting one. It returns false
 // if the attempt is not the latest.
-func (s *Service) supersede(t *terms) bool {
-	old := s.claims[t.claim]
-	if t.attempt <= s.attempts.last(t.claim) || old != nil && t.attempt <= old.attempt {
+func (s *Service) supersede(t *terms, key string) bool {
+	old, last := s.claims[t.claim], s.attempts.last(t.claim)
+	if old != nil {
+		last = max(last, old.attempt)
+	}
+	if t.stateless() {
+		t.attempt = min(max(last, s.attemptOf(t, key)), cancelledAttempt-1) + 1
+	}
+	if t.attempt <= last {
 		return false
 	}
 	if t.attempt > 1 {

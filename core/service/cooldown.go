@@ -36,7 +36,6 @@ func (s *Service) cooldownLeft(g *lock.Grant) time.Duration {
 // sealOverdue ends the cooldowns that the replicated time has missed, for example in an outage.
 func (s *Service) sealOverdue() {
 	if s.summary.Cooling > 0 && s.overdueAt(s.summary.WallEnd) <= s.now {
-		s.entry.Commands = append(s.entry.Commands, lock.Command{Kind: lock.KindOverdue, Wall: s.wall() - wallSlack})
-		s.proposals = append(s.proposals, proposal{done: func(lock.Result, error) {}})
+		s.sealUnanswered(&lock.Command{Kind: lock.KindOverdue, Wall: s.wall() - wallSlack})
 	}
 }

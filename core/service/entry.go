@@ -51,11 +51,11 @@ func (s *Service) hasWork() bool {
 // needsEntryNow reports whether the next entry should not wait for its time: a command is queued,
 // or the entry will resolve a lost outcome (see recheckQueues).
 func (s *Service) needsEntryNow() bool {
-	return len(s.tokenRequests) > 0 || s.ready.len > 0 || len(s.orders) > 0 || s.outcomeLost
+	return len(s.tokenRequests) > 0 || s.ready.len > 0 || len(s.orders) > 0 || len(s.awaited) > 0 || s.outcomeLost
 }
 
 // nextEntry returns when an entry is due even without commands: when the next lease, cooldown, grace
-// period or Regroup ends, and in a cluster at most one Tick after the last entry. It returns false if
+// period, Regroup or observer's wait ends, and in a cluster at most one Tick after the last entry. It returns false if
 // none of them runs.
 func (s *Service) nextEntry() (at time.Duration, ok bool) {
 	at, ok = s.proposer.NextDeadline()
@@ -65,6 +65,9 @@ func (s *Service) nextEntry() (at time.Duration, ok bool) {
 	if s.summary.Cooling > 0 {
 		at = min(at, s.overdueAt(s.summary.WallEnd))
 	}
+	if end, watched := s.watchEnds.Next(); watched && (!ok || end < at) {
+		at, ok = end, true
+	}
 	if s.regroupDue && (!ok || s.regroupEnd < at) {
 		return s.regroupEnd, true
 	}
@@ -72,18 +75,26 @@ func (s *Service) nextEntry() (at time.Duration, ok bool) {
 }
 
 // seal builds the next entry from the queued commands. It chooses the waiters to grant only now,
-// when the outcomes of all earlier entries are known. So a key has at most one proposed grant, and
-// that grant comes after all releases of the key.
+// when the outcomes of all earlier entries are known. So the grants of a key come after all its
+// releases, and an exclusive key has at most one.
 func (s *Service) seal() {
 	s.sealedAt = s.now
+	s.entries++
 	s.entry.Elapsed = s.now
 	s.entry.Commands = s.entry.Commands[:0]
 	s.proposals = s.proposals[:0]
 	s.sealOverdue()
 	s.sealOrders()
+	s.sealAwaited()
 	s.sealTokenRequests()
 	s.readyExpired()
 	s.sealGrants()
+}
+
+// sealUnanswered adds a command whose result nobody needs.
+func (s *Service) sealUnanswered(cmd *lock.Command) {
+	s.entry.Commands = append(s.entry.Commands, *cmd)
+	s.proposals = append(s.proposals, proposal{done: func(lock.Result, error) {}})
 }
 
 // readyExpired makes queues ready whose lease expires by the time of the entry, earliest first.
@@ -100,12 +111,17 @@ func (s *Service) readyExpired() {
 
 // sealGrants adds grants for the first waiters of ready queues, as many as fit.
 func (s *Service) sealGrants() {
-	for range min(s.ready.len, maxCommands-len(s.entry.Commands), s.maxGrants) {
+	for range min(s.ready.len, s.maxGrants) {
 		q := s.ready.first()
+		if len(s.entry.Commands) >= maxCommands {
+			return
+		}
 		s.ready.remove(&q.inReady)
 		if w := q.waiters.first(); s.regrouping(w) {
 			s.block(q, 0, s.regroupEnd)
 			s.regroupDue = true
+		} else if q.shared {
+			s.sealShared(q)
 		} else {
 			s.proposeGrant(w)
 		}
@@ -118,7 +134,7 @@ func (s *Service) proposeGrant(w *waiter) {
 	s.unpark(w)
 	q.waiters.remove(&w.inQueue)
 	w.state, w.proposedAt = proposed, s.sealedAt
-	q.proposed = w
+	q.proposed.pushBack(&w.inQueue, w)
 	w.session.pending++
 	s.entry.Commands = append(s.entry.Commands, lock.Command{
 		Kind: lock.KindGrant, Key: q.key, Owner: w.owner, Lease: w.lease, Holder: w.session.holder,

@@ -12,6 +12,15 @@ import (
 type Summarizer interface {
 	// Summary describes the table as of the last applied entry.
 	Summary() lock.Summary
+	// Read calls f with that table, which doesn't change meanwhile.
+	Read(f func(*lock.Machine))
+}
+
+// read does nothing without a Summarizer.
+func (s *Service) read(f func(*lock.Machine)) {
+	if s.summarizer != nil {
+		s.summarizer.Read(f)
+	}
 }
 
 // terms are what the extension adds to an acquire (docs/PROTOCOL.md, section 6).
@@ -19,10 +28,34 @@ type terms struct {
 	stamp    wire.Stamp // every waiter has one
 	claim    lock.Claim
 	minimum  time.Duration
+	options  *options // nil for most acquires
 	attempt  uint32
 	trace    wire.Trace
 	extended bool
 }
+
+// options are the rarer terms.
+type options struct {
+	lock.Options
+	clock     time.Duration // the client's Unix time
+	holding   wire.Tokens
+	stateless bool
+	arrivedAt time.Duration // of a stateless attempt
+}
+
+func optionsOf(a *Acquire) *options {
+	x := &a.Ext.Options
+	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless}
+	o.Schedule = lock.Schedule{Period: x.Period, Start: unix(x.Start), End: unix(x.PeriodEnd), Zone: x.Zone, Overdue: x.Overdue}
+	if o.Note = x.Note; x.Slots > 1 {
+		o.Slots = uint32(x.Slots)
+	} else {
+		o.Job = x.Job || o.Schedule != lock.Schedule{}
+	}
+	return o
+}
+
+func unix(milliseconds uint64) time.Duration { return time.Duration(milliseconds) * time.Millisecond }
 
 func termsOf(a *Acquire) (t terms) {
 	if x := a.Ext; x != nil {
@@ -30,17 +63,46 @@ func termsOf(a *Acquire) (t terms) {
 		if x.Claim != (wire.Claim{}) {
 			t.claim, t.attempt, t.stamp, t.minimum = lock.NewClaim(a.Key, x.Claim), uint32(x.Attempt), x.Stamp, x.Minimum
 		}
+		if a.Stateless || x.Options != (wire.Options{}) {
+			t.options = optionsOf(a)
+		}
 	}
 	return t
 }
 
 func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
 
+func (t *terms) hasPeriod() bool { return t.options != nil && t.options.Period != 0 }
+
+func (t *terms) stateless() bool { return t.options != nil && t.options.stateless }
+
+func (t *terms) share() lock.Share {
+	if t.options == nil {
+		return lock.Share{}
+	}
+	return t.options.Share
+}
+
+func (t *terms) slots() uint32 { return max(1, t.share().Slots) }
+
+// kindOf returns the command that grants a claim. A mere wish for a record is dropped below its level.
+func (s *Service) kindOf(t *terms) lock.Kind {
+	switch o := t.options; {
+	case o == nil:
+	case o.Share != lock.Share{}:
+		return lock.KindShare
+	case o.Schedule != lock.Schedule{}, o.Job && s.summary.Level >= lock.JobLevel:
+		return lock.KindStart
+	}
+	return lock.KindClaim
+}
+
 // tokenTerms are what the extension adds to a release or renewal.
 type tokenTerms struct {
 	id       uint64
 	claim    lock.Claim // of a cancel
 	cooldown time.Duration
+	report   lock.Report
 	trace    wire.Trace
 }
 
@@ -54,7 +116,8 @@ func (s *Service) Extend(c *Session) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	s.submit(tokenRequest{session: c, key: key, token: token, ext: &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace}}, kindRelease)
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: lock.Report{Ending: lock.Ending(x.Outcome), Code: uint32(x.Exit)}}
+	s.submit(tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
 }
 
 // RenewWith is Renew for an extended request.
@@ -65,7 +128,22 @@ func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *
 // noFields marks an answer as extended.
 var noFields = new(wire.Fields)
 
-var superseded = &wire.Fields{Code: wire.CodeSuperseded, Message: "the claim was cancelled, or sent with the same or a later attempt"}
+var superseded = &wire.Fields{Code: wire.CodeSuperseded, Message: "the claim was cancelled, or sent with the same or a later attempt or with other slots"}
+
+var sharedCooldown = &wire.Fields{Code: wire.CodeInvalid, Message: "only an exclusive lock can cool down: release this one without a cooldown"}
+
+// deliverAcquire delivers the answer to an acquire.
+func (s *Service) deliverAcquire(c *Session, a *Answer, t *terms, why Refusal) {
+	if why == RefusedDenied {
+		s.observeDenial(c, a.Key, "acquire")
+	}
+	if t.extended && why.Final() {
+		a.Outcome, a.Ext = Failed, s.rejection(c, a.Key, t.options, why)
+	} else {
+		s.addFields(a, t, why)
+	}
+	s.deliver(c, *a)
+}
 
 // addFields completes the answer to an acquire if that was extended.
 func (s *Service) addFields(a *Answer, t *terms, why Refusal) {
@@ -75,7 +153,13 @@ func (s *Service) addFields(a *Answer, t *terms, why Refusal) {
 	a.Ext = noFields
 	switch a.Outcome {
 	case Granted:
-		a.Attempt = t.attempt
+		if a.Attempt = t.attempt; t.stateless() {
+			a.Ext = &wire.Fields{Waited: s.entry.Elapsed - t.options.arrivedAt}
+		}
+	case Skipped:
+		if j := s.job(a.Key); j != nil {
+			a.Ext = &wire.Fields{Options: wire.Options{PeriodEnd: uint64(j.PeriodEnd.Milliseconds())}}
+		}
 	case Failed:
 		a.Ext = superseded
 	case Busy:

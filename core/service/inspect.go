@@ -77,19 +77,19 @@ func (s *Service) view(key string) Key {
 	}
 	if g, held := s.current(key, s.now); g.Cooling {
 		k.Token, k.Cooldown = g.Token, s.cooldownLeft(&g)
+	} else if g.Slots > 1 {
+		k = s.sharedView(key)
 	} else if held {
-		k.Held, k.Token, k.Owner, k.Holder, k.Lease, k.Renewals = true, g.Token, g.Owner, g.Holder, g.Lease, g.Renewals
-		k.HeldFor, k.Left = max(0, s.now-g.Since), g.Deadline-s.now
+		k = grantView(&g, s.now)
 	}
 	q := s.queues[key]
 	if q == nil {
 		return k
 	}
 	k.Waiters = q.parked
-	k.InProgress = q.proposed != nil
+	k.InProgress = q.len() > q.parked
 	first := q.waiters.first()
-	if first != nil && first.state == arriving {
-		k.InProgress = true
+	for first != nil && first.state == arriving {
 		first = first.inQueue.next()
 	}
 	if first != nil {
@@ -108,16 +108,13 @@ func (s *Service) Queue(key string, skip, limit int) (list []Waiter, total int) 
 		return nil, 0
 	}
 	position := 0
-	add := func(w *waiter) {
+	for w := range q.all() {
+		if len(list) >= limit {
+			break
+		}
 		if position++; position > skip {
 			list = append(list, s.waiterView(w, position))
 		}
-	}
-	if q.proposed != nil && limit > 0 {
-		add(q.proposed)
-	}
-	for w := q.waiters.first(); w != nil && len(list) < limit; w = w.inQueue.next() {
-		add(w)
 	}
 	return list, q.len()
 }
@@ -125,7 +122,7 @@ func (s *Service) Queue(key string, skip, limit int) (list []Waiter, total int) 
 func (s *Service) waiterView(w *waiter, position int) Waiter {
 	return Waiter{
 		ID: w.id, Position: position, Owner: w.owner, Holder: w.session.holder, Lease: w.lease,
-		Waited: s.now - w.waitStart, Left: max(0, w.waitEnd-s.now), InProgress: w.state == proposed,
+		Waited: s.now - w.waitStart, Left: max(0, w.waitEnd-s.now), InProgress: w.state == proposed, Slots: w.share().Slots,
 	}
 }
 
@@ -153,7 +150,7 @@ func (s *Service) Longest(limit int) []LongWait {
 	var list []LongWait
 	w := s.arrivals.first()
 	for scanned := 0; w != nil && scanned < maxLongestScan && len(list) < limit; scanned++ {
-		if next := w.queue.proposed; w.inQueue.prev() == nil && (next == nil || next == w) {
+		if next := w.queue.proposed.first(); w.inQueue.prev() == nil && (next == nil || next == w) {
 			list = append(list, LongWait{Key: w.queue.key, Waiter: s.waiterView(w, 1)})
 		}
 		w = w.inArrivals.next()
@@ -186,8 +183,8 @@ const maxPosition = 256
 // positionOf returns the position of a waiter in its queue, starting at 1, or 0 beyond maxPosition.
 func (q *queue) positionOf(w *waiter) int {
 	n := 1
-	if q.proposed != nil && q.proposed != w {
-		n++
+	if w.state != proposed {
+		n += q.proposed.len
 	}
 	for place := w.inQueue.before; place != nil; place = place.before {
 		if n++; n > maxPosition {

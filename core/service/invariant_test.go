@@ -110,13 +110,13 @@ type census struct {
 
 func (c *census) countQueue(q *queue) error {
 	waitsFor := 0
-	for _, is := range []bool{q.inReady.listed(), q.Queued(), q.proposed != nil} {
+	for _, is := range []bool{q.inReady.listed(), q.Queued(), q.proposed.len > 0} {
 		if is {
 			waitsFor++
 		}
 	}
 	if waitsFor != 1 {
-		return fmt.Errorf("waits for %d events, want 1: ready %v, blocked %v, proposed %v", waitsFor, q.inReady.listed(), q.Queued(), q.proposed != nil)
+		return fmt.Errorf("waits for %d events, want 1: ready %v, blocked %v, proposed %v", waitsFor, q.inReady.listed(), q.Queued(), q.proposed.len)
 	}
 	if q.empty() {
 		return fmt.Errorf("is empty")
@@ -129,7 +129,7 @@ func (c *census) countQueue(q *queue) error {
 		return fmt.Errorf("has wrong links")
 	}
 	for w := q.waiters.first(); w != nil; w = w.inQueue.next() {
-		if w.state == proposed || w.state == arriving && w.inQueue.prev() != nil || w.queue != q {
+		if w.state == proposed || w.state == arriving && w.inQueue.prev() != nil && (!q.shared || w.inQueue.prev().state != arriving) || w.queue != q {
 			return fmt.Errorf("owner %d has the wrong state %d or queue", w.owner, w.state)
 		}
 		if waits := w.waitEnd > w.waitStart && (w.state == parked || !w.extended); waits != w.Queued() {
@@ -145,7 +145,7 @@ func (c *census) countQueue(q *queue) error {
 		return fmt.Errorf("parked waiters: got %d, want %d", q.parked, c.parked-parkedBefore)
 	}
 	c.longest = max(c.longest, q.parked)
-	if w := q.proposed; w != nil {
+	for w := range q.proposed.all() {
 		if w.state != proposed || w.Queued() {
 			return fmt.Errorf("owner %d is proposed, but has state %d and a timeout: %v", w.owner, w.state, w.Queued())
 		}

@@ -1,5 +1,7 @@
 package service
 
+import "iter"
+
 // list is an intrusive doubly linked list. Adding an element allocates nothing. An element can be
 // in several lists, with one link for each.
 type list[T any] struct {
@@ -30,6 +32,14 @@ func (k *link[T]) get() *T {
 
 // first returns the first element, or nil.
 func (l *list[T]) first() *T { return l.head.get() }
+
+// all iterates over the elements. The list must not change meanwhile.
+func (l *list[T]) all() iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for k := l.head; k != nil && yield(k.element); k = k.after {
+		}
+	}
+}
 
 func (l *list[T]) pushBack(k *link[T], element *T) { l.insert(k, element, l.tail) }
 

@@ -29,6 +29,10 @@ func (s *Service) observeArrival(a *arrival, result AcquireResult, why Refusal, 
 	s.acquireEvent = AcquireEvent{
 		Key: a.Key, Owner: a.Owner, Holder: a.session.holder, Result: result, Refused: why, Token: token,
 		Wait: a.Wait + a.waited(), Lease: a.Lease, At: s.at(a.parsedAt), Waited: s.now - a.parsedAt, Trace: a.trace, Attempt: a.attempt,
+		Share: a.share(),
+	}
+	if a.space != nil {
+		s.acquireEvent.Namespace = a.space.rules
 	}
 	if result == AcquireTimedOut && a.trace != (wire.Trace{}) {
 		s.acquireEvent.Behind = s.behind(a.Key)
@@ -41,6 +45,8 @@ func (s *Service) observeArrival(a *arrival, result AcquireResult, why Refusal, 
 func (s *Service) reportAcquire() (sent func()) {
 	e := &s.acquireEvent
 	switch {
+	case e.Refused.Final():
+		e.Result = AcquireRejected
 	case e.Attempt == 0:
 	case e.Result == AcquireUnknown, e.Refused == RefusedDraining, e.Refused == RefusedNotProposed:
 		e.Result = AcquireInterrupted
@@ -72,7 +78,10 @@ func (s *Service) observeUnanswered(w *waiter, token uint64, result AcquireResul
 // observeAcquire reports the end of an acquire that was in a queue. It is called exactly once for
 // each.
 func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, why Refusal) (sent func()) {
-	s.arrivals.remove(&w.inArrivals)
+	if w.inArrivals.listed() {
+		s.arrivals.remove(&w.inArrivals)
+		w.queue.space.waiters--
+	}
 	if s.observer == nil {
 		return nil
 	}
@@ -81,7 +90,7 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 		Key: q.key, Owner: w.owner, Holder: w.session.holder, Result: result, Refused: why, Token: token,
 		Wait: w.waitEnd - w.waitStart, Lease: w.lease,
 		At: s.at(w.parsedAt), Waited: s.now - w.parsedAt, Position: w.position,
-		Trace: w.trace, Attempt: w.attempt, Reclaimed: w.reclaims && token != 0,
+		Trace: w.trace, Attempt: w.attempt, Reclaimed: w.reclaims && token != 0, Share: w.share(), Namespace: q.space.rules,
 	}
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
@@ -91,7 +100,9 @@ func (s *Service) observeAcquire(w *waiter, token uint64, result AcquireResult, 
 		if q.lastEnd.At.Before(e.At) && q.lastEnd.Cooldown == 0 {
 			e.Behind = End{} // that grant ended before the acquire arrived
 		}
-		q.lastEnd = End{}
+		if q.proposed.len == 0 {
+			q.lastEnd = End{}
+		}
 	} else if e.Wait > 0 {
 		e.Behind = s.behind(q.key)
 	}
@@ -106,14 +117,19 @@ func (s *Service) observeRelease(p *tokenRequest, r *lock.Result) *End {
 	}
 	e := &s.releaseEvent
 	*e = ReleaseEvent{
-		Key: p.key, Current: r.Status == lock.Released,
+		Key: p.key, Slots: r.Slots, Current: r.Status == lock.Released,
 		End: End{
 			Token: p.token, Owner: r.Owner, Holder: r.Holder, Renewals: r.Renewals, Forced: p.forced != nil && r.Status == lock.Released,
 			At: s.at(s.now), Took: s.now - p.since, Held: r.Held, Entry: s.settledEntry, Cooldown: r.Left,
 		},
 	}
 	if p.ext != nil {
-		e.Trace = p.ext.trace
+		e.Trace, e.Report = p.ext.trace, p.ext.report
+	}
+	if p.session != nil {
+		e.By, e.Namespace = p.session.holder, p.space.rules
+	} else {
+		e.Namespace = s.spaces.of(p.key).rules
 	}
 	s.observer.ReleaseDecided(e)
 	return &e.End
@@ -138,7 +154,7 @@ func (s *Service) observeExpired(g *lock.Grant, now time.Duration) *End {
 		return nil
 	}
 	lag := now - g.Deadline
-	e := &LeaseEvent{Key: g.Key, End: End{
+	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Namespace: s.spaces.of(g.Key).rules, End: End{
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, At: s.at(s.now),
 		Held: now - g.Since, Lag: lag, Entry: s.settledEntry,
 	}}

@@ -34,6 +34,8 @@ const (
 	AcquireRedirected                // the node did not serve
 	AcquireInterrupted               // only this attempt of a claim has ended: a later one replaced it, or the node stopped serving
 	AcquireReclaimed                 // a later attempt of a claim received the grant of an earlier one
+	AcquireSkipped                   // its job has already succeeded in this period
+	AcquireRejected                  // by a rule, not for load; AcquireEvent.Refused is the reason
 )
 
 // String returns the result's name in metrics and traces.
@@ -59,6 +61,10 @@ func (r AcquireResult) String() string {
 		return "interrupted"
 	case AcquireReclaimed:
 		return "reclaimed"
+	case AcquireSkipped:
+		return "skipped"
+	case AcquireRejected:
+		return "rejected"
 	}
 	return "none"
 }
@@ -85,6 +91,9 @@ type AcquireEvent struct {
 	Trace     wire.Trace // the caller's; may be zero
 	Attempt   uint32     // of its claim; 0 without one
 	Reclaimed bool       // an earlier attempt got this grant, so it is not a new one
+
+	lock.Share            // as requested
+	Namespace  *Namespace // nil if the key is in none
 }
 
 // The shortest waits of a standby. Clients that wait without a limit request the longest wait each
@@ -137,18 +146,31 @@ const (
 	RefusedNotProposed                    // raft did not accept the entry
 	RefusedDropped                        // an operator removed the waiter
 	RefusedCrowded                        // the waiter would occupy one of the last connections
+
+	RefusedDenied      // the namespace doesn't allow the client
+	RefusedLockQuota   // Namespace.MaxLocks is reached
+	RefusedWaiterQuota // Namespace.MaxWaiters is reached
+	RefusedZone        // the job's record has another time zone
+	RefusedClock       // the client's clock is far from the server's
+	RefusedJobs        // there is no room for the job's record
+	RefusedInMemory    // a period needs a data directory
 )
+
+// Final reports whether a rule rejects the acquire, not the server's load. An extended one then gets Failed
+// instead of Busy, so that its client doesn't try again.
+func (r Refusal) Final() bool { return r >= RefusedDenied }
 
 var refusalNames = [...]string{
 	RefusedAcquires: "acquires", RefusedKeys: "keys", RefusedWaiters: "waiters", RefusedKeyWaiters: "key_waiters",
 	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: "dropped",
-	RefusedCrowded: wire.CodeCrowded,
+	RefusedCrowded: wire.CodeCrowded, RefusedDenied: wire.CodeDenied, RefusedLockQuota: "lock_quota", RefusedWaiterQuota: "waiter_quota",
+	RefusedZone: wire.CodeZone, RefusedClock: wire.CodeClock, RefusedJobs: wire.CodeJobsFull, RefusedInMemory: wire.CodeInMemory,
 }
 
 // Refusals returns all reasons.
 func Refusals() []Refusal {
 	var list []Refusal
-	for r := RefusedAcquires; r <= RefusedCrowded; r++ {
+	for r := RefusedAcquires; int(r) < len(refusalNames); r++ {
 		list = append(list, r)
 	}
 	return list
@@ -168,6 +190,11 @@ type ReleaseEvent struct {
 	Current bool       // the token was current, so the grant has ended
 	End                // Held is only set if Current is true
 	Trace   wire.Trace // the caller's; may be zero
+
+	Report    lock.Report // the caller's; may be zero
+	By        lock.Holder // the caller; zero for an operator and for an undelivered grant
+	Slots     uint32      // of the grant; 0 if it was exclusive
+	Namespace *Namespace  // nil if the key is in none
 }
 
 // RenewEvent is the end of one renewal. Renewals of token 0 are not reported.
@@ -192,9 +219,11 @@ type RenewEvent struct {
 type LeaseEvent struct {
 	Key string
 	End
+	Slots     uint32 // as in a ReleaseEvent
+	Namespace *Namespace
 }
 
 // gone is the outcome of an acquire whose session has left. It gets no answer.
 const gone Outcome = 0
 
-var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireInterrupted}
+var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireInterrupted, Skipped: AcquireSkipped}

@@ -85,13 +85,13 @@ func TestObserverEvents(t *testing.T) {
 			t.Errorf("got %d acquires and the duplicates %v, want 6 and none", len(rec.acquires), rec.duplicates)
 		}
 		if want := []ReleaseEvent{
-			{Key: "a", Current: true, End: released},
-			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}},
-			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}},
+			{Key: "a", Current: true, End: released, By: holder},
+			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}, By: holder},
+			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}, By: holder},
 		}; !slices.Equal(rec.releases, want) {
 			t.Errorf("releases: got %+v, want %+v", rec.releases, want)
 		}
-		if want := []LeaseEvent{{"a", End{Token: 2, Owner: 3, Holder: holder, Expired: true, At: at(15), Held: 10 * time.Second}}}; !slices.Equal(rec.ended, want) {
+		if want := []LeaseEvent{{Key: "a", End: End{Token: 2, Owner: 3, Holder: holder, Expired: true, At: at(15), Held: 10 * time.Second}}}; !slices.Equal(rec.ended, want) {
 			t.Errorf("expired leases: got %+v, want %+v", rec.ended, want)
 		}
 		if rec.answered[4] != 1 { // called at once, because this acquire gets no answer

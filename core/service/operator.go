@@ -22,10 +22,10 @@ func (s *Service) DropWaiter(key string, id uint64) error {
 	if q == nil {
 		return ErrNoWaiter
 	}
-	if q.proposed != nil && q.proposed.id == id {
-		return ErrGrantInProgress
-	}
-	for w := q.waiters.first(); w != nil; w = w.inQueue.next() {
+	for w := range q.all() {
+		if w.id == id && w.state == proposed {
+			return ErrGrantInProgress
+		}
 		if w.id == id {
 			s.refuse(w, Busy, RefusedDropped)
 			s.arm()
@@ -49,7 +49,7 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 		s.answerForced(done, false, ErrTooManyCommands)
 	default:
 		g, _ := s.proposer.Current(key, s.now)
-		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0})
+		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0 || s.job(key) != nil})
 		s.proposeNext()
 		s.arm()
 	}

@@ -144,7 +144,8 @@ func (s *Service) refuseProposed(w *waiter) {
 // clearProposal removes a proposed acquire from its queue and from the counts.
 func (s *Service) clearProposal(w *waiter) {
 	s.mark(w.queue.key)
-	w.queue.proposed = nil
+	w.queue.proposed.remove(&w.inQueue)
+	s.reserve(w.queue, -w.queue.reserved)
 	w.session.pending--
 	s.freeAcquireSlot(w)
 }

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"iter"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
@@ -11,7 +12,8 @@ import (
 type state uint8
 
 const (
-	// arriving: the key was free or has its claim, so the grant goes into the next entry.
+	// arriving: the key had room or has its claim, so the grant goes into the next entry. Such acquires
+	// precede all parked ones.
 	arriving state = iota
 	// parked: it waits in the key's queue until it is granted or times out.
 	parked
@@ -49,32 +51,42 @@ type waiter struct {
 type queue struct {
 	due.Slot // in Service.blocked; due when the key's grant ends
 	key      string
-	waiters  list[waiter] // first come, first served; without the proposed one
+	waiters  list[waiter] // first come, first served; without the proposed ones
 	parked   int          // waiters that count towards the limits
-	proposed *waiter      // its grant is in the entry in flight; may be nil
-	held     bool         // the key has a grant, according to the outcomes so far
-	lastEnd  End          // how the last grant ended, for the observer; reset by the next grant
+	proposed list[waiter] // their grants are in the entry in flight
+	reserved int          // those of them that add a holder to others
+	leaving  int          // releases in the entry that is being sealed; only counted if shared
+	space    *space
+	shared   bool // it has had a holder or a waiter that is not exclusive
+	periods  bool // it has had a waiter with a period
+	held     bool // the key has a grant, according to the outcomes so far
+	lastEnd  End  // how the last grant ended, for the observer; reset by the next grant
 	inReady  link[queue]
 }
 
-func (q *queue) empty() bool { return q.waiters.len == 0 && q.proposed == nil }
+func (q *queue) empty() bool { return q.len() == 0 }
 
 // len returns the number of undecided acquires.
-func (q *queue) len() int {
-	n := q.parked
-	if q.proposed != nil || q.waiters.len > 0 && q.waiters.first().state == arriving {
-		n++
+func (q *queue) len() int { return q.proposed.len + q.waiters.len }
+
+// all iterates over the undecided acquires in their order.
+func (q *queue) all() iter.Seq[*waiter] {
+	return func(yield func(*waiter) bool) {
+		for _, part := range [...]*list[waiter]{&q.proposed, &q.waiters} {
+			for w := range part.all() {
+				if !yield(w) {
+					return
+				}
+			}
+		}
 	}
-	return n
 }
 
 // addQueue adds a queue for a key that has none.
-func (s *Service) addQueue(key string, held bool) *queue {
-	q := &queue{key: key, held: held}
+func (s *Service) addQueue(key string, p *space, held bool) *queue {
+	q := &queue{key: key, space: p, held: true}
 	s.queues[key] = q
-	if !held {
-		s.unheld++
-	}
+	s.setHeld(q, held)
 	return q
 }
 
@@ -86,8 +98,10 @@ func (s *Service) setHeld(q *queue, held bool) {
 	q.held = held
 	if held {
 		s.unheld--
+		q.space.locks--
 	} else {
 		s.unheld++
+		q.space.locks++
 	}
 }
 
@@ -99,9 +113,7 @@ func (s *Service) dropIfEmpty(q *queue) {
 	delete(s.queues, q.key)
 	s.blocked.Remove(q)
 	s.ready.remove(&q.inReady)
-	if !q.held {
-		s.unheld--
-	}
+	s.setHeld(q, true)
 }
 
 // block makes the first waiter wait for the end of the key's current grant. Queues are ordered like
@@ -113,7 +125,7 @@ func (s *Service) block(q *queue, token uint64, deadline time.Duration) {
 // markReady puts a grant for the first waiter into the next entry. The key is free, or the commands
 // or the time of that entry will free it.
 func (s *Service) markReady(q *queue) {
-	if !q.inReady.listed() && q.proposed == nil && q.waiters.len > 0 {
+	if !q.inReady.listed() && q.proposed.len == 0 && q.waiters.len > 0 {
 		s.blocked.Remove(q)
 		s.ready.pushBack(&q.inReady, q)
 	}
@@ -125,6 +137,7 @@ func (s *Service) arrive(q *queue, w *waiter) {
 	s.assignID(w)
 	s.mark(q.key)
 	s.acquiring++
+	q.space.acquiring++
 	s.enqueue(w)
 	s.markReady(q)
 }
@@ -149,15 +162,27 @@ func (s *Service) enqueue(w *waiter) {
 		}
 	}
 	waiters.insert(&w.inQueue, w, place)
-	switch overtaken := w.inQueue.next(); {
-	case overtaken == nil || overtaken.state != arriving:
-	case overtaken.waitEnd <= s.now:
-		s.refuse(overtaken, TimedOut, 0)
-	default:
-		s.waits.Remove(overtaken)
-		s.freeAcquireSlot(overtaken)
-		overtaken.reclaims = false
-		s.setParked(overtaken)
+	if w.state == parked || !w.queue.shared {
+		s.parkArriving(w.inQueue.next())
+	}
+}
+
+// parkArriving makes the arriving acquires from w on wait after all, or answers those that can't.
+func (s *Service) parkArriving(w *waiter) {
+	for w != nil && w.state == arriving {
+		next := w.inQueue.next()
+		switch why := s.lateRefusal(w); {
+		case w.waitEnd <= s.now:
+			s.refuse(w, TimedOut, 0)
+		case why != 0:
+			s.refuse(w, Busy, why)
+		default:
+			s.waits.Remove(w)
+			s.freeAcquireSlot(w)
+			w.reclaims = false
+			s.setParked(w)
+		}
+		w = next
 	}
 }
 
@@ -200,14 +225,18 @@ func (s *Service) removeFromQueue(w *waiter) {
 	q := w.queue
 	s.unpark(w)
 	s.freeAcquireSlot(w)
+	head := w.inQueue.prev() == nil
 	q.waiters.remove(&w.inQueue)
-	s.dropIfEmpty(q)
+	if s.dropIfEmpty(q); head && q.Queued() {
+		s.rescheduleShared(q)
+	}
 }
 
 func (s *Service) freeAcquireSlot(w *waiter) {
 	if w.inFlight {
 		w.inFlight = false
 		s.acquiring--
+		w.queue.space.acquiring--
 	}
 }
 

@@ -22,6 +22,7 @@ type tokenRequest struct {
 	session *Session // nil for a forced release and for the release of an undelivered grant
 	key     string
 	token   uint64
+	space   *space            // nil if it has no session
 	renew   time.Duration     // the new lease; 0 for a release
 	since   time.Duration     // when it was parsed or created
 	forced  func(bool, error) // receives the result of a forced release; otherwise nil
@@ -46,6 +47,9 @@ func (s *Service) commandOf(r *tokenRequest) lock.Command {
 	cmd := lock.Command{Kind: r.kind(), Key: r.key, Token: r.token, Lease: r.renew, Attempt: r.attempt}
 	if r.ext != nil {
 		cmd.Claim, cmd.Cooldown, cmd.Wall = r.ext.claim, r.ext.cooldown, s.wall()
+		if r.ext.report.Ending != 0 && s.summary.Level >= lock.JobLevel {
+			cmd.Kind, cmd.Report = lock.KindFinish, r.ext.report
+		}
 	}
 	return cmd
 }
@@ -56,6 +60,9 @@ func (s *Service) answerToken(r *tokenRequest, outcome Outcome) {
 	a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
 	if r.ext != nil {
 		a.Owner, a.Ext = r.ext.id, noFields
+	}
+	if outcome == Failed {
+		a.Ext = sharedCooldown
 	}
 	s.deliver(r.session, a)
 }
@@ -81,10 +88,14 @@ func (s *Service) submit(r tokenRequest, kind requestKind) {
 	if r.token == 0 && r.ext == nil {
 		kind = kindProbe
 	}
-	switch {
-	case !s.await(r.session, kind):
+	if !s.await(r.session, kind) {
+		return
+	}
+	switch r.space = s.spaces.of(r.key); {
 	case kind == kindProbe:
 		s.probe(r.session, r.key)
+	case !r.space.mayLock(r.session):
+		s.denyTokenRequest(&r)
 	case r.ext != nil && !s.hasLevel(r.session, r.ext.id, r.kind()):
 	case s.releaseAtOnce(&r):
 	default:
@@ -169,8 +180,10 @@ func (s *Service) sealTokenRequests() {
 		s.proposals = append(s.proposals, proposal{tokenRequest: r})
 		s.entry.Commands = append(s.entry.Commands, s.commandOf(&r))
 		if q := s.queues[r.key]; q != nil && r.kind() == lock.KindRelease {
-			if g, held := s.proposer.Current(r.key, s.now); held && g.Token == r.token {
-				s.markReady(q)
+			if g, held := s.proposer.Current(r.key, s.now); held && (g.Token == r.token || g.Slots > 1) {
+				if s.markReady(q); q.shared {
+					q.leaving++
+				}
 			}
 		}
 	}
@@ -184,6 +197,11 @@ func (s *Service) settleRelease(p *tokenRequest, r *lock.Result) {
 	case lock.Released:
 		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
 		s.grantEnded(p.key, s.observeRelease(p, r))
+		if p.ext != nil && p.ext.report.Ending.Success() {
+			s.skipDone(p.key)
+		}
+	case lock.Refused:
+		outcome = Failed
 	case lock.CooldownEnded:
 		s.grantEnded(p.key, nil)
 	case lock.NotCurrent:
@@ -213,7 +231,9 @@ func (s *Service) settleRenewal(p *proposal, cmd *lock.Command, r *lock.Result) 
 // already ready, its grant fails with lock.Held, and requeue puts it back.
 func (s *Service) extend(key string, token uint64, deadline time.Duration) {
 	s.mark(key)
-	if q := s.queues[key]; q != nil && q.Queued() {
+	if q := s.queues[key]; q != nil && q.shared {
+		s.rescheduleShared(q)
+	} else if q != nil && q.Queued() {
 		s.blocked.Remove(q)
 		s.block(q, token, deadline)
 	}

@@ -30,7 +30,7 @@ type Proposer interface {
 	// Keys returns the keys that have a grant, in no order. Entries may be applied during the
 	// iteration. A key whose grant begins or ends meanwhile may or may not be included.
 	Keys() iter.Seq[string]
-	// Len returns the number of keys that have a grant.
+	// Len returns the number of grants and cooldowns.
 	Len() int
 	// Oldest returns the keys with the oldest grants, oldest first, at most limit.
 	Oldest(limit int) []string
@@ -78,6 +78,8 @@ type Service struct {
 	now      time.Duration     // the time of the current call; set by lock
 	queues   map[string]*queue // by key; only keys with an undecided acquire
 	unheld   int               // queues whose key has no grant
+	reserved int               // the sum of queue.reserved
+	spaces   spaces
 	blocked  due.Queue[*queue] // queues that wait for the end of their key's grant
 	parked   int               // parked waiters
 	waits    due.Queue[*waiter]
@@ -101,6 +103,11 @@ type Service struct {
 	regroupEnd     time.Duration
 	regroupDue     bool // a queue is blocked until regroupEnd
 
+	// Observers.
+	watches   map[string]*watchers
+	watchEnds due.Queue[*watch]
+	entries   uint64 // how many were sealed
+
 	// Serving state.
 	summary         lock.Summary // as of the last outcome
 	announcedLevel  uint32       // to extended sessions; 0 while the node doesn't serve
@@ -115,6 +122,7 @@ type Service struct {
 	ready          list[queue] // the first waiter of each is granted
 	tokenRequests  []tokenRequest
 	orders         []order
+	awaited        []lock.Command
 	handovers      int          // queued releases that will also grant the key to a waiter
 	queuedCommands atomic.Int64 // for QueuedCommands; only maintained in a cluster
 
@@ -175,6 +183,8 @@ func newService(p Proposer, c Config) *Service {
 		queues:       make(map[string]*queue),
 		cancelable:   make(map[cancelID]cancelGroup),
 		claims:       make(map[lock.Claim]*waiter),
+		spaces:       spaces{rest: new(space)},
+		watches:      make(map[string]*watchers),
 		summary:      lock.New().Summary(),
 		wakeAt:       never,
 		wake:         make(chan struct{}, 1),
@@ -235,9 +245,10 @@ func (s *Service) refuseRound() (more bool) {
 
 // Stats is a summary of the service's load.
 type Stats struct {
-	Held         int // keys with a grant
+	Held         int // grants
 	Cooling      int // keys that cool down
 	Waiters      int
+	Observers    int
 	LongestQueue int           // the largest number of waiters of one key
 	OldestWait   time.Duration // age of the oldest waiter, or 0
 	Overdue      time.Duration // how long ago the wait of an unanswered acquire has ended, or 0
@@ -258,7 +269,7 @@ func (s *Service) Stats() Stats {
 		cooling = s.summarizer.Summary().Cooling // also on a follower
 	}
 	st := Stats{
-		Held: max(0, s.proposer.Len()-cooling), Cooling: cooling, Waiters: s.parked, LongestQueue: s.lengths.longest, Overdue: s.overdueWait(),
+		Held: max(0, s.proposer.Len()-cooling), Cooling: cooling, Waiters: s.parked, Observers: s.watchEnds.Len(), LongestQueue: s.lengths.longest, Overdue: s.overdueWait(),
 		Acquires: s.acquiring, Releases: s.releasing, Renewals: s.renewing, Limits: s.limits, Draining: s.draining,
 	}
 	if w := s.arrivals.first(); w != nil {

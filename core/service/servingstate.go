@@ -118,6 +118,8 @@ func (s *Service) stepDown() bool {
 	s.servingState = steppingDown
 	s.marks.missed = true
 	s.forgetEntry()
+	s.refuseWatches()
+	s.awaited = nil
 	s.busy, s.outcomeLost = false, false
 	for _, r := range s.tokenRequests {
 		switch {
@@ -170,6 +172,7 @@ func (s *Service) startServing(addr string) {
 	if s.summarize(); starts {
 		s.sealedAt = s.now // the first entry of the epoch has replicated the time
 		s.era, s.regroupEnd = s.summary.Era, s.now+Regroup
+		s.countSpaces()
 	}
 	s.marks.missed = true
 	s.leaderVersion++

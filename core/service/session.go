@@ -31,6 +31,10 @@ const (
 	Failed
 	// State tells a session after Extend whether the node serves.
 	State
+	// Skipped means that the acquire's job has already succeeded in its period.
+	Skipped
+	// Observed has the holders of a key.
+	Observed
 )
 
 // Answer is the answer to one request.
@@ -85,6 +89,8 @@ type Session struct {
 	sink     Sink
 	holder   lock.Holder  // shown to operators as the holder of its grants
 	waiters  list[waiter] // undecided acquires; those with the same cancelID are adjacent
+	identity string       // the holder's name at Open, for namespaces
+	watches  list[watch]
 	ended    bool         // Sink.End was called; only releases and renewals are still processed
 	extended bool         // Extend was called
 	closed   bool         // Leave was called
@@ -105,7 +111,7 @@ func (c *Session) HeldProbes() int { return int(c.probes.Load()) }
 // holder as the holder of its grants; its texts must respect lock.MaxHolderName and
 // lock.MaxHolderAddr. If the leader is known, Open calls sink.Leader, and the caller must flush.
 func (s *Service) Open(sink Sink, holder lock.Holder) *Session {
-	c := &Session{sink: sink, holder: holder}
+	c := &Session{sink: sink, holder: holder, identity: holder.Name}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c.leaderVersion = s.leaderVersion
@@ -140,6 +146,9 @@ func (s *Service) leaveRound(c *Session) (more bool) {
 	if !c.closed {
 		c.closed = true
 		s.sessions.remove(&c.inSessions)
+		for c.watches.len > 0 {
+			s.removeWatch(c.watches.first())
+		}
 		s.cond.Broadcast() // a call of the session may be blocked
 	}
 	for range maxRound {

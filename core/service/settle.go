@@ -10,6 +10,7 @@ import (
 func (s *Service) settle(out *lock.Outcome) {
 	s.inFlight = false
 	s.summarize()
+	s.countChanges(out)
 	if s.clustered {
 		s.settledEntry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.entry.Commands)}
 	}
@@ -33,6 +34,7 @@ func (s *Service) settle(out *lock.Outcome) {
 		}
 	}
 	s.answerProbes()
+	s.answerWatches(out)
 	s.recheckQueues()
 }
 
@@ -41,13 +43,17 @@ func (s *Service) settleExpired(g *lock.Grant, now time.Duration) {
 	s.grantEnded(g.Key, s.observeExpired(g, now))
 }
 
-// grantEnded records that a key has no grant any more, and makes its first waiter ready. end may be
+// grantEnded records that a grant of a key has ended, and makes its first waiter ready if it fits. end may be
 // nil.
 func (s *Service) grantEnded(key string, end *End) {
 	s.mark(key)
 	if q := s.queues[key]; q != nil {
 		if end != nil {
 			q.lastEnd = *end
+		}
+		if q.shared {
+			s.reschedule(q)
+			return
 		}
 		s.setHeld(q, false)
 		s.markReady(q)
@@ -56,15 +62,15 @@ func (s *Service) grantEnded(key string, end *End) {
 
 func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 	q := w.queue
-	q.proposed, w.reclaims = nil, r.Status == lock.Reclaimed
-	s.mark(q.key)
-	w.session.pending--
-	s.freeAcquireSlot(w)
+	w.reclaims = r.Status == lock.Reclaimed
+	s.clearProposal(w)
 	switch r.Status {
 	case lock.Granted:
 		s.setHeld(q, true)
 		s.deliverGrant(w, r.Token)
-		if q.waiters.len > 0 {
+		if q.shared {
+			s.rescheduleShared(q)
+		} else if q.waiters.len > 0 {
 			s.block(q, r.Token, s.entry.Elapsed+w.lease)
 		}
 	case lock.Reclaimed:
@@ -73,6 +79,11 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 	case lock.Superseded:
 		s.removeFromSession(w)
 		s.answerAcquire(w, Answer{Outcome: Failed, Key: q.key, Owner: w.owner}, 0)
+		s.reschedule(q)
+	case lock.Skipped, lock.OtherZone, lock.JobsFull:
+		outcome, why := jobAnswer(r.Status)
+		s.removeFromSession(w)
+		s.answerAcquire(w, Answer{Outcome: outcome, Key: q.key, Owner: w.owner}, why)
 		s.reschedule(q)
 	case lock.Held:
 		// The key still has a grant, for example because a renewal was in flight when its lease
@@ -97,11 +108,11 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 func (s *Service) reschedule(q *queue) {
 	g, held := s.current(q.key, s.entry.Elapsed)
 	s.setHeld(q, held)
-	if q.waiters.len == 0 || q.inReady.listed() || q.proposed != nil {
+	if q.waiters.len == 0 || q.inReady.listed() || q.proposed.len > 0 {
 		return
 	}
 	s.blocked.Remove(q)
-	if held {
+	if w := q.waiters.first(); !w.fits(&g, held) && !(q.shared && w.state == arriving) {
 		s.block(q, g.Token, g.Deadline)
 	} else {
 		s.markReady(q)
@@ -111,7 +122,9 @@ func (s *Service) reschedule(q *queue) {
 // deliverGrant delivers a grant. If the session has left, it releases the grant instead.
 func (s *Service) deliverGrant(w *waiter, token uint64) {
 	if w.session.closed {
-		s.tokenRequests = append(s.tokenRequests, s.undelivered(w.queue.key, token, w.attempt))
+		if !w.stateless() {
+			s.tokenRequests = append(s.tokenRequests, s.undelivered(w.queue.key, token, w.attempt))
+		}
 		s.observeUnanswered(w, token, AcquireGone, 0)
 		return
 	}
@@ -133,6 +146,9 @@ func (s *Service) requeue(w *waiter) {
 		}
 		s.removeFromSession(w)
 		s.answerAcquire(w, Answer{Outcome: outcome, Key: q.key, Owner: w.owner}, why)
+	case s.lateRefusal(w) != 0:
+		s.removeFromSession(w)
+		s.answerAcquire(w, Answer{Outcome: Busy, Key: q.key, Owner: w.owner}, s.lateRefusal(w))
 	default:
 		s.setParked(w)
 		s.enqueue(w)
@@ -142,11 +158,13 @@ func (s *Service) requeue(w *waiter) {
 // answerAcquire reports and delivers the answer to an acquire. A cancelled acquire that is not
 // granted gets TimedOut, whatever the reason.
 func (s *Service) answerAcquire(w *waiter, a Answer, why Refusal) {
+	if a.Outcome == TimedOut && s.periodDone(w) {
+		a.Outcome = Skipped
+	}
 	result := acquireResults[a.Outcome]
 	if w.cancelled && a.Outcome != Granted {
 		a.Outcome, result, why = TimedOut, AcquireCancelled, 0
 	}
 	a.Sent = s.observeAcquire(w, a.Token, result, why)
-	s.addFields(&a, &w.terms, why)
-	s.deliver(w.session, a)
+	s.deliverAcquire(w.session, &a, &w.terms, why)
 }

@@ -22,6 +22,22 @@ type Key struct {
 	InProgress bool          // a grant of the key is in progress
 	// Cooldown is how long the key still cools down. It has no holder then, and Token is its last one.
 	Cooldown time.Duration
+	// Holders is the number of grants if the key is not held exclusively, and otherwise 0. The other fields then
+	// describe the grant that sets the limit.
+	Holders int
+	lock.Share
+}
+
+// grantView returns the view of a grant, whose times are on the clock of now.
+func grantView(g *lock.Grant, now time.Duration) Key {
+	k := Key{
+		Key: g.Key, Held: true, Token: g.Token, Owner: g.Owner, Holder: g.Holder, Lease: g.Lease, Renewals: g.Renewals,
+		HeldFor: max(0, now-g.Since), Left: max(0, g.Deadline-now), Share: g.Share,
+	}
+	if g.Slots > 1 {
+		k.Holders = g.Holders
+	}
+	return k
 }
 
 // Active reports whether the key has a grant, a grant in progress, a cooldown or a waiter.
@@ -37,6 +53,7 @@ type Waiter struct {
 	Waited     time.Duration
 	Left       time.Duration // until it times out, at least 0
 	InProgress bool          // its grant is in progress, so it can't be dropped any more
+	Slots      uint32        // as requested; 0 if it is exclusive
 }
 
 // Unlimited reports whether the client waits as long as the extension allows, like a standby.

@@ -34,6 +34,7 @@ func (s *Service) addArrival(w *waiter) {
 	if w.inArrivals.listed() {
 		return
 	}
+	w.queue.space.waiters++
 	place := s.arrivals.tail
 	for place != nil && place.element.waitStart > w.waitStart {
 		place = place.before

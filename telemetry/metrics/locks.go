@@ -14,11 +14,11 @@ import (
 type Locks struct {
 	buffer buffer
 
-	acquires [service.AcquireReclaimed + 1]prometheus.Counter
-	waits    [service.AcquireReclaimed + 1]prometheus.Observer // nil for results without a wait
+	acquires [service.AcquireRejected + 1]prometheus.Counter
+	waits    [service.AcquireRejected + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
-	refusals [service.RefusedCrowded + 1]prometheus.Counter
+	refusals [service.RefusedInMemory + 1]prometheus.Counter
 
 	released, notCurrent       prometheus.Counter
 	expiries, forced           prometheus.Counter
@@ -73,7 +73,7 @@ func newLocks(f factory) *Locks {
 
 func (l *Locks) makeAcquires(f factory) {
 	acquires := f.counters("ticketing_acquires_total", "Total number of finished acquires by outcome.", "outcome")
-	for result := service.AcquireGranted; result <= service.AcquireReclaimed; result++ {
+	for result := service.AcquireGranted; result <= service.AcquireRejected; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
 	l.longWaitsAbandoned = f.counter("ticketing_long_waits_abandoned_total",
@@ -85,6 +85,12 @@ func (l *Locks) makeAcquires(f factory) {
 	rejected := f.counters("ticketing_admission_rejections_total", "Total number of acquires rejected as busy, by limited resource and reason.", "resource", "reason")
 	for refusal, names := range refusals {
 		l.refusals[refusal] = rejected.WithLabelValues(names[:]...)
+	}
+	byRule := f.counters("ticketing_rule_rejections_total", "Total number of acquires rejected by the rules of a namespace or a job, by reason.", "reason")
+	for _, refusal := range service.Refusals() {
+		if refusal.Final() {
+			l.refusals[refusal] = byRule.WithLabelValues(refusal.String())
+		}
 	}
 	transitions := f.counters("ticketing_admission_transitions_total", "Total number of times that an admission limit started rejecting or accepting acquires again.", "resource", "to")
 	for _, g := range gates {
