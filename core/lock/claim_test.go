@@ -84,7 +84,7 @@ func TestLaterFormatsAreStable(t *testing.T) {
 }
 
 // The replica decodes each entry, and starts from a snapshot before it.
-func TestReplicasAgreeOnClaimsAndCooldowns(t *testing.T) {
+func TestReplicasAgreeAtAllLevels(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New()
 		m.Apply(&Entry{First: 1}, &Outcome{})
@@ -95,6 +95,8 @@ func TestReplicasAgreeOnClaimsAndCooldowns(t *testing.T) {
 			claim, attempt, d, wall := Claim{byte(small("claim") % 3)}, uint32(small("attempt")), small("duration"), m.Now()+small("wall")
 			e := Entry{Epoch: 1, Elapsed: m.Elapsed() + small("elapsed")/3, Commands: rapid.SliceOfN(rapid.SampledFrom([]Command{
 				{Kind: KindClaim, Key: key, Lease: 3, Claim: claim, Attempt: attempt, Cooldown: d, Wall: wall},
+				{Kind: KindShare, Key: key, Lease: d, Claim: claim, Attempt: attempt, Options: &Options{Share: Share{Slots: uint32(d), Note: "n"}}}, sharing(key, Unlimited),
+				hourly(key, d), awaiting(key, d), finish(key, g.Token, Succeeded+Ending(d%2)), {Kind: KindReset, Key: key}, {Kind: KindForget, Key: key},
 				{Kind: KindGrant, Key: key, Lease: d}, {Kind: KindRenew, Key: key, Token: g.Token, Lease: d},
 				{Kind: KindRelease, Key: key, Token: g.Token}, {Kind: KindCool, Key: key, Token: g.Token, Cooldown: d, Wall: wall},
 				{Kind: KindRevoke, Key: key, Claim: claim}, {Kind: KindRevoke, Key: key, Token: g.Token, Attempt: attempt},

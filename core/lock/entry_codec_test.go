@@ -213,6 +213,8 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Add([]byte{2, 0})
 	f.Add(AppendEntry(nil, &recoveryEntry))
 	f.Add(AppendEntry(nil, &claimEntry))
+	f.Add(AppendEntry(nil, &jobEntry))
+	f.Add(AppendEntry(nil, &shareEntry))
 	var e Entry
 	f.Fuzz(func(t *testing.T, src []byte) {
 		err := DecodeEntry(src, &e)

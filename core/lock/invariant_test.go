@@ -10,8 +10,12 @@ import (
 // list by age contain the same grants, every token was granted, and an active grace period
 // ends later than now.
 func (m *Machine) check() error {
-	if m.leases.Len() != len(m.grants) {
-		return fmt.Errorf("%d deadlines in the heap, but %d grants in the table", m.leases.Len(), len(m.grants))
+	rows := 0
+	for _, n := range m.Rows() {
+		rows += n
+	}
+	if m.leases.Len() != rows {
+		return fmt.Errorf("%d deadlines in the heap, but %d grants in the table", m.leases.Len(), rows)
 	}
 	if until, grace := m.GraceUntil(); grace && until <= m.Now() {
 		return fmt.Errorf("the grace period ends at %v, but the time is %v", until, m.Now())
@@ -45,7 +49,7 @@ func (m *Machine) checkAges() error {
 	for g := m.ages.oldest; g != nil; before, g = g, g.newer {
 		n++
 		switch {
-		case m.grants[g.key] != g:
+		case m.find(m.grants[g.key], g.token(), Claim{}) != g:
 			return fmt.Errorf("the list by age has a grant of %q that is not in the table", g.key)
 		case g.older != before:
 			return fmt.Errorf("the list by age is broken at %q", g.key)
@@ -53,8 +57,8 @@ func (m *Machine) checkAges() error {
 			return fmt.Errorf("the grant of %q is listed before that of %q", before.key, g.key)
 		}
 	}
-	if n+m.cooldowns.ends.Len() != len(m.grants) || m.ages.newest != before {
-		return fmt.Errorf("%d grants in the list by age, %d in the table", n, len(m.grants))
+	if n+m.cooldowns.ends.Len() != m.Len() || m.ages.newest != before {
+		return fmt.Errorf("%d grants in the list by age, %d in the table", n, m.Len())
 	}
 	return nil
 }

@@ -110,6 +110,18 @@ func (j *Job) Knows(periodEnd time.Duration) bool {
 	return j != nil && (j.Running.PeriodEnd == periodEnd || slices.ContainsFunc(j.Runs, func(r Run) bool { return r.PeriodEnd == periodEnd }))
 }
 
+// run returns the run with this token, if it has ended. j may be nil.
+func (j *Job) run(token uint64) (Run, bool) {
+	if j != nil {
+		for _, r := range append([]Run{j.LastSuccess, j.LastFailure}, j.Runs...) {
+			if r.Token == token {
+				return r, true
+			}
+		}
+	}
+	return Run{}, false
+}
+
 // sameZone accepts equal names, because a zone's rules can change, and equal offsets, because a zone has
 // several names.
 func sameZone(a, b string) bool {

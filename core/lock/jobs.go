@@ -130,13 +130,6 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) {
 	m.putJob(j)
 }
 
-// reported reports whether the record already has the report of this release.
-func (m *Machine) reported(c *Command) bool {
-	j := m.Job(c.Key)
-	same := func(r Run) bool { return r.Token == c.Token && r.Report == c.Report }
-	return c.Kind == KindFinish && j != nil && (same(j.LastSuccess) || slices.ContainsFunc(j.Runs, same))
-}
-
 // await enters the period of a waiter as missed.
 func (m *Machine) await(c *Command) Status {
 	s := &c.Options.Schedule

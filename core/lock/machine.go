@@ -198,7 +198,7 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 func (m *Machine) release(c *Command) Result {
 	g := m.current(c.Key, c.Token)
 	if g == nil {
-		if g = m.grants[c.Key]; c.Kind != KindRelease && g != nil && g.token() == c.Token && g.allTerms().phase == afterRelease || m.reported(c) {
+		if m.repeated(c) {
 			return Result{Status: Cooling}
 		}
 		return Result{Status: NotCurrent}
@@ -210,6 +210,15 @@ func (m *Machine) release(c *Command) Result {
 	r := m.result(g, Released)
 	r.Left = m.end(g, afterRelease, c.Cooldown, c.Wall)
 	return r
+}
+
+// repeated reports whether the report or the cooldown of a release is already in effect.
+func (m *Machine) repeated(c *Command) bool {
+	if run, known := m.Job(c.Key).run(c.Token); known && c.Kind == KindFinish {
+		return run.Report == c.Report
+	}
+	g := m.grants[c.Key]
+	return c.Kind != KindRelease && g != nil && g.token() == c.Token && g.allTerms().phase == afterRelease
 }
 
 func (m *Machine) renew(c *Command) Result {

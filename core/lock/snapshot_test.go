@@ -282,7 +282,10 @@ func TestReadIgnoresClaimedCounts(t *testing.T) {
 // Read never panics, with or without a valid checksum. A machine that it returns is valid,
 // and its snapshot has the same bytes.
 func FuzzRead(f *testing.F) {
-	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New()} {
+	newest := New()
+	newest.Apply(&jobEntry, &Outcome{})
+	statuses(newest, sharing("s", 2), sharing("s", 3))
+	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New(), newest} {
 		b := encoded(f, m)
 		f.Add(b[:len(b)-sha256.Size])
 	}

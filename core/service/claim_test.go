@@ -359,3 +359,33 @@ func TestStepDownAnswersAClaimThatWaitsForOthersToReturn(t *testing.T) {
 		c.want("0s L self", "0s B k owner=11")
 	})
 }
+
+// Its client may have accepted the first answer, and a proxy may have sent the duplicate.
+func TestAnUndeliveredDuplicateDoesNotFreeAStatelessGrant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		send := func() *client {
+			c := w.open()
+			w.s.Acquire(c.session, Acquire{Key: "k", Wait: time.Hour, Lease: time.Minute, Ext: &wire.Fields{Claim: wire.Claim{1}}, Stateless: true})
+			c.Flush()
+			synctest.Wait()
+			return c
+		}
+		w.open().acquire(7, "k", 0, 3*time.Second)
+		w.commit()
+		first := send()
+		w.sleep(5 * time.Second) // the lease starts with the proposal
+		w.commitAll()
+		if a := first.take()[1]; a.Token != 2 || a.Ext.Waited != 3*time.Second {
+			t.Errorf("got %v after %v", a, a.Ext.Waited)
+		}
+		send().leave()
+		w.commitAll()
+		last := send()
+		w.commitAll()
+		last.want("5s A k owner=0 token=2")
+		last.cancelClaim(1)
+		w.commitAll()
+		send().wantBrief("F0:superseded")
+	})
+}

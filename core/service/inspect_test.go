@@ -38,6 +38,9 @@ func (s *Service) missMarks() {
 }
 
 func steady(k Key, now time.Duration) mirroredKey {
+	if k.Cooldown > 0 {
+		k.Cooldown += now
+	}
 	c := mirroredKey{Key: k}
 	if k.Held {
 		c.granted, c.deadline = now-k.HeldFor, now+k.Left

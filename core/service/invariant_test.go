@@ -60,6 +60,7 @@ func (s *Service) check() error {
 		got, want int
 	}{
 		{"queues of free keys", s.unheld, c.unheld},
+		{"reserved grants", s.reserved, c.reserved},
 		{"blocked queues", s.blocked.Len(), c.blocked},
 		{"ready queues", s.ready.len, c.ready},
 		{"queues in the ready list", c.listed, c.ready},
@@ -102,7 +103,7 @@ func (s *Service) checkSessionList() error {
 // census recounts everything that the service counts.
 type census struct {
 	unheld, blocked, ready, listed, parked, waits, inFlight, releases, renewals int
-	longest, arrived, wereParked, cancelable, claims                            int
+	longest, arrived, wereParked, cancelable, claims, reserved                  int
 
 	waiters []*waiter
 	pending map[*Session]int // proposed grants
@@ -121,6 +122,7 @@ func (c *census) countQueue(q *queue) error {
 	if q.empty() {
 		return fmt.Errorf("is empty")
 	}
+	c.reserved += min(q.reserved, q.proposed.len)
 	c.unheld += count(!q.held)
 	c.blocked += count(q.Queued())
 	c.ready += count(q.inReady.listed())

@@ -87,7 +87,7 @@ func TestObserverEvents(t *testing.T) {
 		if want := []ReleaseEvent{
 			{Key: "a", Current: true, End: released, By: holder},
 			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}, By: holder},
-			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}, By: holder},
+			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}},
 		}; !slices.Equal(rec.releases, want) {
 			t.Errorf("releases: got %+v, want %+v", rec.releases, want)
 		}

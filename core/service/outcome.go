@@ -124,6 +124,8 @@ func (s *Service) loseAcquire(w *waiter) {
 	s.scheduleEnd(w.session)
 	if s.servingState == serving {
 		s.reschedule(w.queue)
+	} else {
+		s.markReady(w.queue) // for refuseRound
 	}
 	s.dropIfEmpty(w.queue)
 }

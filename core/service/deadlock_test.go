@@ -1,0 +1,37 @@
+package service
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+func TestOnlyACycleOfDeclaredGrantsIsADeadlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, DefaultLimits(), nil)
+		c := w.open()
+		for i, key := range []string{"a", "b", "c"} {
+			c.send(uint64(i+1), key, tryOnce)
+		}
+		holding := func(token uint64) wire.Fields {
+			return wire.Fields{Wait: time.Hour, Options: wire.Options{Holding: wire.Tokens("").With(99).With(token)}}
+		}
+		want := func(want ...Deadlock) {
+			t.Helper()
+			if got := w.s.Deadlocks(); !slices.EqualFunc(got, want, slices.Equal) {
+				t.Fatalf("got %v, want %v", got, want)
+			}
+		}
+		c.send(4, "b", holding(1))
+		c.send(5, "c", holding(2))
+		c.send(6, "a", waitADay) // another task on the same connection
+		want()
+		c.send(7, "a", holding(3))
+		want(Deadlock{{holder, "c", 3, "a", 0}, {holder, "a", 1, "b", 0}, {holder, "b", 2, "c", 0}})
+		c.release("c", 3)
+		want()
+	})
+}

@@ -1,0 +1,114 @@
+package service
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// everySecond returns the fields of a job that starts now by a clock with this skew.
+func everySecond(skew time.Duration) wire.Fields {
+	now := uint64(time.Now().Add(skew).UnixMilli())
+	return wire.Fields{Wait: time.Second, Options: wire.Options{Period: time.Second, Start: now, PeriodEnd: now + 1000, Zone: "UTC", Clock: now}}
+}
+
+func (c *client) report(token, outcome uint64, cooldown time.Duration) {
+	c.w.s.ReleaseWith(c.session, 0, "k", token, &wire.Fields{Cooldown: cooldown, Options: wire.Options{Outcome: outcome}})
+	c.Flush()
+	synctest.Wait()
+	c.w.commitAll()
+}
+
+func TestTheWireAndTheTableAgree(t *testing.T) {
+	got := []int64{wire.OutcomeSucceeded, wire.OutcomeFailed, wire.OutcomeSignalled, wire.OutcomeTimedOut, wire.OutcomeCutShort, wire.MaxZone, wire.MaxNote, wire.Unlimited, wire.JobLevel, wire.ShareLevel}
+	want := []int64{int64(lock.Succeeded), int64(lock.Failed), int64(lock.Signalled), int64(lock.TimedOut), int64(lock.CutShort), lock.MaxZone, lock.MaxNote, lock.Unlimited, lock.JobLevel, lock.ShareLevel}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestAWaiterTakesOverAFailedJobAndTheRestSkip(t *testing.T) {
+	for cooldown, want := range map[time.Duration]string{0: "D4 R0 D3 D5", time.Hour: "D3 D4 R0 D5"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSlowWorld(t, DefaultLimits(), nil)
+			c := w.open()
+			for owner := range uint64(4) {
+				c.send(owner+1, "k", everySecond(0))
+			}
+			w.commitAll()
+			c.report(1, wire.OutcomeFailed, 0)
+			c.wantBrief("A1 R0 A2")
+			c.report(2, wire.OutcomeSucceeded, cooldown)
+			c.send(5, "k", everySecond(0))
+			w.commitAll()
+			c.wantBrief(want)
+			if runs := w.s.Job("k").Runs; len(runs) != 2 {
+				t.Errorf("got %+v", runs)
+			}
+		})
+	}
+}
+
+func TestAWaiterBehindAnEarlierRunLeavesAMissedPeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c := w.open()
+		for owner := range uint64(2) {
+			c.send(owner+1, "k", everySecond(0))
+			w.commitAll()
+			w.sleep(time.Second)
+		}
+		c.wantBrief("A1 T2")
+		var err error
+		w.s.ResetJob("k", true, func(e error) { err = e })
+		w.commitAll()
+		if runs := w.s.Job("k").Runs; len(runs) != 1 || runs[0].Ending != lock.Missed || !errors.Is(err, ErrJobRunning) {
+			t.Errorf("got %+v, %v", runs, err)
+		}
+	})
+}
+
+func TestAJobThatCouldRunTwiceIsRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWorld(t, DefaultLimits(), nil).open()
+		c.send(1, "k", everySecond(0))
+		c.wantBrief("F1:in_memory")
+
+		c = newSlowWorld(t, DefaultLimits(), nil).open()
+		future, abroad := everySecond(time.Hour), everySecond(0)
+		future.Clock, abroad.Zone = abroad.Clock, "Asia/Tokyo"
+		for i, x := range []wire.Fields{everySecond(-6 * time.Minute), everySecond(6 * time.Minute), future, everySecond(time.Minute), abroad} {
+			c.send(uint64(i+1), "k", x)
+			c.w.commitAll()
+		}
+		c.wantBrief("F1:clock F2:clock F3:clock A4 F5:zone")
+	})
+}
+
+// lowLevel reports a table whose upgrade is not finalized.
+type lowLevel struct{ *slowProposer }
+
+func (lowLevel) Summary() lock.Summary { return lock.Summary{Level: lock.ClaimLevel} }
+
+func TestNoJobOrShareIsProposedBelowItsLevel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newSlowWorld(t, DefaultLimits(), nil).slow
+		p.proposed = func(e *lock.Entry) {
+			if level := lock.EntryLevel(lock.AppendEntry(nil, e)); level > lock.ClaimLevel {
+				t.Errorf("proposed %+v", e)
+			}
+		}
+		c := startWorld(t, lowLevel{p}, p, DefaultLimits(), nil).open()
+		for i, o := range []wire.Options{{Job: true}, everySecond(0).Options, {Overdue: time.Hour}, {Slots: 2}, {Note: "n"}} {
+			c.send(uint64(i+1), "k", wire.Fields{Options: o})
+			c.w.commitAll()
+		}
+		c.report(1, wire.OutcomeSucceeded, 0)
+		c.wantBrief("A1 F2:level F3:level F4:level F5:level R0")
+	})
+}
