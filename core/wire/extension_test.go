@@ -65,6 +65,10 @@ func (v *extensionVector) body() body {
 	return b
 }
 
+func (b *body) append(dst []byte) []byte {
+	return appendFrame(dst, b.op, b.id, b.token, b.key, &b.Fields)
+}
+
 // decodeExtended returns the extended frames of a stream that arrives in pieces of the given size.
 func decodeExtended(data []byte, request bool, size int) (list []body, err error) {
 	var requests RequestDecoder
@@ -144,4 +148,21 @@ func FuzzExtension(f *testing.F) {
 			}
 		}
 	})
+}
+
+// BenchmarkClaim encodes and decodes the usual extended acquire and its grant.
+func BenchmarkClaim(b *testing.B) {
+	var requests RequestDecoder
+	var replies ReplyDecoder
+	requests.Extend()
+	replies.Extend()
+	request := Request{Op: OpAcquire, Key: "order-42", Ext: &Fields{Lease: time.Second, Wait: time.Second, Claim: Claim{1}, Attempt: 1}}
+	reply := Reply{Op: OpAcquire, Text: "order-42", Token: 1, Ext: &Fields{}}
+	buf := make([]byte, 0, MaxBody)
+	for b.Loop() {
+		requests.Feed(request.Append(buf))
+		requests.Next()
+		replies.Feed(reply.Append(buf))
+		replies.Next()
+	}
 }

@@ -78,47 +78,6 @@ func (b *body) values() [len(fields)]any {
 	}
 }
 
-// append appends the whole frame.
-func (b *body) append(dst []byte) []byte {
-	start := len(dst)
-	dst = binary.BigEndian.AppendUint64(append(dst, byte(OpExtended), 0, 0, byte(b.op)), b.id)
-	for i, value := range b.values() {
-		var number uint64
-		switch tag := fields[i].tag; v := value.(type) {
-		case *string:
-			dst = appendField(dst, tag, *v, *v != "")
-		case *Tokens:
-			dst = appendField(dst, tag, *v, *v != "")
-		case *Holders:
-			dst = appendField(dst, tag, *v, *v != "")
-		case *[16]byte:
-			dst = appendField(dst, tag, v[:], *v != [16]byte{})
-		case *Trace:
-			dst = appendField(dst, tag, v[:], *v != Trace{})
-		case *uint64:
-			number = *v
-		case *time.Duration:
-			number = uint64((*v + time.Millisecond - 1) / time.Millisecond)
-		case *bool:
-			if *v {
-				number = 1
-			}
-		}
-		if number != 0 {
-			dst = binary.BigEndian.AppendUint64(append(dst, fields[i].tag, 0, 8), number)
-		}
-	}
-	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
-	return append(dst, '\n')
-}
-
-func appendField[T ~string | []byte](dst []byte, tag byte, value T, present bool) []byte {
-	if !present {
-		return dst
-	}
-	return append(binary.BigEndian.AppendUint16(append(dst, tag), uint16(len(value))), value...)
-}
-
 // parse decodes a frame without its newline. If a field is wrong, it returns the code and the message
 // for OpFailed.
 func (b *body) parse(frame []byte, request bool) (code, message string) {

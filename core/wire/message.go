@@ -67,7 +67,7 @@ type Reply struct {
 // not check it.
 func (r Request) Append(dst []byte) []byte {
 	if r.Ext != nil {
-		return (&body{r.Op, r.Owner, r.Token, r.Key, *r.Ext}).append(dst)
+		return appendFrame(dst, r.Op, r.Owner, r.Token, r.Key, r.Ext)
 	}
 	dst = append(dst, byte(r.Op))
 	switch r.Op {
@@ -90,7 +90,7 @@ func (r Request) Append(dst []byte) []byte {
 // not check it.
 func (r Reply) Append(dst []byte) []byte {
 	if r.Ext != nil {
-		return (&body{r.Op, r.Owner, r.Token, r.Text, *r.Ext}).append(dst)
+		return appendFrame(dst, r.Op, r.Owner, r.Token, r.Text, r.Ext)
 	}
 	if r.Op == OpEmpty {
 		return append(dst, '\n')

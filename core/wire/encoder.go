@@ -1,0 +1,59 @@
+package wire
+
+import (
+	"encoding/binary"
+	"time"
+)
+
+// appendFrame appends an extended frame. It doesn't use fields, because a loop over all tags takes longer than
+// the rest of a request's coding. The test vectors hold both to the same tags.
+func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []byte {
+	start := len(dst)
+	e := encoder(binary.BigEndian.AppendUint64(append(dst, byte(OpExtended), 0, 0, byte(op)), id))
+	e = e.text(1, key).number(2, token).duration(3, x.Lease).duration(4, x.Wait)
+	e = e.bytes(5, x.Claim[:], x.Claim != Claim{}).number(6, x.Attempt).bytes(7, x.Stamp[:], x.Stamp != Stamp{})
+	e = e.duration(8, x.Minimum).duration(9, x.Cooldown)
+	e = e.duration(10, x.Period).number(11, x.Start).number(12, x.PeriodEnd).text(13, x.Zone).number(14, x.Clock).duration(15, x.Overdue)
+	e = e.number(16, x.Slots).text(17, x.Note).number(18, x.Version)
+	e = e.duration(128, x.Waited).bytes(129, x.Trace[:], x.Trace != Trace{})
+	e = e.number(130, x.Level).flag(131, x.Serving).text(132, x.Code).text(133, x.Message)
+	e = e.flag(134, x.Job).number(135, x.Outcome).number(136, x.Exit).text(137, string(x.Holding))
+	dst = e.number(138, x.Count).text(139, string(x.Holders))
+	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
+	return append(dst, '\n')
+}
+
+// encoder appends the fields that are not zero.
+type encoder []byte
+
+func (e encoder) number(tag byte, n uint64) encoder {
+	if n == 0 {
+		return e
+	}
+	return binary.BigEndian.AppendUint64(append(e, tag, 0, 8), n)
+}
+
+func (e encoder) duration(tag byte, d time.Duration) encoder {
+	return e.number(tag, uint64((d+time.Millisecond-1)/time.Millisecond))
+}
+
+func (e encoder) flag(tag byte, set bool) encoder {
+	if !set {
+		return e
+	}
+	return e.number(tag, 1)
+}
+
+func (e encoder) text(tag byte, s string) encoder {
+	if s == "" {
+		return e
+	}
+	return append(append(e, tag, byte(len(s)>>8), byte(len(s))), s...)
+}
+
+func (e encoder) bytes(tag byte, b []byte, present bool) encoder {
+	if !present {
+		return e
+	}
+	return append(append(e, tag, 0, byte(len(b))), b...)
+}
