@@ -60,7 +60,7 @@ func TestGoPackagesStayCompatible(t *testing.T) {
 	t.Parallel()
 	apidiff := filepath.Join(t.TempDir(), "apidiff")
 	install := exec.CommandContext(t.Context(), "go", "install", apidiffAt)
-	install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(apidiff), "GOFLAGS=")
+	install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(apidiff))
 	if out, err := install.CombinedOutput(); err != nil {
 		need.Missing(t, "apidiff: %v\n%s", err, out)
 	}

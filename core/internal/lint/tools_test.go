@@ -41,7 +41,7 @@ func run(t *testing.T, folder, name string, args ...string) (found []finding) {
 	ctx, cancel := context.WithTimeout(t.Context(), toolTime)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir = folder
+	cmd.Dir, cmd.Env = folder, append(os.Environ(), "GOGC=400", "GOMEMLIMIT=3GiB") // the analyzers make much garbage
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	err := cmd.Run()
@@ -74,7 +74,7 @@ func staticcheck(t *testing.T) func(folder string) []finding {
 	var err error
 	for range installAttempts {
 		install := exec.CommandContext(ctx, "go", "install", staticcheckAt)
-		install.Env = append(os.Environ(), "GOBIN="+bin, "GOFLAGS=")
+		install.Env = append(os.Environ(), "GOBIN="+bin)
 		if out, err = install.CombinedOutput(); err == nil {
 			break
 		}
