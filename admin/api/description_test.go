@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -109,6 +110,8 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 	w.acquire(c, "k", time.Minute)
 	w.service.Release(c, "k", 100)
 	w.acquire(c, "k", time.Minute)
+	w.runJob("report", lock.Failed)
+	w.deadlock("a", "b")
 	w.act("close-connection", `{"connection":"`+w.api.idOf(12)+`","reason":"a test"}`)
 	w.node.state = node.State{
 		Clustered: true, ID: "n1", Role: replica.Leader, Leader: replica.Member{ID: "n1", Client: "a:2", Admin: "a:3"}, Term: 4, Serving: true,
@@ -120,7 +123,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 			continue
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
-		request += map[string]string{"/key": "?key=k", "/timeline": "?key=k", "/client": "?name=web"}[path]
+		request += map[string]string{"/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web"}[path]
 		var got any
 		w.get(request, &got)
 		for _, fault := range d.check(path, schema, got) {

@@ -19,6 +19,8 @@ const (
 type Health struct {
 	State    string   `json:"state"`
 	Problems []Notice `json:"problems"`
+	// Deadlocks are the details of the last Problems.
+	Deadlocks []Deadlock `json:"deadlocks,omitempty"`
 }
 
 // Notice describes a problem and what to do about it.
@@ -32,6 +34,22 @@ func (h *Health) add(state, hint, format string, args ...any) {
 		h.State = state
 	}
 	h.Problems = append(h.Problems, Notice{fmt.Sprintf(format, args...), hint})
+}
+
+// Health returns the health as this node sees it. Only the leader knows all problems.
+func (a *API) Health() Health {
+	stats := a.Stats()
+	return a.health(&stats, a.members())
+}
+
+func (a *API) health(s *Stats, members []Member) Health {
+	h := healthOf(s, members, a.Node.State().GracePeriod)
+	if at := a.Expiring(); !at.IsZero() {
+		h.add(StateDegraded, "Renew the certificates of all nodes. With a generated bundle: ticketing generate renew",
+			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))
+	}
+	a.addDeadlocks(&h)
+	return h
 }
 
 // healthOf derives the health from the state of this node and the members.

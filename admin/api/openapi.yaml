@@ -85,6 +85,34 @@ paths:
           description: "OK"
           content: {application/json: {schema: {$ref: "#/components/schemas/Key"}}}
         default: {$ref: "#/components/responses/Problem"}
+  /jobs:
+    get:
+      summary: "List jobs with their recent runs"
+      x-role: viewer
+      parameters:
+        - {name: q, in: query, required: false, schema: {type: string}, description: "only keys that contain this text"}
+        - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
+        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: overdue, failing, missed and cut_short come first. Use key to read all pages, because a state can change meanwhile"}
+        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/Jobs"}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /job:
+    get:
+      summary: "Get a job with its recent runs; 404 if the key has no job record"
+      x-role: viewer
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/Job"}}}
+        default: {$ref: "#/components/responses/Problem"}
   /timeline:
     get:
       summary: "List what happened to a key, to a client, or on the whole server, newest first"
@@ -295,6 +323,24 @@ paths:
       description: "It never releases a held lock. If the key is not cooling down, or token is given and is not its cooldown_token, the error is 409 stale_token."
       x-role: admin
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/reset-job:
+    post:
+      summary: "Let a job run again in its period, or in another time zone"
+      description: "The error is 404 for an unknown job, and 409 while it runs."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/forget-job:
+    post:
+      summary: "Remove the record of a job"
+      description: "The error is 404 for an unknown job, and 409 while it runs."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -543,7 +589,7 @@ components:
       patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
       required: [node, health, members, locks, limits, connections, rates, wait_ms, contended, longest_waits, longest_held]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, upgrade: {$ref: "#/components/schemas/Upgrade"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     Row:
       type: object
       patternProperties: {"^(under_way)$": {deprecated: true}}
@@ -716,6 +762,54 @@ components:
       properties:
         state: {type: string, enum: [healthy, degraded, unavailable]}
         problems: {type: array, items: {type: object, additionalProperties: false, required: [message, hint], properties: {message: {type: string}, hint: {type: string}}}}
+        deadlocks:
+          description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
+          type: array
+          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, key: {type: string}, token: {type: string}, client: {type: string}}}
+    JobState: {type: string, enum: [overdue, failing, missed, cut_short, running, idle, succeeded, finished], description: "the first that applies"}
+    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
+    Jobs:
+      type: object
+      additionalProperties: false
+      required: [rows, total, matched, states, next]
+      properties: {rows: {type: array, items: {$ref: "#/components/schemas/Job"}}, total: {type: integer}, matched: {type: integer}, states: {$ref: "#/components/schemas/JobCounts"}, next: {type: string, description: "empty on the last page"}}
+    Job:
+      type: object
+      additionalProperties: false
+      required: [key, state, text, created, runs, now]
+      properties:
+        key: {type: string}
+        state: {$ref: "#/components/schemas/JobState"}
+        text: {type: string, description: "the reason for the state, for people"}
+        period_ms: {type: integer, description: "nominal length of its period"}
+        zone: {type: string}
+        done_until: {type: string, format: date-time, description: "runs that start earlier are skipped"}
+        overdue_ms: {type: integer}
+        overdue_at: {type: string, format: date-time}
+        created: {type: string, format: date-time}
+        last_run: {$ref: "#/components/schemas/JobRun", description: "it may still be running"}
+        last_success: {$ref: "#/components/schemas/JobRun"}
+        last_failure: {$ref: "#/components/schemas/JobRun"}
+        runs: {type: array, items: {$ref: "#/components/schemas/JobRun"}, description: "oldest first"}
+        now: {type: string, format: date-time, description: "the server's time"}
+    JobRun:
+      description: "a run, or the reason why a period had none"
+      type: object
+      additionalProperties: false
+      required: [outcome, text, start, duration_ms]
+      properties:
+        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, lost, revoked, finished, running, waiting, missed, not_asked], description: "the first two are successes. With the last three, nothing ran"}
+        text: {type: string, description: "for people"}
+        code: {type: integer, description: "the exit code or the signal"}
+        token: {type: string}
+        client: {type: string}
+        host: {type: string, description: "the first word of client"}
+        behind: {type: string, description: "with waiting and missed: the client that had the key"}
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time}
+        duration_ms: {type: integer}
+        period_end: {type: string, format: date-time}
+        periods: {type: integer, description: "with not_asked: how many periods; period_end is that of the last"}
     Cluster:
       type: object
       additionalProperties: false

@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // How many rows an answer contains.
@@ -106,6 +107,7 @@ type Overview struct {
 	LongestWaits []longWaitForm `json:"longest_waits"`
 	LongestHeld  []table.Form   `json:"longest_held"`
 	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
+	Jobs         jobs.Counts    `json:"jobs,omitempty"`
 }
 
 func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
@@ -116,10 +118,9 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	members := a.members()
 	f := Overview{Stats: a.Stats(), Members: members, Contended: forms(p), LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
 	st := a.Node.State()
-	f.Health, f.Upgrade = healthOf(&f.Stats, members, st.GracePeriod), upgradeOf(&st, members)
-	if at := a.Expiring(); !at.IsZero() {
-		f.Health.add(StateDegraded, "Renew the certificates of all nodes. With a generated bundle: ticketing generate renew",
-			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))
+	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
+	if all := a.allJobs(); len(all) > 0 {
+		f.Jobs = jobs.Count(all, time.Now())
 	}
 	for _, l := range a.Locks.Longest(longestRows) {
 		f.LongestWaits = append(f.LongestWaits, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})

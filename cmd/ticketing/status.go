@@ -20,7 +20,7 @@ import (
 )
 
 func newStatus(p *program) *cobra.Command {
-	var alive bool
+	var alive, strict bool
 	cmd := &cobra.Command{
 		Use:     "status",
 		Short:   "Show whether a server or a cluster works, and what to do if not",
@@ -31,8 +31,12 @@ follow members, locks, limits and rates, the keys with the most waiters, and the
 The first line begins with:
 
   healthy      locks are granted
+  DEADLOCK     the server is healthy, but clients wait for each other
   DEGRADED     locks are granted, but something needs attention
   UNAVAILABLE  no locks are granted
+
+The exit code is about the server, so that an application can't stop a script that restarts nodes.
+With --strict, it is also 8 for a deadlock, and for a job that is overdue, failing or missed.
 
 RENEWALS is how often the holder has renewed its lock. A lock that is renewed can be held for
 months: it expires only if the holder stops renewing it.
@@ -46,6 +50,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		Args: exactArgs(),
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for deadlocks, and for overdue, failing or missed jobs")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if alive {
 			return showAlive(ctx, c)
@@ -57,6 +62,12 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		addLocalNode(o, c.Servers[0].ID)
 		if err := c.show(o, statusText(o)); err != nil {
 			return err
+		}
+		switch {
+		case o.Health.OnlyDeadlocks() && !strict:
+			return nil
+		case o.Health.State == api.StateHealthy && strict && o.Jobs.Bad() > 0:
+			return healthExit(api.StateDegraded)
 		}
 		return healthExit(o.Health.State)
 	})
@@ -138,7 +149,11 @@ var verdicts = map[string]string{
 // statusText returns the output of status without --json.
 func statusText(o *api.Overview) string {
 	var b strings.Builder
-	fmt.Fprintln(&b, cmp.Or(verdicts[o.Health.State], printable(o.Health.State)))
+	verdict := cmp.Or(verdicts[o.Health.State], printable(o.Health.State))
+	if o.Health.OnlyDeadlocks() {
+		verdict = "DEADLOCK: the server works, but clients wait for each other"
+	}
+	fmt.Fprintln(&b, verdict)
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, printable(problem.Message), printable(problem.Hint))
 	}
@@ -178,6 +193,9 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", printable(name), rounded(n.Uptime), printable(n.Version))
 	fmt.Fprintf(t, "locks\t%d held%s, %d waiters, longest queue %d, oldest wait %s\n",
 		o.Locks.Held, coolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, rounded(o.Locks.OldestWait))
+	if len(o.Jobs) > 0 {
+		fmt.Fprintf(t, "jobs\t%s; see \"ticketing jobs\"\n", jobCountsText(o.Jobs))
+	}
 	for _, l := range o.Limits {
 		state := "accepting"
 		if l.Rejecting {

@@ -44,6 +44,7 @@ var layers = map[string][]string{
 	"core/internal":     {},
 	"core/coretest":     {"core"},
 	"internal":          {},
+	"internal/jobs":     {"core/lock"},
 }
 
 // allowed returns what a package may import under an entry of layers. The root internal/ reads clocks

@@ -1,0 +1,59 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// deadlockSteps is how many steps of a cycle its sentence names.
+const deadlockSteps = 8
+
+// Deadlock is a cycle of clients that wait for each other. Releasing Key with Token ends it.
+type Deadlock struct {
+	Notice
+	Key    string `json:"key"`
+	Token  string `json:"token"`
+	Client string `json:"client"`
+}
+
+// addDeadlocks adds the clients' deadlocks to the health. It must follow all problems of the server.
+func (a *API) addDeadlocks(h *Health) {
+	finder, ok := a.Locks.(interface{ Deadlocks() []service.Deadlock })
+	if !ok {
+		return
+	}
+	for _, cycle := range finder.Deadlocks() {
+		d := DeadlockOf(cycle)
+		h.Deadlocks = append(h.Deadlocks, d)
+		h.add(StateDegraded, d.Hint, "%s", d.Message)
+	}
+}
+
+// OnlyDeadlocks reports whether the servers are healthy, and only clients are deadlocked.
+func (h *Health) OnlyDeadlocks() bool {
+	return len(h.Deadlocks) > 0 && len(h.Deadlocks) == len(h.Problems)
+}
+
+// DeadlockOf describes a cycle. The text stays the same while the cycle lasts.
+func DeadlockOf(cycle service.Deadlock) Deadlock {
+	name := func(s service.Step) string { return cmp.Or(s.Holder.Name, s.Holder.Addr) }
+	var steps []string
+	for _, s := range cycle[:min(len(cycle), deadlockSteps)] {
+		steps = append(steps, fmt.Sprintf("%s holds %q and waits for %q", name(s), s.Holds, s.WaitsFor))
+	}
+	if more := len(cycle) - len(steps); more > 0 {
+		steps = append(steps, fmt.Sprintf("the cycle continues with %d more", more))
+	}
+	d := Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: name(cycle[0])}
+	args := display.ShellWord(d.Key) + " --token " + d.Token
+	if strings.HasPrefix(d.Key, "-") {
+		args = "--token " + d.Token + " -- " + display.ShellWord(d.Key)
+	}
+	d.Message = "deadlock: " + strings.Join(steps, ", while ")
+	d.Hint = "To end it, stop " + d.Client + ", or release its lock: ticketing locks release " + args
+	return d
+}

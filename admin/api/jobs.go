@@ -1,0 +1,116 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// jobRecords is the optional part of Locks that has the jobs.
+type jobRecords interface {
+	Jobs() []*lock.Job
+	Job(key string) *lock.Job
+	ResetJob(key string, forget bool, done func(error))
+}
+
+func (a *API) allJobs() []*lock.Job {
+	if records, ok := a.Locks.(jobRecords); ok {
+		return records.Jobs()
+	}
+	return nil
+}
+
+func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
+	v := r.URL.Query()
+	limit, err := limitOf(v.Get("limit"), pageRows, table.MaxRows)
+	if err != nil {
+		return err
+	}
+	sort := v.Get("sort")
+	if sort != "" && sort != "state" && sort != "key" {
+		return badRequest("sort must be state or key")
+	}
+	q := jobs.Query{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key", After: v.Get("after"), Limit: limit}
+	list, err := jobs.Select(a.allJobs(), q, time.Now())
+	if err != nil {
+		return badRequest(err.Error())
+	}
+	answer.JSON(w, list)
+	return nil
+}
+
+func (a *API) job(w http.ResponseWriter, r *http.Request) error {
+	key := r.URL.Query().Get("key")
+	if !validKey(key) {
+		return badRequest(messageInvalidKey)
+	}
+	if records, ok := a.Locks.(jobRecords); ok {
+		if j := records.Job(key); j != nil {
+			answer.JSON(w, jobs.Describe(j, time.Now()))
+			return nil
+		}
+	}
+	return noJob(key)
+}
+
+func noJob(key string) error {
+	return &answer.Problem{
+		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
+		Hint: "A key becomes a job when it runs with --once-per, --cooldown or --overdue. To list all jobs: ticketing jobs",
+	}
+}
+
+func (a *API) resetJob(w http.ResponseWriter, r *http.Request) error {
+	return a.changeJob(w, r, "reset-job", false)
+}
+
+func (a *API) forgetJob(w http.ResponseWriter, r *http.Request) error {
+	return a.changeJob(w, r, "forget-job", true)
+}
+
+func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool) error {
+	body, err := readAction(w, r, "key")
+	if err != nil {
+		return err
+	}
+	if !validKey(body.Key) {
+		return badRequest(messageInvalidKey)
+	}
+	return a.do(w, r, name, body, func(ctx context.Context) error {
+		records, ok := a.Locks.(jobRecords)
+		if !ok {
+			return noJob(body.Key)
+		}
+		result := make(chan error, 1)
+		records.ResetJob(body.Key, forget, func(err error) { result <- err })
+		select {
+		case err := <-result:
+			return jobProblem(body.Key, err)
+		case <-ctx.Done():
+			return jobProblem(body.Key, service.ErrUnknown)
+		}
+	})
+}
+
+func jobProblem(key string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, service.ErrNoJob):
+		return noJob(key)
+	case errors.Is(err, service.ErrUnknown):
+		return unknown("no confirmation: the change may still take effect")
+	}
+	p := lockProblem(err)
+	if errors.Is(err, service.ErrJobRunning) {
+		p.Hint = "Nothing was changed. Try again when the run has ended."
+	}
+	return p
+}

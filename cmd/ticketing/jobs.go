@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func newJobs(p *program) *cobra.Command {
+	var match, state string
+	cmd := &cobra.Command{
+		Use:     "jobs [KEY]",
+		Short:   "Show whether jobs ran, where, and whether they succeeded",
+		GroupID: groupServer,
+		Long: `List the jobs, overdue and failing ones first. A job is a key that runs with --once-per, --cooldown
+or --overdue. HOST and DURATION are those of its last run.
+
+With KEY, show the job's recent runs, and why a period had no success. For a key that is named like
+a subcommand, write: ticketing jobs -- KEY`,
+		Example: `  ticketing jobs
+  ticketing jobs --state failing --json
+  ticketing jobs nightly-report`,
+		Args: optionalArg("KEY"),
+	}
+	textVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
+	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or overdue")
+	cmd.AddCommand(newJobsReset(p), newJobsForget(p))
+	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
+		if len(c.args) == 0 {
+			list, err := listJobs(ctx, c.remote, url.Values{"q": {match}, "state": {state}})
+			if err != nil {
+				return err
+			}
+			return c.show(list, jobListText(&list))
+		}
+		if match != "" || state != "" {
+			return usageFault(c.cmd, errors.New("--match and --state filter the list: use them without KEY"))
+		}
+		var j jobs.Job
+		if err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j); err != nil {
+			return err
+		}
+		return c.show(j, jobDetailsText(&j, time.Local))
+	})
+}
+
+// listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
+func listJobs(ctx context.Context, r *remote, query url.Values) (jobs.List, error) {
+	query.Set("limit", jobPage)
+	query.Set("sort", "key")
+	rows := []jobs.Job{}
+	for {
+		var page jobs.List
+		if err := r.Get(ctx, "/jobs", query, &page); err != nil {
+			return page, err
+		}
+		if rows = append(rows, page.Rows...); page.Next == "" || len(page.Rows) == 0 {
+			slices.SortFunc(rows, jobs.Compare)
+			page.Rows = rows
+			return page, nil
+		}
+		query.Set("after", page.Next)
+	}
+}
+
+// jobPage is the number of jobs in a request. Each comes with its runs.
+const jobPage = "200"
+
+func newJobsReset(p *program) *cobra.Command {
+	return changeCommand(p, &cobra.Command{
+		Use:   "reset KEY",
+		Short: "Let a job run again in this period",
+		Long: `Let a job with --once-per run again in a period in which it has succeeded, or in another time zone.
+This doesn't start the job, and keeps its past runs. A cooldown continues: see "locks end-cooldown".
+
+If the job is running or unknown, the exit code is 7.`,
+		Example: `  ticketing jobs reset nightly-report --reason "run it again with the right input"`,
+		Args:    exactArgs("KEY"),
+	}, change{
+		action: "reset-job",
+		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
+		done:   `reset "{key}": it can run again in this period`,
+	})
+}
+
+func newJobsForget(p *program) *cobra.Command {
+	return changeCommand(p, &cobra.Command{
+		Use:   "forget KEY",
+		Short: "Remove the record of a job that no longer runs",
+		Long: `Remove a job's record, with its past runs and its --overdue limit. If a machine still starts the job,
+it runs, even in a period in which it has succeeded.
+
+If the job is running or unknown, the exit code is 7.`,
+		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,
+		Args:    exactArgs("KEY"),
+	}, change{
+		action: "forget-job",
+		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
+		done:   `removed the record of "{key}"`,
+	})
+}

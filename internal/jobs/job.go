@@ -1,0 +1,137 @@
+package jobs
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Job is a job in the API.
+type Job struct {
+	Key         string    `json:"key"`
+	State       State     `json:"state"`
+	Text        string    `json:"text"` // the reason for the state
+	Period      int64     `json:"period_ms,omitempty"`
+	Zone        string    `json:"zone,omitempty"`
+	DoneUntil   time.Time `json:"done_until,omitzero"` // runs that start earlier are skipped
+	Overdue     int64     `json:"overdue_ms,omitempty"`
+	OverdueAt   time.Time `json:"overdue_at,omitzero"`
+	Created     time.Time `json:"created"`
+	LastRun     *Run      `json:"last_run,omitempty"` // it may still be running
+	LastSuccess *Run      `json:"last_success,omitempty"`
+	LastFailure *Run      `json:"last_failure,omitempty"`
+	Runs        []Run     `json:"runs"` // oldest first
+	Now         time.Time `json:"now"`  // by the server's clock
+}
+
+// Describe returns a record as the API shows it.
+func Describe(j *lock.Job, now time.Time) Job {
+	ran, missed := lastRuns(j, now)
+	last := cmp.Or(j.Running, ran)
+	if last.Token == 0 { // missed periods have displaced all runs
+		if last = j.LastSuccess; j.LastFailure.Token > last.Token {
+			last = j.LastFailure
+		}
+	}
+	f := Job{
+		Key: j.Key, State: StateOf(j, now), Period: j.Period.Milliseconds(), Zone: strings.TrimSpace(j.Zone), DoneUntil: Time(j.PeriodEnd),
+		Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Runs: runsOf(j, now), Now: now.UTC().Truncate(time.Millisecond),
+		LastRun: RunOf(last, now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
+	}
+	if j.Overdue != 0 {
+		f.OverdueAt = OverdueAt(j)
+	}
+	switch {
+	case f.State == Overdue:
+		f.Text = "no success for more than " + Brief(j.Overdue)
+	case f.State == Missed:
+		f.Text = RunOf(missed, now).Text
+	case f.State == Running:
+		f.Text = f.LastRun.Text
+	case f.State != Idle:
+		f.Text = RunOf(ran, now).Text
+	case len(f.Runs) > 0:
+		f.Text = f.Runs[len(f.Runs)-1].Text
+	default:
+		f.Text = "has not run yet"
+	}
+	return f
+}
+
+// Brief formats a duration as people write it in flags: 26h, not 26h0m0s.
+func Brief(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
+}
+
+// Query selects a page of jobs.
+type Query struct {
+	Text  string // part of the key
+	State State  // "" for all
+	ByKey bool   // otherwise the most urgent come first, and a job whose state changes can move to another page
+	After string // List.Next of the previous page
+	Limit int    // at least 1
+}
+
+// List is a page of jobs.
+type List struct {
+	Rows    []Job  `json:"rows"`
+	Total   int    `json:"total"`
+	Matched int    `json:"matched"`
+	States  Counts `json:"states"` // of all jobs
+	Next    string `json:"next"`
+}
+
+// Compare orders jobs like a List: those that need attention by their urgency, and then by key.
+func Compare(a, b Job) int { return cmp.Or(rank(a.State)-rank(b.State), cmp.Compare(a.Key, b.Key)) }
+
+// rank is the same for all states that need no attention, so that rows don't jump with each run.
+func rank(s State) int { return min(slices.Index(States, s), slices.Index(States, Running)) }
+
+// Select returns a page of the records.
+func Select(all []*lock.Job, q Query, now time.Time) (List, error) {
+	type row struct {
+		rank int
+		job  *lock.Job
+	}
+	rowOf := func(s State, j *lock.Job) row {
+		if q.ByKey {
+			return row{0, j}
+		}
+		return row{rank(s), j}
+	}
+	compare := func(a, b row) int { return cmp.Or(a.rank-b.rank, cmp.Compare(a.job.Key, b.job.Key)) }
+	state, key, _ := strings.Cut(q.After, ":")
+	switch {
+	case q.State != "" && !slices.Contains(States, q.State):
+		return List{}, errors.New("state must be overdue, failing, missed, cut_short, running, idle, succeeded or finished")
+	case q.After != "" && !slices.Contains(States, State(state)):
+		return List{}, errors.New("after must be the field next of the previous page")
+	}
+	after := rowOf(State(state), &lock.Job{Key: key})
+	list := List{Rows: []Job{}, Total: len(all), States: Count(nil, now)}
+	var rows []row
+	for _, j := range all {
+		s := StateOf(j, now)
+		list.States[s]++
+		if q.State != "" && s != q.State || !strings.Contains(j.Key, q.Text) {
+			continue
+		}
+		list.Matched++
+		if r := rowOf(s, j); compare(r, after) > 0 {
+			rows = append(rows, r)
+		}
+	}
+	slices.SortFunc(rows, compare)
+	for _, r := range rows[:min(len(rows), q.Limit)] {
+		list.Rows = append(list.Rows, Describe(r.job, now))
+	}
+	if len(rows) > q.Limit {
+		last := &list.Rows[q.Limit-1]
+		list.Next = string(last.State) + ":" + last.Key
+	}
+	return list, nil
+}
