@@ -77,6 +77,9 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 	fmt.Fprintf(t, "client tokens\t%d\n", len(cfg.ClientTokens))
 	fmt.Fprintf(t, "max waiters\t%d per key, %d in total\n", cfg.MaxWaiters, cfg.MaxTotalWaiters)
 	fmt.Fprintf(t, "max connections\t%d\n", cfg.MaxConnections)
+	for _, n := range cfg.Namespaces {
+		fmt.Fprintf(t, "namespace\t%s\n", n)
+	}
 	fmt.Fprintf(t, "log\t%s, %s\n", strings.ToLower(cfg.LogLevel.String()), cfg.LogFormat)
 	if cfg.Durable() {
 		fmt.Fprintf(t, "data directory\t%s\n", cfg.DataDir)

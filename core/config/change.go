@@ -13,6 +13,7 @@ func (c Config) Hash() string {
 	for _, k := range c.settings() {
 		fmt.Fprintf(h, "%s=%s\n", k.Name, text(k.field))
 	}
+	fmt.Fprint(h, c.NamespaceDigest())
 	return hex.EncodeToString(h.Sum(nil)[:6])
 }
 

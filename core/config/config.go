@@ -47,6 +47,9 @@ type Config struct {
 	Cluster Cluster `toml:"cluster"`
 	Trace   Trace   `toml:"trace"`
 
+	// Namespaces are the sections [[namespace]] of the file. They have no flag and no variable.
+	Namespaces []Namespace
+
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source
 }

@@ -35,6 +35,8 @@ func (c *checker) loadTable(table map[string]any, prefix, file string, lines map
 		section, isTable := value.(map[string]any)
 		i := slices.IndexFunc(c.keys, func(k Key) bool { return k.Name == key })
 		switch {
+		case key == namespaceKey:
+			c.loadNamespaces(value, file, lines)
 		case i >= 0:
 			if path, ok := value.(string); ok && c.keys[i].isPath() && path != "" && !filepath.IsAbs(path) {
 				value = filepath.Join(filepath.Dir(file), path)
@@ -62,6 +64,9 @@ func (c *checker) validKeys(prefix string) string {
 			valid = append(valid, key)
 		}
 	}
+	if prefix == "" {
+		valid = append(valid, "[["+namespaceKey+"]]")
+	}
 	return strings.Join(slices.Compact(valid), ", ")
 }
 
@@ -84,7 +89,7 @@ var keyLine = regexp.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
 // for its own errors.
 func keyLines(data []byte) map[string]int {
 	lines := map[string]int{}
-	section, n := "", 0
+	section, n, namespaces := "", 0, 0
 	for line := range bytes.Lines(data) {
 		n++
 		match := keyLine.FindSubmatch(line)
@@ -95,6 +100,11 @@ func keyLines(data []byte) map[string]int {
 		if match[2] == nil {
 			name = string(match[1])
 			section = name + "."
+			if name == namespaceKey {
+				at := namespaceAt(namespaces)
+				lines[at], section = n, at+"."
+				namespaces++
+			}
 		}
 		if lines[name] == 0 {
 			lines[name] = n

@@ -24,6 +24,7 @@ func FuzzFile(f *testing.F) {
 	}
 	f.Add([]byte(strings.Repeat("a.", 2000) + "a = 1"))
 	f.Add([]byte("cluster.members = " + strings.Repeat("[", 2000) + strings.Repeat("]", 2000)))
+	f.Add([]byte("[[namespace]]\nprefix = 'a/'\nclients = ['a']\nobservers = []\nmax_locks = 1\n[[namespace]]\nmax_waiters = 0"))
 	read := func(data []byte) (Config, Faults) {
 		config := Default()
 		config.sources = map[string]source{}

@@ -17,6 +17,8 @@ type Sources struct {
 	Env func(name string) (value string, ok bool)
 	// Flags are the flags on the command line, by Key.Flag. Other flags are ignored.
 	Flags map[string]string
+	// PlannedTokens are the names of client tokens that don't exist yet. Namespaces may use them.
+	PlannedTokens []string
 }
 
 // source is where a value was set.
@@ -61,6 +63,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()
+	c.namespaces(from.PlannedTokens)
 	c.warnLiteralPaths()
 	c.warnOldNames()
 	sortNotes(c.warnings)

@@ -43,7 +43,8 @@ type Setting struct {
 	Source     string // where it was set: "FILE:LINE", "environment NAME", "flag --NAME" or "default"
 }
 
-// Settings returns every key with its current value. For secrets it returns only whether they are set.
+// Settings returns every key with its current value, and then the namespaces. For secrets it returns only
+// whether they are set.
 func (c Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.settings() {
@@ -55,6 +56,9 @@ func (c Config) Settings() []Setting {
 			}
 		}
 		list = append(list, s)
+	}
+	for i, n := range c.Namespaces {
+		list = append(list, Setting{namespaceAt(i), n.String(), c.sources[namespaceAt(i)].String()})
 	}
 	return list
 }

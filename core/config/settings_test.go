@@ -80,6 +80,7 @@ func TestReference(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "| `%s` | `%s` | %s | %s | %s |\n", name, k.Env, flag, initial, help)
 	}
+	b.WriteString("\n## [[namespace]]\n\nOnly the file can set [namespaces](namespaces.md#rules). *reload*\n")
 	golden(t, "../../docs/SETTINGS.md", b.String())
 }
 

@@ -81,7 +81,13 @@ func (n *Node) Members() []replica.MemberState {
 	if n.cluster == nil || n.cluster.single {
 		return nil
 	}
-	return n.cluster.replica.Members()
+	members := n.cluster.replica.Members()
+	for i := range members {
+		if members[i].ID == n.cluster.replica.Self().ID {
+			members[i].Namespaces = n.namespaceDigest()
+		}
+	}
+	return members
 }
 
 // Finalize raises the feature level to that of this program, which ends rollback. A server with its

@@ -42,6 +42,8 @@ type cluster struct {
 	ended     chan error    // result of the control server
 	drain     chan struct{} // closed when the node drains
 	drainLoop chan struct{} // closed when transferWhileDraining has returned
+
+	namespaces func() string // returns the digest of the rules in force
 }
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
@@ -106,9 +108,10 @@ func replicaOptions(cfg config.Config, c *cluster, log *slog.Logger, fail func(e
 	return o
 }
 
-// status returns the replica's status, and adds whether the node is draining.
+// status returns the replica's status, and adds the node's namespaces and whether it is draining.
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
+	st.Namespaces = c.namespaces()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
 	}

@@ -51,6 +51,9 @@ type Node struct {
 	closed   chan struct{} // closed when Close begins
 	closeErr error
 
+	reloading  sync.Mutex
+	namespaces atomic.Value // see namespaceDigest
+
 	mu       sync.Mutex
 	listener net.Listener // nil until the client port is open
 }
@@ -85,6 +88,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		listener.Close()
 		return nil, err
 	}
+	n.setNamespaces(&cfg)
 	n.server = server.New(n.service, server.Config{
 		MaxConnections: cfg.MaxConnections,
 		Tokens:         tokens(cfg),
@@ -117,7 +121,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 		return err
 	}
 	limits.Keys = wire.MaxKeysCluster
-	n.cluster = c
+	n.cluster, c.namespaces = c, n.namespaceDigest
 	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Clustered: true})
 	return nil
 }
@@ -232,10 +236,12 @@ func (n *Node) Opened() bool { return n.cluster == nil || n.cluster.replica.Open
 // errNotListening is returned shortly before serveWhenReady opens the client port.
 var errNotListening = errors.New("the client port is not open yet")
 
-// Reload applies new client tokens, certificates and the log level. It closes only the
+// Reload applies new client tokens, namespaces, certificates and the log level. It closes only the
 // sessions whose client token was removed. Other changed settings need a restart, so it
 // logs their names. If it returns an error, nothing has changed.
 func (n *Node) Reload(cfg config.Config) error {
+	n.reloading.Lock()
+	defer n.reloading.Unlock()
 	c, err := cfg.ListenerTLS()
 	if err != nil {
 		return fmt.Errorf("reload: %w", err)
@@ -249,6 +255,7 @@ func (n *Node) Reload(cfg config.Config) error {
 		n.log.Warn("some changed settings take effect only after a restart", "settings", strings.Join(names, ", "))
 	}
 	ended := n.server.SetTokens(tokens(cfg))
+	n.setNamespaces(&cfg)
 	if c != nil && n.tls.Load() != nil {
 		n.tls.Store(c)
 	}

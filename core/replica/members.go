@@ -29,6 +29,8 @@ type MemberState struct {
 	Applied  uint64        // log index, from its last status
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
+
+	Namespaces string // from its last status
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -78,6 +80,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 		return st
 	}
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
+	st.Namespaces = s.status.Namespaces
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}

@@ -1,0 +1,39 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// setNamespaces puts the namespaces of a configuration in force.
+func (n *Node) setNamespaces(cfg *config.Config) {
+	digest := cfg.NamespaceDigest()
+	if digest == n.namespaceDigest() {
+		return // SetNamespaces counts all keys while requests wait
+	}
+	var rules []service.Namespace
+	for _, r := range cfg.Namespaces {
+		r.Clients, r.Observers = withNextTokens(r.Clients), withNextTokens(r.Observers)
+		rules = append(rules, service.Namespace(r))
+	}
+	n.service.SetNamespaces(rules)
+	n.namespaces.Store(digest)
+	n.log.Info("namespaces loaded", "namespaces", len(rules), "digest", digest)
+}
+
+// namespaceDigest identifies the rules in force.
+func (n *Node) namespaceDigest() string {
+	digest, _ := n.namespaces.Load().(string)
+	return digest
+}
+
+// withNextTokens adds the names that tokens have during a rotation. It keeps nil and empty lists apart.
+func withNextTokens(names []string) []string {
+	all := slices.Clone(names)
+	for _, name := range names {
+		all = append(all, name+config.NextTokenSuffix)
+	}
+	return all
+}
