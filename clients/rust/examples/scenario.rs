@@ -1,0 +1,41 @@
+//! The Rust client in the test of all libraries. It reads `hold KEY LEASE_SECONDS`, `check` and `release`.
+
+use std::{env, error::Error, io, process, thread, time::Duration};
+
+use ticketing::{ErrorKind, Lock, TicketBroker, TlsMode};
+use tokio::sync::mpsc;
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn Error>> {
+    let mut builder = TicketBroker::builder().addrs(env::var("TICKETING_ADDR")?.split(','));
+    if let Ok(file) = env::var("TICKETING_TOKEN_FILE") {
+        builder = builder.token_file(file);
+    }
+    if let Ok(file) = env::var("TICKETING_CA") {
+        builder = builder.tls(TlsMode::Ca(file.into()));
+    }
+    let broker = builder.connect()?;
+    let (sender, mut commands) = mpsc::unbounded_channel();
+    thread::spawn(move || {
+        drop(io::stdin().lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+        process::exit(0);
+    });
+    while let Some(command) = commands.recv().await {
+        let ["hold", key, lease] = command.split(' ').collect::<Vec<_>>()[..] else { continue };
+        let work = async |locks: Vec<Lock>| {
+            println!("held {}", locks[0].token());
+            while commands.recv().await.is_some_and(|command| command != "release") {
+                if !locks[0].remaining().is_zero() {
+                    println!("valid");
+                }
+            }
+        };
+        match broker.hold([key]).lease(Duration::from_secs(lease.parse()?)).run(work).await {
+            Ok(()) => println!("end ok"),
+            Err(err) if err.is(ErrorKind::Lost) => println!("end lost"),
+            Err(err) if err.is(ErrorKind::AuthenticationFailed) => println!("end unauthorized"),
+            Err(err) => println!("end error {err}"),
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,27 @@
+package testenv
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+)
+
+// Maven builds clients/java in a new directory, which it returns. Only one Maven runs at a time, because
+// they share their downloads without a lock.
+func Maven(t testing.TB, env []string, args ...string) string {
+	t.Helper()
+	need.Tool(t, "javac")
+	target := t.TempDir()
+	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "maven.lock"), need.Tool(t, "mvn"), "--batch-mode", "--quiet", "-Dticketing.target=" + target}
+	env = append([]string{"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"}, env...) // for short runs
+	Run(t, filepath.Join(Root(t), "clients/java"), env, append(command, args...)...)
+	return target
+}
+
+// JavaScenario returns the command line of the Java client in the test of all libraries.
+func JavaScenario(t testing.TB) []string {
+	t.Helper()
+	target := Maven(t, nil, "test-compile")
+	return []string{"java", "-XX:TieredStopAtLevel=1", "-cp", target + "/classes:" + target + "/test-classes:" + target + "/lib/*", "Scenario"}
+}
