@@ -1,8 +1,11 @@
 package coretest
 
 import (
+	"errors"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 // An isolated leader that can still reach a non-voter must stop serving, and the others must elect
@@ -107,8 +110,8 @@ func TestVoterWithErasedDiskDoesNotVote(t *testing.T) {
 	})
 }
 
-// Only the leader has its own removal. It starts no election, and its log is too new to vote for the others.
-func TestTornNodeIsNeededBesideAHalfRemovedLeader(t *testing.T) {
+// Only the leader has its own removal. Its log is too new to vote for the others.
+func TestElectionWithATornNodeAndAHalfRemovedLeader(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *Cluster) {
 		leader, torn, _ := roles(c)
 		c.Isolate(leader)
@@ -118,8 +121,62 @@ func TestTornNodeIsNeededBesideAHalfRemovedLeader(t *testing.T) {
 		}
 		c.Run(settleTime / 3)
 		c.Network.Heal()
-		if err := await(healTimeout, c.agrees); err != nil {
-			t.Error(err)
+		if c.AwaitOther(leader, healTimeout) == nil {
+			t.Fatal("no other node serves")
+		}
+		leader.destroy()
+		checkAgrees(t, c)
+	})
+}
+
+// withTornTails runs a test without damage, and then with a torn tail on each of the nodes that it passes to tear.
+func withTornTails(t *testing.T, nodes int, do func(t *testing.T, c *Cluster, tear func(newer, older *Node))) {
+	for _, torn := range []string{"none", "newer", "older"} {
+		t.Run(torn, func(t *testing.T) {
+			inCluster(t, nodes, func(t *testing.T, c *Cluster) {
+				do(t, c, func(newer, older *Node) {
+					if n := map[string]*Node{"newer": newer, "older": older}[torn]; n != nil {
+						n.Crash()
+						n.Disk.mu.Lock()
+						n.Disk.torn = true
+						n.Disk.mu.Unlock()
+					}
+				})
+			})
+		})
+	}
+}
+
+// Of three voters, two are left. One has never heard of the other.
+func TestVoterWithAnOldConfigurationElectsANewMember(t *testing.T) {
+	withTornTails(t, 3, func(t *testing.T, c *Cluster, tear func(newer, older *Node)) {
+		leader, lagging, replaced := roles(c)
+		lagging.Disk.SetFull(true)
+		o := &operator{c, c.NewClient(0).random, time.Now().Add(healTimeout)}
+		if err := errors.Join(o.grow(), o.remove(replaced)); err != nil {
+			t.Fatal(err)
+		}
+		leader.destroy()
+		tear(c.Node("n4"), lagging)
+		c.Heal()
+		checkAgrees(t, c)
+	})
+}
+
+// The other voter needs the leader's vote, but lacks its last entry.
+func TestHalfRemovedLeaderFinishesItsRemoval(t *testing.T) {
+	withTornTails(t, 2, func(t *testing.T, c *Cluster, tear func(newer, older *Node)) {
+		c.Run(3 * time.Second)
+		leader := c.Leader()
+		other := c.other(leader, c.NewClient(0).random)
+		c.Isolate(leader)
+		if err := leader.Replica().RemoveMember(within(t, settleTime), leader.Name); !errors.Is(err, replica.ErrUnknown) {
+			t.Fatalf("got %v, want an unknown result", err)
+		}
+		tear(leader, other)
+		c.Heal()
+		if c.AwaitOther(leader, healTimeout) == nil {
+			t.Fatal("the remaining voter does not serve")
 		}
 	})
 }

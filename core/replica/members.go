@@ -253,8 +253,8 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 	return refuse("%q is not a member", id)
 }
 
-// knowsVoters reports whether a member has the current voters. Raft rejects candidates that it doesn't
-// know, so a new voter with an older configuration could block all elections.
+// knowsVoters reports whether a member has the current voters. A node without a configuration doesn't vote,
+// and older versions reject candidates that they don't know. As a voter, either could block all elections.
 func (r *Replica) knowsVoters(s raft.Server) bool {
 	a := r.askAll(membersOf([]raft.Server{s}))[0]
 	return a.err == nil && slices.Equal(a.status.Voters, r.Status().Voters)

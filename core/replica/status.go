@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -105,7 +104,7 @@ func (r *Replica) Status() Status {
 func (g *generation) describe(st *Status) {
 	st.Configuration = configurationDigest(g.servers()) // first, so that LastTerm is at least as new
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
-	st.LastTerm, _ = strconv.ParseUint(g.raft.Stats()["last_log_term"], 10, 64) // raft has no other way to get it
+	st.LastTerm = g.raft.LastTerm()
 	voter := false
 	addr, id := g.raft.LeaderWithID()
 	for _, s := range g.servers() {

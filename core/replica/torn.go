@@ -46,7 +46,8 @@ type ballots struct {
 	ordinary   uint64 // the last term in which this node asked for ordinary votes
 	recovering uint64 // the last term in which it sent or admitted the request of a recovering candidate
 
-	outdone atomic.Pointer[time.Time] // since when another voter has a newer log; nil if none has
+	outdone   atomic.Pointer[time.Time] // since when another voter has a newer log; nil if none has
+	candidate atomic.Pointer[Member]    // see noteCandidate
 }
 
 func (r *Replica) tail() Tail { return r.currentNote().Tail }
@@ -73,6 +74,7 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 	recovering := g.r.tail() == TailRecovering
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
+		g.noteCandidate(request.RPCHeader)
 		return recovering || g.MayVote()
 	case *raft.RequestVoteRequest:
 		//lint:ignore SA1019 see recoveringCandidate
@@ -104,7 +106,10 @@ func (c campaign) mayAsk(id raft.ServerID, tail Tail) bool {
 
 // RequestPreVote asks whether the node would vote for this one.
 func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if !c.mayAsk(id, c.g.r.tail()) {
+	if tail := c.g.r.tail(); !c.mayAsk(id, tail) {
+		if tail == TailRecovering { // only for the other node's noteCandidate
+			_ = c.Transport.RequestPreVote(id, a, args, new(raft.RequestPreVoteResponse))
+		}
 		return errWithheld
 	}
 	return c.Transport.RequestPreVote(id, a, args, resp)
@@ -200,12 +205,11 @@ func (g *generation) mendTail(term uint64) error {
 }
 
 // seekQuorum makes this node recovering if the voters have a quorum only together with torn ones. It takes
-// and returns since when that is so.
+// and returns since when that is so. It also makes a half-removed node campaign.
 func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
+	term, follows := g.raft.CurrentTerm(), g.raft.State() == raft.Follower
 	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
-	newer := func(a answer) bool {
-		return cmp.Or(cmp.Compare(a.status.LastTerm, own.LastTerm), cmp.Compare(a.status.Last, own.Last)) > 0
-	}
+	newer := func(a answer) bool { return newerLog(a.status, own) }
 	if slices.ContainsFunc(answers, func(a answer) bool {
 		return a.err == nil && newer(a) && a.status.Supports >= lock.RecoveryLevel && g.votes(a.member.ID)
 	}) && own.Tail != TailIntact {
@@ -227,7 +231,7 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 			continue
 		}
 		voters++
-		// A node that has its own removal starts no election, and votes for nobody who lacks that entry.
+		// A node that has its own removal votes for nobody who lacks that entry.
 		if a.err != nil || len(a.status.Voters) == 0 || newer(a) && !slices.Contains(a.status.Voters, a.member.ID) {
 			continue
 		}
@@ -240,14 +244,20 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 			able++
 		}
 	}
-	quorum := voters/2 + 1
-	if intact >= quorum || able < quorum || g.r.opts.Level < lock.RecoveryLevel || g.r.tail() == TailRecovering {
-		return time.Time{}, nil
+	halfRemoved := g.halfRemoved(own, answers)
+	if halfRemoved && own.Tail != TailTorn && follows && g.raft.CurrentTerm() == term { // so it hasn't led since the answers
+		g.raft.Campaign()
 	}
 	if since.IsZero() {
 		since = time.Now()
 	}
-	if voters-torn >= quorum && time.Since(since) < intactTimeout {
+	switch quorum := voters/2 + 1; {
+	case g.r.opts.Level < lock.RecoveryLevel || g.r.tail() == TailRecovering:
+		return time.Time{}, nil
+	case g.neededForRecovery():
+	case able < quorum, intact >= quorum && (!halfRemoved || own.Tail == TailIntact):
+		return time.Time{}, nil
+	case voters-torn >= quorum && time.Since(since) < intactTimeout:
 		return since, nil
 	}
 	g.r.log.Warn("too few voters have an intact log; electing a leader that starts with a grace period", "intact", intact, "voters", voters)

@@ -193,3 +193,20 @@ func TestNonVoterStartsNoElection(t *testing.T) {
 		}
 	})
 }
+
+func TestUnknownCandidateNeedsANewerLog(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.mustInstall(position{10, 2})
+		for _, last := range []position{{20, 1}, {9, 2}, {10, 2}} {
+			if n.votes("removed", 3, last) || n.CurrentTerm() != 2 {
+				t.Errorf("a candidate with a log up to %v has disturbed the node", last)
+			}
+		}
+		if !n.votes("added", 3, position{11, 2}) {
+			t.Error("no vote for a candidate with a newer log")
+		}
+		if n.votes("another", 3, position{12, 2}) || n.votes("b", 3, position{12, 2}) {
+			t.Error("two votes in one term")
+		}
+	})
+}

@@ -23,6 +23,14 @@ func (r *Raft) receive() {
 				r.pass(rpc)
 			case *raft.TimeoutNowRequest:
 				r.passTimeoutNow(rpc)
+			case *raft.RequestPreVoteRequest:
+				q := *request
+				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), &q
+				r.pass(rpc)
+			case *raft.RequestVoteRequest:
+				q := *request
+				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), &q
+				r.pass(rpc)
 			default:
 				r.pass(rpc)
 			}

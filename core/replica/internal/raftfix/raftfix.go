@@ -70,11 +70,17 @@ func New(c *raft.Config, fsm raft.BatchingFSM, log raft.LogStore, stable raft.St
 
 // noteSnapshot records where raft's newest snapshot ends. The store may have a newer one that raft could
 // not load.
-func (r *Raft) noteSnapshot() {
+func (r *Raft) noteSnapshot() { r.snapshot.Store(new(r.endOf("snapshot"))) }
+
+// LastTerm returns the term of the last entry, which may be only in the snapshot.
+func (r *Raft) LastTerm() uint64 { return max(r.endOf("log").term, r.endOf("snapshot").term) }
+
+// endOf returns the last entry of raft's "log" or "snapshot".
+func (r *Raft) endOf(what string) position {
 	stats := r.Stats()
-	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
-	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
-	r.snapshot.Store(&position{index, term})
+	index, _ := strconv.ParseUint(stats["last_"+what+"_index"], 10, 64)
+	term, _ := strconv.ParseUint(stats["last_"+what+"_term"], 10, 64)
+	return position{index, term}
 }
 
 // Shutdown stops raft. The future ends when nothing uses the stores any more.

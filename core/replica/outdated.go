@@ -1,0 +1,43 @@
+package replica
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// This file helps to elect a leader while the nodes have different configurations.
+
+// newerLog reports whether a node's log is newer than another's.
+func newerLog(a, than Status) bool {
+	return cmp.Or(cmp.Compare(a.LastTerm, than.LastTerm), cmp.Compare(a.Last, than.Last)) > 0
+}
+
+// halfRemoved reports whether this node has its own removal, and most of the remaining voters lack it.
+func (g *generation) halfRemoved(own Status, answers []answer) bool {
+	self, lacking := g.r.opts.NodeID, 0
+	for _, a := range answers {
+		if a.err == nil && g.votes(a.member.ID) && newerLog(own, a.status) && slices.Contains(a.status.Voters, self) {
+			lacking++
+		}
+	}
+	return !hasServer(g.servers(), self) && 2*lacking > len(own.Voters)
+}
+
+// noteCandidate remembers who has last asked for a pre-vote. This node's configuration may not have it.
+func (g *generation) noteCandidate(h raft.RPCHeader) {
+	g.ballots.candidate.Store(&Member{ID: string(h.ID), Raft: string(h.Addr)})
+}
+
+// neededForRecovery reports whether the last candidate is recovering, and has a newer configuration in which
+// this node votes. With its outdated one, this node can't tell whether the intact voters are a quorum.
+func (g *generation) neededForRecovery() bool {
+	candidate := g.ballots.candidate.Swap(nil)
+	if candidate == nil {
+		return false
+	}
+	a, own := g.r.askAll([]Member{*candidate})[0], g.r.Status()
+	return a.err == nil && a.status.Tail == TailRecovering && a.status.Leader.ID == "" && own.Leader.ID == "" && len(own.Voters) > 0 &&
+		newerLog(a.status, own) && !slices.Equal(a.status.Voters, own.Voters) && slices.Contains(a.status.Voters, g.r.opts.NodeID)
+}
