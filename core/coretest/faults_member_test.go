@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -31,7 +32,7 @@ func TestLeaderWithOnlyANonVoterStepsDown(t *testing.T) {
 			if leader.Serves() {
 				t.Error("the isolated leader still serves")
 			}
-			if other := c.Leader(); other == nil || other == leader {
+			if c.AwaitOther(leader, settleTime) == nil {
 				t.Error("no other node took over")
 			}
 			c.Network.Heal()
@@ -50,13 +51,14 @@ func TestStaleReleaseNextToValidRelease(t *testing.T) {
 			old := grant(t, stale, "key-0", 10*time.Second, time.Second)
 			c.Run(2 * time.Second) // its lease expires
 			held := grant(t, holder, "key-0", 10*time.Second, 5*time.Second)
+			var calls sync.WaitGroup
 			for _, waiter := range []*Client{first, second} {
-				go waiter.Acquire(within(t, settleTime), "key-0", 9*time.Second, 2*time.Second)
+				calls.Go(func() { waiter.Acquire(within(t, settleTime), "key-0", 9*time.Second, 2*time.Second) })
 				c.Run(10 * time.Millisecond)
 			}
-			go stale.Release(within(t, settleTime), "key-0", old.Token)
+			calls.Go(func() { stale.Release(within(t, settleTime), "key-0", old.Token) })
 			holder.Release(within(t, settleTime), "key-0", held.Token)
-			c.Run(20 * time.Second)
+			calls.Wait()
 			for _, client := range []*Client{holder, stale, first, second} {
 				client.Close()
 			}

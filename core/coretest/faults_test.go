@@ -3,6 +3,7 @@ package coretest
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,18 +65,13 @@ func grant(t *testing.T, c *Client, key string, wait, lease time.Duration) *Oper
 // withLoad runs clients on a cluster while do runs.
 func withLoad(c *Cluster, w Workload, do func()) {
 	ctx, stop := context.WithCancel(context.Background())
-	done := make(chan struct{}, w.Clients)
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer stop()
 	for i := range w.Clients {
-		go func() {
-			w.run(ctx, c.NewClient(100+i))
-			done <- struct{}{}
-		}()
+		clients.Go(func() { w.run(ctx, c.NewClient(100+i)) })
 	}
 	do()
-	stop()
-	for range w.Clients {
-		<-done
-	}
 }
 
 // busyWork keeps two keys contended.
@@ -177,6 +173,7 @@ func TestRapidLeaderChangesBlockNoNode(t *testing.T) {
 // checkServes checks that exactly one node serves and that all are ready.
 func checkServes(t *testing.T, c *Cluster) {
 	t.Helper()
+	c.AwaitReady(settleTime) // raft pauses for up to 10 s before it retries a follower
 	client := c.NewClient(999)
 	defer client.Close()
 	grant(t, client, "afterwards", 0, time.Second)

@@ -140,7 +140,7 @@ func (m *mesh) start(t *testing.T, who Member, members []Member, change func(*Op
 }
 
 // join returns a new transport for an address, and connects it with the others.
-func (m *mesh) join(addr string) *raft.InmemTransport {
+func (m *mesh) join(addr string) meshTransport {
 	// A snapshot may take ten times this timeout, which must be less than raftShutdownTimeout.
 	_, mine := raft.NewInmemTransportWithTimeout(raft.ServerAddress(addr), raftShutdownTimeout/20)
 	m.mu.Lock()
@@ -152,7 +152,7 @@ func (m *mesh) join(addr string) *raft.InmemTransport {
 			theirs.Connect(raft.ServerAddress(addr), mine)
 		}
 	}
-	return mine
+	return meshTransport{mine}
 }
 
 // isolate disconnects a node from all others.
@@ -334,7 +334,7 @@ func TestInvalidMemberAddressesAreRejected(t *testing.T) {
 	}
 }
 
-// It would vote for none of the current voters.
+// With an older version, it would vote for none of the current voters.
 func TestMemberWithAnOldConfigurationIsNotPromoted(t *testing.T) {
 	inMesh(t, 1, func(o *Options) {
 		o.Ask = func(context.Context, Member) (Status, error) {
@@ -501,13 +501,13 @@ func TestCloseAfterRaftFailedToStart(t *testing.T) {
 }
 
 // wrongLocalAddr is a transport that reports the address on which it listens.
-type wrongLocalAddr struct{ *raft.InmemTransport }
+type wrongLocalAddr struct{ meshTransport }
 
 func (*wrongLocalAddr) LocalAddr() raft.ServerAddress { return "[::]:1" }
 
 // closeWithVote is a transport whose Close waits for a vote request, like the real one's.
 type closeWithVote struct {
-	*raft.InmemTransport
+	meshTransport
 	guard Guard
 }
 

@@ -68,7 +68,7 @@ func onSite(t *testing.T, nodes int, do func(s *site), change ...func(*Options))
 
 // guardedTransport checks vote requests as the receiver's transport does in production.
 type guardedTransport struct {
-	*raft.InmemTransport
+	meshTransport
 	site *site
 }
 

@@ -20,7 +20,9 @@ func oldC(o *Options) {
 // upgrade restarts a node with this version.
 func (m *mesh) upgrade(t *testing.T, n *meshNode) {
 	n.end(t)
+	m.mu.Lock() // another node may still be reading its status
 	n.opts.Level = lock.Level
+	m.mu.Unlock()
 	m.reboot(t, n)
 }
 
