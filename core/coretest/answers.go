@@ -15,6 +15,7 @@ func CheckAnswers(operations []Operation, grants []Grant) error {
 		checkGrants(operations, grants),
 		checkTokenOrder(operations),
 		checkExclusion(operations),
+		checkObservers(operations),
 		checkFairness(operations),
 	)
 }
@@ -37,7 +38,7 @@ func checkGrants(operations []Operation, grants []Grant) error {
 			if t.revoked {
 				return fmt.Errorf("an accepted grant was taken away: %v", o)
 			}
-		case TimedOut, Busy:
+		case TimedOut, Busy, Skipped:
 			if t != nil {
 				return fmt.Errorf("%v: it was granted with token %d at %v", o, t.Token, t.Begun)
 			}
@@ -76,51 +77,6 @@ func checkTokenOrder(operations []Operation) error {
 		}
 		if greatest != nil && o.Token <= greatest.Token {
 			return fmt.Errorf("the tokens do not increase:\n%v\n%v", greatest, o)
-		}
-	}
-	return nil
-}
-
-// checkExclusion checks that no two clients believe at the same time that they hold a key. A client
-// believes so from the answer until it sends the release or its lease has expired. It counts the
-// lease from when it sent the acquire or the last successful renewal.
-func checkExclusion(operations []Operation) error {
-	type hold struct {
-		o     *Operation
-		until time.Duration
-	}
-	holds := map[string][]hold{}
-	released, renewed := map[uint64]time.Duration{}, map[uint64]time.Duration{}
-	for i := range operations {
-		switch o := &operations[i]; {
-		case o.acquire():
-		case o.Outcome == Renewed:
-			renewed[o.Token] = max(renewed[o.Token], o.call.at+o.Lease)
-		case !o.renewal():
-			if at, ok := released[o.Token]; !ok || o.call.at < at {
-				released[o.Token] = o.call.at
-			}
-		}
-	}
-	for i := range operations {
-		o := &operations[i]
-		if o.Outcome != Granted {
-			continue
-		}
-		until := max(o.call.at+o.Lease, renewed[o.Token])
-		if at, ok := released[o.Token]; ok {
-			until = min(until, at)
-		}
-		if o.end.at < until {
-			holds[o.Key] = append(holds[o.Key], hold{o, until})
-		}
-	}
-	for _, list := range holds {
-		slices.SortFunc(list, func(a, b hold) int { return cmp.Compare(a.o.end.at, b.o.end.at) })
-		for i := 1; i < len(list); i++ {
-			if list[i].o.end.at < list[i-1].until {
-				return fmt.Errorf("two clients hold the key:\n%v\n%v", list[i-1].o, list[i].o)
-			}
 		}
 	}
 	return nil

@@ -32,17 +32,17 @@ type claim struct {
 func (o *Operation) request() service.Acquire {
 	a := service.Acquire{Key: o.Key, Owner: o.Owner, Wait: o.Wait, Lease: o.Lease}
 	if c := o.claim; c.attempt > 0 {
-		a.Ext = &wire.Fields{Claim: c.secret, Attempt: c.attempt, Stamp: c.stamp, Minimum: c.minimum}
+		a.Ext = &wire.Fields{Claim: c.secret, Attempt: c.attempt, Stamp: c.stamp, Minimum: c.minimum, Options: o.options}
 	}
 	return a
 }
 
 // acquireClaim is like Acquire, but sends a claim until it has a certain answer. If it gives up, it cancels
 // the claim and returns nil.
-func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.Duration) *Operation {
+func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.Duration, options wire.Options) *Operation {
 	var next claim
 	binary.BigEndian.PutUint64(next.secret[:], c.random.Uint64()|1)
-	if c.random.IntN(4) == 0 {
+	if c.random.IntN(4) == 0 && options.Slots <= 1 {
 		next.minimum = upTo(c.random, maxCooldown)
 	}
 	for range 1 + c.random.IntN(maxAttempts) {
@@ -51,7 +51,7 @@ func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.
 			break
 		}
 		next.attempt++
-		o := &Operation{Client: c.Number, Key: key, Wait: wait, Lease: lease, claim: next}
+		o := &Operation{Client: c.Number, Key: key, Wait: wait, Lease: lease, claim: next, options: options}
 		if c.random.IntN(3) == 0 {
 			c.sendHalfOpen(conn.run, o)
 		} else if c.do(ctx, o) == nil {
@@ -60,7 +60,7 @@ func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.
 		switch o.Outcome {
 		case Granted:
 			return o
-		case TimedOut:
+		case TimedOut, Skipped:
 			c.cluster.Ledger.checkNoGrant(o)
 			return o
 		}
@@ -119,12 +119,14 @@ func (l *Ledger) reclaimed(index uint64, t *Grant, c *lock.Command) {
 	t.Owner, t.attempt = c.Owner, c.Attempt
 }
 
-// checkNoGrant checks that a claim has no grant after its timeout or cancel.
+// checkNoGrant checks that a claim has no grant after its timeout, skip or cancel.
 func (l *Ledger) checkNoGrant(o *Operation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if t := l.open[o.Key]; !l.forked && t != nil && t.claim == lock.NewClaim(o.Key, o.claim.secret) {
-		l.violation("a claim still has token %d after %v", t.Token, o)
+	for _, t := range l.open[o.Key] {
+		if !l.forked && t.claim == lock.NewClaim(o.Key, o.claim.secret) {
+			l.violation("a claim still has token %d after %v", t.Token, o)
+		}
 	}
 }
 

@@ -26,6 +26,8 @@ type Config struct {
 	Nodes  int
 	Timers replica.Timers // the zero value means replica.DefaultTimers
 	Logger *slog.Logger   // nil disables logging
+
+	quota int // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
 }
 
 // Cluster is a cluster in a synctest bubble.
@@ -64,6 +66,7 @@ func prepare(c Config) *Cluster {
 	}
 	cluster := &Cluster{Network: NewNetwork(c.Seed), History: NewHistory(), config: c}
 	cluster.Ledger = NewLedger(cluster.History, cluster.durable)
+	cluster.Ledger.quota = c.quota
 	cluster.found()
 	return cluster
 }
@@ -157,6 +160,16 @@ func (c *Cluster) Leader() (leader *Node) {
 		}
 	}
 	return leader
+}
+
+// servingRun returns the process of the Leader.
+func (c *Cluster) servingRun() (*run, error) {
+	if n := c.Leader(); n != nil {
+		if r := n.current(); r != nil {
+			return r, nil
+		}
+	}
+	return nil, replica.ErrNotLeader
 }
 
 // AwaitLeader returns the serving node, or nil if there is none within the timeout.

@@ -78,10 +78,12 @@ func (c *conn) read() {
 			continue
 		case o.claim.cancel:
 			s.CancelClaim(c.session, o.Owner, o.Key, o.claim.secret)
+		case o.observes:
+			s.Observe(c.session, o.Owner, o.Key, &wire.Fields{Wait: o.Wait, Options: o.options}, false)
 		case o.acquire():
 			s.Acquire(c.session, o.request())
-		case o.cooldown > 0:
-			s.ReleaseWith(c.session, 0, o.Key, o.Token, &wire.Fields{Cooldown: o.cooldown})
+		case o.cooldown > 0 || o.options.Outcome != 0:
+			s.ReleaseWith(c.session, 0, o.Key, o.Token, &wire.Fields{Cooldown: o.cooldown, Options: o.options})
 		case o.renewal():
 			s.Renew(c.session, o.Key, o.Token, o.Lease)
 		default:
@@ -105,7 +107,7 @@ func (c *conn) hasEnded() bool {
 // send sends an operation and returns a channel that is closed when it has its outcome.
 func (c *conn) send(o *Operation) <-chan struct{} {
 	decided := make(chan struct{})
-	o.Node, o.Period = c.run.node.Name, c.run.node.serving.Load()
+	o.Node, o.Period, o.applied = c.run.node.Name, c.run.node.serving.Load(), c.run.node.cluster.Ledger.newest()
 	c.history.Begin(o)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -204,12 +206,17 @@ func (c *conn) answer(a service.Answer) {
 	defer c.mu.Unlock()
 	for o, decided := range c.pending {
 		if o.Owner != 0 && o.Owner == a.Owner || o.Owner == 0 && a.Owner == 0 && o.Key == a.Key && o.Token == a.Token {
-			if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) {
-				c.history.setStamp(o, a.Ext.Stamp)
+			if a.Ext != nil {
+				c.history.setFields(o, a.Ext)
 			}
 			switch {
 			case a.Outcome == service.Queued:
 				return
+			case a.Outcome == service.Observed:
+				c.run.node.cluster.Ledger.observed(o, a.Ext.Options)
+			case a.Outcome == service.Failed && a.Ext.Code == wire.CodeOverQuota:
+				c.run.node.cluster.Network.events.count("claims over a quota")
+				a.Outcome = service.Busy
 			case a.Outcome == service.Failed && a.Ext.Code != wire.CodeLevel:
 				c.run.node.cluster.Ledger.Violation("the request of owner %d failed: %s", o.Owner, a.Ext.Message)
 			case a.Outcome == service.NotCurrent && o.renewal() && c.run.node.cluster.Ledger.doubted(o.Token):

@@ -1,6 +1,7 @@
 package coretest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -12,7 +13,12 @@ import (
 // inCluster runs a test on a new cluster, in fake time. Afterwards it checks the ledger and the history.
 func inCluster(t *testing.T, nodes int, do func(t *testing.T, c *Cluster)) {
 	t.Helper()
-	s := Config{Seed: envNumber(t, "SEED", uint64(time.Now().UnixMicro())), Nodes: nodes}
+	inClusterWith(t, Config{Nodes: nodes}, do)
+}
+
+func inClusterWith(t *testing.T, s Config, do func(t *testing.T, c *Cluster)) {
+	t.Helper()
+	s.Seed = envNumber(t, "SEED", uint64(time.Now().UnixMicro()))
 	t.Logf("SEED=%d", s.Seed)
 	logs := logTo(t, &s)
 	r := Result{}
@@ -23,7 +29,7 @@ func inCluster(t *testing.T, nodes int, do func(t *testing.T, c *Cluster)) {
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		s.Timers = simulationTimers()
+		s.Timers = cmp.Or(s.Timers, simulationTimers())
 		r.Cluster = Start(s)
 		defer r.Cluster.Close()
 		defer func() { failed = t.Failed() }()

@@ -1,6 +1,7 @@
 package coretest
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
@@ -27,16 +28,21 @@ const (
 	Renewed
 	// NotCurrent means that the token is not the current one of the key.
 	NotCurrent
+	// Skipped means that the acquire's job has already succeeded in its period.
+	Skipped
+	// Observed means that an observer has received the holders.
+	Observed
 )
 
 var outcomes = map[service.Outcome]Outcome{
 	service.Granted: Granted, service.TimedOut: TimedOut, service.Busy: Busy,
 	service.Released: Released, service.Renewed: Renewed, service.NotCurrent: NotCurrent,
+	service.Skipped: Skipped, service.Observed: Observed,
 }
 
 // String returns the outcome's name.
 func (o Outcome) String() string {
-	return [...]string{"unknown", "granted", "timed out", "busy", "released", "renewed", "not current"}[o]
+	return [...]string{"unknown", "granted", "timed out", "busy", "released", "renewed", "not current", "skipped", "observed"}[o]
 }
 
 // moment is a point in the history.
@@ -59,6 +65,11 @@ type Operation struct {
 	claim    claim
 	cooldown time.Duration // of a release
 	stamp    wire.Stamp    // from the answers to a claim
+	options  wire.Options
+
+	observes bool         // it asks for the holders; otherwise it is like an acquire that is never granted
+	applied  uint64       // the ledger's last index when it asked
+	seen     wire.Options // its answer
 
 	Outcome  Outcome
 	call     moment // when the client sent the request
@@ -74,10 +85,17 @@ func (o *Operation) renewal() bool { return o.Owner == 0 && o.Lease != 0 }
 func (o *Operation) String() string {
 	what := fmt.Sprintf("release %d", o.Token)
 	switch {
+	case o.observes:
+		what = fmt.Sprintf("observe wait=%v holders=%v", o.Wait, o.seen.Holders.List())
+	case o.options.Outcome != 0:
+		what += fmt.Sprintf(" outcome=%d", o.options.Outcome)
 	case o.acquire():
 		what = fmt.Sprintf("acquire wait=%v lease=%v owner=%d", o.Wait, o.Lease, o.Owner)
 		if c := o.claim; c.attempt > 0 {
-			what += fmt.Sprintf(" claim=%x attempt=%d cancel=%t", c.secret[:4], c.attempt, c.cancel)
+			what += fmt.Sprintf(" claim=%x attempt=%d cancel=%t slots=%d", c.secret[:4], c.attempt, c.cancel, o.slots())
+		}
+		if o.options.Period != 0 {
+			what += fmt.Sprintf(" start=%d end=%d", o.options.Start, o.options.PeriodEnd)
 		}
 		if o.canceled.seq != 0 {
 			what += fmt.Sprintf(" canceled=%v", o.canceled.at)
@@ -141,10 +159,11 @@ func (h *History) Accept(o *Operation) {
 	o.accepted = h.now()
 }
 
-func (h *History) setStamp(o *Operation, stamp wire.Stamp) {
+// setFields records the fields of an extended answer.
+func (h *History) setFields(o *Operation, x *wire.Fields) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o.stamp = stamp
+	o.stamp, o.seen = cmp.Or(x.Stamp, o.stamp), x.Options
 }
 
 // Cancel records that the client cancels an acquire.

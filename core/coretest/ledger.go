@@ -2,8 +2,10 @@ package coretest
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -33,6 +35,9 @@ type Grant struct {
 	doubted bool // a renewal was rejected during a grace period
 	revoked bool // canceled, or released because it was undelivered
 
+	share     lock.Share
+	periodEnd time.Duration // of a job's run
+
 	notBefore   time.Duration // earliest end of the lease, with its renewals
 	notAfter    time.Duration // latest end of the lease, without the gaps
 	gaps        time.Duration // time between epochs during the grant; before its end, the ledger's total at its start
@@ -43,8 +48,9 @@ type Grant struct {
 type entry struct {
 	data    []byte
 	outcome lock.Outcome
-	at      time.Duration // when a node first applied it
-	digest  [32]byte      // of the machine after it
+	at      time.Duration       // when a node first applied it
+	digest  [32]byte            // of the machine after it
+	open    map[string][]*Grant // after it
 }
 
 // Ledger records what the nodes apply, and checks it. The first node to apply an entry defines the
@@ -62,15 +68,17 @@ type Ledger struct {
 	previous   time.Duration // when the entry before it was applied; the last entry was proposed later
 	gaps       time.Duration // total time between epochs
 	epochs     int
-	began      time.Duration     // when the machine's time was 0
-	token      uint64            // the greatest token granted
-	open       map[string]*Grant // current grants by key
-	owners     map[uint64]*Grant // all grants by owner
+	began      time.Duration       // when the machine's time was 0
+	token      uint64              // the greatest token granted
+	open       map[string][]*Grant // current grants by key, oldest first; entries share the lists
+	owners     map[uint64]*Grant   // all grants by owner
 	grants     []*Grant
 	violations []error
 
-	tokens          map[uint64]*Grant // all grants by token
-	cools           map[string]bool   // keys whose last grant had a minimum or a cooldown
+	tokens          map[uint64]*Grant        // all grants by token
+	cools           map[string]bool          // keys whose last grant had a minimum or a cooldown
+	succeeded       map[string]time.Duration // the last end of a period with a success, by key
+	quota           int
 	outcomes        map[position]*lock.Outcome
 	mayLose, forked bool // see loss.go
 }
@@ -80,14 +88,15 @@ type Ledger struct {
 func NewLedger(h *History, durable func(index uint64, data []byte) error) *Ledger {
 	return &Ledger{
 		history: h, durable: durable,
-		stored:   &writeTimes{began: h.began, times: make(map[writeKey]time.Duration)},
-		entries:  make(map[uint64]*entry),
-		machine:  lock.New(),
-		open:     make(map[string]*Grant),
-		owners:   make(map[uint64]*Grant),
-		tokens:   make(map[uint64]*Grant),
-		cools:    make(map[string]bool),
-		outcomes: make(map[position]*lock.Outcome),
+		stored:    &writeTimes{began: h.began, times: make(map[writeKey]time.Duration)},
+		entries:   make(map[uint64]*entry),
+		machine:   lock.New(),
+		open:      make(map[string][]*Grant),
+		succeeded: make(map[string]time.Duration),
+		owners:    make(map[uint64]*Grant),
+		tokens:    make(map[uint64]*Grant),
+		cools:     make(map[string]bool),
+		outcomes:  make(map[position]*lock.Outcome),
 	}
 }
 
@@ -268,13 +277,27 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 	for i, r := range out.Results {
 		l.result(index, &e.Commands[i], r, at, proposedAfter)
 	}
+	l.entries[index].open = maps.Clone(l.open)
+	l.checkQuota(index)
 	l.previous, l.applied = l.applied, at
 }
 
+// current returns the current grant of a key that has the token, or nil.
+func (l *Ledger) current(key string, token uint64) *Grant {
+	for _, t := range l.open[key] {
+		if t.Token == token {
+			return t
+		}
+	}
+	return nil
+}
+
+func optionsOf(c *lock.Command) *lock.Options { return cmp.Or(c.Options, &lock.Options{}) }
+
 // endLease records that the lease of a grant expired.
 func (l *Ledger) endLease(index uint64, g *lock.Grant, at, proposedBefore time.Duration) {
-	t := l.open[g.Key]
-	if t == nil || t.Token != g.Token {
+	t := l.current(g.Key, g.Token)
+	if t == nil {
 		l.violation("entry %d expires %s, token %d, which is not current", index, g.Key, g.Token)
 		return
 	}
@@ -289,15 +312,19 @@ func (l *Ledger) endLease(index uint64, g *lock.Grant, at, proposedBefore time.D
 func (l *Ledger) end(t *Grant, at time.Duration, released bool) {
 	t.Ended, t.Released = at, released
 	t.gaps = l.gaps - t.gaps
-	delete(l.open, t.Key)
+	l.open[t.Key] = slices.DeleteFunc(slices.Clone(l.open[t.Key]), func(other *Grant) bool { return other == t })
 }
 
 func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, proposedAfter time.Duration) {
-	t := l.open[c.Key]
+	t, holders := l.current(c.Key, cmp.Or(r.Token, c.Token)), l.open[c.Key]
+	room := fits(holders, max(1, uint64(optionsOf(c).Slots)))
 	switch r.Status {
+	case lock.Skipped:
+		l.checkRun(index, c, true)
 	case lock.Granted:
-		if t != nil {
-			l.violation("entry %d grants %s with token %d, but token %d holds it", index, c.Key, r.Token, t.Token)
+		l.checkRun(index, c, false)
+		if !room {
+			l.violation("entry %d grants %s with token %d, but its %d holders leave no room", index, c.Key, r.Token, len(holders))
 		}
 		if r.Token <= l.token {
 			l.violation("entry %d grants %s with token %d, but token %d was granted before", index, c.Key, r.Token, l.token)
@@ -306,7 +333,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		l.cools[c.Key] = c.Cooldown > 0
 		l.begin(index, c, r.Token, at, proposedAfter)
 	case lock.Reclaimed:
-		if t == nil || t.Token != r.Token {
+		if t == nil {
 			l.violation("entry %d hands over %s, token %d, which is not current", index, c.Key, r.Token)
 			return
 		}
@@ -314,13 +341,13 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
 	case lock.Done:
 		if c.Kind == lock.KindRecover {
-			for _, t := range l.open {
+			for _, t := range l.grants {
 				t.claim = lock.Claim{}
 			}
 		}
 	case lock.Held:
-		if t == nil && !l.cools[c.Key] {
-			l.violation("entry %d rejects an acquire of %s, but the key is free", index, c.Key)
+		if room && !l.cools[c.Key] {
+			l.violation("entry %d rejects an acquire of %s, but the key has room", index, c.Key)
 		}
 	case lock.Released:
 		if t == nil || t.Token != c.Token && (c.Claim == lock.Claim{} || c.Claim != t.claim) {
@@ -329,9 +356,12 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		}
 		t.revoked = c.Kind == lock.KindRevoke
 		l.cools[c.Key] = !t.revoked && (l.cools[c.Key] || c.Cooldown > 0)
+		if isSuccess(uint64(c.Report.Ending)) {
+			l.succeeded[t.Key] = max(l.succeeded[t.Key], t.periodEnd)
+		}
 		l.end(t, at, true)
 	case lock.Renewed:
-		if t == nil || t.Token != c.Token {
+		if t == nil {
 			l.violation("entry %d renews %s, token %d, which is not current", index, c.Key, c.Token)
 			return
 		}
@@ -345,7 +375,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		if c.Kind == lock.KindRevoke { // the grant may belong to a later attempt
 			return
 		}
-		if g, ok := l.machine.Current(c.Key); ok && g.Token == c.Token && t != nil && t.Token == c.Token && t.Begun < at {
+		if _, ok := l.machine.Grant(c.Key, c.Token); ok && t != nil && t.Begun < at {
 			l.violation("entry %d rejects a release or renewal of %s, token %d, which is current", index, c.Key, c.Token)
 		}
 	}
@@ -357,12 +387,12 @@ func (l *Ledger) begin(index uint64, c *lock.Command, token uint64, at, proposed
 	}
 	t := &Grant{
 		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt,
-		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps,
+		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps, share: optionsOf(c).Share, periodEnd: optionsOf(c).End,
 	}
 	if twice := l.owners[t.Owner]; twice != nil {
 		l.violation("entry %d grants %s to owner %d, who already got token %d", index, t.Key, t.Owner, twice.Token)
 	}
-	l.open[t.Key] = t
+	l.open[t.Key] = append(l.open[t.Key], t)
 	l.owners[t.Owner], l.tokens[token] = t, t
 	l.grants = append(l.grants, t)
 }
@@ -419,10 +449,16 @@ func (l *Ledger) adopt(m *lock.Machine) {
 		left := g.Deadline - m.Now()
 		t := &Grant{
 			Key: g.Key, Token: g.Token, Owner: g.Owner, Lease: left, Renewals: int(g.Renewals), Begun: at,
-			notBefore: l.previous + left, notAfter: at + left, gaps: l.gaps,
+			notBefore: l.previous + left, notAfter: at + left, gaps: l.gaps, share: g.Share,
 		}
-		l.open[t.Key] = t
+		l.open[t.Key] = append(l.open[t.Key], t)
 		l.grants = append(l.grants, t)
+	}
+	for _, j := range m.Jobs() {
+		l.succeeded[j.Key] = j.PeriodEnd
+		if t := l.current(j.Key, j.Running.Token); t != nil {
+			t.periodEnd = j.Running.PeriodEnd
+		}
 	}
 }
 

@@ -88,6 +88,7 @@ func (n *Node) Start() {
 	}
 	r.replica = made
 	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true})
+	r.service.SetNamespaces(n.cluster.config.namespaces())
 	n.run = r
 	made.Start(r.service)
 }

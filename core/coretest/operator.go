@@ -50,12 +50,11 @@ func (o *operator) command(what string, do func(context.Context, *replica.Replic
 	return o.repeat(what, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 		defer cancel()
-		if n := o.c.Leader(); n != nil {
-			if r := n.Replica(); r != nil {
-				return do(ctx, r)
-			}
+		r, err := o.c.servingRun()
+		if err != nil {
+			return err
 		}
-		return replica.ErrNotLeader
+		return do(ctx, r.replica)
 	})
 }
 

@@ -51,7 +51,15 @@ func simulate(t *testing.T, s Simulation, total map[string]int) {
 	}
 	total["simulations"]++
 	total["scheduled faults"] += len(r.Faults)
-	total["grants"] += r.Cluster.History.Count()[Granted]
+	count := r.Cluster.History.Count()
+	total["grants"] += count[Granted]
+	total["skipped runs of jobs"] += count[Skipped]
+	total["answers to observers"] += count[Observed]
+	for _, o := range r.Cluster.History.Operations() {
+		if o.Outcome == Granted && o.slots() > 1 {
+			total["grants with several slots"]++
+		}
+	}
 	if !r.Lossy {
 		total["histories checked with porcupine"]++
 	}

@@ -44,7 +44,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	if seed/2%4 == 0 {
 		faults = slices.Concat(faults, tailFaults)
 	}
-	return Simulation{
+	s := Simulation{
 		Config: Config{Seed: seed, Nodes: 3 + 2*int(seed%2)},
 		Workload: Workload{
 			Clients: 8, Keys: 6, Claims: seed%3 > 0,
@@ -53,6 +53,10 @@ func DefaultSimulation(seed uint64) Simulation {
 		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
 		Length:   time.Minute,
 	}
+	if s.Options = seed%3 == 2; s.Options {
+		s.Keys, s.quota = 4, []int{0, 0, 5, 4, 3}[seed%5]
+	}
+	return s
 }
 
 // simulationTimers returns the default timers, with frequent snapshots.
@@ -94,9 +98,13 @@ func (s Simulation) Run() (r Result) {
 	for i := range s.Clients {
 		clients.Go(func() { s.Workload.run(working, c.NewClient(i)) })
 	}
+	for key := 0; s.Options && key < jobKey; key++ {
+		clients.Go(func() { s.watch(working, c.NewClient(s.Clients+1+key), keyName(key)) })
+	}
 	clients.Go(func() {
 		for ; working.Err() == nil; pause(working, time.Second) {
 			c.checkAlarms()
+			c.checkWaiters()
 		}
 	})
 	r.Faults, r.Err = s.disturb(c, random)
@@ -118,7 +126,7 @@ func (s Simulation) Run() (r Result) {
 		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants()), r.Err)
 	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
-		c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
+		checkPeriods(operations, r.Lossy), c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
 	return r
 }
 
@@ -176,21 +184,26 @@ func await(timeout time.Duration, check func() error) error {
 	}
 }
 
-// checkRecovery checks that a healed cluster works: all leases have ended, and every key can be
-// acquired at once.
+// checkRecovery checks that a healed cluster works: all leases have ended, the job records agree,
+// and every key can be acquired at once.
 func (s Simulation) checkRecovery(c *Cluster) error {
 	time.Sleep(s.MaxLease + 5*time.Second) // until the last late request has arrived, too
 	if open := c.Ledger.Open(); len(open) > 0 && !c.Ledger.hasForked() {
 		return fmt.Errorf("%s, token %d: still held after the end of its lease", open[0].Key, open[0].Token)
+	}
+	if err := errors.Join(await(settleTime, c.checkRecords), await(settleTime, c.checkQuotaIsFree)); err != nil {
+		return err
 	}
 	client := c.NewClient(s.Clients)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), settleTime)
 	defer cancel()
 	for i := range s.Keys {
-		if o := client.Acquire(ctx, fmt.Sprintf("key-%d", i), 0, time.Second); o == nil || o.Outcome != Granted {
+		o := client.Acquire(ctx, keyName(i), 0, time.Second)
+		if o == nil || o.Outcome != Granted {
 			return fmt.Errorf("the healed cluster does not grant key-%d: %v", i, o)
 		}
+		client.Release(ctx, o.Key, o.Token)
 	}
 	return nil
 }

@@ -3,7 +3,10 @@ package coretest
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Workload configures the random operations of the clients.
@@ -15,6 +18,23 @@ type Workload struct {
 	MaxHold  time.Duration // longer than MaxLease, so that some leases expire
 	MaxPause time.Duration // between two acquires
 	Claims   bool          // also use claims, minimums and cooldowns
+	Options  bool          // with Claims: also use slots, periods and observers
+}
+
+// With Workload.Options, the keys before jobKey have mixed slots and an observer each.
+const jobKey = 2
+
+func keyName(number int) string { return fmt.Sprint(quotaPrefix, number) }
+
+// options returns the options for an acquire of a key. Some acquires of every key have none.
+func (w Workload) options(random *rand.Rand, key int) wire.Options {
+	switch {
+	case !w.Options || key > jobKey || random.IntN(8) == 0:
+		return wire.Options{}
+	case key == jobKey:
+		return randomRun(random)
+	}
+	return randomShare(random)
 }
 
 // run runs one client until ctx ends. Usually, it acquires a key, holds it, sometimes renews it,
@@ -26,7 +46,8 @@ func (w Workload) run(ctx context.Context, c *Client) {
 		return time.Duration(random.IntN(int(d/time.Second)+1)) * time.Second
 	}
 	for ctx.Err() == nil {
-		key := fmt.Sprintf("key-%d", random.IntN(w.Keys))
+		number := random.IntN(w.Keys)
+		key, options := keyName(number), w.options(random, number)
 		timeout, cancel := ctx, context.CancelFunc(func() {})
 		acquire := c.Acquire
 		switch random.IntN(10) {
@@ -36,8 +57,10 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			timeout, cancel = context.WithTimeout(ctx, upTo(random, w.MaxWait)/time.Duration(1+random.IntN(1000)))
 			acquire = c.AcquireOrCancel
 		}
-		if w.Claims && random.IntN(2) == 0 {
-			acquire = c.acquireClaim
+		if w.Claims && (random.IntN(2) == 0 || options != wire.Options{}) {
+			acquire = func(ctx context.Context, key string, wait, lease time.Duration) *Operation {
+				return c.acquireClaim(ctx, key, wait, lease, options)
+			}
 		}
 		lease := max(time.Second, seconds(w.MaxLease))
 		o := acquire(timeout, key, seconds(w.MaxWait), lease)
@@ -51,10 +74,15 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			}
 			pause(ctx, upTo(random, w.MaxHold>>random.IntN(5)))
 			release := &Operation{Client: c.Number, Key: key, Token: o.Token}
-			if random.IntN(20) == 0 {
+			switch {
+			case o.slots() > 1: // it can't cool down, and the token before may be current
+			case random.IntN(20) == 0:
 				release.Token--
-			} else if w.Claims && random.IntN(6) == 0 {
+			case w.Claims && random.IntN(6) == 0:
 				release.cooldown = upTo(random, maxCooldown)
+			}
+			if options.Period != 0 && release.Token == o.Token {
+				release.options.Outcome = randomOutcome(random)
 			}
 			c.do(ctx, release)
 		}

@@ -1,0 +1,118 @@
+package coretest
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// jobPeriod is about as long as a run, so that runs outlast their periods. Clocks differ by as much.
+const jobPeriod = 4 * time.Second
+
+// oncePer returns the options of a run that starts at the given time.
+func oncePer(period time.Duration, start time.Time) wire.Options {
+	now := uint64(start.UnixMilli())
+	return wire.Options{Period: period, Start: now, Clock: now, PeriodEnd: uint64(start.Truncate(period).Add(period).UnixMilli()), Zone: "UTC +00:00/+00:00"}
+}
+
+func randomRun(random *rand.Rand) wire.Options {
+	return oncePer(jobPeriod, time.Now().Add(upTo(random, jobPeriod)-jobPeriod/2))
+}
+
+// randomOutcome returns what a release reports, or 0.
+func randomOutcome(random *rand.Rand) uint64 {
+	return pick(random, []uint64{wire.OutcomeSucceeded, wire.OutcomeSucceeded, wire.OutcomeCutShort, wire.OutcomeFailed, 0})
+}
+
+func isSuccess(outcome uint64) bool {
+	return outcome == wire.OutcomeSucceeded || outcome == wire.OutcomeCutShort
+}
+
+// checkPeriods checks that a run is skipped only after a client has reported a success of its period. Unless
+// entries may be lost, no run may follow such a report that was acknowledged.
+func checkPeriods(operations []Operation, lossy bool) error {
+	reports := map[string][]*Operation{}
+	ends := map[uint64]uint64{} // of the periods, by token
+	for i := range operations {
+		if o := &operations[i]; o.Outcome == Granted {
+			ends[o.Token] = o.options.PeriodEnd
+		} else if isSuccess(o.options.Outcome) && o.Outcome != NotCurrent {
+			reports[o.Key] = append(reports[o.Key], o)
+		}
+	}
+	for i := range operations {
+		o, reported := &operations[i], false
+		for _, r := range reports[o.Key] {
+			if o.options.Period == 0 || o.options.Start >= ends[r.Token] {
+				continue
+			}
+			if o.Outcome == Granted && r.Outcome == Released && o.Token > r.Token && !lossy {
+				return fmt.Errorf("a job runs again after its success:\n%v\n%v", r, o)
+			}
+			reported = reported || r.call.seq < o.end.seq
+		}
+		if o.Outcome == Skipped && !reported {
+			return fmt.Errorf("a job is skipped without a success: %v", o)
+		}
+	}
+	return nil
+}
+
+// checkRun checks that an entry skips exactly the runs whose period has a success.
+func (l *Ledger) checkRun(index uint64, c *lock.Command, skipped bool) {
+	if done := c.Options != nil && c.Options.Period != 0 && c.Options.Start < l.succeeded[c.Key]; done != skipped {
+		l.violation("entry %d decides a run of %s: its period has a success: %t, skipped: %t", index, c.Key, done, skipped)
+	}
+}
+
+// describeJobs doesn't use the encoding of snapshots, which is under test.
+func describeJobs(jobs []*lock.Job) string {
+	var lines []string
+	for _, j := range jobs {
+		lines = append(lines, fmt.Sprintf("%+v", *j))
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+// checkRecords checks that a backup, all nodes and the ledger of a quiet cluster have the same job records.
+func (c *Cluster) checkRecords() error {
+	leader, err := c.servingRun()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	var file bytes.Buffer
+	if err := leader.replica.SaveSnapshot(ctx, &file); err != nil {
+		return err
+	}
+	backup, err := lock.Read(&file)
+	if err != nil {
+		return err
+	}
+	records := map[string][]*lock.Job{}
+	for _, n := range c.existing() {
+		if r := n.current(); r != nil {
+			records[n.Name] = r.service.Jobs()
+		}
+	}
+	c.Ledger.mu.Lock()
+	defer c.Ledger.mu.Unlock()
+	if !c.Ledger.forked {
+		records["the ledger"] = c.Ledger.machine.Jobs()
+	}
+	for name, jobs := range records {
+		if got, want := describeJobs(jobs), describeJobs(backup.Jobs()); got != want {
+			return fmt.Errorf("%s has other job records than a backup:\n%s\n%s", name, got, want)
+		}
+	}
+	return nil
+}
