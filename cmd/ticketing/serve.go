@@ -243,6 +243,8 @@ func startFault(cfg config.Config, err error) error {
 			flag = "--cluster-listen"
 		case samePort(on, cfg.Admin.Listen):
 			flag = "--admin-listen"
+		case samePort(on, cfg.HTTP.Listen):
+			flag = "--http-listen"
 		}
 		a = advice{
 			fmt.Sprintf("The server was not started. Another process already listens on %s.", on),

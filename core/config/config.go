@@ -18,6 +18,8 @@ const (
 	DefaultAdminPort = 5280
 	// DefaultClusterPort is the TCP port for the other nodes of a cluster.
 	DefaultClusterPort = 5226
+	// DefaultHTTPPort is the usual TCP port of the HTTP API for locks, which is off by default.
+	DefaultHTTPPort = 5227
 )
 
 // Values of Config.LogFormat.
@@ -38,11 +40,12 @@ type Config struct {
 	MaxWaiters       int        `toml:"max_waiters" value:"N" env:"MAX_WAITERS" help:"maximum number of waiters per key, 1 to 16384"`
 	MaxTotalWaiters  int        `toml:"max_total_waiters" value:"N" env:"MAX_TOTAL_WAITERS" help:"maximum number of waiters for all keys together, 1 to 65536"`
 	MaxConnections   int        `toml:"max_connections" value:"N" env:"MAX_CONNECTIONS" help:"maximum number of client connections, 4 to 8192; at most a quarter of them may be unauthenticated"`
-	Insecure         bool       `toml:"insecure" help:"allow other machines to connect without client tokens, and cluster nodes without TLS"`
+	Insecure         bool       `toml:"insecure" help:"allow other machines to connect without client tokens, and cluster nodes and HTTP clients without TLS"`
 	LogLevel         slog.Level `toml:"log_level" value:"LEVEL" reload:"true" help:"minimum level of log messages: debug, info, warn or error"`
 	LogFormat        string     `toml:"log_format" value:"FORMAT" help:"log format: text or json"`
 
 	TLS     TLS     `toml:"tls"`
+	HTTP    HTTP    `toml:"http"`
 	Admin   Admin   `toml:"admin"`
 	Cluster Cluster `toml:"cluster"`
 	Trace   Trace   `toml:"trace"`
@@ -59,6 +62,12 @@ type TLS struct {
 	Cert     string `toml:"cert" value:"FILE" reload:"true" help:"TLS certificate for client connections, PEM with its chain; without it, clients connect over plain TCP"`
 	Key      string `toml:"key" value:"FILE" reload:"true" help:"private key for tls.cert, PEM"`
 	ClientCA string `toml:"client_ca" value:"FILE" reload:"true" help:"CA certificate, PEM; every client must present a certificate signed by this CA"`
+}
+
+// HTTP configures the HTTP API for locks. It uses the client tokens and section [tls].
+type HTTP struct {
+	Listen         string `toml:"listen" value:"HOST:PORT" help:"address to listen on for the HTTP API for locks, such as 127.0.0.1:5227; without it, the API is off"`
+	MaxConnections int    `toml:"max_connections" value:"N" help:"maximum number of connections to the HTTP API, 4 to 8192; three quarters of them may wait"`
 }
 
 // Admin configures the admin server and its console.
@@ -104,6 +113,7 @@ func Default() Config {
 		MaxConnections:  wire.DefaultConnections,
 		LogLevel:        slog.LevelInfo,
 		LogFormat:       LogText,
+		HTTP:            HTTP{MaxConnections: 4096},
 		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: 64},
 		Cluster: Cluster{
 			Listen:            loopbackAddr(DefaultClusterPort),

@@ -60,6 +60,8 @@ func TestKeys(t *testing.T) {
 		tls.cert TICKETING_TLS_CERT tls-cert
 		tls.key TICKETING_TLS_KEY tls-key
 		tls.client_ca TICKETING_TLS_CLIENT_CA tls-client-ca
+		http.listen TICKETING_HTTP_LISTEN http-listen
+		http.max_connections TICKETING_HTTP_MAX_CONNECTIONS http-max-connections
 		admin.listen TICKETING_ADMIN_LISTEN admin-listen
 		admin.credentials_file TICKETING_ADMIN_CREDENTIALS_FILE admin-credentials-file
 		admin.allowed_hosts TICKETING_ADMIN_ALLOWED_HOSTS admin-allowed-hosts
@@ -110,6 +112,8 @@ var samples = map[string]struct{ text, toml string }{
 	"tls.cert":               {"/c", `"/c"`},
 	"tls.key":                {"/k", `"/k"`},
 	"tls.client_ca":          {"/a", `"/a"`},
+	"http.listen":            {"127.0.0.1:7", `"127.0.0.1:7"`},
+	"http.max_connections":   {"77", `77`},
 	"admin.listen":           {"127.0.0.1:2", `"127.0.0.1:2"`},
 	"admin.credentials_file": {"/r", `"/r"`},
 	"admin.allowed_hosts":    {"a,b", `["a", "b"]`},

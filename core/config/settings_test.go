@@ -128,7 +128,7 @@ func TestHelpStatesTheRange(t *testing.T) {
 			t.Errorf("%s: %s is not in the help: %s", f.Key, limits, h)
 		}
 	}
-	if ranges != 10 {
-		t.Errorf("checked %d ranges, want 10", ranges)
+	if ranges != 11 {
+		t.Errorf("checked %d ranges, want 11", ranges)
 	}
 }

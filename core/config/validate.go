@@ -103,6 +103,9 @@ func (c *checker) listeners() {
 	if c.Clustered() {
 		all = append(all, listener{"cluster.listen", c.Cluster.Listen})
 	}
+	if c.HTTP.Listen != "" {
+		all = append(all, listener{"http.listen", c.HTTP.Listen})
+	}
 	for i, l := range all {
 		a, err := parseAddress(l.address)
 		if err != nil {
@@ -129,6 +132,9 @@ func (c *checker) ranges() {
 	inRange(c, "max_waiters", c.MaxWaiters, 1, wire.MaxWaitersPerKey)
 	inRange(c, "max_total_waiters", c.MaxTotalWaiters, 1, wire.MaxWaiters)
 	inRange(c, "max_connections", c.MaxConnections, minConnections, wire.MaxConnections)
+	if c.HTTP != (HTTP{}) {
+		inRange(c, "http.max_connections", c.HTTP.MaxConnections, minConnections, wire.MaxConnections)
+	}
 	inRange(c, "admin.history_memory", c.Admin.HistoryMemory, minHistory, maxHistory)
 	inRange(c, "trace.sample_ratio", c.Trace.Sample, 0, 1)
 	inRange(c, "trace.slow_threshold", c.Trace.Slow, minTraceSlow, maxTraceSlow)
@@ -174,7 +180,8 @@ func (c *checker) admin() {
 // access checks that other machines need a client token, and other nodes a certificate.
 // Without them, the setting insecure is required.
 func (c *checker) access() {
-	clients := reachable(c.Listen) && len(c.ClientTokens) == 0 && c.ClientTokensFile == "" && !c.invalid["client_tokens"]
+	anybody := len(c.ClientTokens) == 0 && c.ClientTokensFile == "" && !c.invalid["client_tokens"]
+	clients := reachable(c.Listen) && anybody
 	if clients {
 		c.open("listen", c.Listen, "without a client token", "client_tokens_file")
 	}
@@ -182,7 +189,13 @@ func (c *checker) access() {
 	if nodes {
 		c.open("cluster.listen", c.Cluster.Listen, "without a node certificate", "cluster.cert, cluster.key and cluster.ca")
 	}
-	if c.Insecure && !clients && !nodes {
+	http := reachable(c.HTTP.Listen) && (anybody || c.TLS.Cert == "")
+	if http && anybody {
+		c.open("http.listen", c.HTTP.Listen, "without a client token", "client_tokens_file, tls.cert and tls.key")
+	} else if http {
+		c.open("http.listen", c.HTTP.Listen, "without TLS, which exposes their client tokens", "tls.cert and tls.key")
+	}
+	if c.Insecure && !clients && !nodes && !http {
 		c.warn("insecure", "not needed by this configuration; remove it, so that a later change cannot expose the server by accident")
 	}
 }

@@ -20,6 +20,7 @@ const (
 	Raft    Kind = 1 // between nodes only
 	Control Kind = 2 // between nodes only: status requests
 	Admin   Kind = 3 // from nodes and operators: requests to the admin API
+	Locks   Kind = 4 // between nodes only: requests of HTTP clients, for the leader
 )
 
 // String returns the name of the kind for logs and errors.
@@ -31,13 +32,15 @@ func (k Kind) String() string {
 		return "control"
 	case Admin:
 		return "admin"
+	case Locks:
+		return "locks"
 	}
 	return fmt.Sprintf("unknown type %d", byte(k))
 }
 
 // betweenNodes reports whether only nodes may open streams of this kind. The dialer must then name
 // the node that it wants.
-func (k Kind) betweenNodes() bool { return k == Raft || k == Control }
+func (k Kind) betweenNodes() bool { return k == Raft || k == Control || k == Locks }
 
 // Limits of a link.
 const (
@@ -51,10 +54,13 @@ const (
 	// admin stream for as long as it is open.
 	MaxControl = 16
 	MaxAdmin   = 64
+	// maxLocks allows one stream from each member. Only the leader has them, and it has few
+	// incoming raft streams.
+	maxLocks = 16
 )
 
 // maxByKind is the maximum number of incoming streams of each kind.
-var maxByKind = map[Kind]int{Raft: MaxStreams, Control: MaxControl, Admin: MaxAdmin}
+var maxByKind = map[Kind]int{Raft: MaxStreams, Control: MaxControl, Admin: MaxAdmin, Locks: maxLocks}
 
 // Config configures a Link.
 type Config struct {

@@ -21,6 +21,9 @@ func (l *Link) Control() net.Listener { return l.listener(Control) }
 // Admin returns the listener for admin streams. It works like Raft.
 func (l *Link) Admin() net.Listener { return l.listener(Admin) }
 
+// Locks returns the listener for streams with lock requests. It works like Raft.
+func (l *Link) Locks() net.Listener { return l.listener(Locks) }
+
 func (l *Link) listener(kind Kind) net.Listener {
 	l.mu.Lock()
 	defer l.mu.Unlock()

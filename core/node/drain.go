@@ -43,6 +43,7 @@ func (n *Node) Drain(ctx context.Context) {
 		return
 	}
 	defer close(n.drained)
+	defer n.http.EndWaits()
 	select {
 	case <-n.closed:
 	default:

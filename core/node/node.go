@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
@@ -51,6 +52,9 @@ type Node struct {
 	closed   chan struct{} // closed when Close begins
 	closeErr error
 
+	http         *httpapi.Server
+	httpListener net.Listener // nil if the HTTP API is off
+
 	reloading  sync.Mutex
 	namespaces atomic.Value // see namespaceDigest
 
@@ -78,14 +82,24 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.config.Store(&cfg)
-	raiseFileLimit(cfg.MaxConnections, n.log)
+	connections := cfg.MaxConnections
+	if cfg.HTTP.Listen != "" {
+		connections += cfg.HTTP.MaxConnections
+	}
+	raiseFileLimit(connections, n.log)
 	// A cluster node listens later, but reports now if the address is in use.
 	listener, err := server.Listen(ctx, cfg.Listen)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.startService(ctx, cfg, o); err != nil {
+	if err := n.listenHTTP(ctx, cfg.HTTP.Listen); err != nil {
 		listener.Close()
+		return nil, err
+	}
+	if err := n.startService(ctx, cfg, o); err != nil {
+		if listener.Close(); n.httpListener != nil {
+			n.httpListener.Close()
+		}
 		return nil, err
 	}
 	n.setNamespaces(&cfg)
@@ -97,6 +111,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Observer:       o.Server,
 		Durable:        cfg.Durable(),
 	})
+	n.startHTTP(cfg, o, listenerTLS)
 	if n.cluster != nil {
 		listener.Close()
 		n.cluster.start(n.service)
@@ -132,8 +147,12 @@ func (n *Node) serve(listener net.Listener) {
 	n.listener = listener
 	n.mu.Unlock()
 	cfg := n.config.Load()
-	n.log.Info("serving", "listen", listener.Addr().String(), "tls", n.tls.Load() != nil,
-		"client_tokens", len(cfg.ClientTokens), "max_connections", cfg.MaxConnections)
+	attrs := []any{"listen", listener.Addr().String(), "tls", n.tls.Load() != nil,
+		"client_tokens", len(cfg.ClientTokens), "max_connections", cfg.MaxConnections}
+	if addr := n.HTTPAddr(); addr != nil {
+		attrs = append(attrs, "http", addr.String())
+	}
+	n.log.Info("serving", attrs...)
 	go func() {
 		err := n.server.Serve(listener)
 		if err == nil {
@@ -255,6 +274,7 @@ func (n *Node) Reload(cfg config.Config) error {
 		n.log.Warn("some changed settings take effect only after a restart", "settings", strings.Join(names, ", "))
 	}
 	ended := n.server.SetTokens(tokens(cfg))
+	n.http.SetTokens(tokens(cfg))
 	n.setNamespaces(&cfg)
 	if c != nil && n.tls.Load() != nil {
 		n.tls.Store(c)
@@ -286,7 +306,7 @@ func (n *Node) close(ctx context.Context) error {
 	start := time.Now()
 	n.log.Info("stopping", "connections", n.server.Connections())
 	n.Drain(ctx)
-	err := n.server.Shutdown(ctx)
+	err := errors.Join(n.server.Shutdown(ctx), n.http.Shutdown(ctx))
 	if err != nil {
 		err = fmt.Errorf("connections closed before all responses were sent: %w", err)
 	}

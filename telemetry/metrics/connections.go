@@ -13,6 +13,7 @@ type Connections struct {
 	accepted, failed prometheus.Counter
 	closed           map[server.CloseReason]prometheus.Counter
 	handshakes       map[server.CloseReason]prometheus.Counter // only handshakeFailures
+	http             httpAPI
 }
 
 // handshakeFailures are the close reasons that occur only during the handshake.
@@ -22,6 +23,7 @@ var handshakeFailures = []server.CloseReason{
 
 func newConnections(f factory) *Connections {
 	c := &Connections{
+		http:       newHTTPAPI(f),
 		accepted:   f.counter("ticketing_connections_accepted_total", "Total number of accepted client connections, counted before the handshake."),
 		failed:     f.counter("ticketing_accept_failures_total", "Total number of failed accepts, for example because no file descriptor was free."),
 		closed:     map[server.CloseReason]prometheus.Counter{},

@@ -71,7 +71,7 @@ func row(f *dto.MetricFamily) string {
 }
 
 // openLabels are labels with arbitrary values. The document lists only their names.
-var openLabels = []string{"version", "revision", "goversion", "hash", "peer"}
+var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer"}
 
 // labels describes the labels of a metric and their values.
 func labels(f *dto.MetricFamily) string {

@@ -29,7 +29,7 @@ var layers = map[string][]string{
 	"dashboards":        {},
 	"client":            {"client", "core/wire"},
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
-	"core/node":         {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock"},
+	"core/node":         {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock", "core/internal/httpapi"},
 	"core/server":       {"core/service", "core/wire", "core/lock", "core/internal"},
 	"core/service":      {"core/wire", "core/lock", "core/internal"},
 	"core/local":        {"core/service", "core/lock", "core/internal"},
@@ -44,7 +44,9 @@ var layers = map[string][]string{
 	"core/internal":     {},
 	"core/coretest":     {"core"},
 	"internal":          {},
-	"internal/jobs":     {"core/lock"},
+
+	"core/internal/httpapi": {"core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
+	"internal/jobs":         {"core/lock"},
 }
 
 // allowed returns what a package may import under an entry of layers. The root internal/ reads clocks

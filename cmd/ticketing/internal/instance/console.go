@@ -127,7 +127,7 @@ func (c *console) build(i *Instance) {
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
 	memory := share.Memory{History: i.history, Charts: c.charts}
 	config := api.Config{
-		Locks: n.Service(), Connections: n.Server(), Node: n, Table: c.table, Events: c.events, Memory: memory,
+		Locks: n.Service(), Connections: n.Clients(), Node: n, Table: c.table, Events: c.events, Memory: memory,
 		Refused: func() map[string]uint64 { return refusedOf(i.telemetry.Counts()) },
 		Audit:   c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,

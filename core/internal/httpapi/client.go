@@ -1,0 +1,90 @@
+package httpapi
+
+import (
+	"context"
+	"crypto/sha256"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/server"
+)
+
+// client is a client token.
+type client struct {
+	name   string
+	valid  context.Context // ends when the token is revoked, or the server stops
+	revoke context.CancelFunc
+}
+
+// digest identifies a secret. The time that its look-up takes says nothing about other secrets.
+func digest(secret []byte) string {
+	sum := sha256.Sum256(secret)
+	return string(sum[:])
+}
+
+// noToken is the digest of a request without a client token.
+var noToken = digest(nil)
+
+// bearer returns the digest for an Authorization header, or "" for another scheme.
+func bearer(header string) string {
+	scheme, secret, _ := strings.Cut(header, " ")
+	if header != "" && !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return digest([]byte(strings.TrimLeft(secret, " ")))
+}
+
+// SetTokens replaces the client tokens, and ends the waits of removed ones. Without any, only requests
+// without a token are valid.
+func (s *Server) SetTokens(tokens []server.Token) {
+	if len(tokens) == 0 {
+		tokens = []server.Token{{}}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old := s.clients
+	s.clients = make(map[string]client, len(tokens))
+	for _, t := range tokens {
+		id := digest(t.Secret)
+		c, kept := old[id]
+		if !kept {
+			c.valid, c.revoke = context.WithCancel(s.running)
+		}
+		c.name = clip(t.Name, lock.MaxHolderName)
+		s.clients[id] = c
+	}
+	for id, c := range old {
+		if _, kept := s.clients[id]; !kept {
+			c.revoke()
+		}
+	}
+}
+
+func (s *Server) client(digest string) (c client, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c, ok = s.clients[digest]
+	return c, ok
+}
+
+// interruptible calls answer. For a request that waits, its context also ends with the client token, and when
+// the node has drained.
+func (s *Server) interruptible(ctx context.Context, from client, r *request, answer func(context.Context) reply) reply {
+	if r.Wait == 0 {
+		return answer(ctx)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(from.valid, cancel)()
+	defer context.AfterFunc(s.waitable, cancel)()
+	a := answer(ctx)
+	if a.Code != codeOK && from.valid.Err() != nil && s.running.Err() == nil {
+		return unauthorized.reply()
+	}
+	return a
+}
+
+// clip returns valid UTF-8 of at most limit bytes.
+func clip(text string, limit int) string {
+	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
+}

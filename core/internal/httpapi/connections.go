@@ -1,0 +1,193 @@
+package httpapi
+
+import (
+	"cmp"
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// firstID keeps the IDs of HTTP connections apart from those of the lock port.
+	firstID = 1 << 48
+	// maxSubject is how many bytes of a client certificate's subject are kept for display.
+	maxSubject = 256
+)
+
+// connections limits the open connections. At the limit, a new one replaces one without a request in progress.
+// So neither pools of idle connections nor silent strangers can lock out a holder.
+type connections struct {
+	limit    int
+	observer Observer
+
+	mu       sync.Mutex
+	accepted uint64
+	open     map[uint64]*conn
+	// unused connections have never sent a valid request, and idle ones have. Both are oldest first.
+	unused, idle list.List
+}
+
+// conn is an accepted connection, below TLS.
+type conn struct {
+	net.Conn
+	received, sent atomic.Uint64
+
+	// Guarded by connections.mu.
+	view  server.Connection
+	spare *list.Element // in unused or idle; nil during a request
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.received.Add(uint64(n))
+	return n, err
+}
+
+func (c *conn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.sent.Add(uint64(n))
+	return n, err
+}
+
+// CloseWrite lets package http deliver an error before it closes a connection with unread input.
+func (c *conn) CloseWrite() error {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		return tcp.CloseWrite()
+	}
+	return errors.ErrUnsupported
+}
+
+type connKey struct{}
+
+func withConn(ctx context.Context, nc net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, connOf(nc))
+}
+
+func connOf(nc net.Conn) *conn {
+	if t, ok := nc.(*tls.Conn); ok {
+		nc = t.NetConn()
+	}
+	return nc.(*conn)
+}
+
+// listener returns the connections for which there is room.
+type listener struct {
+	net.Listener
+	conns *connections
+}
+
+func (l listener) Accept() (net.Conn, error) {
+	for {
+		nc, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if c := l.conns.add(nc); c != nil {
+			return c, nil
+		}
+		nc.Close()
+	}
+}
+
+// add returns nil if all connections have a request in progress.
+func (cs *connections) add(nc net.Conn) *conn {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if len(cs.open) >= cs.limit {
+		oldest := cs.idle.Front()
+		if oldest == nil || cs.unused.Len() > cs.limit/wire.UnauthenticatedShare {
+			oldest = cs.unused.Front()
+		}
+		if oldest == nil {
+			return nil
+		}
+		cs.close(oldest.Value.(*conn))
+	}
+	cs.accepted++
+	c := &conn{Conn: nc, view: server.Connection{ID: firstID + cs.accepted, Address: nc.RemoteAddr().String(), Since: time.Now()}}
+	cs.open[c.view.ID], c.spare = c, cs.unused.PushBack(c)
+	cs.observer.HTTPConnections(len(cs.open), cs.limit)
+	return c
+}
+
+// begin protects the connection of a valid request until its answer is written.
+func (cs *connections) begin(req *http.Request, token, name string) {
+	c := req.Context().Value(connKey{}).(*conn)
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.unlist(c)
+	if !c.view.Open && req.TLS != nil && len(req.TLS.PeerCertificates) > 0 {
+		c.view.Subject = clip(req.TLS.PeerCertificates[0].Subject.String(), maxSubject)
+	}
+	c.view.Open, c.view.Client, c.view.Name = true, token, cmp.Or(name, c.view.Name)
+}
+
+func (cs *connections) changed(nc net.Conn, state http.ConnState) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	switch c := connOf(nc); {
+	case cs.open[c.view.ID] == nil:
+	case state == http.StateClosed:
+		cs.close(c)
+	case state == http.StateIdle && c.spare == nil:
+		c.spare = cs.idle.PushBack(c)
+	}
+}
+
+func (cs *connections) closeUnused() {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	for cs.unused.Len() > 0 {
+		cs.close(cs.unused.Front().Value.(*conn))
+	}
+}
+
+// close and unlist are called with mu held.
+func (cs *connections) close(c *conn) {
+	cs.unlist(c)
+	delete(cs.open, c.view.ID)
+	c.Close()
+	cs.observer.HTTPConnections(len(cs.open), cs.limit)
+}
+
+func (cs *connections) unlist(c *conn) {
+	if c.spare != nil {
+		cs.unused.Remove(c.spare) // a list ignores the elements of another
+		cs.idle.Remove(c.spare)
+		c.spare = nil
+	}
+}
+
+// OpenConnections returns the connections of HTTP clients, sorted by ID.
+func (s *Server) OpenConnections() (open []server.Connection) {
+	s.conns.mu.Lock()
+	for _, c := range s.conns.open {
+		v := c.view
+		v.TLS, v.Received, v.Sent = s.TLS != nil, c.received.Load(), c.sent.Load()
+		open = append(open, v)
+	}
+	s.conns.mu.Unlock()
+	slices.SortFunc(open, func(a, b server.Connection) int { return cmp.Compare(a.ID, b.ID) })
+	return open
+}
+
+// CloseConnection closes one of the OpenConnections, and reports whether it existed.
+func (s *Server) CloseConnection(id uint64) bool {
+	s.conns.mu.Lock()
+	defer s.conns.mu.Unlock()
+	c := s.conns.open[id]
+	if c != nil {
+		s.conns.close(c)
+	}
+	return c != nil
+}

@@ -1,0 +1,120 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// serveHTTP answers one request.
+func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
+	name := strings.TrimPrefix(req.URL.Path, "/v1/")
+	h, a, forwarded := w.Header(), reply{}, false
+	switch _, known := operations[name]; {
+	case known && req.Method == http.MethodPost:
+		a, forwarded = s.answer(w, req, name)
+	case known:
+		h.Set("Allow", "POST")
+		a = failure(codeMethod, "use POST with a JSON body")
+	case name != "ready":
+		name, a = "other", failure(codeNotFound, "unknown path: use /v1/acquire, /v1/renew, /v1/release, /v1/cancel or /v1/holders")
+	case req.Method != http.MethodGet && req.Method != http.MethodHead:
+		h.Set("Allow", "GET, HEAD")
+		a = failure(codeMethod, "use GET")
+	case s.Node.Ready() != nil:
+		a = failure(codeNoLeader, "the node knows no leader, or is draining")
+	default:
+		a = success(map[string]bool{"ready": true})
+	}
+	h.Set("Content-Type", "application/json")
+	if forwarded {
+		h.Set("Ticketing-Forwarded", "true")
+	}
+	switch a.Status {
+	case http.StatusUnauthorized:
+		h.Set("WWW-Authenticate", "Bearer")
+	case http.StatusTooManyRequests:
+		h.Set("Retry-After", "1")
+	case http.StatusServiceUnavailable:
+		h.Set("Connection", "close") // a load balancer can then choose another node
+	}
+	if a.Code == codeUnknown && req.Context().Err() != nil {
+		a.Code = "disconnected"
+	}
+	s.Observer.HTTPAnswered(name, a.Code, forwarded)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // else the write fails too
+	w.WriteHeader(a.Status)
+	_, _ = w.Write(a.Body) // as if the answer were lost on its way
+}
+
+// answer checks a request for an operation, and has the leader decide it.
+func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (a reply, forwarded bool) {
+	c := &call{Operation: name, Client: bearer(req.Header.Get("Authorization")), Addr: req.RemoteAddr, Trace: req.Header.Get("Traceparent")}
+	from, ok := s.client(c.Client)
+	if !ok {
+		s.Logger.Debug("HTTP request rejected: invalid client token", "remote", req.RemoteAddr)
+		pause(req.Context(), wire.RefusalDelay)
+		return unauthorized.reply(), false
+	}
+	if p := s.checkHeaders(req, c.Client == noToken); p != nil {
+		return p.reply(), false
+	}
+	var err error
+	c.Body, err = io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+	if _, long := errors.AsType[*http.MaxBytesError](err); long {
+		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", maxBody)), false
+	} else if err != nil {
+		return failure(wire.CodeInvalid, "the body is incomplete"), false
+	}
+	r, err := operations[name].parse(c.Body, time.Now())
+	if err != nil {
+		return failure(wire.CodeInvalid, err.Error()), false
+	}
+	s.conns.begin(req, from.name, r.name)
+	if r.Wait > 0 {
+		c.Crowded = 100*s.waits.Add(1) > waitPercent*int64(s.MaxConnections)
+		defer s.waits.Add(-1)
+	}
+	a = s.interruptible(req.Context(), from, r, func(ctx context.Context) reply {
+		a, forwarded = s.route(ctx, from, c, r)
+		return a
+	})
+	return a, forwarded
+}
+
+// checkHeaders returns nil if the headers allow a request. Three checks keep web pages out. Browsers add Origin
+// to every POST. They send JSON to another site only after a preflight, which fails here. And a page whose name
+// was rebound to a loopback address still sends that name.
+func (s *Server) checkHeaders(req *http.Request, anonymous bool) *problem {
+	mediaType, _, _ := strings.Cut(req.Header.Get("Content-Type"), ";")
+	switch cluster := req.Header["Ticketing-Cluster"]; {
+	case req.Header["Origin"] != nil || req.Header["Sec-Fetch-Site"] != nil:
+		return &problem{Code: codeBrowser, Message: "web pages can't use this API: send the request from a server, without an Origin header"}
+	case anonymous && s.local && req.TLS == nil && !loopback.Is(req.Host):
+		return &problem{Code: codeBrowser, Message: "a server without client tokens accepts only localhost or a loopback address as Host: use one, or set client_tokens_file"}
+	case !strings.EqualFold(strings.TrimSpace(mediaType), "application/json"):
+		return &problem{Code: codeMediaType, Message: `send "Content-Type: application/json"; curl does so with --json`}
+	case cluster != nil && cluster[0] != "required":
+		return &problem{Code: wire.CodeInvalid, Message: `invalid header Ticketing-Cluster: use "required"`}
+	case cluster != nil && s.Cluster == nil:
+		return &problem{Code: codeNotCluster, Message: "this is a single server, which shares no locks with other servers: use only one address"}
+	}
+	return nil
+}
+
+// pause returns false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

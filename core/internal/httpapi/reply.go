@@ -1,0 +1,192 @@
+package httpapi
+
+import (
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// Codes of errors, besides those of wire.OpFailed. codeOK is only for metrics.
+const (
+	codeOK           = "ok"
+	codeHeld         = "held"
+	codeWaiting      = "waiting"
+	codeDone         = "done"
+	codePeriodOver   = "period_over"
+	codeNotCurrent   = "not_current"
+	codeBusy         = "busy"
+	codeNoLeader     = "no_leader"
+	codeUnknown      = "unknown"
+	codeUnauthorized = "unauthorized"
+	codeBrowser      = "browser"
+	codeNotCluster   = "not_cluster"
+	codeNotFound     = "not_found"
+	codeMethod       = "method"
+	codeTooLarge     = "too_large"
+	codeMediaType    = "media_type"
+)
+
+// statuses has the codes whose status is not 422.
+var statuses = map[string]int{
+	wire.CodeInvalid:    http.StatusBadRequest,
+	codeUnauthorized:    http.StatusUnauthorized,
+	wire.CodeDenied:     http.StatusForbidden,
+	codeBrowser:         http.StatusForbidden,
+	codeNotFound:        http.StatusNotFound,
+	codeMethod:          http.StatusMethodNotAllowed,
+	codeHeld:            http.StatusConflict,
+	codeWaiting:         http.StatusConflict,
+	codeDone:            http.StatusConflict,
+	codePeriodOver:      http.StatusConflict,
+	codeNotCurrent:      http.StatusGone,
+	wire.CodeSuperseded: http.StatusGone,
+	codeTooLarge:        http.StatusRequestEntityTooLarge,
+	codeMediaType:       http.StatusUnsupportedMediaType,
+	codeBusy:            http.StatusTooManyRequests,
+	wire.CodeOverQuota:  http.StatusTooManyRequests,
+	codeNoLeader:        http.StatusServiceUnavailable,
+	codeUnknown:         http.StatusServiceUnavailable,
+}
+
+// driftShare is the part of a wait that doesn't count towards a validity. The server measures the wait, but
+// the caller adds it to its own clock, and NTP can slew each of them by 500 ppm.
+const driftShare = 1000
+
+// reply is the answer to a call. Its fields are sent between nodes by name.
+type reply struct {
+	ID     uint64
+	Status int
+	Code   string
+	Body   []byte
+	Stamp  []byte // as in Body
+}
+
+// problem is the body of an error.
+type problem struct {
+	Code      string    `json:"code"`
+	Message   string    `json:"message"`
+	Reason    string    `json:"reason,omitempty"`
+	Stamp     string    `json:"stamp,omitempty"`
+	Cooldown  int64     `json:"cooldown_ms,omitempty"`
+	PeriodEnd time.Time `json:"period_end,omitzero"`
+}
+
+var (
+	unauthorized = problem{Code: codeUnauthorized, Message: `the client token is missing, wrong or revoked: send "Authorization: Bearer TOKEN", unless the server has no tokens`}
+	unknown      = problem{Code: codeUnknown, Message: "the request was interrupted, and may have taken effect: repeat it, an acquire with the same claim"}
+	draining     = problem{Code: codeNoLeader, Message: "the node has stopped serving: repeat the request, at another node if possible"}
+	waiting      = problem{Code: codeWaiting, Message: "the claim still waits: repeat the request at once, or cancel it"}
+	superseded   = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, sent again later, or granted with other slots"}
+)
+
+func busy(reason string) problem {
+	return problem{Code: codeBusy, Reason: reason, Message: "the server can't take this request now (" + reason + "): repeat it after a pause"}
+}
+
+func (p problem) reply() reply {
+	return reply{Status: cmp.Or(statuses[p.Code], http.StatusUnprocessableEntity), Code: p.Code, Body: encode(p)}
+}
+
+// stamped returns the reply for a waiter. stamp may be nil.
+func (p problem) stamped(stamp []byte) reply {
+	p.Stamp = hex.EncodeToString(stamp)
+	r := p.reply()
+	r.Stamp = stamp
+	return r
+}
+
+func failure(code, message string) reply { return problem{Code: code, Message: message}.reply() }
+
+func success(body any) reply { return reply{Status: http.StatusOK, Code: codeOK, Body: encode(body)} }
+
+func encode(body any) []byte {
+	b, _ := json.Marshal(body) // the types of this package can't fail
+	return append(b, '\n')
+}
+
+type grant struct {
+	Key       string `json:"key"`
+	Token     uint64 `json:"token,string"`
+	Valid     int64  `json:"valid_ms"`
+	Exclusive bool   `json:"exclusive"`
+	Durable   bool   `json:"durable"`
+}
+
+type renewal struct {
+	Valid int64 `json:"valid_ms"`
+}
+
+type release struct {
+	Released bool `json:"released"`
+}
+
+type holders struct {
+	Version uint64   `json:"version,string"`
+	Count   uint64   `json:"count"`
+	Holders []holder `json:"holders"`
+}
+
+type holder struct {
+	Token uint64 `json:"token,string"`
+	Slots uint32 `json:"slots"`
+	Name  string `json:"name"`
+	Note  string `json:"note"`
+}
+
+// bodyOf returns the body for an answer of the service. It is a problem unless the request succeeded.
+func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Duration) any {
+	switch a.Outcome {
+	case service.Granted:
+		waited := c.Delay + a.Ext.Waited
+		return grant{r.key, a.Token, (waited - waited/driftShare + r.Lease).Milliseconds(), r.Slots <= 1, s.Durable}
+	case service.Renewed:
+		return renewal{r.Lease.Milliseconds()}
+	case service.Released:
+		return release{true}
+	case service.NotCurrent:
+		if r.op == wire.OpCancel {
+			return release{false}
+		}
+		return problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
+	case service.Observed:
+		h := holders{a.Ext.Version, a.Ext.Count, []holder{}}
+		for _, one := range a.Ext.Holders.List() {
+			h.Holders = append(h.Holders, holder(one))
+		}
+		return h
+	case service.Skipped:
+		return problem{Code: codeDone, Message: "the job has already succeeded in this period: skip this run", PeriodEnd: utc(cmp.Or(a.Ext.PeriodEnd, r.PeriodEnd))}
+	case service.TimedOut:
+		return timeout(r, a.Ext.Cooldown, took)
+	case service.Busy:
+		if a.Ext.Code == service.RefusedDraining.String() || a.Ext.Code == service.RefusedNotProposed.String() {
+			return draining
+		}
+		return busy(a.Ext.Code)
+	case service.Failed:
+		if a.Ext.Code == wire.CodeSuperseded {
+			return superseded
+		}
+		return problem{Code: a.Ext.Code, Message: a.Ext.Message}
+	}
+	return unknown
+}
+
+func timeout(r *request, cooldown, took time.Duration) problem {
+	switch {
+	case took < r.Wait: // it was cancelled, so the key may be free
+		return superseded
+	case r.untilPeriodEnd:
+		return problem{Code: codePeriodOver, Message: "the period has ended without a success, and the key is still locked", PeriodEnd: utc(r.PeriodEnd)}
+	case cooldown > 0:
+		return problem{Code: codeHeld, Message: "the key is cooling down", Cooldown: (cooldown + time.Millisecond - 1).Milliseconds()}
+	}
+	return problem{Code: codeHeld, Message: "the key stayed locked for the entire wait"}
+}
+
+func utc(milliseconds uint64) time.Time { return time.UnixMilli(int64(milliseconds)).UTC() }

@@ -1,0 +1,212 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	defaultLease = 30 * time.Second
+	// maxPoll is the longest poll, and maxOpenWait the longest wait without one.
+	maxPoll     = time.Minute
+	maxOpenWait = time.Hour
+)
+
+// operation is one path of the API.
+type operation struct {
+	op                 wire.Op
+	required, optional []string
+}
+
+// operations are named by what follows /v1/ in their path.
+var operations = map[string]operation{
+	"acquire": {wire.OpAcquire, []string{"key"}, strings.Fields(
+		"lease wait claim poll stamp waited name slots shared note minimum job overdue once_per zone scheduled_at clock holding")},
+	"renew":   {wire.OpRenew, []string{"key", "token"}, []string{"lease", "name"}},
+	"release": {wire.OpRelease, []string{"key", "token"}, []string{"cooldown", "outcome", "exit", "name"}},
+	"cancel":  {wire.OpCancel, []string{"key", "claim"}, []string{"name"}},
+	"holders": {wire.OpObserve, []string{"key"}, []string{"version", "wait"}},
+}
+
+// request is a valid body.
+type request struct {
+	op        wire.Op
+	key, name string
+	token     uint64
+	wire.Fields
+	poll time.Duration
+	// untilPeriodEnd means that the end of the period ends the wait.
+	untilPeriodEnd bool
+}
+
+// open returns how long the request can stay unanswered on a working server.
+func (r *request) open() time.Duration { return min(r.Wait, cmp.Or(r.poll, r.Wait)) }
+
+// draft has the fields that only make sense together with others.
+type draft struct {
+	request
+	shared           bool
+	oncePer, zone    string
+	scheduled, clock time.Time
+}
+
+// parse reads a body that arrived at the given time. Its errors never contain a claim.
+func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
+	d := &draft{request: request{op: o.op}}
+	if err := o.decode(body, d); err != nil {
+		return nil, err
+	}
+	if o.op == wire.OpAcquire || o.op == wire.OpRenew {
+		d.Lease = cmp.Or(d.Lease, defaultLease)
+	}
+	if o.op == wire.OpAcquire {
+		if err := d.completeAcquire(arrived); err != nil {
+			return nil, err
+		}
+	}
+	if d.Exit != 0 && d.Outcome == 0 {
+		return nil, errors.New("exit needs an outcome")
+	}
+	x := d.Fields
+	if o.op == wire.OpAcquire {
+		x.Claim, x.Attempt = wire.Claim{1}, 1 // it gets both before the service decides it
+	}
+	return &d.request, wire.Request{Op: o.op, Key: d.key, Token: d.token, Ext: &x}.Check()
+}
+
+// decode is stricter than json.Unmarshal, which accepts names in another case, repeated names and null.
+func (o operation) decode(body []byte, d *draft) error {
+	dec := json.NewDecoder(bytes.NewReader(body))
+	if first, _ := dec.Token(); first != json.Delim('{') || !json.Valid(body) || !utf8.Valid(body) {
+		return errors.New(`the body must be one JSON object in UTF-8, such as {"key": "order-42"}`)
+	}
+	seen := make([]string, 0, 8)
+	var raw json.RawMessage
+	for dec.More() {
+		t, err := dec.Token()
+		name, _ := t.(string)
+		switch err = errors.Join(err, dec.Decode(&raw)); {
+		case err != nil:
+			return err
+		case !slices.Contains(o.required, name) && !slices.Contains(o.optional, name):
+			return fmt.Errorf("unknown field %.40q: use %s", name, strings.Join(slices.Concat(o.required, o.optional), ", "))
+		case slices.Contains(seen, name):
+			return fmt.Errorf("repeated field %q", name)
+		case string(raw) == "null":
+			return fmt.Errorf("invalid %s: null; set a value, or leave the field out", name)
+		}
+		if err := d.set(name, value(raw)); err != nil {
+			return fmt.Errorf("invalid %s: %w", name, err)
+		}
+		seen = append(seen, name)
+	}
+	for _, name := range o.required {
+		if !slices.Contains(seen, name) {
+			return fmt.Errorf("missing field %q", name)
+		}
+	}
+	return nil
+}
+
+func (d *draft) set(name string, v value) (err error) {
+	switch name {
+	case "key":
+		d.key, err = v.text(1, wire.MaxKey, " \n\r")
+	case "name":
+		d.name, err = v.text(1, wire.MaxKey, "\n")
+	case "note":
+		d.Note, err = v.text(0, wire.MaxNote, "")
+	case "once_per":
+		d.oncePer, err = v.text(1, maxWord, "")
+	case "zone":
+		d.zone, err = v.text(1, maxWord, "")
+	case "token":
+		d.token, err = v.decimal(1)
+	case "version":
+		d.Version, err = v.decimal(0)
+	case "lease":
+		d.Lease, err = v.duration(time.Millisecond, wire.MaxLease*time.Second)
+	case "wait":
+		d.Wait, err = v.duration(0, wire.MaxLongWait)
+	case "poll":
+		d.poll, err = v.duration(time.Millisecond, maxPoll)
+	case "waited":
+		d.Waited, err = v.duration(0, wire.MaxLongWait)
+	case "minimum":
+		d.Minimum, err = v.duration(0, wire.MaxCooldown)
+	case "cooldown":
+		d.Cooldown, err = v.duration(0, wire.MaxCooldown)
+	case "overdue":
+		d.Overdue, err = v.duration(0, wire.MaxOverdue)
+	case "claim":
+		d.Claim, err = v.claim()
+	case "stamp":
+		d.Stamp, err = v.stamp()
+	case "slots":
+		d.Slots, err = v.number(1)
+	case "exit":
+		d.Exit, err = v.number(0)
+	case "shared":
+		d.shared, err = v.boolean()
+	case "job":
+		d.Job, err = v.boolean()
+	case "scheduled_at":
+		d.scheduled, err = v.time()
+	case "clock":
+		d.clock, err = v.time()
+	case "outcome":
+		d.Outcome, err = v.outcome()
+	case "holding":
+		d.Holding, err = v.tokens()
+	}
+	return err
+}
+
+func (d *draft) completeAcquire(arrived time.Time) error {
+	switch claimed := d.Claim != (wire.Claim{}); {
+	case d.shared && d.Slots != 0:
+		return errors.New("shared and slots exclude each other: use one of them")
+	case !claimed && (d.poll != 0 || d.Stamp != wire.Stamp{}):
+		return errors.New("poll and stamp need a claim")
+	case d.poll == 0 && d.Wait > maxOpenWait:
+		return errors.New("a wait of more than 1 hour needs a claim and poll")
+	case d.oncePer == "" && (d.zone != "" || !d.scheduled.IsZero() || !d.clock.IsZero()):
+		return errors.New("zone, scheduled_at and clock need once_per")
+	case d.oncePer != "" && d.zone == "":
+		return errors.New(`once_per needs the zone of your scheduler, such as "Europe/Berlin" or "UTC"`)
+	case d.oncePer != "" && claimed && d.scheduled.IsZero():
+		return errors.New("once_per with a claim needs scheduled_at, so that a repeated request stays in its period")
+	case d.shared:
+		d.Slots = wire.Unlimited
+	}
+	if d.oncePer == "" {
+		return nil
+	}
+	return d.setPeriod(cmp.Or(d.clock, arrived))
+}
+
+// traceOf reads a traceparent header. As W3C Trace Context demands, it ignores an invalid one.
+func traceOf(header string) (t wire.Trace) {
+	const length = 55
+	if len(header) > length && header[length] == '-' && header[:2] != "00" {
+		header = header[:length] // a later version
+	}
+	if len(header) != length || header[2] != '-' || header[35] != '-' || header[52] != '-' || strings.ToLower(header) != header {
+		return t
+	}
+	b, _ := hex.DecodeString(strings.ReplaceAll(header, "-", ""))
+	if len(b) != 1+len(t) || b[0] == 0xff || [16]byte(b[1:]) == [16]byte{} || [8]byte(b[17:]) == [8]byte{} {
+		return t
+	}
+	return wire.Trace(b[1:])
+}

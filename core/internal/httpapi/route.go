@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"context"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// leaderAge is how long the last look-up of the leader is used.
+	leaderAge = 10 * time.Millisecond
+	// electionTime is how long an acquire with a wait looks for a leader, every retryPause. So it returns to its
+	// place within service.Regroup. Other requests fail at once, because another node may know more.
+	electionTime = 2 * time.Second
+	retryPause   = 20 * time.Millisecond
+)
+
+// Leader is a cluster's leader. The zero value means that it is unknown.
+type Leader struct {
+	ID, Addr string
+	Self     bool
+}
+
+// Cluster leads to the other nodes.
+type Cluster interface {
+	// Leader must not block.
+	Leader() Leader
+	// Dial opens a stream that the leader passes to ServeNodes. It has its own timeout.
+	Dial(context.Context, Leader) (net.Conn, error)
+}
+
+// router has the way to the leader.
+type router struct {
+	mu     sync.Mutex
+	leader Leader
+	looked time.Time
+	uplink *uplink // the latest; may be nil
+}
+
+func (s *Server) leader() Leader {
+	if s.Cluster == nil {
+		return Leader{Self: true}
+	}
+	r := &s.router
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.looked) >= leaderAge {
+		r.leader, r.looked = s.Cluster.Leader(), time.Now()
+	}
+	return r.leader
+}
+
+// uplinkTo returns the stream to a leader. It replaces one that has failed, but at most once in retryPause.
+func (s *Server) uplinkTo(leader Leader) *uplink {
+	r := &s.router
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if u := r.uplink; u == nil || u.leader != leader || u.ctx.Err() != nil && time.Since(u.started) >= retryPause {
+		r.uplink = s.newUplink(leader)
+	}
+	return r.uplink
+}
+
+// route has the leader answer a call. It repeats the call only if that certainly had no effect.
+func (s *Server) route(ctx context.Context, from client, c *call, r *request) (a reply, forwarded bool) {
+	arrived := time.Now()
+	var giveUp time.Duration
+	for {
+		forwarded = false
+		switch leader := s.leader(); {
+		case s.Node.Draining() && (r.op == wire.OpAcquire || r.op == wire.OpObserve):
+			return draining.stamped(c.Stamp), false
+		case leader.Self:
+			a = s.decide(ctx, from, c, *r)
+		case leader.ID != "":
+			a, forwarded = s.uplinkTo(leader).forward(ctx, *c, r), true
+		default:
+			a = problem{Code: codeNoLeader, Message: "this node knows no leader: repeat the request, at another node if possible"}.stamped(c.Stamp)
+		}
+		if a.Code != codeNoLeader || r.op != wire.OpAcquire || c.Crowded {
+			return a, forwarded
+		}
+		now := time.Since(arrived)
+		if giveUp == 0 || now-c.Delay > electionTime { // it had found a leader since the last failure
+			giveUp = min(now+electionTime, r.open())
+		}
+		if now >= giveUp || !pause(ctx, retryPause) {
+			return a, forwarded
+		}
+		if c.Delay = time.Since(arrived); a.Stamp != nil {
+			c.Stamp = a.Stamp
+		}
+	}
+}

@@ -1,0 +1,141 @@
+// Package httpapi serves locks over HTTP and JSON (docs/http-api.md). The node that receives a request checks
+// it (handler.go) and passes it to the leader (route.go, stream.go). There it gets a session of core/service
+// (decide.go).
+package httpapi
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+const (
+	// maxBody and maxHeader are in bytes. The longest valid body fits even if all its text is escaped.
+	maxBody   = 8 << 10
+	maxHeader = 16 << 10
+	// readTime limits the TLS handshake, and the transfer of a request.
+	readTime = 10 * time.Second
+	// idleTime is longer than the usual minute of load balancers, so that they close a connection first.
+	idleTime = 2 * time.Minute
+	// waitPercent is the share of the connections that may wait. The rest is for renewals and releases.
+	waitPercent = 75
+)
+
+// Node is the node that a Server belongs to.
+type Node interface {
+	Ready() error
+	Draining() bool
+}
+
+// Observer receives events for metrics. Its methods are called concurrently and must not block.
+type Observer interface {
+	// HTTPAnswered counts an answer. Both texts are from fixed sets.
+	HTTPAnswered(operation, code string, forwarded bool)
+	// HTTPConnections reports each change of the number of connections.
+	HTTPConnections(open, limit int)
+}
+
+type noObserver struct{}
+
+func (noObserver) HTTPAnswered(string, string, bool) {}
+func (noObserver) HTTPConnections(int, int)          {}
+
+// Config configures a Server.
+type Config struct {
+	Service        *service.Service
+	Node           Node
+	Cluster        Cluster // nil on a single server
+	Durable        bool    // tokens increase across restarts
+	Tokens         []server.Token
+	TLS            *tls.Config // nil means plain HTTP
+	MaxConnections int
+	Logger         *slog.Logger
+	Observer       Observer // optional
+}
+
+// Server answers HTTP clients, and the calls that other nodes forward.
+type Server struct {
+	Config
+	http   http.Server
+	local  bool // only this machine can reach the listener
+	conns  connections
+	waits  atomic.Int64 // HTTP requests in progress that have a wait
+	places places
+	router router
+
+	running, waitable context.Context
+	stop, endWaits    context.CancelFunc
+	wg                sync.WaitGroup
+
+	mu      sync.Mutex
+	clients map[string]client // by digest
+}
+
+// New returns a Server. Call Shutdown to stop it.
+func New(c Config) *Server {
+	if c.Observer == nil {
+		c.Observer = noObserver{}
+	}
+	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, open: map[uint64]*conn{}}}
+	s.running, s.stop = context.WithCancel(context.Background())
+	s.waitable, s.endWaits = context.WithCancel(s.running)
+	s.http = http.Server{
+		Handler: http.HandlerFunc(s.serveHTTP), ConnContext: withConn, ConnState: s.conns.changed,
+		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
+		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
+	}
+	s.SetTokens(c.Tokens)
+	return s
+}
+
+// Serve accepts HTTP clients in the background. It calls fail if the listener breaks. Call it at most once.
+func (s *Server) Serve(ln net.Listener, fail func(error)) {
+	s.local = loopback.Is(ln.Addr().String())
+	s.Observer.HTTPConnections(0, s.MaxConnections)
+	if ln = (listener{ln, &s.conns}); s.TLS != nil {
+		ln = tls.NewListener(ln, s.TLS)
+	}
+	s.background(func() {
+		if err := s.http.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
+			fail(err)
+		}
+	})
+}
+
+// EndWaits interrupts all requests that wait. A draining node calls it last. It still answers renewals,
+// releases and cancels, which may need a new connection.
+func (s *Server) EndWaits() { s.endWaits() }
+
+// Shutdown closes each connection after its answer, or when ctx ends.
+func (s *Server) Shutdown(ctx context.Context) error {
+	s.endWaits()
+	s.conns.closeUnused() // package http would wait 5 s for their first request
+	err := s.http.Shutdown(ctx)
+	s.http.Close()
+	s.mu.Lock()
+	s.stop()
+	s.mu.Unlock()
+	s.wg.Wait()
+	return err
+}
+
+// background runs a function that ends soon after s.running does.
+func (s *Server) background(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running.Err() != nil {
+		go f() // it only cleans up, and Shutdown may already be waiting
+		return
+	}
+	s.wg.Go(f)
+}

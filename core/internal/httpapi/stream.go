@@ -1,0 +1,231 @@
+package httpapi
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"net"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// A follower sends all its calls over one stream, and the leader replies in any order. Both use package gob.
+const (
+	// maxForwarded limits the unanswered calls of a stream. A node has at most one for each connection.
+	maxForwarded = 2 * wire.MaxConnections
+	// sendQueue is how many messages wait for a stream before their senders do.
+	sendQueue = 256
+	// lastAnswerTime is how long the leader has to answer an interrupted call.
+	lastAnswerTime = time.Second
+	// leaderLook is how often a stream checks its leader. A deposed one then has the same time for its
+	// last answers. It may be cut off, and never end the stream itself.
+	leaderLook = 100 * time.Millisecond
+)
+
+var errLeaderChanged = errors.New("it is no longer the leader")
+
+// transmit writes messages until a write fails or ctx ends. Those that are ready together share one write.
+func transmit[T any](ctx context.Context, conn net.Conn, queue <-chan T) error {
+	w := bufio.NewWriter(conn)
+	enc := gob.NewEncoder(w)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case m := <-queue:
+			runtime.Gosched() // one commit wakes many senders
+			err := errors.Join(conn.SetWriteDeadline(time.Now().Add(wire.WriteTimeout)), enc.Encode(m))
+			for n := len(queue); n > 0 && err == nil; n-- {
+				err = enc.Encode(<-queue)
+			}
+			if err = errors.Join(err, w.Flush()); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// unanswered has a value for each call of a stream that is in progress.
+type unanswered[T any] struct {
+	mu   sync.Mutex
+	byID map[uint64]T
+}
+
+func (u *unanswered[T]) add(id uint64, v T) (count int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.byID == nil {
+		u.byID = map[uint64]T{}
+	}
+	u.byID[id] = v
+	return len(u.byID)
+}
+
+func (u *unanswered[T]) take(id uint64) (v T, ok bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	v, ok = u.byID[id]
+	delete(u.byID, id)
+	return v, ok
+}
+
+// uplink is a follower's side of a stream.
+type uplink struct {
+	leader    Leader
+	started   time.Time
+	ctx       context.Context // ends with the stream
+	connected chan struct{}
+	queue     chan *call
+	lastID    atomic.Uint64
+	calls     unanswered[chan reply]
+}
+
+func (s *Server) newUplink(leader Leader) *uplink {
+	ctx, end := context.WithCancelCause(s.running)
+	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
+	s.background(func() {
+		for current := true; pause(ctx, leaderLook) && current; {
+			current = s.leader() == leader
+		}
+		end(errLeaderChanged)
+	})
+	s.background(func() {
+		conn, err := s.Cluster.Dial(ctx, leader)
+		if err != nil {
+			end(err)
+			return
+		}
+		context.AfterFunc(ctx, func() { conn.Close() })
+		close(u.connected)
+		s.background(func() { end(transmit(ctx, conn, u.queue)) })
+		end(u.receive(conn))
+	})
+	return u
+}
+
+func (u *uplink) receive(conn net.Conn) error {
+	for dec := gob.NewDecoder(conn); ; {
+		var a reply
+		if err := dec.Decode(&a); err != nil {
+			return err
+		}
+		if answer, ok := u.calls.take(a.ID); ok {
+			answer <- a
+		}
+	}
+}
+
+func (u *uplink) send(c *call) {
+	select {
+	case u.queue <- c:
+	case <-u.ctx.Done():
+	}
+}
+
+// forward returns the leader's reply. When ctx ends, it interrupts the call.
+func (u *uplink) forward(ctx context.Context, c call, r *request) reply {
+	ctx, cancel := context.WithTimeout(ctx, max(r.open()-c.Delay, 0)+answerTime+lastAnswerTime)
+	defer cancel()
+	select {
+	case <-u.connected:
+	case <-u.ctx.Done():
+	case <-ctx.Done():
+	}
+	if err := cmp.Or(context.Cause(u.ctx), ctx.Err()); err != nil {
+		message := fmt.Sprintf("cannot forward to the leader %s, which may be down or run an older version: %v", u.leader.ID, err)
+		return problem{Code: codeNoLeader, Message: message}.stamped(c.Stamp)
+	}
+	answer := make(chan reply, 1)
+	c.ID = u.lastID.Add(1)
+	u.calls.add(c.ID, answer)
+	defer u.calls.take(c.ID)
+	u.send(&c)
+	var giveUp <-chan time.Time
+	for interrupted := ctx.Done(); ; interrupted = nil {
+		select {
+		case a := <-answer:
+			return a
+		case <-interrupted:
+			u.send(&call{ID: c.ID})
+			giveUp = time.After(lastAnswerTime)
+		case <-giveUp:
+			return unknown.stamped(c.Stamp)
+		case <-u.ctx.Done():
+			if len(answer) == 0 {
+				return unknown.stamped(c.Stamp)
+			}
+		}
+	}
+}
+
+// ServeNodes answers the streams of other nodes in the background. The listener must authenticate them.
+func (s *Server) ServeNodes(ln net.Listener) {
+	context.AfterFunc(s.running, func() { ln.Close() })
+	s.background(func() {
+		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
+			s.background(func() { s.serveNode(conn) })
+		}
+	})
+}
+
+func (s *Server) serveNode(conn net.Conn) {
+	stream, end := context.WithCancelCause(s.running)
+	defer end(nil)
+	context.AfterFunc(stream, func() { conn.Close() })
+	queue := make(chan *reply, sendQueue)
+	s.background(func() { end(transmit(stream, conn, queue)) })
+	var calls unanswered[context.CancelFunc]
+	for dec := gob.NewDecoder(conn); ; {
+		c := new(call)
+		if dec.Decode(c) != nil {
+			return
+		}
+		if c.Operation == "" {
+			if interrupt, ok := calls.take(c.ID); ok {
+				interrupt()
+			}
+			continue
+		}
+		ctx, interrupt := context.WithCancel(stream)
+		if calls.add(c.ID, interrupt) > maxForwarded {
+			return
+		}
+		s.background(func() {
+			defer interrupt()
+			defer calls.take(c.ID)
+			a := s.answerNode(ctx, c)
+			a.ID = c.ID
+			select {
+			case queue <- &a:
+			case <-stream.Done():
+			}
+		})
+	}
+}
+
+// answerNode answers a forwarded call. It never forwards it again. As on the lock port, the leader's own client
+// tokens decide who the caller is.
+func (s *Server) answerNode(ctx context.Context, c *call) reply {
+	from, valid := s.client(c.Client)
+	o, known := operations[c.Operation]
+	switch {
+	case !s.leader().Self:
+		return draining.stamped(c.Stamp)
+	case !valid:
+		return unauthorized.reply()
+	case !known:
+		return failure(wire.CodeUnsupported, "the leader doesn't know this request: upgrade it")
+	}
+	r, err := o.parse(c.Body, time.Now().Add(-c.Delay))
+	if err != nil {
+		return failure(wire.CodeUnsupported, "the leader may run an older version: "+err.Error())
+	}
+	return s.interruptible(ctx, from, r, func(ctx context.Context) reply { return s.decide(ctx, from, c, *r) })
+}

@@ -1,0 +1,82 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/internal/httpapi"
+	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/server"
+)
+
+// listenHTTP opens the port of the HTTP API, if that is on.
+func (n *Node) listenHTTP(ctx context.Context, addr string) (err error) {
+	if addr != "" {
+		n.httpListener, err = server.Listen(ctx, addr)
+	}
+	return err
+}
+
+// startHTTP starts the HTTP API. A cluster node without a port for it still answers what the others forward.
+func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config) {
+	c := httpapi.Config{
+		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
+		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log,
+	}
+	c.Observer, _ = o.Server.(httpapi.Observer)
+	if cfg.Clustered() {
+		c.Cluster = n.cluster
+	}
+	n.http = httpapi.New(c)
+	if cfg.Clustered() {
+		n.http.ServeNodes(n.cluster.link.Locks())
+	}
+	if n.httpListener != nil {
+		n.http.Serve(n.httpListener, func(err error) { n.fail(fmt.Errorf("HTTP API: %w", err)) })
+	}
+}
+
+// HTTPAddr returns the address of the HTTP API, or nil if it is off.
+func (n *Node) HTTPAddr() net.Addr {
+	if n.httpListener == nil {
+		return nil
+	}
+	return n.httpListener.Addr()
+}
+
+// Leader implements httpapi.Cluster.
+func (c *cluster) Leader() httpapi.Leader {
+	st := c.replica.Status()
+	return httpapi.Leader{ID: st.Leader.ID, Addr: st.Leader.Raft, Self: st.Role == replica.Leader}
+}
+
+// Dial implements httpapi.Cluster.
+func (c *cluster) Dial(ctx context.Context, to httpapi.Leader) (net.Conn, error) {
+	return c.link.Dial(ctx, link.Locks, to.Addr, to.ID)
+}
+
+// Clients is the Server, but its open connections include those of the HTTP API.
+type Clients struct {
+	*server.Server
+	http *httpapi.Server
+}
+
+// Clients returns the connections of both ports for clients.
+func (n *Node) Clients() Clients { return Clients{n.server, n.http} }
+
+// OpenConnections returns the open connections, oldest first.
+func (c Clients) OpenConnections() []server.Connection {
+	all := append(c.Server.OpenConnections(), c.http.OpenConnections()...)
+	slices.SortStableFunc(all, func(a, b server.Connection) int { return a.Since.Compare(b.Since) })
+	return all
+}
+
+// CloseConnection ends a connection. It returns false if that doesn't exist or is already ending.
+func (c Clients) CloseConnection(id uint64) bool {
+	return c.Server.CloseConnection(id) || c.http.CloseConnection(id)
+}

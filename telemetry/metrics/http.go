@@ -1,0 +1,38 @@
+package metrics
+
+import "github.com/prometheus/client_golang/prometheus"
+
+// httpAPI has the metrics that only the HTTP API has. Its locks count like all others.
+type httpAPI struct {
+	requests    *prometheus.CounterVec
+	forwarded   prometheus.Counter
+	open, limit prometheus.Gauge
+}
+
+func newHTTPAPI(f factory) httpAPI {
+	h := httpAPI{
+		requests:  f.counters("ticketing_http_requests_total", "Total number of answered requests to this node's HTTP API for locks, by operation and by the code of the answer.", "operation", "code"),
+		forwarded: f.counter("ticketing_http_forwarded_total", "Total number of HTTP requests that this node forwarded to the leader."),
+		open:      f.gauge("ticketing_http_connections", "Number of open connections to the HTTP API for locks."),
+		limit:     f.gauge("ticketing_http_connections_limit", "Maximum number of connections to the HTTP API for locks, or 0 if it is off."),
+	}
+	for _, operation := range []string{"acquire", "renew", "release", "cancel", "holders", "ready"} {
+		h.requests.WithLabelValues(operation, "ok")
+	}
+	h.requests.WithLabelValues("other", "not_found")
+	return h
+}
+
+// HTTPAnswered counts an answer of the HTTP API.
+func (c *Connections) HTTPAnswered(operation, code string, forwarded bool) {
+	c.http.requests.WithLabelValues(operation, code).Inc()
+	if forwarded {
+		c.http.forwarded.Inc()
+	}
+}
+
+// HTTPConnections records the number of connections to the HTTP API.
+func (c *Connections) HTTPConnections(open, limit int) {
+	c.http.open.Set(float64(open))
+	c.http.limit.Set(float64(limit))
+}
