@@ -78,11 +78,15 @@ func (s *Service) view(key string) Key {
 	if g, held := s.current(key, s.now); g.Cooling {
 		k.Token, k.Cooldown = g.Token, s.cooldownLeft(&g)
 	} else if g.Slots > 1 {
-		k = s.sharedView(key)
+		k = s.sharedView(key, false)
 	} else if held {
 		k = grantView(&g, s.now)
 	}
-	q := s.queues[key]
+	return s.withQueue(k)
+}
+
+func (s *Service) withQueue(k Key) Key {
+	q := s.queues[k.Key]
 	if q == nil {
 		return k
 	}
@@ -126,13 +130,18 @@ func (s *Service) waiterView(w *waiter, position int) Waiter {
 	}
 }
 
-// LongestHeld returns the keys with the oldest grants, oldest first, at most limit.
+// LongestHeld returns the keys with the oldest grants, oldest first, at most limit. Each describes its
+// oldest grant.
 func (s *Service) LongestHeld(limit int) []Key {
 	s.lock(nil)
 	defer s.mu.Unlock()
 	var list []Key
 	for _, key := range s.proposer.Oldest(limit) {
-		if k := s.view(key); k.Held {
+		k := s.view(key)
+		if k.Holders > 1 {
+			k = s.withQueue(s.sharedView(key, true))
+		}
+		if k.Held {
 			list = append(list, k)
 		}
 	}

@@ -115,11 +115,17 @@ func (s *Service) Holders(key string, skip, limit int) (list []Key, total int) {
 	return list, total
 }
 
-// sharedView returns the view of the grant that sets the limit of a key.
-func (s *Service) sharedView(key string) Key {
+// sharedView returns the view of the grant that sets the limit of a key, or of its oldest.
+func (s *Service) sharedView(key string, oldest bool) Key {
 	k := Key{Key: key}
 	s.read(func(m *lock.Machine) {
 		all, _ := m.Current(key)
+		if oldest {
+			for g := range m.Holders(key) {
+				all.Token = g.Token
+				break
+			}
+		}
 		if g, ok := m.Grant(key, all.Token); ok {
 			g.Holders = all.Holders
 			k = grantView(&g, s.now+m.Now()-m.Elapsed())

@@ -77,6 +77,9 @@ func TestSimultaneousTriesFillAllSlots(t *testing.T) {
 		}
 		w.commitAll()
 		c.wantBrief("A1 A2 A3 T4")
+		if oldest := w.s.LongestHeld(9); len(oldest) != 1 || oldest[0].Owner != 1 {
+			t.Errorf("longest held: got %+v", oldest)
+		}
 		list, total := w.s.Holders("k", 1, 1)
 		if k := w.s.Key("k"); k.Holders != 3 || k.Owner != 2 || k.Slots != 3 || k.Left != 10*time.Second || total != 3 || list[0] != k {
 			t.Errorf("got %+v and %+v", k, list)
