@@ -132,9 +132,7 @@ func (c *checker) ranges() {
 	inRange(c, "max_waiters", c.MaxWaiters, 1, wire.MaxWaitersPerKey)
 	inRange(c, "max_total_waiters", c.MaxTotalWaiters, 1, wire.MaxWaiters)
 	inRange(c, "max_connections", c.MaxConnections, minConnections, wire.MaxConnections)
-	if c.HTTP != (HTTP{}) {
-		inRange(c, "http.max_connections", c.HTTP.MaxConnections, minConnections, wire.MaxConnections)
-	}
+	inRange(c, "http.max_connections", c.HTTP.MaxConnections, minConnections, wire.MaxConnections)
 	inRange(c, "admin.history_memory", c.Admin.HistoryMemory, minHistory, maxHistory)
 	inRange(c, "trace.sample_ratio", c.Trace.Sample, 0, 1)
 	inRange(c, "trace.slow_threshold", c.Trace.Slow, minTraceSlow, maxTraceSlow)
