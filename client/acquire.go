@@ -71,6 +71,9 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	}
 	ticket := &Ticket{b: b, key: r.key, trace: r.trace}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
+	if r.claim != nil {
+		c.level = r.claim.level
+	}
 
 	if bad = b.submit(c); bad == nil {
 		b.awaitOutcome(ctx, c)
@@ -97,7 +100,9 @@ func (b *Broker) submit(c *call) *fault {
 	if !ok {
 		return &fault{kind: ErrClientCapacity, detail: "the broker has no request numbers left; create a new broker"}
 	}
-	c.owner, c.ticket.owner = owner, owner
+	if c.owner = owner; c.ticket != nil {
+		c.ticket.owner = owner
+	}
 	if c.timeline != nil {
 		c.timeline.owner = owner
 	}
@@ -138,6 +143,8 @@ func (b *Broker) cancel(c *call, cause error) {
 	cancelled := &fault{kind: ErrCancelled, cause: cause}
 	switch {
 	case c.state == callDone:
+	case c.op == wire.OpObserve:
+		b.abandon(c, cancelled, now)
 	case c.op == wire.OpAcquire && c.state == callSent:
 		b.cancelOnServer(c, cancelled, now)
 	case c.state == callSent || c.maybeSent:

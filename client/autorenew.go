@@ -27,6 +27,8 @@ type autoRenewal struct {
 	at     time.Duration // in Broker.upcoming: time of the next renewal; in Broker.urgent: end of the lease
 	heap   *renewalHeap  // the heap that contains it; nil while a renewal is pending
 	index  int
+
+	rejected *fault // the answer to the last renewal if it was F, or nil
 }
 
 // interval returns the time between two renewals.
@@ -91,7 +93,11 @@ func (b *Broker) afterHoldRenewal(c *call, now time.Duration) {
 	switch {
 	case k == nil || b.closed:
 	case c.fault == nil:
+		k.rejected = nil
 		b.renewAt(k, c.sentAt.mono+k.interval()*time.Duration(90+rand.IntN(11))/100)
+	case c.fault.kind == ErrDenied || c.fault.kind == ErrProtocol: // the lease still runs, and the rules may change again
+		k.rejected = c.fault
+		b.renewAt(k, now+k.interval()/4)
 	case now < time.Duration(c.ticket.endMono.Load()):
 		b.renewAt(k, now)
 	}

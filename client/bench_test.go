@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/client/clienttest"
 )
 
 // BenchmarkPair acquires and releases locks in 64 goroutines that share a broker. Each uses its
@@ -36,6 +37,23 @@ func BenchmarkPair(b *testing.B) {
 				return
 			}
 			if err := ticket.Release(ctx); err != nil {
+				b.Error(err)
+				return
+			}
+		}
+	})
+}
+
+// BenchmarkHold is BenchmarkPair for a plain Hold, with a real server.
+func BenchmarkHold(b *testing.B) {
+	broker, _ := clienttest.Start(b)
+	var worker atomic.Int64
+	b.ReportAllocs()
+	b.SetParallelism(32)
+	b.RunParallel(func(pb *testing.PB) {
+		keys := []string{fmt.Sprint("bench-", worker.Add(1))}
+		for pb.Next() {
+			if err := broker.Hold(context.Background(), keys, client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil }); err != nil {
 				b.Error(err)
 				return
 			}

@@ -20,7 +20,8 @@ const DefaultLease = 30 * time.Second
 // share it. It is safe for concurrent use.
 type Broker struct {
 	cfg         Config
-	servers     any // equal for brokers that are known to share their locks
+	servers     any         // equal for brokers that are known to share their locks
+	inherited   wire.Tokens // Config.Holding
 	clock       *clock
 	ctx         context.Context // ended by Close; dials use it
 	stop        context.CancelFunc
@@ -47,6 +48,7 @@ type Broker struct {
 	acquires    limiter
 	releases    limiter
 	renewals    limiter
+	observers   limiter
 
 	nodes   []*node  // configured nodes first
 	leader  *node    // node of the current or last serving session; nil if another leader was named
@@ -115,6 +117,8 @@ func newBroker(cfg Config) (*Broker, error) {
 		acquires:    limiter{limit: cfg.MaxPending},
 		releases:    limiter{limit: maxReleases},
 		renewals:    limiter{limit: maxRenewals},
+		observers:   limiter{limit: wire.MaxObservers},
+		inherited:   inheritedTokens(cfg.Holding),
 		changed:     make(chan struct{}),
 		withContext: make(map[*Ticket]struct{}),
 		drained:     make(chan struct{}),

@@ -61,13 +61,13 @@ const (
 	forHold                        // renews a lock for Hold
 )
 
-// call is one acquire, release or renewal. Its caller owns it before admit and after it
+// call is one acquire, release, renewal or request for the holders. Its caller owns it before admit and after it
 // received the outcome. In between, the broker's mu guards it. Calls are reused.
 type call struct {
 	done chan struct{} // capacity 1: signals the outcome
 
 	// The request.
-	op      wire.Op // OpAcquire, OpRelease, OpRenew, or OpCancel for a claim
+	op      wire.Op // OpAcquire, OpRelease, OpRenew, OpObserve, or OpCancel for a claim
 	purpose purpose
 	key     string
 	wait    uint32 // acquire: requested seconds; the frame contains the remaining time
@@ -78,11 +78,14 @@ type call struct {
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
 	// These need the extension.
-	claim    *claim        // acquire of Hold, cancel
-	claimed  bool          // acquire: it was sent with its claim
-	inQueue  bool          // acquire: its Q has arrived
-	cooldown time.Duration // release
-	trace    *wire.Trace   // acquire, release; nil outside a trace
+	claim      *claim         // acquire of Hold, cancel
+	claimed    bool           // acquire: it was sent with its claim
+	inQueue    bool           // acquire: its Q has arrived
+	ticketless bool           // release: the caller only has the token
+	level      uint8          // the feature level that it needs, or 0
+	with       ReleaseOptions // release
+	observed   *wire.Options  // observe: the known version, and then the answer
+	trace      *wire.Trace    // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration
@@ -119,6 +122,9 @@ func (c *call) nodeAddr() string {
 	return c.sess.node.addr
 }
 
+// byOwner reports whether a session keeps c with its acquires, whose answers come in any order.
+func (c *call) byOwner() bool { return c.op == wire.OpAcquire || c.op == wire.OpObserve }
+
 // blocking reports whether c is an acquire that may wait in the server's queue.
 func (c *call) blocking() bool { return c.op == wire.OpAcquire && c.wait > 0 }
 
@@ -148,6 +154,8 @@ func (c *call) opName() string {
 		return "renew"
 	case wire.OpCancel:
 		return "cancel"
+	case wire.OpObserve:
+		return "observe"
 	}
 	return "acquire"
 }
@@ -155,9 +163,9 @@ func (c *call) opName() string {
 // params describes the requested durations, for errors.
 func (c *call) params() string {
 	switch {
-	case c.cooldown > 0:
-		return "cooldown " + c.cooldown.String()
-	case c.op == wire.OpRelease, c.op == wire.OpCancel:
+	case c.with.Cooldown > 0:
+		return "cooldown " + c.with.Cooldown.String()
+	case c.op == wire.OpRelease, c.op == wire.OpCancel, c.op == wire.OpObserve:
 		return ""
 	case c.op == wire.OpRenew, c.endless():
 		return fmt.Sprintf("lease %ds", c.lease)

@@ -13,10 +13,12 @@ const closeCancelTimeout = time.Second
 
 // claim is what the attempts of Hold for one key have in common (docs/CLIENT.md, section 5).
 type claim struct {
-	secret   wire.Claim
-	minimum  time.Duration
-	began    time.Duration // of the first attempt
-	required bool          // a plain acquire can't replace it
+	secret  wire.Claim
+	minimum time.Duration
+	began   time.Duration // of the first attempt
+	terms   *wire.Options // may be nil
+	holding wire.Tokens
+	level   uint8 // that it needs; 0 if a plain acquire can replace it
 
 	// These belong to the call of the latest attempt, and to Hold between attempts.
 	mayHold bool     // it may have a grant that no ticket holds
@@ -27,8 +29,8 @@ type claim struct {
 	stamp   wire.Stamp
 }
 
-func newClaim(o *HoldOptions, now time.Duration) *claim {
-	k := &claim{minimum: o.Minimum, began: now, required: o.Minimum > 0 || o.Cooldown > 0}
+func (h *holder) newClaim(holding wire.Tokens) *claim {
+	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding, level: h.options.level()}
 	rand.Read(k.secret[:])
 	return k
 }
@@ -39,7 +41,7 @@ func (k *claim) noteAnswer(c *call, r wire.Reply) {
 	if r.Ext != nil && r.Ext.Stamp != (wire.Stamp{}) {
 		k.stamp = r.Ext.Stamp
 	}
-	if r.Op == wire.OpTimeout && c.cancelled == nil && c.purpose == forCaller {
+	if (r.Op == wire.OpDone || r.Op == wire.OpTimeout && c.cancelled == nil) && c.purpose == forCaller {
 		k.mayHold = false
 	}
 }
@@ -52,10 +54,11 @@ func (b *Broker) discardGrant(c *call, token uint64, now time.Duration) {
 	}
 }
 
-// returnClaims ends the attempts that wait on s, so that Hold sends them to the next session.
+// returnClaims ends the attempts that wait on s, so that Hold sends them to the next session. It also
+// ends the requests of observers, unless the node still leads.
 func (s *session) returnClaims(why error, now time.Duration) {
 	s.sentAcquires.each(func(c *call) {
-		if c.claimed && c.purpose == forCaller && c.cancelled == nil {
+		if (c.claimed || c.op == wire.OpObserve && why != errReplaced) && c.purpose == forCaller && c.cancelled == nil {
 			s.b.abandon(c, &fault{kind: ErrIndeterminate, cause: why}, now)
 		}
 	})
@@ -65,7 +68,7 @@ func (s *session) returnClaims(why error, now time.Duration) {
 func (b *Broker) cancelClaim(key string, k *claim) {
 	now := b.clock.mono()
 	if c := b.newCompensation(key, backgroundReleaseTimeout, now); c != nil {
-		c.op, c.claim = wire.OpCancel, k
+		c.op, c.claim, c.level = wire.OpCancel, k, wire.ClaimLevel
 		if b.closing {
 			b.hurryCancel(c)
 		}

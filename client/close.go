@@ -61,23 +61,22 @@ func (b *Broker) close() {
 	b.reporting.Wait()
 }
 
-// closeAcquires ends all acquires. Those that may have been sent are cancelled on the server.
+// closeAcquires ends all acquires and observers. Acquires that may have been sent are cancelled on the server.
 // Callers hold b.mu.
 func (b *Broker) closeAcquires() {
 	now := b.clock.mono()
 	closed := &fault{kind: ErrClosed}
-	for b.acquires.waiting.head != nil {
-		b.finish(b.acquires.waiting.head, closed, now)
-	}
-	for b.acquires.parked.head != nil {
-		b.finish(b.acquires.parked.head, closed, now)
-	}
+	b.finishAll(closed, now, &b.acquires.waiting, &b.acquires.parked, &b.observers.waiting, &b.observers.parked)
 	b.releases.waiting.each(b.hurryCancel)
 	b.releases.parked.each(b.hurryCancel)
 	for s := range b.sessions {
 		s.acquires.each(func(c *call) { b.finish(c, closed, now) })
 		s.sentAcquires.each(func(c *call) {
-			if c.purpose != forAbandoned {
+			switch {
+			case c.purpose == forAbandoned:
+			case c.op == wire.OpObserve:
+				b.abandon(c, closed, now)
+			default:
 				b.cancelOnServer(c, closed, now)
 			}
 		})
@@ -142,7 +141,7 @@ func (b *Broker) drain() {
 				c := b.calls.Get().(*call)
 				c.op, c.key, c.token, c.purpose = wire.OpRelease, t.key, t.token, forClose
 				c.began, c.deadline = now, now+closeTimeout
-				c.cooldown, c.trace = t.releaseOptions().Cooldown, t.trace
+				c.setRelease(t, t.releaseOptions(), t.trace)
 				b.admit(c, now)
 			}
 			t = next

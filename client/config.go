@@ -48,6 +48,14 @@ type Config struct {
 	// Name identifies this client in the server's console, logs and traces, so that operators see
 	// who holds a lock. It has 1 to 128 bytes. The default is ProcessName of this program.
 	Name string
+	// Holding has the comma-separated fencing tokens of locks that parent processes hold until this one
+	// ends. Hold sends them, so that operators see deadlocks. The default is TICKETING_HOLDING, which
+	// "ticketing run" sets.
+	Holding string
+	// ExactErrors makes every call report a namespace's rejection as ErrDenied or ErrOverQuota, as Hold
+	// always does. Otherwise the calls use a faster form where they can: the first rejected Acquire in a
+	// minute can be ErrBusy, and a denied release or renewal ErrNotCurrent.
+	ExactErrors bool
 
 	// Logger receives messages about connections. Nil disables logging. The client token
 	// is never logged.

@@ -11,7 +11,7 @@ const (
 // disconnectIfIdle closes all sessions until reconnect is called, unless a lock or a request needs
 // them. Followers count too: one of them is the next leader. Callers hold b.mu, as for reconnect.
 func (b *Broker) disconnectIfIdle() {
-	if b.disconnected != nil || b.heldCount+b.acquires.used+b.releases.used+b.renewals.used > 0 {
+	if b.disconnected != nil || b.heldCount+b.acquires.used+b.releases.used+b.renewals.used+b.observers.used > 0 {
 		return
 	}
 	b.disconnected = make(chan struct{})

@@ -16,6 +16,9 @@
 // server restarts and leader changes. If this process dies, the lease expires and another
 // client gets the lock.
 //
+// [HoldOptions] also make a job run once per period, or share a lock. [Broker.Observe] follows
+// the holders of a key.
+//
 // # Fencing
 //
 // A lock alone cannot protect data. A holder can pause, lose its lease, and then continue to
@@ -40,7 +43,7 @@
 // The errors of Acquire say what happened to the lock:
 //
 //	not acquired          ErrHeld, ErrTimeout, ErrBusy, ErrCancelled, ErrClosed,
-//	                      ErrAuthFailed, and all errors for invalid arguments
+//	                      ErrAuthFailed, ErrDenied, ErrOverQuota, and those for invalid arguments
 //	being released        ErrInsufficientLease, if less than minWork of the lease was left
 //	may stay locked       ErrIndeterminate: don't enter the critical section. The key is
 //	                      free again when the lease expires, at the latest

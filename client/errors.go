@@ -17,10 +17,36 @@ var (
 	// ErrNotConnected or ErrAuthFailed. Release and Renew did not send their request in time.
 	// A timeout doesn't show that another client has the lock: test for ErrHeld.
 	ErrTimeout = errors.New("timeout")
-	// ErrHeld means that a server answered that the lock was not free within the wait. It is
-	// the only error after which a program may leave its job to another process. It also
+	// ErrHeld means that a server answered that the lock was not free within the wait. Only
+	// after it and ErrDone may a program leave its job to another process. It also
 	// matches ErrTimeout.
 	ErrHeld = fmt.Errorf("%w: another client holds the lock", ErrTimeout)
+	// ErrDone means that the job has already succeeded in this period of HoldOptions.OncePer, or in a
+	// later one. Hold did not call work, and nothing is wrong.
+	ErrDone = errors.New("the job has already succeeded in this period")
+	// ErrPeriodOver means that the period of HoldOptions.OncePer ended while Hold waited. Another run
+	// may still be working. It also matches ErrTimeout, but never ErrHeld.
+	ErrPeriodOver = fmt.Errorf("%w: the period ended without a known success", ErrTimeout)
+	// ErrNotRecorded means that work with HoldOptions.OncePer or Overdue succeeded, but no server
+	// confirmed the report. Don't repeat the work. Another process may run the job again.
+	ErrNotRecorded = errors.New("the work succeeded, but no server confirmed the report, so the job may run again")
+	// ErrZone means that the job's record has another time zone, or that TZ names an unknown one.
+	ErrZone = errors.New("wrong time zone")
+	// ErrClock means that this machine's clock is more than 5 minutes from the server's, or that
+	// HoldOptions.ScheduledAt is that far ahead.
+	ErrClock = errors.New("wrong clock")
+	// ErrJobsFull means that the server has no room for the record of a new job. Hold did not call work.
+	ErrJobsFull = errors.New("too many jobs")
+	// ErrDenied means that the key's namespace doesn't allow the request for this client token.
+	ErrDenied = errors.New("denied")
+	// ErrOverQuota means that the key's namespace has reached its limit of locks or waiters. The lock
+	// was not acquired, and Hold doesn't retry.
+	ErrOverQuota = errors.New("over quota")
+	// ErrCutOff means that Observe doesn't know the current holders. It keeps trying.
+	ErrCutOff = errors.New("the holders are unknown")
+	// ErrInvalidOptions means that an option is out of range, or conflicts with another. The request
+	// had no effect.
+	ErrInvalidOptions = errors.New("invalid options")
 	// ErrNested means that Hold was called with the context of a holder of the same lock, so
 	// it would wait for its own caller. Nothing was sent.
 	ErrNested = errors.New("the caller already holds this lock")
@@ -38,8 +64,8 @@ var (
 	// section. After a release, the lock may or may not be released. Together with ErrNotCurrent,
 	// the lock is gone, but it is unknown whether this release or the end of its lease freed it.
 	ErrIndeterminate = errors.New("outcome unknown")
-	// ErrUnsupported means that the server is too old for a cooldown or a minimum, or that its
-	// feature level is too low. Hold did not call work, and a release left the lock held.
+	// ErrUnsupported means that the server is too old for an option, that its feature level is too low,
+	// or that it has no data directory for OncePer. Hold did not call work, and a release left the lock held.
 	ErrUnsupported = errors.New("not supported by the server")
 	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
 	// HoldOptions.Cooldown. Don't repeat the work. Another process may get the lock too early.
@@ -92,6 +118,19 @@ var replyFaults = map[wire.Op]*fault{
 // maybeReleasedEarlier is the outcome of a release with the answer N, if an earlier attempt may
 // have released the lock.
 var maybeReleasedEarlier = &fault{kind: ErrNotCurrent, cause: ErrIndeterminate, detail: "released by an earlier attempt, or the lease expired"}
+
+// codeKinds maps the code in F to an error. Other codes are ErrProtocol.
+var codeKinds = map[string]error{
+	wire.CodeLevel:       ErrUnsupported,
+	wire.CodeUnsupported: ErrUnsupported,
+	wire.CodeInMemory:    ErrUnsupported,
+	wire.CodeInvalid:     ErrInvalidOptions,
+	wire.CodeDenied:      ErrDenied,
+	wire.CodeOverQuota:   ErrOverQuota,
+	wire.CodeZone:        ErrZone,
+	wire.CodeClock:       ErrClock,
+	wire.CodeJobsFull:    ErrJobsFull,
+}
 
 // reasonKinds maps the reason in E to an error. Other reasons are not in the protocol.
 var reasonKinds = map[wire.Reason]error{
@@ -161,7 +200,7 @@ func (e *callError) Error() string {
 			fmt.Fprintf(&s, ": %s", part)
 		}
 	}
-	if e.fault.kind == ErrIndeterminate {
+	if e.fault.kind == ErrIndeterminate && e.op != "observe" {
 		s.WriteString("; the key may stay locked until the lease expires")
 	}
 	return s.String()

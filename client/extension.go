@@ -2,6 +2,8 @@ package client
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -31,10 +33,15 @@ func (s *session) endNegotiation() {
 	}
 }
 
+// wantsExtension reports whether c must be extended if the server allows that.
+func (s *session) wantsExtension(c *call) bool {
+	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve || s.b.cfg.ExactErrors
+}
+
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
 // requests a probe, because a server without the extension ignores the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || s.node.noProbe || c.claim == nil && c.cooldown == 0 && c.trace == nil {
+	if s.negotiated || s.node.noProbe || c.claim == nil && !s.wantsExtension(c) {
 		return false
 	}
 	if s.probe.key == "" {
@@ -43,24 +50,37 @@ func (s *session) mustNegotiate(c *call) bool {
 	return true
 }
 
+// features names what each feature level adds, for errors.
+var features = [...]string{wire.ClaimLevel: "cooldowns and minimums", wire.JobLevel: "jobs and outcomes", wire.ShareLevel: "shared locks, slots and notes"}
+
 // unsupported returns why the server can't do what c asks for, or nil.
 func (s *session) unsupported(c *call) *fault {
 	switch {
-	case s.level >= wire.ClaimLevel, c.op != wire.OpCancel && c.cooldown == 0 && (c.claim == nil || !c.claim.required):
+	case c.op == wire.OpObserve && !s.extended:
+		return &fault{kind: ErrUnsupported, detail: "it is too old for observers; upgrade it"}
+	case s.level >= uint64(c.level):
 		return nil
 	case !s.extended:
-		return &fault{kind: ErrUnsupported, detail: "it is too old for cooldowns and minimums; upgrade it"}
+		return &fault{kind: ErrUnsupported, detail: "it is too old for " + features[c.level] + "; upgrade it"}
 	}
 	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(
-		`cooldowns and minimums need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, wire.ClaimLevel, s.level)}
+		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}
 }
 
-// carriesTrace reports whether c is sent with a trace context.
-func (s *session) carriesTrace(c *call) bool { return c.trace != nil && s.extended }
+// mayExtend reports whether c is extended although a plain request would do. That carries a trace context or
+// an outcome, and tells a denial from a lost lock or a busy server.
+func (s *session) mayExtend(c *call, now time.Duration) bool {
+	return s.extended && (s.wantsExtension(c) || c.ticketless || c.op == wire.OpRenew || c.op == wire.OpAcquire && now < s.explainUntil)
+}
+
+// explainTime is how long acquires are extended after a B. The plain form is faster, but its B also stands
+// for a namespace's rejection, which a caller would otherwise retry for ever.
+const explainTime = time.Minute
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
-	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.cooldown}
+	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.with.Cooldown}
+	x.Outcome, x.Exit = uint64(c.with.Outcome), uint64(c.with.Code)
 	if c.trace != nil {
 		x.Trace = *c.trace
 	}
@@ -71,6 +91,12 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 		k.attempt++
 		k.sentOn, s.sentClaims = s, true
 		x.Claim, x.Attempt, x.Stamp, x.Minimum = k.secret, k.attempt, k.stamp, k.minimum
+		if k.terms != nil {
+			x.Options = *k.terms
+		}
+		if x.Holding = k.holding; x.Period != 0 {
+			x.Clock = uint64(max(time.Now().UnixMilli(), 1))
+		}
 		if k.attempt > 1 {
 			x.Waited = min(now-k.began, wire.MaxLongWait)
 		}
@@ -81,7 +107,7 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 	return wire.Request{Op: c.op, Owner: c.owner, Token: c.token, Key: c.key, Ext: &x}.Append(buf)
 }
 
-// sentRelease returns the extended release or cancel with this ID, or nil. It is usually the oldest.
+// sentRelease returns the extended release, renewal or cancel with this ID, or nil. It is usually the oldest.
 func (s *session) sentRelease(id uint64) *call {
 	c := s.sentReleases.head
 	for c != nil && (c.owner != id || id == 0) {
@@ -97,12 +123,15 @@ func (s *session) handleFailure(r wire.Reply, now time.Duration) {
 		c = s.sentRelease(r.Owner)
 	}
 	if c == nil {
-		s.unexpectedReply(r, now)
+		if s.state != sessionRetiring { // otherwise, the renewal was transferred to another session
+			s.unexpectedReply(r, now)
+		}
 		return
 	}
 	f := &fault{kind: ErrProtocol, detail: fmt.Sprintf("%q", r.Ext.Code+": "+r.Ext.Message)}
-	if r.Ext.Code == wire.CodeLevel || r.Ext.Code == wire.CodeUnsupported {
-		f.kind = ErrUnsupported
+	if kind := codeKinds[r.Ext.Code]; kind != nil {
+		quoted := strconv.Quote(r.Ext.Message) // escapes control characters
+		f = &fault{kind: kind, detail: strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)}
 	}
 	c.timeline.answer(now)
 	s.b.finish(c, f, now)

@@ -494,6 +494,8 @@ var kinds = map[string]error{
 	"not connected": ErrNotConnected, "closed": ErrClosed, "not current": ErrNotCurrent, "lost": ErrLost, "protocol violation": ErrProtocol,
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
 	"held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
+	"done": ErrDone, "period over": ErrPeriodOver, "not recorded": ErrNotRecorded, "zone": ErrZone, "clock": ErrClock, "jobs full": ErrJobsFull,
+	"denied": ErrDenied, "over quota": ErrOverQuota, "cut off": ErrCutOff, "invalid options": ErrInvalidOptions,
 }
 
 // wantKinds checks that err matches exactly the named errors.

@@ -35,6 +35,33 @@ type HoldOptions struct {
 	// Minimum is how long nobody else can acquire a key after its grant, up to 7 days. It also
 	// holds if work fails or this process dies, but not if Hold returns without calling work.
 	Minimum time.Duration
+
+	// OncePer makes work succeed once in each period of the calendar: time.Minute, time.Hour, Day, Week, or
+	// whole seconds that divide a day. After a success, Hold returns ErrDone for the rest of the period.
+	// Until then it waits, at most to the end of the period, and takes over if another run fails. Work can
+	// run again if its process dies before the report, or after a restore. It needs exactly one key.
+	OncePer time.Duration
+	// ScheduledAt chooses the period, for schedulers that start late. The default is the time of the
+	// call. If that period is over, Hold behaves as with Try.
+	ScheduledAt time.Time
+	// Location is the time zone of the periods. The default is the machine's.
+	Location *time.Location
+	// Overdue marks the job for operators when it has had no success for this long, up to 400 days.
+	Overdue time.Duration
+	// Report tells the server whether work succeeded, failed, or returned context.DeadlineExceeded.
+	// The text of an error is never sent.
+	Report bool
+	// Record reports like Report, and lists the keys as jobs, if the server can. It never makes Hold
+	// fail. Cooldown, OncePer and Overdue imply it.
+	Record bool
+
+	// Slots is how many may hold a key at once, this caller included. The smallest number among the
+	// holders counts. 0 means 1: an exclusive lock. Only those can have fencing, a Minimum or a Record.
+	Slots int
+	// Shared is Slots without a limit: the read side of a read-write lock.
+	Shared bool
+	// Note is shown to observers, for example the address of a leader: up to 256 bytes of UTF-8.
+	Note string
 }
 
 // Hold acquires the locks named keys, calls work, and releases the locks. This is what most
@@ -58,25 +85,32 @@ type HoldOptions struct {
 //
 // Locks are not reentrant. While a lock is held, Hold rejects its key if ctx is derived from the
 // context of work or of the ticket. To queue behind that holder from another goroutine, pass
-// context.WithoutCancel(ctx) itself, or an unrelated context.
+// context.WithoutCancel(ctx) itself, or an unrelated context. For other keys, a nested Hold tells the
+// server which locks its caller holds, so that operators see deadlocks.
 //
 // For leader election, run the leader's tasks in work, and call Hold again after it returns.
+// Followers use [Broker.Observe].
 //
-// Hold returns the error of work, ErrLost, ErrNoCooldown, or one of these if it did not call work:
+// Hold returns the error of work, ErrLost, ErrNoCooldown, ErrNotRecorded, or one of these if it did
+// not call work:
 //
 //	ErrHeld                    a lock is held or cooling down, and the wait is over or Try is set
+//	ErrDone                    the job has already succeeded in this period
+//	ErrPeriodOver              the period ended during the wait
 //	ErrTimeout                 the wait is over for any reason, such as a full server or none
 //	ErrNested                  ctx belongs to a holder of one of the locks
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed              every server rejects the client token
-//	ErrUnsupported             the server is too old for Cooldown or Minimum
-//	ErrInvalidKey, ErrUnsupportedDuration, ErrClosed
+//	ErrUnsupported             the server can't provide one of the options
+//	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
+//	ErrZone, ErrClock, ErrJobsFull
+//	ErrInvalidKey, ErrInvalidOptions, ErrUnsupportedDuration, ErrClosed
 func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, work func(ctx context.Context, locks []*Ticket) error) (err error) {
 	h, err := newHolder(b, keys, options)
 	if err != nil {
 		return err
 	}
-	if err := b.checkNested(ctx, keys); err != nil {
+	if h.holding, err = b.enclosing(ctx, keys); err != nil {
 		return err
 	}
 	if err := b.beginHold(); err != nil {
@@ -85,8 +119,9 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	defer b.endHold()
 	locks, err := h.acquireAll(ctx)
 	if err != nil {
-		return err
+		return h.orPeriodOver(err)
 	}
+	caller := ctx
 	for _, t := range locks {
 		ctx = t.mark(ctx)
 	}
@@ -94,11 +129,8 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	succeeded := false
 	defer func() { // runs after a panic too
 		lost := findLost(ctx, locks)
-		var with ReleaseOptions
-		if succeeded && lost == nil {
-			with.Cooldown = options.Cooldown
-		}
-		if atRelease := h.release(ctx, locks, with); lost == nil {
+		with := h.options.releaseAfter(succeeded && lost == nil, err)
+		if atRelease := h.release(caller, locks, with); lost == nil {
 			lost = atRelease
 		}
 		switch {

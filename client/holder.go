@@ -38,7 +38,11 @@ type holder struct {
 	options  HoldOptions
 	lease    time.Duration
 	deadline time.Duration // end of the wait
-	minimums []*claim      // with HoldOptions.Minimum: the claims of the locks acquired so far
+	voidable []*claim      // with a minimum or a record: the claims of the locks acquired so far
+
+	terms     *wire.Options // nil for a plain lock
+	periodEnd time.Duration // 0 without a period
+	holding   wire.Tokens   // of the caller's other locks
 
 	mu     sync.Mutex
 	reason string // why the last attempt failed; empty during an attempt
@@ -62,7 +66,7 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 			return nil, invalid(key, f)
 		}
 	}
-	f := cmp.Or(checkLease(h.lease), checkCooldown("Cooldown", o.Cooldown), checkCooldown("Minimum", o.Minimum))
+	f := cmp.Or(checkLease(h.lease), checkCooldown("Cooldown", o.Cooldown), checkCooldown("Minimum", o.Minimum), o.checkTerms(len(keys)))
 	if o.Wait < 0 {
 		f = &fault{kind: ErrUnsupportedDuration, detail: "Wait must not be negative: " + o.Wait.String()}
 	}
@@ -74,6 +78,9 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 		h.deadline = now + tryTimeout
 	case o.Wait > 0:
 		h.deadline = now + min(o.Wait, never-now)
+	}
+	if f := h.setTerms(); f != nil {
+		return nil, invalid(h.keys[0], f)
 	}
 	return h, nil
 }
@@ -87,7 +94,7 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 		if err == nil {
 			return locks, nil
 		}
-		h.voidMinimums(locks)
+		h.void(locks)
 		h.release(ctx, locks, ReleaseOptions{})
 		if ctx.Err() != nil || !errors.Is(err, ErrLost) {
 			return nil, err
@@ -95,29 +102,29 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 	}
 }
 
-// voidMinimums cancels the claims of unused locks with a minimum. After a release, other processes
-// would skip a job that never ran.
-func (h *holder) voidMinimums(locks []*Ticket) {
+// void cancels the claims of unused locks with a minimum or a record. After a release, other processes
+// would skip a job that never ran, and its record would show a run.
+func (h *holder) void(locks []*Ticket) {
 	h.b.mu.Lock()
 	defer h.b.unlock()
-	for i, k := range h.minimums {
+	for i, k := range h.voidable {
 		h.b.endTicket(locks[i])
 		h.b.cancelClaim(locks[i].key, k)
 	}
-	h.minimums = nil
+	h.voidable = nil
 }
 
 // acquireEach acquires the locks one after the other. After an error, it returns the locks
 // that it has acquired.
 func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error) {
-	ctx := caller
+	ctx, holding := caller, h.holding
 	var cancel context.CancelCauseFunc
 	if len(h.keys) > 1 {
 		ctx, cancel = context.WithCancelCause(caller)
 		defer cancel(nil)
 	}
 	for _, key := range h.keys {
-		t, err := h.acquire(ctx, key)
+		t, err := h.acquire(ctx, key, holding)
 		if err != nil {
 			if caller.Err() == nil && ctx.Err() != nil {
 				err = context.Cause(ctx) // another lock was lost, or the broker is closing
@@ -125,6 +132,7 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 			return locks, err
 		}
 		if locks = append(locks, t); len(locks) < len(h.keys) {
+			holding = holding.With(t.token)
 			defer cancelWhenLost(locks[len(locks)-1:], cancel)()
 		}
 	}
@@ -138,9 +146,9 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 }
 
 // acquire acquires one lock, and starts to renew it.
-func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
+func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (*Ticket, error) {
 	b := h.b
-	k := newClaim(&h.options, b.clock.mono())
+	k := h.newClaim(holding)
 	t, err := h.attempt(ctx, key, k)
 	now := b.clock.mono()
 	b.mu.Lock()
@@ -151,8 +159,9 @@ func (h *holder) acquire(ctx context.Context, key string) (*Ticket, error) {
 		}
 		return nil, err
 	}
-	if k.minimum > 0 {
-		h.minimums = append(h.minimums, k)
+	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
+	if k.minimum > 0 || h.options.isJob() {
+		h.voidable = append(h.voidable, k)
 	}
 	b.startRenewing(t, uint8(seconds(h.lease)), now)
 	return t, nil
@@ -208,7 +217,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			h.deadline = max(h.deadline, now+pause+ownLease)
 		}
 		h.setReason(err.Error())
-		if pause = h.pause(ctx, pause, k, err); ctx.Err() != nil {
+		if pause = b.pause(ctx, pause, h.deadline, k.sentOn, err); ctx.Err() != nil {
 			return nil, &callError{op: "acquire", key: key, fault: fault{kind: ErrCancelled, cause: ctx.Err()}}
 		}
 	}
@@ -236,9 +245,9 @@ func (h *holder) timeout(key string, last error) error {
 }
 
 // pause waits for up to d after an attempt that failed with err, and returns the next d. A claim
-// doesn't wait once its session has stopped serving, or others would overtake it at the next leader.
-func (h *holder) pause(ctx context.Context, d time.Duration, k *claim, err error) (next time.Duration) {
-	b, longest, crowded := h.b, holdRetryLongest, errors.Is(err, errCrowded)
+// doesn't wait once sentOn has stopped serving, or others would overtake it at the next leader.
+func (b *Broker) pause(ctx context.Context, d, deadline time.Duration, sentOn *session, err error) (next time.Duration) {
+	longest, crowded := holdRetryLongest, errors.Is(err, errCrowded)
 	b.mu.Lock()
 	defer b.unlock()
 	if crowded {
@@ -247,9 +256,9 @@ func (h *holder) pause(ctx context.Context, d time.Duration, k *claim, err error
 		defer b.reconnect()
 	}
 	d = min(d, longest)
-	ctx, cancel := context.WithTimeout(ctx, min(d/2+rand.N(d/2), h.deadline-b.clock.mono()))
+	ctx, cancel := context.WithTimeout(ctx, min(d/2+rand.N(d/2), deadline-b.clock.mono()))
 	defer cancel()
-	for ctx.Err() == nil && !b.closing && (crowded || k.sentOn == nil || k.sentOn == b.serving) {
+	for ctx.Err() == nil && !b.closing && (crowded || sentOn == nil || sentOn == b.serving) {
 		changed := b.changed
 		b.unlock()
 		select {
@@ -308,34 +317,36 @@ func (h *holder) reportWaiting() (stop func()) {
 	return func() { close(done); reporter.Wait() }
 }
 
-// release releases all held locks concurrently, for at most 5 s. Locks whose release gets no
+// release releases all held locks concurrently. Locks whose release gets no
 // answer, or that can't be sent, are released in the background. If the broker is closing,
 // Close releases the locks. The error is ErrLost if the server says that a lock was lost, or
-// ErrNoCooldown. ctx only provides the trace.
+// that of unconfirmed.
 func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptions) error {
 	h.b.mu.Lock()
-	closing, away := h.b.closing, h.b.serving == nil && with.Cooldown == 0
+	closing, away := h.b.closing, h.b.serving == nil && with.Cooldown == 0 && !h.mustRecord(with)
 	for _, t := range locks {
 		h.b.stopRenewing(t)
 		if t.currentState() != ticketHeld {
 			continue
 		}
-		if t.cooldown.Store(int64(with.Cooldown)); away && !closing {
+		if t.setReleaseOptions(with); away && !closing {
 			h.b.releaseInBackground(t)
 		}
 	}
 	h.b.unlock()
+	if closing && h.mustRecord(with) {
+		return h.unconfirmed(with, "the broker is closing, and Close sends the report")
+	}
 	if closing || away {
 		return nil
 	}
-	detached := context.WithoutCancel(ctx)
 	if len(locks) == 1 {
-		return h.releaseOne(detached, locks[0], with)
+		return h.releaseOne(ctx, locks[0], with)
 	}
 	var released sync.WaitGroup
 	errs := make([]error, len(locks))
 	for i, t := range locks {
-		released.Go(func() { errs[i] = h.releaseOne(detached, t, with) })
+		released.Go(func() { errs[i] = h.releaseOne(ctx, t, with) })
 	}
 	released.Wait()
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrLost) }); i >= 0 {
@@ -346,9 +357,12 @@ func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptio
 
 func (h *holder) releaseOne(ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if t.currentState() != ticketHeld {
+		if h.mustRecord(with) && (t.releaseOptions().Outcome == 0 || t.currentState() != ticketReleased) {
+			return h.unconfirmed(with, "the ticket ended without a confirmed outcome")
+		}
 		return nil
 	}
-	err := t.ReleaseWith(ctx, with)
+	err := h.report(ctx, t, with)
 	switch {
 	case err == nil:
 		return nil
@@ -359,9 +373,5 @@ func (h *holder) releaseOne(ctx context.Context, t *Ticket, with ReleaseOptions)
 	case !errors.Is(err, ErrIndeterminate):
 		return &lostError{key: t.key, cause: err}
 	}
-	if with.Cooldown > 0 {
-		// Only as text: to callers, errors such as ErrTimeout mean that no work was done.
-		return fmt.Errorf("%w: %s", ErrNoCooldown, err.Error())
-	}
-	return nil
+	return h.unconfirmed(with, err.Error())
 }

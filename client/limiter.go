@@ -13,12 +13,16 @@ func (b *Broker) limiter(c *call) *limiter {
 		return &b.releases
 	case wire.OpRenew:
 		return &b.renewals
+	case wire.OpObserve:
+		return &b.observers
 	}
 	return &b.acquires
 }
 
 // limiters returns all limiters, in the order in which their calls are sent.
-func (b *Broker) limiters() [3]*limiter { return [3]*limiter{&b.releases, &b.renewals, &b.acquires} }
+func (b *Broker) limiters() [4]*limiter {
+	return [4]*limiter{&b.releases, &b.renewals, &b.acquires, &b.observers}
+}
 
 // admit gives c a permit and dispatches it, or lets it wait for a permit.
 func (b *Broker) admit(c *call, now time.Duration) {
@@ -45,7 +49,7 @@ func (b *Broker) dispatch(c *call, now time.Duration) {
 	b.reconnect()
 	b.limiter(c).parked.push(c)
 	b.sweepBy(c.due(now))
-	if c.op == wire.OpAcquire {
+	if c.byOwner() {
 		b.failParked(now)
 	}
 	if c.op == wire.OpRenew && b.serving == nil {

@@ -1,27 +1,70 @@
 package client
 
-import "context"
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
 
-// heldLock is the context key for the ticket of a lock.
-type heldLock struct {
-	servers any // Broker.servers
-	key     string
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// heldContext is a context that belongs to the holder of a ticket.
+type heldContext struct {
+	context.Context
+	ticket *Ticket
+}
+
+// heldKey is the context key for the innermost heldContext.
+type heldKey struct{}
+
+func (c *heldContext) Value(key any) any {
+	if key == (heldKey{}) {
+		return c
+	}
+	return c.Context.Value(key)
 }
 
 // mark returns a context that belongs to the holder of t.
-func (t *Ticket) mark(ctx context.Context) context.Context {
-	return context.WithValue(ctx, heldLock{t.b.servers, t.key}, t)
+func (t *Ticket) mark(ctx context.Context) context.Context { return &heldContext{ctx, t} }
+
+// enclosing returns the tokens of the locks that the caller holds. The error is ErrNested if one of
+// them has one of the keys.
+func (b *Broker) enclosing(ctx context.Context, keys []string) (wire.Tokens, error) {
+	if ctx.Done() == nil {
+		return b.inherited, nil // context.WithoutCancel: the call is meant to outlive the holder
+	}
+	c, _ := ctx.Value(heldKey{}).(*heldContext)
+	return c.tokens(b, keys)
 }
 
-// checkNested returns ErrNested if ctx belongs to the current holder of one of the keys.
-func (b *Broker) checkNested(ctx context.Context, keys []string) error {
-	if ctx.Done() == nil {
-		return nil // context.WithoutCancel: the call is meant to outlive the holder
+// tokens is enclosing for c and its parents. c may be nil.
+func (c *heldContext) tokens(b *Broker, keys []string) (wire.Tokens, error) {
+	if c == nil {
+		return b.inherited, nil
 	}
-	for _, key := range keys {
-		if t, ok := ctx.Value(heldLock{b.servers, key}).(*Ticket); ok && t.Remaining() > 0 {
-			return &callError{op: "hold", key: key, fault: fault{kind: ErrNested, detail: "locks are not reentrant; call the inner function directly, or use another key"}}
+	parent, _ := c.Context.Value(heldKey{}).(*heldContext)
+	tokens, err := parent.tokens(b, keys)
+	switch t := c.ticket; {
+	case err != nil || t.b.servers != b.servers || t.Remaining() == 0:
+		return tokens, err
+	case slices.Contains(keys, t.key):
+		return "", &callError{op: "hold", key: t.key, fault: fault{kind: ErrNested, detail: "locks are not reentrant, and can't be upgraded; call the inner function directly, or use another key"}}
+	}
+	return tokens.With(c.ticket.token), nil
+}
+
+// inheritedTokens encodes Config.Holding or its default. The tokens only help operators, so it skips
+// malformed ones.
+func inheritedTokens(configured string) (tokens wire.Tokens) {
+	if configured == "" {
+		configured = os.Getenv("TICKETING_HOLDING")
+	}
+	for text := range strings.SplitSeq(configured, ",") {
+		if token, err := strconv.ParseUint(text, 10, 64); err == nil {
+			tokens = tokens.With(token)
 		}
 	}
-	return nil
+	return tokens
 }

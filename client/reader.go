@@ -93,7 +93,7 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 		s.durable = r.Op == wire.OpEmpty // a second empty frame means that the server has a data directory
 	}
 	switch r.Op {
-	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy, wire.OpQueued:
+	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy, wire.OpQueued, wire.OpDone, wire.OpObserve:
 		s.handleAcquireReply(r, now)
 	case wire.OpState:
 		s.handleState(r.Ext, now.mono)
@@ -111,11 +111,15 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 	}
 }
 
-// handleAcquireReply handles A, T, B and Q.
+// handleAcquireReply handles A, T, B, Q, D and O.
 func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	c := s.sentOwners.get(r.Owner)
 	if c == nil || c.key != r.Text {
 		s.unexpectedReply(r, now.mono)
+		return
+	}
+	if c.op == wire.OpObserve || r.Op == wire.OpObserve {
+		s.handleObserveReply(c, r, now.mono)
 		return
 	}
 	c.timeline.answer(now.mono)
@@ -127,7 +131,12 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		s.b.granted(c, r.Token, now)
 	case wire.OpQueued:
 		c.inQueue = true
+	case wire.OpDone:
+		s.b.finish(c, &fault{kind: ErrDone, detail: "the next one begins at " + time.UnixMilli(int64(r.Ext.PeriodEnd)).Format(time.RFC3339)}, now.mono)
 	case wire.OpTimeout, wire.OpBusy:
+		if r.Op == wire.OpBusy {
+			s.explainUntil = now.mono + explainTime
+		}
 		f := refusal(r)
 		if c.cancelled != nil {
 			f = c.cancelled
@@ -184,7 +193,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		return
 	}
 	c := s.sentTokens.get(r.Token)
-	for c != nil && c.key != r.Text {
+	for c != nil && (c.key != r.Text || c.owner != 0) { // an extended request gets an extended reply
 		c = c.nextSameToken
 	}
 	if r.Ext != nil {

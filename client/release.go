@@ -29,18 +29,41 @@ type ReleaseOptions struct {
 	// was: up to 7 days, rounded up to milliseconds. If the server has no cooldowns, the
 	// release fails with ErrUnsupported, and the lock stays held.
 	Cooldown time.Duration
+	// Outcome is how the work ended, for the history and the job's record. A server that is too old
+	// for both releases the lock without it.
+	Outcome Outcome
+	// Code is the exit code with Failed, or the signal with Signalled.
+	Code uint32
 }
 
-func (o ReleaseOptions) check(key string) error {
-	if f := checkCooldown("Cooldown", o.Cooldown); f != nil {
+func (o ReleaseOptions) check(key string, shared bool) error {
+	f := checkCooldown("Cooldown", o.Cooldown)
+	switch {
+	case o.Outcome > CutShort || o.Code != 0 && o.Outcome != Failed && o.Outcome != Signalled:
+		f = invalidOptions("unknown Outcome, or a Code without Failed or Signalled")
+	case shared && o.Cooldown > 0:
+		f = invalidOptions("Cooldown needs an exclusive lock")
+	}
+	if f != nil {
 		return &callError{op: "release", key: key, fault: *f}
 	}
 	return nil
 }
 
+// setRelease gives the release c its options. t is nil if the caller only has the token.
+func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *wire.Trace) {
+	c.with, c.trace, c.ticketless = o, trace, t == nil
+	switch {
+	case o.Outcome != 0 && t != nil && t.scheduled:
+		c.level = wire.JobLevel
+	case o.Cooldown > 0:
+		c.level = wire.ClaimLevel
+	}
+}
+
 // ReleaseWith is [Broker.Release] with options.
 func (b *Broker) ReleaseWith(ctx context.Context, key string, token uint64, options ReleaseOptions) error {
-	if err := options.check(key); err != nil {
+	if err := options.check(key, false); err != nil {
 		return err
 	}
 	return b.release(ctx, key, token, nil, options)
@@ -75,7 +98,7 @@ func (b *Broker) tryRelease(ctx context.Context, began time.Duration, span *span
 	defer b.recycle(c)
 	c.op, c.key, c.token = wire.OpRelease, key, token
 	c.began, c.deadline, c.timeline = began, began+releaseTimeout, timelineOf(span)
-	c.cooldown, c.trace = o.Cooldown, traceOf(ctx, span)
+	c.setRelease(ticket, o, traceOf(ctx, span))
 	c.mayBeReleased = ticket != nil && ticket.mayBeReleased.Load()
 
 	b.mu.Lock()
@@ -112,7 +135,8 @@ func (b *Broker) releaseInBackground(t *Ticket) {
 	b.endTicket(t)
 	now := b.clock.mono()
 	if c := b.newCompensation(t.key, backgroundReleaseTimeout, now); c != nil {
-		c.token, c.cooldown, c.trace = t.token, t.releaseOptions().Cooldown, t.trace
+		c.token = t.token
+		c.setRelease(t, t.releaseOptions(), t.trace)
 		b.admit(c, now)
 	}
 }

@@ -84,6 +84,8 @@ type session struct {
 	level      uint64 // the server's feature level; 0 without the extension
 	negotiated bool   // extended and level are known
 
+	explainUntil time.Duration // until then, all acquires are extended: see explainTime
+
 	writing      bool          // the writer is active
 	writingSince time.Duration // when the current write began, or 0
 	identified   bool          // the client's name was sent
@@ -92,7 +94,7 @@ type session struct {
 	// Not sent yet.
 	cancels  []cancel
 	releases callList // releases and renewals
-	acquires callList
+	acquires callList // and the requests of observers
 
 	// Sent, but not answered.
 	sentOwners   table // acquires by owner
@@ -157,7 +159,7 @@ func (s *session) isReady() bool {
 func (s *session) enqueue(c *call, now time.Duration) {
 	c.state, c.sess = callQueued, s
 	c.timeline.queue(now)
-	if c.op == wire.OpAcquire {
+	if c.byOwner() {
 		s.acquires.push(c)
 	} else {
 		s.releases.push(c)
@@ -186,7 +188,7 @@ func (s *session) empty() bool {
 
 // addSent records that c is being sent, so that its answer can be matched.
 func (s *session) addSent(c *call) {
-	if c.op == wire.OpAcquire {
+	if c.byOwner() {
 		s.sentOwners.set(c.owner, c)
 		s.sentAcquires.push(c)
 		return
@@ -206,7 +208,7 @@ func (s *session) addSent(c *call) {
 
 // removeSent removes c from the calls that wait for an answer.
 func (s *session) removeSent(c *call) {
-	if c.op == wire.OpAcquire {
+	if c.byOwner() {
 		s.sentOwners.remove(c.owner)
 		return
 	}
@@ -241,7 +243,7 @@ func (s *session) replaceSent(c, substitute *call) {
 		c.next.prev = substitute
 	}
 	c.list, c.prev, c.next = nil, nil, nil
-	if c.op == wire.OpAcquire {
+	if c.byOwner() {
 		s.sentOwners.set(c.owner, substitute)
 		return
 	}

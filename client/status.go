@@ -60,14 +60,21 @@ func (b *Broker) allRejected() bool {
 	return true
 }
 
-// failParked ends the acquires that wait for a session if every node rejects the client token.
+// failParked ends the acquires and observers that wait for a session if every node rejects the client token.
 func (b *Broker) failParked(now time.Duration) {
-	if b.acquires.parked.n == 0 || !b.allRejected() {
+	if b.acquires.parked.n+b.observers.parked.n == 0 || !b.allRejected() {
 		return
 	}
 	why, _ := b.whyNotServingLocked()
-	for b.acquires.parked.head != nil {
-		b.finish(b.acquires.parked.head, &fault{kind: ErrAuthFailed, detail: why}, now)
+	b.finishAll(&fault{kind: ErrAuthFailed, detail: why}, now, &b.acquires.parked, &b.observers.parked)
+}
+
+// finishAll ends all calls in the lists with the outcome f.
+func (b *Broker) finishAll(f *fault, now time.Duration, lists ...*callList) {
+	for _, l := range lists {
+		for l.head != nil {
+			b.finish(l.head, f, now)
+		}
 	}
 }
 

@@ -34,20 +34,22 @@ func (d Domain) String() string {
 // Ticket is a held lock. It ends when it is released or detached, or when its lease
 // expires. It is safe for concurrent use.
 type Ticket struct {
-	b      *Broker
-	key    string
-	token  uint64
-	owner  uint64
-	trace  *wire.Trace // of its acquire, or nil
-	domain Domain
-	state  atomic.Uint32 // holds a ticketState
+	b         *Broker
+	key       string
+	token     uint64
+	owner     uint64
+	trace     *wire.Trace // of its acquire, or nil
+	domain    Domain
+	shared    bool          // others may hold the key too
+	scheduled bool          // its job depends on the outcome
+	state     atomic.Uint32 // holds a ticketState
 
 	// The end of the lease on both clocks of the broker, in nanoseconds. It only increases,
 	// and is written only while the broker's mu is held.
 	endMono, endBoot atomic.Int64
 
-	mayBeReleased atomic.Bool  // a release may have been sent, but was not answered
-	cooldown      atomic.Int64 // of the last release, for the client's own retries
+	mayBeReleased atomic.Bool                    // a release may have been sent, but was not answered
+	with          atomic.Pointer[ReleaseOptions] // of the last release, for the client's own retries
 
 	// Guarded by the broker's mu.
 	list       *ticketList // the list in Broker.held; nil if the ticket is not tracked
@@ -81,6 +83,9 @@ func (t *Ticket) Owner() uint64 { return t.owner }
 
 // Domain shows which other tokens the token can be compared with.
 func (t *Ticket) Domain() Domain { return t.domain }
+
+// Exclusive reports whether nobody else can hold the key. Only then can the token fence.
+func (t *Ticket) Exclusive() bool { return !t.shared }
 
 // Remaining returns how much of the lease is left. It is never more than the server's own
 // count, and 0 after the ticket ended.
@@ -190,7 +195,9 @@ func (b *Broker) expire(t *Ticket, now instant) {
 	cause := leaseExpiredError(t.key)
 	if t.renewal != nil {
 		cause = fmt.Errorf("%w: the lease of %q was not renewed in time", ErrNotCurrent, t.key)
-		if b.serving == nil {
+		if f := t.renewal.rejected; f != nil {
+			cause = fmt.Errorf("%w: %s: %s", cause, f.kind.Error(), f.detail)
+		} else if b.serving == nil {
 			// Only as text: to callers, ErrAuthFailed and ErrNotConnected mean that no work was done.
 			why, kind := b.whyNotServingLocked()
 			if kind == ErrAuthFailed {
@@ -253,13 +260,22 @@ func (ticketEndedError) Unwrap() []error { return []error{ErrNotCurrent, errTick
 func (t *Ticket) Release(ctx context.Context) error { return t.ReleaseWith(ctx, ReleaseOptions{}) }
 
 func (t *Ticket) releaseOptions() ReleaseOptions {
-	return ReleaseOptions{Cooldown: time.Duration(t.cooldown.Load())}
+	if o := t.with.Load(); o != nil {
+		return *o
+	}
+	return ReleaseOptions{}
+}
+
+func (t *Ticket) setReleaseOptions(o ReleaseOptions) {
+	if o != t.releaseOptions() { // a plain release allocates nothing
+		t.with.Store(new(o))
+	}
 }
 
 // ReleaseWith is [Ticket.Release] with options. Invalid options leave the ticket unchanged. After
 // another failure, [Ticket.Close] and [Broker.Close] try again with the same options.
 func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error {
-	if err := options.check(t.key); err != nil {
+	if err := options.check(t.key, t.shared); err != nil {
 		return err
 	}
 	switch t.currentState() {
@@ -274,7 +290,7 @@ func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error 
 	case ticketDetached:
 		return &callError{op: "release", key: t.key, fault: fault{kind: ErrClosed, detail: "the ticket was detached; call Broker.Release with its key and token"}}
 	}
-	t.cooldown.Store(int64(options.Cooldown))
+	t.setReleaseOptions(options)
 	err := t.b.release(continueTrace(ctx, t.trace), t.key, t.token, t, options)
 	if errors.Is(err, ErrIndeterminate) {
 		t.mayBeReleased.Store(true)

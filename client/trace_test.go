@@ -313,8 +313,8 @@ func TestEveryErrorHasAnOutcome(t *testing.T) {
 		switch kind {
 		case ErrConfig, ErrProtocol, context.Canceled, context.DeadlineExceeded:
 			continue // calls never return these alone
-		case ErrHeld, ErrNested:
-			continue // the first is a timeout, and the second has no span
+		case ErrHeld, ErrNested, ErrPeriodOver, ErrNotRecorded, ErrCutOff:
+			continue // the first is a timeout, and the others have no span
 		}
 		if outcome, _ := outcomeOf(kind, ""); strings.ReplaceAll(outcome, "_", " ") != strings.Replace(name, "authentication", "auth", 1) {
 			t.Errorf("outcome of %s: got %q", name, outcome)

@@ -116,13 +116,14 @@ func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
 	}
 	s.releases.remove(c)
 	s.markSent(c, now)
-	if c.op == wire.OpCancel || c.cooldown > 0 || s.carriesTrace(c) {
+	if c.level > 0 || s.mayExtend(c, now.mono) {
 		return s.appendExtended(buf, c, 0, now.mono)
 	}
+	c.owner = 0 // an earlier attempt may have been extended
 	return wire.Request{Op: c.op, Lease: c.lease, Token: c.token, Key: c.key}.Append(buf)
 }
 
-// appendAcquire appends an acquire, or ends c if it can't be sent.
+// appendAcquire appends an acquire or an observer's request, or ends c if it can't be sent.
 func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	f := s.unsupported(c)
 	if c.deadline <= now.mono {
@@ -131,6 +132,9 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if f != nil {
 		s.b.finish(c, f, now.mono)
 		return buf
+	}
+	if c.op == wire.OpObserve {
+		return s.appendObserve(buf, c, now)
 	}
 	c.claimed = c.claim != nil && s.level >= wire.ClaimLevel
 	var wait time.Duration
@@ -151,7 +155,7 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {
 		c.cancelAt = c.answerDueAt + serverTimeoutGrace // the server's own T should arrive first
 	}
-	if c.claimed || s.carriesTrace(c) {
+	if c.claimed || s.mayExtend(c, now.mono) {
 		return s.appendExtended(buf, c, wait, now.mono)
 	}
 	return wire.Request{Op: wire.OpAcquire, Wait: uint8(wait / time.Second), Lease: c.lease, Owner: c.owner, Key: c.key}.Append(buf)

@@ -26,8 +26,8 @@ const timeout = time.Minute
 const maxConnections = 1024
 
 // Server is a lock server on a loopback port, with its locks in memory and without client tokens.
-// It never restarts, so its tickets have client.DomainCluster and work with package fence. It is
-// safe for concurrent use.
+// It never restarts, so its tickets have client.DomainCluster and work with package fence, and it
+// accepts client.HoldOptions.OncePer. It is safe for concurrent use.
 type Server struct {
 	t       testing.TB
 	addr    string
@@ -45,7 +45,7 @@ func Start(t testing.TB) (*client.Broker, *Server) {
 		t.Fatalf("clienttest: %v", err)
 	}
 	// Tokens start at the time, so a database that outlives one test accepts those of the next.
-	locks := service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: service.DefaultLimits()})
+	locks := service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: service.DefaultLimits(), Durable: true})
 	port := server.New(locks, server.Config{MaxConnections: maxConnections, Logger: slog.New(slog.DiscardHandler), Durable: true})
 	served := make(chan error, 1)
 	go func() { served <- port.Serve(listener) }()
@@ -86,6 +86,17 @@ func (s *Server) NewBroker() *client.Broker {
 
 // Held reports whether a client holds the lock.
 func (s *Server) Held(key string) bool { return s.service.Key(key).Held }
+
+// ResetJob lets a job with OncePer run again, as if its next period had begun. The test fails if the
+// key has no job record, or if the job is running.
+func (s *Server) ResetJob(key string) {
+	s.t.Helper()
+	done := make(chan error, 1)
+	s.service.ResetJob(key, false, func(err error) { done <- err })
+	if err := <-done; err != nil {
+		s.t.Errorf("clienttest: reset job %q: %v", key, err)
+	}
+}
 
 // Revoke takes a lock from its holder, as an operator can, and the next waiter gets it. The test
 // fails if the lock is not held.

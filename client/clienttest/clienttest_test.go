@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/clienttest"
+	"github.com/ticketing-io/ticketing/client/fence"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -67,5 +68,31 @@ func TestRevokingFreeLockFailsTheTest(t *testing.T) {
 	_, server := clienttest.Start(f)
 	if server.Revoke("misspelled"); f.count != 1 {
 		t.Errorf("%d failures, want 1", f.count)
+	}
+}
+
+func TestAJobRunsOnceUntilItIsReset(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	options := client.HoldOptions{OncePer: client.Day, ScheduledAt: time.Now(), Location: time.UTC}
+	for range 2 {
+		for _, want := range []error{nil, client.ErrDone} {
+			err := broker.Hold(t.Context(), []string{"job"}, options, func(context.Context, []*client.Ticket) error { return nil })
+			if !errors.Is(err, want) {
+				t.Fatalf("got %v, want %v", err, want)
+			}
+		}
+		server.ResetJob("job")
+	}
+}
+
+func TestOnlyExclusiveTicketsFence(t *testing.T) {
+	broker, _ := clienttest.Start(t)
+	for _, options := range []client.HoldOptions{{Shared: true}, {Slots: 2}} {
+		err := broker.Hold(t.Context(), []string{"k"}, options, func(ctx context.Context, locks []*client.Ticket) error {
+			return fence.PostgreSQL(nil).Once(ctx, locks[0], nil)
+		})
+		if !errors.Is(err, fence.ErrNotExclusive) {
+			t.Errorf("%+v: got %v", options, err)
+		}
 	}
 }

@@ -28,9 +28,13 @@ var (
 	// ErrSingleProcess means that the server has no data directory and loses its locks when
 	// it restarts. Nothing was sent to the database. See Fence.AllowSingleProcess.
 	ErrSingleProcess = errors.New("the lock server has no data directory")
+	// ErrNotExclusive means that others can hold the lock at the same time, so the order of their
+	// tokens protects nothing. Nothing was sent to the database.
+	ErrNotExclusive = errors.New("the lock is not exclusive")
 )
 
-// Ticket is a held lock, such as a *client.Ticket.
+// Ticket is a held lock, such as a *client.Ticket. A type that wraps one should also pass on its
+// method Exclusive: without it, the lock counts as exclusive.
 type Ticket interface {
 	Key() string
 	Token() uint64
@@ -95,6 +99,9 @@ func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work f
 	key, token := ticket.Key(), ticket.Token()
 	if token == 0 {
 		return fmt.Errorf("fence: the ticket has no token: key %q", key)
+	}
+	if t, ok := ticket.(interface{ Exclusive() bool }); ok && !t.Exclusive() {
+		return fmt.Errorf("fence: %w: key %q, token %d: acquire it without Shared and Slots", ErrNotExclusive, key, token)
 	}
 	if ticket.Domain() != client.DomainCluster && !f.AllowSingleProcess {
 		return fmt.Errorf("fence: %w: key %q, token %d: after a restart it could grant a lock that is still in use; "+

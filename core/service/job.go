@@ -62,7 +62,7 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
 	o := a.options
 	switch {
-	case s.immediate:
+	case s.immediate && !s.durable:
 		return Busy, RefusedInMemory
 	case (o.clock-s.wall()).Abs() > lock.MaxSkew || o.Start-s.wall() > lock.MaxSkew:
 		return Busy, RefusedClock

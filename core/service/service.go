@@ -67,6 +67,7 @@ type Service struct {
 	summarizer Summarizer // the proposer, or nil
 	observer   Observer   // may be nil
 	clustered  bool
+	durable    bool
 	immediate  bool // the proposer applies each entry at once
 	maxGrants  int  // per entry
 
@@ -165,6 +166,8 @@ type Config struct {
 	// Clustered means that the service starts as a follower without a known leader, and serves
 	// after Lead. Otherwise it serves from the start, and the Proposer must apply each entry at once.
 	Clustered bool
+	// Durable allows jobs with a period without Clustered, for a server that never restarts.
+	Durable bool
 }
 
 // New starts a service. Close stops it.
@@ -176,7 +179,7 @@ func New(p Proposer, c Config) *Service {
 
 func newService(p Proposer, c Config) *Service {
 	s := &Service{
-		limits: c.Limits, proposer: p, observer: c.Observer, clustered: c.Clustered, immediate: !c.Clustered,
+		limits: c.Limits, proposer: p, observer: c.Observer, clustered: c.Clustered, immediate: !c.Clustered, durable: c.Durable,
 		maxGrants:    maxRound,
 		servingState: serving,
 		clock:        newClock(bootclock.Suspended),

@@ -1,0 +1,135 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// observeWait is how long the server may keep a request for the holders if they don't change.
+	observeWait = 5 * time.Second
+	// observeGrace is how much later its answer may arrive before the observer is cut off.
+	observeGrace = 2 * time.Second
+)
+
+// Holder is one grant of a key, as an observer sees it.
+type Holder struct {
+	Token uint64
+	Name  string // chosen by the holder, like Note: escape both before you display them
+	Note  string // HoldOptions.Note
+	Slots int    // 1 for an exclusive lock, 0 for a shared one, otherwise HoldOptions.Slots
+}
+
+// Observation says who holds a key.
+type Observation struct {
+	Count   int      // 0 if the key is free or cooling down
+	Holders []Holder // the oldest 64, oldest first
+}
+
+// Observe yields the current holders of key, also if there are none, and then each newer state:
+//
+//	for seen, err := range broker.Observe(ctx, "scheduler") {
+//		switch {
+//		case errors.Is(err, client.ErrCutOff): // the leader is unknown; the loop continues
+//		case err != nil:
+//			return err
+//		case seen.Count > 0:
+//			follow(seen.Holders[0].Note)
+//		}
+//	}
+//
+// It never yields an older state after a newer one. A slow loop skips to the newest state.
+//
+// If the connection or the server's leader is lost, or no server confirms the state for 7 s, it yields
+// ErrCutOff once. It keeps trying, and then yields the current state, even an unchanged one. Any other error
+// ends the sequence: ErrCancelled, ErrClosed, ErrDenied, ErrAuthFailed, ErrUnsupported or ErrInvalidKey.
+//
+// An observation can be outdated when it arrives. Only holding the lock allows the work that it protects.
+func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation, error] {
+	return func(yield func(Observation, error) bool) {
+		var version uint64 // of the caller's state; 0 if it has none
+		var wait time.Duration
+		cutOff, pause := false, holdRetryFirst
+		for {
+			x, err := b.observeOnce(ctx, key, version, wait)
+			switch {
+			case err == nil:
+				if x.Version != version && !yield(observationOf(x), nil) {
+					return
+				}
+				version, wait, cutOff, pause = x.Version, observeWait, false, holdRetryFirst
+				continue
+			case !worthRetrying(err):
+				yield(Observation{}, err)
+				return
+			case !cutOff && !errors.Is(err, errCrowded): // a crowded server still answers without a wait
+				if version, cutOff = 0, true; !yield(Observation{}, fmt.Errorf("%w: %w", ErrCutOff, err)) {
+					return
+				}
+			}
+			wait, pause = 0, b.pause(ctx, pause, never, nil, err)
+		}
+	}
+}
+
+func observationOf(x *wire.Options) Observation {
+	o := Observation{Count: int(x.Count)}
+	for _, h := range x.Holders.List() {
+		if h.Slots == wire.Unlimited {
+			h.Slots = 0
+		}
+		o.Holders = append(o.Holders, Holder{Token: h.Token, Name: h.Name, Note: h.Note, Slots: int(min(uint64(h.Slots), math.MaxInt))})
+	}
+	return o
+}
+
+// observeOnce returns the holders when their version differs, or after wait.
+func (b *Broker) observeOnce(ctx context.Context, key string, version uint64, wait time.Duration) (*wire.Options, error) {
+	c := b.calls.Get().(*call)
+	defer b.recycle(c)
+	c.op, c.key, c.wait, c.observed = wire.OpObserve, key, uint32(seconds(wait)), &wire.Options{Version: version}
+	c.began = b.clock.mono()
+	c.deadline = c.began + max(wait+observeGrace, immediateTimeout)
+	bad := checkKey(key)
+	if ctx.Err() != nil {
+		bad = &fault{kind: ErrCancelled, cause: ctx.Err()}
+	}
+	if bad == nil {
+		bad = b.submit(c)
+	}
+	if bad == nil {
+		b.awaitOutcome(ctx, c)
+	} else {
+		c.fault = bad
+	}
+	return c.observed, c.error(b.clock.mono())
+}
+
+// appendObserve appends a request for the holders. Callers hold b.mu, as for handleObserveReply.
+func (s *session) appendObserve(buf []byte, c *call, now instant) []byte {
+	x := wire.Fields{Options: *c.observed}
+	x.Wait = max(0, min(time.Duration(c.wait)*time.Second, c.deadline-observeGrace-now.mono))
+	s.acquires.remove(c)
+	s.markSent(c, now)
+	c.answerDueAt += x.Wait
+	return wire.Request{Op: c.op, Owner: c.owner, Key: c.key, Ext: &x}.Append(buf)
+}
+
+// handleObserveReply handles the O or B for c.
+func (s *session) handleObserveReply(c *call, r wire.Reply, now time.Duration) {
+	switch {
+	case r.Op == wire.OpBusy:
+		s.b.finish(c, refusal(r), now)
+	case r.Op == c.op && r.Ext.Version != 0:
+		c.observed = new(r.Ext.Options)
+		s.b.finish(c, nil, now)
+	default:
+		s.unexpectedReply(r, now)
+	}
+}

@@ -1,0 +1,70 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// Outcome is how the work under a lock ended. The zero value reports nothing.
+type Outcome uint8
+
+// Outcomes for ReleaseOptions. Succeeded and CutShort complete a job's period.
+const (
+	Succeeded Outcome = wire.OutcomeSucceeded
+	Failed    Outcome = wire.OutcomeFailed
+	Signalled Outcome = wire.OutcomeSignalled // a signal ended the command
+	TimedOut  Outcome = wire.OutcomeTimedOut
+	CutShort  Outcome = wire.OutcomeCutShort // the command succeeded, but its children had to be stopped
+)
+
+// ReportTimeout is how long Hold tries to record the success of a job. It can exceed the lease, because
+// leases don't advance while no node serves.
+const ReportTimeout = 30 * time.Second
+
+// releaseAfter returns the options of the release after work. err is nil after a panic too.
+func (o *HoldOptions) releaseAfter(succeeded bool, err error) (with ReleaseOptions) {
+	switch {
+	case !o.Report && !o.isJob():
+	case succeeded:
+		with.Outcome, with.Cooldown = Succeeded, o.Cooldown
+	case errors.Is(err, context.DeadlineExceeded):
+		with.Outcome = TimedOut
+	default:
+		with.Outcome = Failed
+	}
+	return with
+}
+
+// mustRecord reports whether the caller depends on a server storing the outcome of this release.
+func (h *holder) mustRecord(with ReleaseOptions) bool {
+	return with.Outcome == Succeeded && h.options.scheduled()
+}
+
+// report releases t. If the outcome must be recorded, it tries again until ReportTimeout or the end of ctx.
+func (h *holder) report(ctx context.Context, t *Ticket, with ReleaseOptions) error {
+	for tried := releaseTimeout; ; tried += releaseTimeout {
+		err := t.ReleaseWith(context.WithoutCancel(ctx), with)
+		unanswered := errors.Is(err, ErrTimeout) || errors.Is(err, ErrIndeterminate) && !errors.Is(err, ErrNotCurrent)
+		if !unanswered || !h.mustRecord(with) || tried >= ReportTimeout || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// unconfirmed returns the error of Hold for a release that no server has confirmed, or nil if that does no
+// harm. The reason is only text: to callers, errors such as ErrTimeout mean that no work was done.
+func (h *holder) unconfirmed(with ReleaseOptions, why string) error {
+	switch {
+	case h.mustRecord(with) && with.Cooldown > 0:
+		return fmt.Errorf("%w; %w: %s", ErrNotRecorded, ErrNoCooldown, why)
+	case h.mustRecord(with):
+		return fmt.Errorf("%w: %s", ErrNotRecorded, why)
+	case with.Cooldown > 0:
+		return fmt.Errorf("%w: %s", ErrNoCooldown, why)
+	}
+	return nil
+}
