@@ -91,6 +91,7 @@ func (c *checker) all() {
 	c.head()
 	c.clientTLS()
 	c.settings()
+	c.namespaces()
 	c.count()
 	for i := range c.s.Nodes {
 		c.node(i)
@@ -180,7 +181,7 @@ func (c *checker) count() {
 }
 
 // newSuffix marks the second token of a client during a rotation.
-const newSuffix = ".new"
+const newSuffix = config.NextTokenSuffix
 
 // metricsUser is the console user that Prometheus scrapes with.
 const metricsUser = "prometheus"

@@ -72,11 +72,31 @@ func flatten(set map[string]any, section string, table map[string]any) {
 			flatten(set, section+name+".", inner)
 			continue
 		}
-		if number, ok := value.(float64); ok && float64(int64(number)) == number {
-			value = int64(number) // JSON has no integers
-		}
-		set[section+name] = value
+		set[section+name] = withIntegers(value)
 	}
+}
+
+// withIntegers returns a value with its whole numbers as integers, which JSON lacks.
+func withIntegers(value any) any {
+	switch v := value.(type) {
+	case float64:
+		if float64(int64(v)) == v {
+			return int64(v)
+		}
+	case []any:
+		list := slices.Clone(v)
+		for i := range list {
+			list[i] = withIntegers(list[i])
+		}
+		return list
+	case map[string]any:
+		table := maps.Clone(v)
+		for name := range table {
+			table[name] = withIntegers(table[name])
+		}
+		return table
+	}
+	return value
 }
 
 // document formats settings as ticketing.toml.
@@ -139,6 +159,7 @@ func (c *checker) settings() {
 				c.faults = append(c.faults, f)
 			}
 		}
+		delete(set, namespaceSetting) // see checker.namespaces
 		names := slices.Sorted(maps.Keys(set))
 		for _, name := range names {
 			if _, ok := generated[name]; ok {

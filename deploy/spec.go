@@ -155,6 +155,12 @@ func ParseSpec(data []byte) (Spec, error) {
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
+	var top map[string]any
+	if toml.Unmarshal(data, &top) == nil {
+		if _, ok := top[namespaceSetting].([]any); ok {
+			return Spec{}, Faults{{namespaceSetting, "in this file, namespace is that of Kubernetes: write [[settings.namespace]] instead of [[namespace]]"}}
+		}
+	}
 	err = toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields().Decode(&s)
 	if strict, ok := errors.AsType[*toml.StrictMissingError](err); ok {
 		var faults Faults
@@ -209,6 +215,7 @@ func (s Spec) Format() ([]byte, error) {
 // withDefaults returns the Spec with its defaults filled in.
 func (s Spec) withDefaults() Spec {
 	s.chooseTarget()
+	s.Settings = withIntegers(s.Settings).(map[string]any)
 	fill(&s.Namespace, s.Name)
 	fill(&s.ClientTLS.Mode, TLSGenerated)
 	s.Nodes = append([]Node(nil), s.Nodes...)

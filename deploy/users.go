@@ -97,6 +97,7 @@ func (m *maker) credentialsFile() ([]byte, error) {
 // snippet is the data for the templates of a client's examples.
 type snippet struct {
 	Cluster, Name string
+	Key           string
 	Addrs         []string
 	TLS           bool
 	CA            bool // ca.pem exists; otherwise, the client uses the system's CAs
@@ -105,10 +106,12 @@ type snippet struct {
 
 // clients creates the directory of each client.
 func (m *maker) clients() error {
+	namespaces, _, _ := m.s.keyNamespaces()
 	for _, c := range m.s.Clients {
 		dir := clientDir(c.Name) + "/"
 		m.out.put(dir+"token", modeSecret, []byte(m.token(c.Name)+"\n"))
 		sn := snippet{Cluster: m.s.Name, Name: c.Name, TLS: m.s.ClientTLS.Mode != TLSOff, Certificate: m.s.ClientTLS.ClientCertificates}
+		sn.Key = exampleKey(namespaces, c.Name)
 		for i := range m.s.Nodes {
 			_, addr, _ := m.s.addresses(i)
 			sn.Addrs = append(sn.Addrs, addr)

@@ -52,6 +52,7 @@ type view struct {
 	Scheme       string // of the consoles' URLs
 	PodJob       string // Prometheus' job in Kubernetes
 	Operator     string // the first user with the role admin
+	ExampleKey   string // for the first client
 	Ends         string // date at which the first certificate expires
 	Service      bool   // the nodes run as systemd services
 	Own          bool   // the operator's CA signs the servers' certificates
@@ -82,6 +83,8 @@ func (m *maker) view() *view {
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
 		AppliesSetup: m.appliesSetup(),
 	}
+	namespaces, _, _ := s.keyNamespaces()
+	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
 	var client, raft, admin []int
 	for i := range s.Nodes {
 		n := nodeView{Node: s.Nodes[i], Host: s.Nodes[i].host(), ScpHost: s.Nodes[i].host(), Pod: s.podName(i), Service: s.serviceName(&s.Nodes[i]), Files: m.podFiles(i)}

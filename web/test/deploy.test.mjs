@@ -63,3 +63,9 @@ test('files are grouped by directory', () => {
 test('words are split at commas and spaces', () => {
   assert.deepEqual(words(' a, b,c  d,'), ['a', 'b', 'c', 'd']);
 });
+
+test('a closed namespace stays closed in a link', () => {
+  const namespace = [{ prefix: '', clients: [] }, { prefix: 'a/', max_locks: 0 }];
+  assert.deepEqual(decode(encode({ ...initialSpec(), settings: { namespace } }))?.settings, { namespace });
+  assert.equal(decode(btoa('{"name":"x","settings":{"namespace":[{"clients":"a"}]}}')), null);
+});

@@ -3,6 +3,7 @@ import { html } from '../ui.js';
 import { faultsAt, nextId, targets, withNodes, words } from './spec.js';
 
 /** @typedef {import('./spec.js').Spec} Spec */
+/** @typedef {import('./spec.js').Rules} Rules */
 /** @typedef {{spec: Spec, faults: import('./spec.js').Fault[], set: (change: Partial<Spec>) => void}} Props */
 
 /**
@@ -109,6 +110,37 @@ export function PeopleCard({ spec, faults, set }) {
 }
 
 /** @param {Props} props */
+export function NamespacesCard({ spec, faults, set }) {
+  /** @type {Rules[]} */
+  const list = spec.settings?.namespace ?? [];
+  const setList = (/** @type {Rules[]} */ namespace) => set({ settings: { ...spec.settings, namespace } });
+  const add = () => {
+    const name = spec.client.find((c) => c.name && !list.some((n) => n.clients?.includes(c.name)))?.name;
+    setList([...list, name ? { prefix: `${name}/`, clients: [name] } : { prefix: '' }]);
+  };
+  return html`<section class="card"><header><h2>Namespaces</h2><span class="muted">keys and quotas for each team</span><button type="button" class="small more" onClick=${add}>Add namespace</button></header>
+    <${Wrong} of="settings.namespace" faults=${faults}/>
+    ${list.length === 0 && html`<p class="muted">Every client can use every key.</p>`}
+    ${list.map((n, i) => html`<${RulesFields} key=${i} of=${n} at=${`settings.namespace[${i}]`} faults=${faults}
+      change=${(/** @type {Partial<Rules>} */ change) => setList(list.map((x) => (x === n ? { ...n, ...change } : x)))} remove=${() => setList(list.filter((x) => x !== n))}/>`)}</section>`;
+}
+
+const audiences = [{ value: 'listed', name: 'only the listed clients' }, { value: 'all', name: 'all but the observers' }];
+
+/** @param {{of: Rules, at: string, faults: import('./spec.js').Fault[], change: (change: Partial<Rules>) => void, remove: () => void}} props */
+function RulesFields({ of, at, faults, change, remove }) {
+  /** @param {string} label @param {'max_locks' | 'max_waiters'} name */
+  const quota = (label, name) => html`<${Field} label=${label} type="number" at="${at}.${name}" value=${of[name]} placeholder="no quota" faults=${faults} onChange=${(/** @type {string} */ t) => change({ [name]: t === '' ? undefined : Number(t) })}/>`;
+  return html`<fieldset class="node"><legend>${of.prefix ? `Namespace ${of.prefix}` : 'All other keys'}</legend><div class="form">
+    <${Field} label="Key prefix" at="${at}.prefix" value=${of.prefix} placeholder="all other keys" faults=${faults} onChange=${(/** @type {string} */ prefix) => change({ prefix })}/>
+    <${Choice} label="Who may acquire" name="${at}.audience" value=${of.clients ? 'listed' : 'all'} options=${audiences} onChange=${(/** @type {string} */ v) => change({ clients: v === 'all' ? undefined : [] })}/>
+    ${of.clients && html`<${ListField} label="Clients" at="${at}.clients" value=${of.clients} placeholder="nobody" faults=${faults} onChange=${(/** @type {string[]} */ clients) => change({ clients })}/>`}
+    <${ListField} label="Observers" at="${at}.observers" value=${of.observers ?? []} hint="may only ask who holds a key" faults=${faults} onChange=${(/** @type {string[]} */ observers) => change({ observers })}/>
+    ${quota('Quota of locks', 'max_locks')}${quota('Quota of waiters', 'max_waiters')}
+    <div class="whole"><button type="button" class="small danger" onClick=${remove}>Remove namespace</button></div></div></fieldset>`;
+}
+
+/** @param {Props} props */
 export function RestCard({ spec, faults, set }) {
   const settings = spec.settings ?? {};
   const number = (/** @type {string} */ text) => (text === '' ? undefined : Number(text));
@@ -119,7 +151,7 @@ export function RestCard({ spec, faults, set }) {
     <${Field} label="Connections" type="number" at="settings.max_connections" value=${settings.max_connections} placeholder="1024" faults=${faults} onChange=${(/** @type {string} */ t) => set({ settings: { ...settings, max_connections: number(t) } })}/>
     <${Field} label="OTLP collector for traces" at="otlp_endpoint" value=${spec.otlp_endpoint} placeholder="http://collector:4318" faults=${faults} onChange=${(/** @type {string} */ otlp_endpoint) => set({ otlp_endpoint })}/>
     ${contained && html`<${Field} label="Image" at="image" value=${spec.image} placeholder="the released one of this version" faults=${faults} onChange=${(/** @type {string} */ image) => set({ image })}/>`}
-    ${spec.target === 'kubernetes' && html`<${Field} label="Namespace" at="namespace" value=${spec.namespace} placeholder=${spec.name} faults=${faults} onChange=${(/** @type {string} */ namespace) => set({ namespace })}/>`}
+    ${spec.target === 'kubernetes' && html`<${Field} label="Kubernetes namespace" at="namespace" value=${spec.namespace} placeholder=${spec.name} faults=${faults} onChange=${(/** @type {string} */ namespace) => set({ namespace })}/>`}
     <${Check} name="metrics" label="Prometheus metrics" hint="with a separate credential" checked=${spec.metrics ?? true} onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })}/>
   </div></section>`;
 }

@@ -5,6 +5,7 @@
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: {name: string, role: string}[]}} Spec
+ * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules
  * @typedef {{field: string, text: string}} Fault
  */
 
@@ -67,7 +68,13 @@ export function lean(value) {
   if (value === null || typeof value !== 'object') return value;
   return Object.fromEntries(Object.entries(value)
     .filter(([, v]) => v !== '' && v !== undefined && v !== 0 && !(Array.isArray(v) && v.length === 0))
-    .map(([k, v]) => [k, lean(v)]));
+    .map(([k, v]) => [k, k === 'namespace' && Array.isArray(v) ? v.map(leanRules) : lean(v)]));
+}
+
+/** In a namespace, an empty prefix or list has a meaning, and a quota of 0 is an error. @param {Rules} rules */
+function leanRules(rules) {
+  const observers = rules.observers?.filter(Boolean);
+  return { ...rules, clients: rules.clients?.filter(Boolean), observers: observers?.length ? observers : undefined };
 }
 
 /**
@@ -91,8 +98,9 @@ export function decode(text) {
   try {
     const bytes = Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
     const got = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    const lists = [got.node, got.client, got.admin];
+    const lists = [got.node, got.client, got.admin, got.settings?.namespace];
     if (typeof got.name !== 'string' || !lists.every((l) => l === undefined || (Array.isArray(l) && l.every((x) => x !== null && typeof x === 'object')))) return null;
+    if (got.settings?.namespace?.some((/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray))) return null;
     return {
       ...got, target: String(got.target ?? ''), client_tls: { mode: 'generated', ...got.client_tls },
       node: (got.node ?? []).map((/** @type {any} */ n) => ({ ...n, id: String(n.id ?? ''), hosts: strings(n.hosts), ...(n.sans && { sans: strings(n.sans) }) })),
