@@ -15,7 +15,7 @@ import (
 
 const rulesFile = "prometheus/ticketing.rules.yml"
 
-var rulesTests = []string{"prometheus/ticketing_test.yml", "prometheus/ticketing_days_test.yml", "prometheus/ticketing_scrape_test.yml"}
+var rulesTests = []string{"prometheus/ticketing_test.yml", "prometheus/ticketing_days_test.yml", "prometheus/ticketing_scrape_test.yml", "prometheus/ticketing_jobs_test.yml"}
 
 // alert is an alert in the rules file.
 type alert struct{ name, text string }
@@ -102,7 +102,11 @@ func duration(t *testing.T, text string) time.Duration {
 func TestEveryAlertHasUnitTests(t *testing.T) {
 	expected := regexp.MustCompile(`alertname: (\w+)\s*,?\s+exp_alerts:( \[\])?`)
 	fires, silent := make(map[string]bool), make(map[string]bool)
-	for _, m := range expected.FindAllStringSubmatch(read(t, rulesTests[0])+read(t, rulesTests[1])+read(t, rulesTests[2]), -1) {
+	var cases string
+	for _, file := range rulesTests {
+		cases += read(t, file)
+	}
+	for _, m := range expected.FindAllStringSubmatch(cases, -1) {
 		if m[2] != "" {
 			silent[m[1]] = true
 		} else {

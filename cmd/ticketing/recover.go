@@ -7,12 +7,11 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
@@ -167,15 +166,7 @@ func damageAdvice(cfg config.Config) advice {
 			"Check the disk. Remove the node (ticketing members remove " + cfg.Cluster.NodeID + "), set a new cluster.node_id and an empty cluster.data_dir, and add it again (ticketing members add)."}
 	}
 	return advice{"Locks may be missing from its data, and new fencing tokens could repeat old ones.",
-		"Check that the disk is mounted and healthy. To continue with higher tokens after a grace period, run: ticketing recover --data-dir " + shellWord(cfg.DataDir)}
-}
-
-// shellWord quotes text for a shell, if that is necessary.
-func shellWord(text string) string {
-	if regexp.MustCompile(`^[\w./-]+$`).MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+		"Check that the disk is mounted and healthy. To continue with higher tokens after a grace period, run: ticketing recover --data-dir " + display.ShellWord(cfg.DataDir)}
 }
 
 // recoverFault returns the fault for a failed recovery.

@@ -49,6 +49,7 @@ type Config struct {
 	Admin   Admin   `toml:"admin"`
 	Cluster Cluster `toml:"cluster"`
 	Trace   Trace   `toml:"trace"`
+	Webhook Webhook `toml:"webhook"`
 
 	// Namespaces are the sections [[namespace]] of the file. They have no flag and no variable.
 	Namespaces []Namespace

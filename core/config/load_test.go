@@ -83,7 +83,8 @@ func TestKeys(t *testing.T) {
 		cluster.snapshot_threshold TICKETING_CLUSTER_SNAPSHOT_THRESHOLD cluster-snapshot-threshold
 		trace.sample_ratio TICKETING_TRACE_SAMPLE_RATIO trace-sample-ratio
 		trace.slow_threshold TICKETING_TRACE_SLOW_THRESHOLD trace-slow-threshold
-		trace.hash_keys TICKETING_TRACE_HASH_KEYS trace-hash-keys`)
+		trace.hash_keys TICKETING_TRACE_HASH_KEYS trace-hash-keys
+		webhook.url_file TICKETING_WEBHOOK_URL_FILE webhook-url-file`)
 	var got []string
 	for _, k := range Keys() {
 		got = append(got, k.Name, k.Env, k.Flag)
@@ -138,6 +139,7 @@ var samples = map[string]struct{ text, toml string }{
 	"trace.sample_ratio":   {"0.5", "0.5"},
 	"trace.slow_threshold": {"2s", `"2s"`},
 	"trace.hash_keys":      {"true", "true"},
+	"webhook.url_file":     {"/w", `"/w"`},
 }
 
 func valueOf(c Config, key string) string {
@@ -307,7 +309,7 @@ func TestNeedRestart(t *testing.T) {
 	}) {
 		t.Errorf("applied on SIGHUP, but reported: %v", got)
 	}
-	if want := len(Keys()) - 12; len(got) != want {
+	if want := len(Keys()) - 13; len(got) != want {
 		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}

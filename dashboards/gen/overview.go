@@ -8,6 +8,7 @@ func overview() board {
 		"Is the lock server healthy, does it accept acquires, and how long do they wait? Red needs action now, orange today.",
 		section{"", now()},
 		section{"Which node, which alert?", nodes()},
+		section{"Do jobs succeed, and is anything deadlocked?", jobs()},
 		section{"Do clients get their locks, and how do grants end?", []*dashboard.Panel{acquires(), waits(), ends()}},
 		section{"How many locks are held, and how close are the limits?", locks()},
 	)

@@ -278,6 +278,37 @@ groups:
           description: "Locks on {{ $labels.job }} released by operators in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
 
+      - alert: TicketingJobOverdue
+        # The range bridges a change of leader.
+        expr: max by (job) (max_over_time(ticketing_jobs{state="overdue"}[1m])) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Jobs on {{ $labels.job }} are overdue"
+          description: "Jobs on {{ $labels.job }} without a success within their limit: {{ $value }}. To see which, run: ticketing jobs"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+
+      - alert: TicketingJobFailing
+        # The range bridges a change of leader.
+        expr: max by (job) (sum by (job, instance) (max_over_time(ticketing_jobs{state=~"failing|missed"}[1m]))) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Jobs on {{ $labels.job }} are failing"
+          description: "Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+      - alert: TicketingWebhookFailing
+        expr: sum by (job) (increase(ticketing_webhook_messages_total{outcome="dropped"}[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} can't post to its webhook"
+          description: "A message of {{ $labels.job }} about jobs or health was dropped in the last hour. Locks are not affected."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
+
   - name: ticketing.safety
     interval: 2s
     rules:
@@ -289,3 +320,12 @@ groups:
           summary: "The nodes of {{ $labels.job }} have different states"
           description: "A node of {{ $labels.job }} has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged
+
+      - alert: TicketingDeadlock
+        expr: max by (job) (ticketing_deadlocks) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Clients of {{ $labels.job }} are deadlocked"
+          description: "Cycles of clients that wait for each other on {{ $labels.job }}: {{ $value }}. To see each with the release that ends it, run: ticketing status"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingdeadlock

@@ -102,3 +102,14 @@ func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	}
 	return ran, missed
 }
+
+// LastSetback returns the failure or the missed period that has ended last. It may be zero.
+func LastSetback(j *lock.Job, now time.Time) lock.Run {
+	last := j.LastFailure
+	for i := range j.Runs {
+		if r := &j.Runs[i]; r.Ending == lock.Missed && !pending(r, now) && r.End > last.End {
+			last = *r
+		}
+	}
+	return last
+}

@@ -59,6 +59,7 @@ type Sources struct {
 	Ready        func() error
 	Tracing      func() Tracing
 	Certificates func() []Certificate
+	Jobs         func() Jobs
 	ConfigHash   func() string
 }
 
@@ -89,7 +90,7 @@ func New(c Config) *Metrics {
 	m.registry.MustRegister(
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		newServiceState(m), newServerState(m), newNodeState(m, c),
+		newServiceState(m), newServerState(m), newNodeState(m, c), newJobState(m),
 	)
 	if c.Clustered {
 		m.Raft = newRaft(f)

@@ -10,6 +10,8 @@ import { session, feed, feedState, lastUpdate, thisNode, overview, stale, server
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Overview } from './pages/overview.js';
+import { Jobs } from './pages/jobs.js';
+import { JobPage } from './pages/job.js';
 import { Keys } from './pages/keys.js';
 import { KeyPage } from './pages/key.js';
 import { Live } from './pages/live.js';
@@ -24,6 +26,7 @@ import { SignIn } from './pages/signin.js';
 
 const pages = [
   { path: '/', name: 'Overview', page: Overview, icon: 'M2 9l6-6 6 6M4 8v6h8V8' },
+  { path: '/jobs', name: 'Jobs', page: Jobs, icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4' },
   { path: '/keys', name: 'Keys', page: Keys, icon: 'M2 3h12M2 8h12M2 13h12' },
   { path: '/live', name: 'Live', page: Live, icon: 'M1 8h3l2-5 4 10 2-5h3' },
   { path: '/admission', name: 'Admission', page: Admission, icon: 'M3 14V4a2 2 0 012-2h6a2 2 0 012 2v10M1 14h14M10 8v1' },
@@ -35,7 +38,7 @@ const pages = [
 ];
 
 /** Detail pages for the items that another page lists. @type {Record<string, {page: any, of: string}>} */
-const detailPages = { '/key': { page: KeyPage, of: '/keys' }, '/client': { page: ClientPage, of: '/connections' } };
+const detailPages = { '/job': { page: JobPage, of: '/jobs' }, '/key': { page: KeyPage, of: '/keys' }, '/client': { page: ClientPage, of: '/connections' } };
 
 function Rail() {
   const { path } = currentPage();

@@ -1,5 +1,5 @@
 // The notice above every page if there is a problem, with hints and links to other consoles.
-import { html, Trouble } from './ui.js';
+import { html, Key, Trouble } from './ui.js';
 import { clock, keyText } from './format.js';
 import { lastUpdate, thisNode, overview, currentPage, route, stale, serverProblem } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
@@ -12,7 +12,9 @@ export function Notices() {
   if (stale.value && !serverProblem.value) return html`<${Lost}/>`;
   const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value}/>`;
   if (!health || health.state === 'healthy') return trouble;
-  return html`<${Problems} of=${health}/>${serverProblem.value?.code === 'no_feed' && trouble}`;
+  const deadlocks = health.deadlocks ?? [], problems = health.problems.slice(0, health.problems.length - deadlocks.length);
+  return html`${problems.length > 0 && html`<${Problems} of=${{ ...health, problems }}/>`}${deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks}/>`}
+    ${serverProblem.value?.code === 'no_feed' && trouble}`;
 }
 
 /** @param {{of: {state: string, problems: {message: string, hint: string}[]}}} props */
@@ -24,6 +26,14 @@ function Problems({ of }) {
     <h2>${bad ? 'No locks are granted' : 'Needs attention'}</h2>
     <ul>${groupByHint(of.problems.slice(0, shownProblems)).map((p) => html`<li key=${p.messages[0]}>${p.messages.map((m) => html`<span class="says">${keyText(m)}.</span> `)}<small>${p.hint}</small></li>`)}</ul>
     ${overview.value?.data.node.clustered && elsewhere && html`<a href="#/cluster">${more > 0 ? `${more} more: show` : 'Show'} all members</a>`}</section>`;
+}
+
+/** @param {{list: {message: string, hint: string, key: string}[]}} props */
+function Deadlocks({ list }) {
+  return html`<section class="banner problems" aria-label="Deadlocks"><h2>Clients wait for each other</h2>
+    <ul>${list.slice(0, shownProblems).map((d) => html`<li><span class="says">${keyText(d.message)}.</span>
+      <p><small>${keyText(d.hint)}</small></p><p><small>An admin can also release it on the page of <${Key} of=${d.key} whole/>.</small></p></li>`)}</ul>
+    ${list.length > shownProblems && html`<small>${list.length - shownProblems} more: see <code>ticketing status</code></small>`}</section>`;
 }
 
 /** Shown if this console's node doesn't respond. It links to the same page on the other nodes. */

@@ -55,6 +55,7 @@ type Instance struct {
 	history      *history.Store
 	events       *events.Recorder
 	console      *console
+	notifier     notifier
 	config       atomic.Pointer[config.Config]
 	certificates atomic.Pointer[[]metrics.Certificate]
 }
@@ -89,7 +90,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 func (i *Instance) watch(ctx context.Context) error {
 	n := i.node
 	sources := metrics.Sources{
-		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready,
+		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: func() []metrics.Certificate { return *i.certificates.Load() },
 	}
@@ -103,7 +104,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	}
 	i.console = c
 	printLink(i.Stdout, link)
-	return nil
+	return i.startWebhook()
 }
 
 // expiring returns when the first certificate that needs renewal expires, or zero.
@@ -134,12 +135,17 @@ func (i *Instance) Ping() {
 
 // Reload applies those settings that can change while the server runs.
 func (i *Instance) Reload(cfg config.Config) error {
+	url, err := cfg.WebhookURL()
+	if err != nil {
+		return err
+	}
 	if err := i.console.reload(&cfg); err != nil {
 		return err
 	}
 	if err := i.node.Reload(cfg); err != nil {
 		return err
 	}
+	i.notifier.url.Store(&url)
 	i.loaded(cfg)
 	return nil
 }
@@ -153,6 +159,7 @@ func (i *Instance) loaded(cfg config.Config) {
 
 // Close stops the server. The context limits how long that takes.
 func (i *Instance) Close(ctx context.Context) error {
+	i.notifier.stop()
 	err := i.node.Close(ctx)
 	i.stopWatching(ctx)
 	return err

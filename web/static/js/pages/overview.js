@@ -2,6 +2,7 @@ import { useState, useEffect, useMemo } from '../../vendor/hooks.mjs';
 import { html, Title, Badge, Key, KeyState, Who, Answer, Empty, Loading, usePoll, TimeLeft } from '../ui.js';
 import { Chart } from '../chart.js';
 import { count, rate, duration } from '../format.js';
+import { JobsCard } from '../jobs.js';
 import { timed } from '../table.js';
 import { feed, overview } from '../state.js';
 import { MemberTable, Upgrade } from './cluster.js';
@@ -16,10 +17,11 @@ export function Overview() {
   const o = overview.value;
   // Only the leader knows the queues. All cards show the same response, so that they are consistent.
   const led = o && (o.data.node.serving || !o.data.node.clustered);
-  return html`<${Title} title="Overview" question="Load, contention and admission limits"/>
+  return html`<${Title} title="Overview" question="Jobs, load, contention and admission limits"/>
     <${Upgrade}/>
     ${!o ? html`<${Loading}/>` : !led ? html`<div class="grid"><${MemberTable} members=${o.data.members} by=${o.data.node.id}/></div>` : html`<div class="grid data">
       <${Figures} of=${o.data}/>
+      <${JobsCard} counts=${o.data.jobs}/>
       <${Contended} of=${o.data} at=${o.at}/>
       <${Longest} waits=${o.data.longest_waits}/>
     </div>`}

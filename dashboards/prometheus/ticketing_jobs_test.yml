@@ -1,0 +1,79 @@
+# Tests of the alerts about jobs, deadlocks and the webhook.
+rule_files:
+  - ticketing.rules.yml
+evaluation_interval: 15s
+tests:
+  - name: overdue jobs, through a change of leader
+    interval: 15s
+    input_series:
+      - series: ticketing_jobs{job="ticketing", instance="a", state="overdue"}
+        values: 0x7 2x15 0x40
+      - series: ticketing_jobs{job="ticketing", instance="b", state="overdue"}
+        values: 0x25 2x10 0x30
+    alert_rule_test:
+      - {eval_time: 3m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - {eval_time: 12m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - eval_time: 6m15s
+        alertname: TicketingJobOverdue
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "Jobs on ticketing are overdue"
+              description: "Jobs on ticketing without a success within their limit: 2. To see which, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+
+  - name: a failure that another machine makes up for, and then lasting ones
+    interval: 15s
+    input_series:
+      - series: ticketing_jobs{job="ticketing", instance="a", state="failing"}
+        values: 1x7 0x31 1x40
+      - series: ticketing_jobs{job="ticketing", instance="a", state="missed"}
+        values: 0x39 1x40
+      - series: ticketing_jobs{job="ticketing", instance="a", state="finished"}
+        values: 7x80
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TicketingJobFailing, exp_alerts: []}
+      - {eval_time: 6m, alertname: TicketingJobFailing, exp_alerts: []}
+      - eval_time: 16m
+        alertname: TicketingJobFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "Jobs on ticketing are failing"
+              description: "Jobs on ticketing whose last run failed, or that missed a period: 2. To see which, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+  - name: a dropped message
+    interval: 15s
+    input_series:
+      - series: ticketing_webhook_messages_total{job="ticketing", instance="a", outcome="dropped"}
+        values: 0x9 1x10
+      - series: ticketing_webhook_messages_total{job="ticketing", instance="a", outcome="delivered"}
+        values: 0+1x20
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TicketingWebhookFailing, exp_alerts: []}
+      - eval_time: 3m
+        alertname: TicketingWebhookFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "ticketing can't post to its webhook"
+              description: "A message of ticketing about jobs or health was dropped in the last hour. Locks are not affected."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
+
+  - name: a deadlock fires with its first scrape
+    interval: 15s
+    input_series:
+      - series: ticketing_deadlocks{job="ticketing", instance="a"}
+        values: 0x3 2x3 0x4
+    alert_rule_test:
+      - {eval_time: 45s, alertname: TicketingDeadlock, exp_alerts: []}
+      - {eval_time: 2m, alertname: TicketingDeadlock, exp_alerts: []}
+      - eval_time: 1m
+        alertname: TicketingDeadlock
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: critical}
+            exp_annotations:
+              summary: "Clients of ticketing are deadlocked"
+              description: "Cycles of clients that wait for each other on ticketing: 2. To see each with the release that ends it, run: ticketing status"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingdeadlock

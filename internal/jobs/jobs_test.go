@@ -1,0 +1,107 @@
+package jobs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+const day = 24 * time.Hour
+
+// on returns the entry of a daily job that starts at 02:00.
+func on(d time.Duration, e lock.Ending) lock.Run {
+	r := lock.Run{Report: lock.Report{Ending: e}, Holder: "db-1 report[7]", Start: d*day + 2*time.Hour, PeriodEnd: (d + 1) * day}
+	switch e {
+	case lock.Missed:
+		r.End = r.PeriodEnd
+	case 0:
+		r.Token = uint64(d)
+	default:
+		r.Token, r.End = uint64(d), r.Start+time.Minute
+	}
+	return r
+}
+
+func daily(runs ...lock.Run) *lock.Job {
+	j := &lock.Job{Key: "report", Period: day, Zone: "Europe/London +00:00/+01:00", Created: day}
+	for _, r := range runs {
+		if r.Ending == 0 {
+			j.Running = r
+			continue
+		}
+		if j.Runs = append(j.Runs, r); r.Ending.Success() {
+			j.LastSuccess = r
+		}
+	}
+	return j
+}
+
+func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
+	watched := func(j *lock.Job) *lock.Job { j.Overdue = 26 * time.Hour; return j }
+	shifted := func(r lock.Run, by time.Duration) lock.Run { r.PeriodEnd += by; return r }
+	const ok = lock.Succeeded
+	for _, c := range []struct {
+		job        *lock.Job
+		day        time.Duration // it is noon
+		state      State
+		runs, text string
+	}{
+		{daily(), 1, Idle, "", "has not run yet"},
+		{daily(on(1, ok)), 2, Succeeded, "succeeded", "succeeded"},
+		{daily(on(1, ok)), 5, Idle, "succeeded not_asked", "no machine asked to run it for 3 periods"},
+		{daily(on(1, lock.Failed), on(1, ok), on(3, ok)), 3, Succeeded, "failed succeeded not_asked succeeded", ""},
+		{daily(on(1, ok), on(3, lock.Failed), on(2, ok)), 3, Succeeded, "succeeded failed succeeded", ""},
+		{daily(on(1, ok), shifted(on(2, ok), time.Hour)), 2, Succeeded, "succeeded succeeded", ""}, // a day of 25 hours
+		{daily(on(1, ok), shifted(on(3, ok), -time.Hour)), 3, Succeeded, "succeeded not_asked succeeded", ""},
+		{daily(on(1, ok), shifted(on(2, ok), -3*day)), 9, Succeeded, "succeeded succeeded", ""}, // it no longer has a period
+		{daily(on(1, lock.Lost), on(2, 0)), 2, Failing, "lost running", "lost: its lease expired"},
+		{daily(on(1, 0), on(2, lock.Missed)), 2, Running, "running waiting", "running"},
+		{daily(on(1, 0), on(2, lock.Missed)), 3, Missed, "running missed", "missed: the key was taken by db-1 report[7]"},
+		{daily(on(1, lock.Missed), on(2, lock.CutShort)), 2, CutShort, "missed cut_short", "succeeded, but"},
+		{daily(on(1, lock.Lost), on(2, lock.Finished)), 2, Finished, "lost finished", "finished without"},
+		{watched(daily(on(1, lock.Finished))), 1, Finished, "finished", ""},
+		{watched(daily(on(2, lock.Finished))), 2, Overdue, "finished", "no success for more than 26h"},
+		{watched(daily(on(2, ok))), 2, Succeeded, "succeeded", ""},
+		{watched(daily(on(2, ok), on(3, 0))), 3, Overdue, "succeeded running", ""},
+	} {
+		j := Describe(c.job, Time(c.day*day+12*time.Hour))
+		var runs []string
+		for _, r := range j.Runs {
+			runs = append(runs, r.Outcome)
+		}
+		if j.State != c.state || strings.Join(runs, " ") != c.runs || !strings.HasPrefix(j.Text, c.text) {
+			t.Errorf("got %s %v %q, want %s [%s] %q", j.State, runs, j.Text, c.state, c.runs, c.text)
+		}
+	}
+}
+
+func TestPagesHaveEachJobOnce(t *testing.T) {
+	var all []*lock.Job
+	for i, e := range []lock.Ending{lock.Succeeded, lock.Failed, 0, lock.CutShort, lock.Lost} {
+		all = append(all, daily(on(1, e)))
+		all[i].Key = fmt.Sprint("k:", i)
+	}
+	slices.Reverse(all)
+	for want, q := range map[string]Query{"14302": {}, "01234": {ByKey: true}, "14": {State: Failing}, "3": {Text: ":3"}} {
+		got := ""
+		for q.Limit = 2; ; {
+			page, err := Select(all, q, Time(2*day))
+			if err != nil || page.Matched != len(want) || page.States.Bad() != 2 {
+				t.Fatalf("%+v: got %+v, %v", q, page, err)
+			}
+			for _, j := range page.Rows {
+				got += j.Key[2:]
+			}
+			if q.After = page.Next; q.After == "" {
+				break
+			}
+		}
+		if got != want {
+			t.Errorf("%+v: got %s, want %s", q, got, want)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+// Components that show jobs and their runs.
+import { html, Badge } from './ui.js';
+import { count, duration, keyText, moment } from './format.js';
+import { href } from './state.js';
+
+/** @typedef {{outcome: string, text: string, token?: string, client?: string, host?: string, start: string, end?: string, duration_ms: number, period_end?: string}} Run */
+/**
+ * @typedef {{key: string, state: string, text: string, period_ms?: number, zone?: string, done_until?: string, overdue_ms?: number, overdue_at?: string,
+ *   last_run?: Run, last_success?: Run, last_failure?: Run, runs: Run[], now: string}} Job
+ */
+
+/** The states, the most urgent first, with their colours. @type {Record<string, string>} */
+export const states = { overdue: 'bad', failing: 'bad', missed: 'bad', cut_short: 'warn', running: 'accent', idle: '', succeeded: 'ok', finished: '' };
+
+/** The outcomes in the legend. All others are failures. @type {Record<string, string>} */
+const outcomes = { succeeded: 'ok', failed: 'bad', missed: 'bad', cut_short: 'warn', running: 'accent', waiting: '', finished: '', not_asked: '' };
+
+/** The number of runs in a strip. */
+const stripRuns = 20;
+
+/** @param {string} name of a state or an outcome */
+export const words = (name) => name.replace('_', ' ');
+
+/** @param {Job} job @param {string} [time] */
+export const at = (job, time) => (time ? moment(new Date(time), new Date(job.now)) : '–');
+
+/** Returns the age of a time by the server's clock. @param {Job} job @param {string} [time] */
+export const ago = (job, time = job.now) => `${duration(Date.parse(job.now) - Date.parse(time)).replace(/(min) \d+ s$/, '$1')} ago`;
+
+/** Formats a setting, such as 26 h. @param {number} ms */
+export function setting(ms) {
+  if (ms % 3600000 === 0) return `${ms / 3600000} h`;
+  return ms % 60000 === 0 ? `${ms / 60000} min` : `${ms / 1000} s`;
+}
+
+/** @param {Job} job */
+export function schedule({ period_ms: ms }) {
+  return ms ? `once per ${{ 60000: 'minute', 3600000: 'hour', 86400000: 'day', 604800000: 'week' }[ms] ?? setting(ms)}` : '';
+}
+
+/** Returns what a job's state doesn't say. @param {Job} job */
+export const reason = (job) => (job.text === job.state ? '' : keyText(job.text));
+
+/** @param {{of: string}} props */
+export function JobState({ of }) {
+  return html`<${Badge} kind=${states[of]}>${words(of)}</${Badge}>`;
+}
+
+/** @param {{of: string}} props */
+export function Mark({ of }) {
+  return html`<i class="run ${outcomes[of] ?? 'bad'} ${of}"></i>`;
+}
+
+/** @param {{of: Job}} props */
+export function Runs({ of }) {
+  const runs = of.runs.slice(-stripRuns);
+  // Formatting thousands of dates would delay the page, so a mark gets its title when it is needed.
+  const name = (/** @type {Event} */ e) => [.../** @type {Element} */ (e.currentTarget).children].forEach((mark, i) => {
+    const r = runs[i];
+    mark.setAttribute('title', keyText(`${at(of, r.start)}${r.host ? ` on ${r.host}` : ''}: ${r.text}`));
+  });
+  return html`<span class="runs" role="img" onPointerOver=${name} aria-label=${`Runs, oldest first: ${runs.map((r) => words(r.outcome)).join(', ')}`}>${runs.map((r) => Mark({ of: r.outcome }))}</span>`;
+}
+
+export function RunLegend() {
+  return html`<footer class="run-legend">${Object.keys(outcomes).map((o) => html`<span><${Mark} of=${o}/>${o === 'failed' ? 'failed or lost' : words(o)}</span>`)}</footer>`;
+}
+
+/** The card of the overview. @param {{counts?: Record<string, number>}} props */
+export function JobsCard({ counts }) {
+  return html`<section class="card job-states"><h2>Jobs</h2>
+    ${!counts ? html`<span class="muted">none yet</span>` : Object.keys(states).filter((s) => counts[s]).map((s) => html`<a key=${s} href=${href('/jobs', { state: s })}>
+      <${Badge} kind=${states[s]}>${count(counts[s])} ${words(s)}</${Badge}></a>`)}
+    <a class="more" href="#/jobs">${counts ? 'Show all jobs' : 'How to add one'}</a></section>`;
+}
