@@ -18,7 +18,7 @@ func TestClusterHasDataForAllPanels(t *testing.T) {
 	c := startCluster(t)
 	p := startPrometheus(t, c.admin)
 	c.load()
-	p.awaitData(panels(t))
+	p.awaitData(slices.DeleteFunc(panels(t), byNamespace))
 	eventually(t, func() string { return p.unhealthyRules(len(alerts(t))) })
 	eventually(t, func() string {
 		if nodes := p.labels("instance", `ticketing_build_info{job="ticketing"}`); len(nodes) != len(c.admin) {
@@ -42,7 +42,7 @@ func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
 	p := startPrometheus(t, c.admin)
 	p.awaitTiles(healthySingle)
 	c.load()
-	ofNodes := slices.DeleteFunc(panels(t), func(one panel) bool { return one.page == "Cluster" })
+	ofNodes := slices.DeleteFunc(panels(t), func(one panel) bool { return one.page == "Cluster" || byNamespace(one) })
 	p.awaitData(ofNodes)
 	eventually(t, func() string { return p.unhealthyRules(len(alerts(t))) })
 	p.awaitAlerts("TicketingAcquiresRejected")

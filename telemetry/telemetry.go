@@ -38,6 +38,7 @@ type Telemetry struct {
 	metrics *metrics.Metrics
 	tracer  *trace.Tracer // nil when tracing is off
 	gates   *logs.Gates
+	denials *logs.Denials
 }
 
 // Setup starts a node's telemetry. The caller must call Shutdown.
@@ -56,7 +57,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		c.Logger.Warn("invalid OpenTelemetry variable: using its default", "error", err)
 	}
 	if settings.Disabled {
-		t.gates = logs.NewGates(c.Logger)
+		t.gates, t.denials = logs.NewGates(c.Logger), logs.NewDenials(c.Logger)
 		return t, nil
 	}
 	var exporter *trace.Exporter
@@ -69,7 +70,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		}
 		c.Logger.Info("exporting traces to a collector", "protocol", settings.Protocol, "sample_ratio", settings.Sample)
 	}
-	t.gates = logs.NewGates(c.Logger)
+	t.gates, t.denials = logs.NewGates(c.Logger), logs.NewDenials(c.Logger)
 	var console io.Writer
 	if settings.Console {
 		console = c.Console
@@ -116,10 +117,15 @@ func (t *Telemetry) Metrics() http.Handler { return t.metrics.Handler() }
 // Counts returns the totals since the start.
 func (t *Telemetry) Counts() metrics.Counts { return t.metrics.Counts() }
 
+// NamespaceCounts returns the totals of all current namespaces, in their order.
+func (t *Telemetry) NamespaceCounts(current []service.NamespaceUse) []metrics.NamespaceCounts {
+	return t.metrics.NamespaceCounts(current)
+}
+
 // Traces returns the recent traces in memory, or nil if tracing is disabled.
 func (t *Telemetry) Traces() *trace.Ring { return t.tracer.Ring() }
 
-// Service returns the observer for core/service.
+// Service returns the observer for core/service. It is a service.DenialObserver too.
 func (t *Telemetry) Service() service.Observer { return serviceObserver{t} }
 
 // Server returns the observer for core/server.
@@ -136,6 +142,7 @@ func (t *Telemetry) Replica() replica.Observer {
 // Shutdown exports the remaining traces. It returns an error if the context ends first.
 func (t *Telemetry) Shutdown(ctx context.Context) error {
 	t.gates.Close()
+	t.denials.Close()
 	if err := t.tracer.Close(ctx); err != nil {
 		return errors.Join(errors.New("shut down telemetry: some traces were not exported"), err)
 	}
@@ -172,4 +179,10 @@ func (l serviceObserver) LeaseEnded(e *service.LeaseEvent) {
 func (l serviceObserver) GateChanged(g service.Gate, closed bool) {
 	l.metrics.GateChanged(g, closed)
 	l.gates.Changed(g.String(), closed)
+}
+
+// Denied counts and logs a request that a namespace didn't allow.
+func (l serviceObserver) Denied(d *service.Denial) {
+	l.metrics.Denied(d)
+	l.denials.Denied(d)
 }

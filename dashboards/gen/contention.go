@@ -9,6 +9,7 @@ func contention() board {
 		section{"Are acquires rejected, and how close are the limits?", admission()},
 		section{"How long do acquires wait, and how long are the queues?", queues()},
 		section{"How long are locks held, and how do they end?", holders()},
+		section{"Which namespaces cause the load, and whose requests fail?", namespaces()},
 	)
 }
 

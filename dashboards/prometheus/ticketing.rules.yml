@@ -144,6 +144,24 @@ groups:
           description: "{{ $value | humanizePercentage }} of the acquires on {{ $labels.job }} have been rejected as busy for 5 minutes."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingacquiresrejected
 
+      - alert: TicketingNamespaceOverQuota
+        expr: sum by (job, prefix, reason) (increase(ticketing_namespace_rejections_total{reason=~"lock_quota|waiter_quota"}[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Namespace {{ $labels.prefix }} of {{ $labels.job }} has reached a quota"
+          description: "Its quota has rejected acquires in the last 10 minutes, so their work did not run."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespaceoverquota
+
+      - alert: TicketingNamespaceDenials
+        expr: sum by (job, prefix, operation) (increase(ticketing_namespace_denials_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Namespace {{ $labels.prefix }} of {{ $labels.job }} denies requests"
+          description: "In the last 10 minutes, a client has used its keys with a token that it doesn't allow."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespacedenials
+
       - alert: TicketingConnectionLimitReached
         expr: |
           sum by (job, instance) (increase(ticketing_connections_closed_total{reason="limit"}[2m]))

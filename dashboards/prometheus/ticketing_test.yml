@@ -558,3 +558,35 @@ tests:
               summary: "The nodes of ticketing have different states"
               description: "A node of ticketing has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged
+
+  - name: a nightly job causes one of a namespace's rejections
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_namespace_rejections_total{job="ticketing", instance="a", prefix="a/*", reason="lock_quota"}', values: 0x5 1x25}
+      - {series: 'ticketing_namespace_rejections_total{job="ticketing", instance="a", prefix="*", reason="busy"}', values: 0+5x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: TicketingNamespaceOverQuota, exp_alerts: []}
+      - eval_time: 8m
+        alertname: TicketingNamespaceOverQuota
+        exp_alerts:
+          - exp_labels: {job: ticketing, prefix: "a/*", reason: lock_quota, severity: warning}
+            exp_annotations:
+              summary: "Namespace a/* of ticketing has reached a quota"
+              description: "Its quota has rejected acquires in the last 10 minutes, so their work did not run."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespaceoverquota
+
+  - name: a nightly job causes one of a namespace's denials
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_namespace_denials_total{job="ticketing", instance="a", prefix="a/*", operation="renew"}', values: 0x5 1x25}
+      - {series: 'ticketing_namespace_denials_total{job="ticketing", instance="a", prefix="*", operation="renew"}', values: 3x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: TicketingNamespaceDenials, exp_alerts: []}
+      - eval_time: 8m
+        alertname: TicketingNamespaceDenials
+        exp_alerts:
+          - exp_labels: {job: ticketing, prefix: "a/*", operation: renew, severity: warning}
+            exp_annotations:
+              summary: "Namespace a/* of ticketing denies requests"
+              description: "In the last 10 minutes, a client has used its keys with a token that it doesn't allow."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespacedenials

@@ -3,21 +3,13 @@ package logs
 import (
 	"log/slog"
 	"sync"
-	"time"
 )
 
-// gateInterval is the shortest time between two rounds of logging. A gate that flaps is logged at
-// most once per round, with its latest state.
-const gateInterval = time.Second
-
-// Gates logs when an admission limit starts or stops rejecting acquires. A goroutine writes the
-// log, so that Changed can be called under the service's lock.
+// Gates logs when an admission limit starts or stops rejecting acquires. A gate that flaps is logged
+// at most once per round, with its latest state.
 type Gates struct {
-	log  *slog.Logger
-	wake chan struct{} // capacity 1: a gate has changed
-	stop chan struct{}
-	once sync.Once
-	wg   sync.WaitGroup
+	rounds
+	log *slog.Logger
 
 	mu    sync.Mutex
 	gates map[string]*gate
@@ -31,8 +23,8 @@ type gate struct {
 
 // NewGates starts a Gates. The caller must call Close.
 func NewGates(log *slog.Logger) *Gates {
-	g := &Gates{log: log, wake: make(chan struct{}, 1), stop: make(chan struct{}), gates: make(map[string]*gate)}
-	g.wg.Go(g.run)
+	g := &Gates{log: log, gates: make(map[string]*gate)}
+	g.start(g.logChanges)
 	return g
 }
 
@@ -47,33 +39,7 @@ func (g *Gates) Changed(name string, closed bool) {
 	one.closed = closed
 	one.changes++
 	g.mu.Unlock()
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
-}
-
-// Close logs the remaining changes and stops the goroutine.
-func (g *Gates) Close() {
-	g.once.Do(func() { close(g.stop) })
-	g.wg.Wait()
-}
-
-func (g *Gates) run() {
-	defer g.logChanges()
-	for {
-		select {
-		case <-g.wake:
-		case <-g.stop:
-			return
-		}
-		g.logChanges()
-		select {
-		case <-time.After(gateInterval):
-		case <-g.stop:
-			return
-		}
-	}
+	g.request()
 }
 
 // logChanges logs each gate that has changed since the last call.

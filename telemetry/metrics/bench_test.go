@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -13,13 +14,17 @@ import (
 // hundred nanoseconds for an acquire and its release.
 func BenchmarkAcquireRelease(b *testing.B) {
 	for _, bench := range []struct {
-		name  string
-		trace trace.TraceID
-	}{{"untraced", trace.TraceID{}}, {"traced", trace.TraceID{1}}} {
+		name      string
+		trace     trace.TraceID
+		namespace *service.Namespace
+	}{{"untraced", trace.TraceID{}, nil}, {"traced", trace.TraceID{1}, nil}, {"namespaces", trace.TraceID{}, &service.Namespace{Prefix: "billing/"}}} {
 		b.Run(bench.name, func(b *testing.B) {
 			m := New(Config{})
-			granted := &service.AcquireEvent{Key: "k", Result: service.AcquireGranted, Token: 1}
-			released := &service.ReleaseEvent{Key: "k", Current: true}
+			for i := range 99 {
+				m.countsOf(&service.Namespace{Prefix: strconv.Itoa(i)})
+			}
+			granted := &service.AcquireEvent{Key: "k", Result: service.AcquireGranted, Token: 1, Namespace: bench.namespace}
+			released := &service.ReleaseEvent{Key: "k", Current: true, Namespace: bench.namespace}
 			for i := range b.N {
 				granted.Waited = time.Duration(i%1000) * time.Microsecond
 				released.Held = time.Duration(i%1000) * time.Millisecond

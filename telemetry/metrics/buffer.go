@@ -16,7 +16,7 @@ const bufferSize = 64
 
 // buffer holds finished requests that are not counted yet. The counters and histograms of one request
 // occupy a dozen cache lines, which the cores of a busy server would fight over with each request. A
-// buffered event needs only half a line.
+// buffered event needs less than one.
 type buffer struct {
 	mu     sync.Mutex
 	n      int
@@ -31,6 +31,8 @@ type event struct {
 	refused service.Refusal
 	granted bool
 	trace   trace.TraceID // of an acquire; zero if it is not recorded
+
+	namespace *service.Namespace // may be nil
 }
 
 // add buffers an event, and counts all of them if the buffer is full.
@@ -63,6 +65,9 @@ func (l *Locks) countBuffered() {
 	}
 	for i := range l.buffer.events[:l.buffer.n] {
 		e := &l.buffer.events[i]
+		if e.namespace != nil {
+			l.countsOf(e.namespace).add(e)
+		}
 		if e.result == 0 {
 			l.countRelease(e)
 		} else {

@@ -12,7 +12,8 @@ import (
 // Locks counts acquires, grants and admission. Its methods are called under the service's lock, so
 // they must be fast.
 type Locks struct {
-	buffer buffer
+	buffer     buffer
+	namespaces map[string]*NamespaceCounts // by prefix; guarded by the buffer's lock
 
 	acquires [service.AcquireRejected + 1]prometheus.Counter
 	waits    [service.AcquireRejected + 1]prometheus.Observer // nil for results without a wait
@@ -64,6 +65,7 @@ func newLocks(f factory) *Locks {
 		expiryLag: f.histogram("ticketing_expiry_lag_seconds", "Time from the end of a lease to the removal of its grant in seconds.", lagBuckets),
 
 		transitions: map[service.Gate][2]prometheus.Counter{},
+		namespaces:  map[string]*NamespaceCounts{},
 	}
 	l.makeAcquires(f)
 	l.makeReleases(f)
@@ -120,6 +122,7 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 	}
 	l.add(event{
 		took: e.Waited, depth: int32(e.Position), result: e.Result, refused: e.Refused, granted: e.Token != 0 && !e.Reclaimed, trace: id,
+		namespace: e.Namespace,
 	})
 }
 
@@ -148,7 +151,7 @@ func (l *Locks) Release(e *service.ReleaseEvent) {
 		l.forced.Inc()
 	}
 	if e.Current {
-		l.add(event{took: e.Held})
+		l.add(event{took: e.Held, namespace: e.Namespace})
 	} else {
 		l.notCurrent.Inc()
 	}
@@ -160,6 +163,7 @@ func (l *Locks) LeaseEnded(e *service.LeaseEvent) {
 	l.expiryLag.Observe(e.Lag.Seconds())
 	if e.Held > 0 {
 		l.holdExpired.Observe(e.Held.Seconds())
+		l.countExpiry(e)
 	}
 }
 

@@ -61,6 +61,7 @@ type Sources struct {
 	Certificates func() []Certificate
 	Jobs         func() Jobs
 	ConfigHash   func() string
+	Namespaces   func() []service.NamespaceUse
 }
 
 // Tracing has the totals of the tracer since the start.
@@ -90,7 +91,7 @@ func New(c Config) *Metrics {
 	m.registry.MustRegister(
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		newServiceState(m), newServerState(m), newNodeState(m, c), newJobState(m),
+		newServiceState(m), newServerState(m), newNodeState(m, c), newNamespaceState(m), newJobState(m),
 	)
 	if c.Clustered {
 		m.Raft = newRaft(f)

@@ -53,7 +53,7 @@ type serviceState struct {
 	metrics *Metrics
 
 	held, waiters, longest, oldest     sendFunc
-	cooling, overdue                   sendFunc
+	cooling, overdue, observers        sendFunc
 	state, limit, use, closeAt, openAt sendFunc
 	inFlight, inFlightLimit, draining  sendFunc
 	longestHeld, longestHeldWaiters    sendFunc
@@ -69,6 +69,7 @@ func newServiceState(m *Metrics) *serviceState {
 	s.held = s.gauge("ticketing_keys_held", "Number of locked keys.")
 	s.cooling = s.gauge("ticketing_keys_cooling", "Number of keys that are cooling down. They have no holder.")
 	s.waiters = s.gauge("ticketing_waiters", "Number of waiting acquires.")
+	s.observers = s.gauge("ticketing_observers", "Number of requests that wait for a change of a key's holders.")
 	s.longest = s.gauge("ticketing_longest_queue", "Number of waiting acquires for the most contended key.")
 	s.oldest = s.gauge("ticketing_oldest_waiter_seconds", "Age of the oldest waiting acquire in seconds, or 0 if none is waiting.")
 	s.overdue = s.gauge("ticketing_waiter_overdue_seconds", "Longest time by which an unanswered acquire has outlasted its wait in seconds.")
@@ -95,6 +96,7 @@ func (s *serviceState) Collect(ch chan<- prometheus.Metric) {
 	s.cooling(ch, float64(st.Cooling))
 	s.overdue(ch, st.Overdue.Seconds())
 	s.waiters(ch, float64(st.Waiters))
+	s.observers(ch, float64(st.Observers))
 	s.longest(ch, float64(st.LongestQueue))
 	s.oldest(ch, st.OldestWait.Seconds())
 	for _, g := range gates {

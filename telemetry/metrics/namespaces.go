@@ -1,0 +1,181 @@
+package metrics
+
+import (
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// namespaceBuckets are few, and there are no native ones, because each namespace has two histograms.
+var namespaceBuckets = [...]time.Duration{
+	time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second, 10 * time.Second, time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour,
+}
+
+// operations are the values of service.Denial.Op.
+var operations = [...]string{"acquire", "renew", "release", "observe"}
+
+// Durations is a histogram.
+type Durations struct {
+	Count   uint64
+	Seconds float64 // their sum
+	Longest time.Duration
+	buckets [len(namespaceBuckets)]uint64
+}
+
+func (d *Durations) add(took time.Duration) {
+	d.Count++
+	d.Seconds += took.Seconds()
+	d.Longest = max(d.Longest, took)
+	for i := range namespaceBuckets {
+		if took <= namespaceBuckets[i] {
+			d.buckets[i]++
+			return
+		}
+	}
+}
+
+func (d *Durations) metric(desc *prometheus.Desc, label string) prometheus.Metric {
+	buckets, total := make(map[float64]uint64, len(d.buckets)), uint64(0)
+	for i, n := range d.buckets {
+		total += n
+		buckets[namespaceBuckets[i].Seconds()] = total
+	}
+	m, err := prometheus.NewConstHistogram(desc, d.Count, d.Seconds, buckets, label)
+	if err != nil {
+		return prometheus.NewInvalidMetric(desc, err)
+	}
+	return m
+}
+
+// NamespaceCounts has the totals of a namespace since the start.
+type NamespaceCounts struct {
+	Waits, Holds           Durations // of grants
+	LockQuota, WaiterQuota uint64    // acquires that its quotas rejected
+	Busy                   uint64    // acquires that the server's limits or state rejected
+	Denied                 uint64    // requests of all kinds
+	LastDenial             service.Denial
+	LastDenialAt           time.Time
+	denials                [len(operations)]uint64
+}
+
+// countsOf returns the totals of a namespace. The caller holds the buffer's lock.
+func (l *Locks) countsOf(n *service.Namespace) *NamespaceCounts {
+	c := l.namespaces[n.Prefix]
+	if c == nil {
+		if len(l.namespaces) >= 2*config.MaxNamespaces {
+			clear(l.namespaces) // many reloads have replaced them, and nobody has read the totals
+		}
+		c = new(NamespaceCounts)
+		l.namespaces[n.Prefix] = c
+	}
+	return c
+}
+
+func (c *NamespaceCounts) add(e *event) {
+	switch {
+	case e.granted:
+		c.Waits.add(e.took)
+	case e.result == 0 && e.took > 0:
+		c.Holds.add(e.took)
+	case e.refused == service.RefusedLockQuota:
+		c.LockQuota++
+	case e.refused == service.RefusedWaiterQuota:
+		c.WaiterQuota++
+	case e.result == service.AcquireBusy:
+		c.Busy++
+	}
+}
+
+// countExpiry adds an expired grant to the hold times of its namespace.
+func (l *Locks) countExpiry(e *service.LeaseEvent) {
+	if e.Namespace == nil {
+		return
+	}
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	l.countsOf(e.Namespace).Holds.add(e.Held)
+}
+
+// Denied counts a request that a namespace didn't allow.
+func (l *Locks) Denied(d *service.Denial) {
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	c := l.countsOf(d.Namespace)
+	c.Denied++
+	c.LastDenial, c.LastDenialAt = *d, time.Now()
+	if i := slices.Index(operations[:], d.Op); i >= 0 {
+		c.denials[i]++
+	}
+}
+
+// NamespaceCounts returns the totals of all current namespaces, in their order. It forgets those of others.
+func (l *Locks) NamespaceCounts(current []service.NamespaceUse) []NamespaceCounts {
+	list, kept := make([]NamespaceCounts, len(current)), make(map[string]*NamespaceCounts, len(current))
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	l.countBuffered()
+	for i, n := range current {
+		if c := l.namespaces[n.Prefix]; c != nil {
+			list[i], kept[n.Prefix] = *c, c
+		}
+	}
+	l.namespaces = kept
+	return list
+}
+
+// namespaceState collects the metrics of the namespaces. Their label is not called namespace, because
+// Kubernetes has such a label.
+type namespaceState struct {
+	collector
+	metrics *Metrics
+
+	grants, rejections, denials, use, quota sendFunc
+	waits, holds                            *prometheus.Desc
+}
+
+func newNamespaceState(m *Metrics) *namespaceState {
+	s := &namespaceState{metrics: m}
+	s.grants = s.counter("ticketing_namespace_grants_total", "Total number of grants in a namespace.", "prefix")
+	s.rejections = s.counter("ticketing_namespace_rejections_total", "Total number of acquires in a namespace that were rejected by a quota, or as busy.", "prefix", "reason")
+	s.denials = s.counter("ticketing_namespace_denials_total", "Total number of requests from clients that a namespace doesn't allow.", "prefix", "operation")
+	s.use = s.gauge("ticketing_namespace_in_use", "Number of locks or waiters that count towards the quota of a namespace.", "prefix", "resource")
+	s.quota = s.gauge("ticketing_namespace_quota", "Quota of a namespace. Missing if it has none.", "prefix", "resource")
+	s.waits = prometheus.NewDesc("ticketing_namespace_wait_seconds", "Time that the granted acquires of a namespace waited in seconds.", []string{"prefix"}, nil)
+	s.holds = prometheus.NewDesc("ticketing_namespace_hold_seconds", "Time that the locks of a namespace were held in seconds.", []string{"prefix"}, nil)
+	s.descriptions = append(s.descriptions, s.waits, s.holds)
+	return s
+}
+
+// Collect implements prometheus.Collector.
+func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
+	read := s.metrics.sources.Load().Namespaces
+	if read == nil {
+		return
+	}
+	current := read()
+	for i, c := range s.metrics.NamespaceCounts(current) {
+		n := current[i]
+		label := n.Prefix + "*" // Prometheus drops an empty label
+		s.grants(ch, float64(c.Waits.Count), label)
+		s.rejections(ch, float64(c.LockQuota), label, service.RefusedLockQuota.String())
+		s.rejections(ch, float64(c.WaiterQuota), label, service.RefusedWaiterQuota.String())
+		s.rejections(ch, float64(c.Busy), label, "busy")
+		for j, operation := range operations {
+			s.denials(ch, float64(c.denials[j]), label, operation)
+		}
+		s.use(ch, float64(n.Locks), label, "locks")
+		s.use(ch, float64(n.Waiters), label, "waiters")
+		if n.MaxLocks > 0 {
+			s.quota(ch, float64(n.MaxLocks), label, "locks")
+		}
+		if n.MaxWaiters > 0 {
+			s.quota(ch, float64(n.MaxWaiters), label, "waiters")
+		}
+		ch <- c.Waits.metric(s.waits, label)
+		ch <- c.Holds.metric(s.holds, label)
+	}
+}

@@ -1,0 +1,63 @@
+package metrics
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// withNamespace adds a namespace that has all series.
+func withNamespace(m *Metrics) *Metrics {
+	s := *m.sources.Load()
+	s.Namespaces = func() []service.NamespaceUse {
+		return []service.NamespaceUse{{Namespace: &service.Namespace{MaxLocks: 1, MaxWaiters: 1}}}
+	}
+	m.Watch(s)
+	return m
+}
+
+func TestNamespacesAreCountedApartAndAcrossReloads(t *testing.T) {
+	m := New(Config{})
+	a, rest := &service.Namespace{Prefix: "a/"}, &service.Namespace{}
+	current := []service.NamespaceUse{{Namespace: rest}, {Namespace: &service.Namespace{Prefix: "a/", MaxLocks: 9}, Locks: 4}}
+	m.Watch(Sources{
+		Namespaces: func() []service.NamespaceUse { return current },
+		Service:    func() service.Stats { return service.Stats{Observers: 3} },
+	})
+	for _, e := range []service.AcquireEvent{
+		{Namespace: a, Result: service.AcquireGranted, Token: 1, Waited: time.Second},
+		{Namespace: a, Result: service.AcquireReclaimed, Token: 1, Reclaimed: true},
+		{Namespace: a, Result: service.AcquireRejected, Refused: service.RefusedLockQuota},
+		{Namespace: rest, Result: service.AcquireRejected, Refused: service.RefusedWaiterQuota},
+		{Namespace: rest, Result: service.AcquireBusy, Refused: service.RefusedKeys},
+	} {
+		m.Acquire(&e, trace.TraceID{})
+	}
+	m.Release(&service.ReleaseEvent{Namespace: a, Current: true, End: service.End{Held: time.Second}})
+	m.LeaseEnded(&service.LeaseEvent{Namespace: a, End: service.End{Held: 48 * time.Hour}})
+	m.Denied(&service.Denial{Namespace: a, Op: "release"})
+	text := scrape(t, m, "text/plain").Body.String()
+	for _, want := range []string{
+		`grants_total{prefix="a/*"} 1`, `grants_total{prefix="*"} 0`,
+		`wait_seconds_bucket{prefix="a/*",le="0.1"} 0`, `wait_seconds_bucket{prefix="a/*",le="1"} 1`,
+		`hold_seconds_bucket{prefix="a/*",le="86400"} 1`, `hold_seconds_count{prefix="a/*"} 2`,
+		`rejections_total{prefix="a/*",reason="lock_quota"} 1`, `rejections_total{prefix="*",reason="waiter_quota"} 1`,
+		`rejections_total{prefix="*",reason="busy"} 1`, `denials_total{operation="release",prefix="a/*"} 1`,
+		`in_use{prefix="a/*",resource="locks"} 4`, `quota{prefix="a/*",resource="locks"} 9`,
+	} {
+		if !strings.Contains(text, "ticketing_namespace_"+want+"\n") {
+			t.Errorf("missing: %s", want)
+		}
+	}
+	if got := value(t, m, "ticketing_observers"); got != 3 {
+		t.Errorf("got %v observers, want 3", got)
+	}
+	current = current[:1]
+	if text = scrape(t, m, "text/plain").Body.String(); strings.Contains(text, "a/*") || strings.Contains(text, "namespace_quota") || len(m.namespaces) != 1 {
+		t.Error("a removed namespace still has series, or a missing quota has one")
+	}
+}
