@@ -31,7 +31,7 @@ var clientEnv = []envVar{
 	{"TICKETING_CA", "PEM file with the CAs to trust; turns on TLS"},
 }
 
-// clientFlags are the connection flags of run, acquire, renew, release and bench.
+// clientFlags are the connection flags of run, holder, acquire, renew, release and bench.
 type clientFlags struct {
 	addrs      []string
 	token      string
@@ -71,6 +71,9 @@ func (f *clientFlags) connect(p *program, change ...func(*client.Config)) (*clie
 	}
 	return client.New(cfg)
 }
+
+// exactErrors is a change for connect, for commands that send a single request.
+func exactErrors(c *client.Config) { c.ExactErrors = true }
 
 func (f *clientFlags) config(p *program) (client.Config, error) {
 	cfg := client.Config{Addrs: splitList(strings.Join(f.addrs, ","))}

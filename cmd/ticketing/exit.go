@@ -54,7 +54,7 @@ var exitCodes = []exitCode{
 
 var runExitCodes = []exitCode{
 	{"0-255", "the exit code of the command; 128+n if signal n killed it"},
-	{"120", "held: another holder kept the lock for the entire wait; the command was not started"},
+	{"120", "held: another holder kept the lock for the entire wait or period; the command was not started"},
 	{"121", "unavailable: no server could grant the lock in time; the command was not started"},
 	{"122", "timeout: the command ran longer than --timeout and was stopped"},
 	{"123", "lost: the lock was lost while the command ran, and the command was stopped"},

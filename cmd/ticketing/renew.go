@@ -40,7 +40,7 @@ Exit codes:
 			if err != nil {
 				return usageFault(cmd, err)
 			}
-			broker, err := flags.connect(p)
+			broker, err := flags.connect(p, exactErrors)
 			if err != nil {
 				return renewFault(cmd.Context(), err)
 			}

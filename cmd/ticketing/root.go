@@ -118,7 +118,7 @@ token that is greater than all earlier ones.`,
 	root.SetHelpCommandGroupID(groupTools)
 	root.SetCompletionCommandGroupID(groupTools)
 	root.AddCommand(
-		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newJobs(p), newLocks(p), newConnections(p), newDrain(p), newReload(p), newSupport(p), newRun(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
+		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newJobs(p), newLocks(p), newConnections(p), newDrain(p), newReload(p), newSupport(p), newRun(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
 		newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newUpgrade(p), newAdmin(p), newAudit(p),
 		exitCodesTopic(), environmentTopic(),
 	)
@@ -143,7 +143,7 @@ func exitCodesTopic() *cobra.Command {
 // environmentTopic returns the help topic "ticketing help environment".
 func environmentTopic() *cobra.Command {
 	var b strings.Builder
-	b.WriteString("Flags override these variables.\n\nrun, acquire, renew, release and bench:\n\n")
+	b.WriteString("Flags override these variables.\n\nrun, holder, acquire, renew, release and bench:\n\n")
 	for _, v := range clientEnv {
 		fmt.Fprintf(&b, "  %-22s  %s\n", v.name, v.text)
 	}

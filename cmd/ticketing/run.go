@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,7 +26,10 @@ var jobEnv = []envVar{
 	{"TICKETING_KEY", "key of the lock"},
 	{"TICKETING_FENCE", "fencing token, a decimal number"},
 	{"TICKETING_DEADLINE", "with --timeout: time at which run stops the command, RFC 3339 in UTC"},
+	{holdingEnv, "tokens of this run and the enclosing ones, for deadlock detection"},
 }
+
+const holdingEnv = "TICKETING_HOLDING"
 
 // deadlineFormat is RFC 3339 with milliseconds.
 const deadlineFormat = "2006-01-02T15:04:05.000Z07:00"
@@ -45,13 +49,20 @@ it started have exited. The lock is renewed while COMMAND runs, for minutes or f
 
 To run a scheduled job on only one of several machines, use the same line on each:
 
-  ticketing run nightly-report --try --cooldown 1m -- ./report.sh
+  ticketing run nightly-report --once-per day -- ./report.sh
 
-With --cooldown, a machine that finds the lock held prints nothing and exits with 0. After a
-success, nobody gets the key for the cooldown, so that a machine with a late clock does not
-run the job again. Choose a cooldown that is longer than the difference between the clocks and
-shorter than the time until the next run. After a failure, the lock is released at once. To let
-another machine take over then, use --wait 30s instead of --try. To prevent that, use --minimum.
+One machine runs the job. The others wait, and one takes over if the job fails or its machine
+dies. After a success, they print nothing and exit with 0. If the period ends first, they fail.
+Periods follow the local calendar, so all machines need the same time zone. The job can run
+again if its machine dies between its work and its report, or after a restore. run reports how
+COMMAND ended, but never its arguments or output: see "ticketing jobs".
+
+For jobs without a calendar, use --try --cooldown 1m. After a success, nobody gets the key for
+the cooldown. A machine that finds the lock held prints nothing and exits with 0. After a
+failure, the lock is released at once. To prevent a second attempt, use --minimum.
+
+--slots makes the lock a semaphore, and --shared the read side of a read-write lock. Their
+tokens can't be used for fencing.
 
 --lease sets how soon another machine takes over if this one fails. It does not limit
 COMMAND; --timeout does. COMMAND gets these environment variables:
@@ -60,6 +71,7 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
   TICKETING_FENCE     the fencing token; your storage should reject writes with a token
                       smaller than the last one it saw
   TICKETING_DEADLINE  with --timeout: time at which run stops the command (RFC 3339)
+  TICKETING_HOLDING   tokens of this run and the enclosing ones, for deadlock detection
 
 run does not pass TICKETING_TOKEN on. If COMMAND uses locks itself, use TICKETING_TOKEN_FILE.
 
@@ -89,7 +101,8 @@ COMMAND. run requires Linux.
 
 Exit codes:
 ` + exitCodeLines(runExitCodes),
-		Example: `  ticketing run nightly-report --try --cooldown 1m -- ./report.sh
+		Example: `  ticketing run nightly-report --once-per day --overdue 26h -- ./report.sh
+  ticketing run encoders --slots 5 -- ./encode.sh
   ticketing run migrate-orders --timeout 2h -- ./migrate.sh
   ticketing run scheduler --lease 5s -- ./scheduler    # a standby takes over in 5s
   ticketing run deploy --wait 10m -- make deploy`,
@@ -103,6 +116,9 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := flags.check(); err != nil {
 				return usageFault(cmd, err)
+			}
+			if flags.oncePer > 0 && flags.scheduledAt.IsZero() {
+				flags.scheduledAt = time.Now() // before anything that can be slow
 			}
 			// Check this first, so that other clients don't wait for a misspelled command.
 			if _, err := job.LookPath(args[1]); err != nil {
@@ -132,14 +148,23 @@ type runner struct {
 	broker  *client.Broker
 	signals chan os.Signal
 	dials   dialErrors
+	denial  atomic.Pointer[error] // of the last answered renewal, or nil
+	holding []string              // tokens of the enclosing runs
 	end     job.End
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
 func (r *runner) run(ctx context.Context) error {
+	enclosing, sameKey := job.Enclosing(r.key)
+	r.holding = splitList(r.p.getenv(holdingEnv))
+	for _, token := range slices.Backward(enclosing) {
+		if text := strconv.FormatUint(token, 10); !slices.Contains(r.holding, text) {
+			r.holding = append(r.holding, text)
+		}
+	}
 	broker, err := r.flags.client.connect(r.p, func(c *client.Config) {
 		c.Name = client.ProcessName(filepath.Base(r.argv[0]))
-		c.Events = r.dials.record
+		c.Events, c.Holding = r.record, strings.Join(r.holding, ",")
 	})
 	if err != nil {
 		return runFault(ctx, err)
@@ -154,7 +179,7 @@ func (r *runner) run(ctx context.Context) error {
 	ctx, stop := signals.CancelOn(ctx, r.signals)
 	stop = sync.OnceFunc(stop)
 	defer stop()
-	if err := r.refuseNested(ctx, broker); err != nil {
+	if err := r.refuseNested(ctx, sameKey); err != nil {
 		return err
 	}
 	begun := false
@@ -172,7 +197,7 @@ func (r *runner) run(ctx context.Context) error {
 		return result
 	}
 	f := runFault(ctx, err)
-	if f.exit == runHeld && r.flags.cooldown > 0 {
+	if errors.Is(err, client.ErrDone) || f.exit == runHeld && r.flags.skipsIfHeld() {
 		return nil // another machine runs the job, or has just finished it
 	}
 	return f
@@ -180,9 +205,9 @@ func (r *runner) run(ctx context.Context) error {
 
 // refuseNested returns an error if this process belongs to the job that holds the lock. A renewal shows
 // whether that job uses the same servers. It changes nothing, because it never shortens a lease.
-func (r *runner) refuseNested(ctx context.Context, broker *client.Broker) error {
-	for _, token := range job.Enclosing(r.key) {
-		switch err := broker.Renew(ctx, r.key, token, time.Second); {
+func (r *runner) refuseNested(ctx context.Context, tokens []uint64) error {
+	for _, token := range tokens {
+		switch err := r.broker.Renew(ctx, r.key, token, time.Second); {
 		case err == nil:
 			return &fault{runError, fmt.Errorf("nested lock: %q is held by the run that started this one", r.key),
 				advice{"The command was not started: it would wait for its own parent.", "Remove one of the two runs, or use different keys."}}
@@ -194,11 +219,18 @@ func (r *runner) refuseNested(ctx context.Context, broker *client.Broker) error 
 }
 
 func (r *runner) holdOptions() client.HoldOptions {
-	o := client.HoldOptions{Lease: r.flags.lease, Wait: r.flags.wait, Try: r.flags.wait == 0, Minimum: r.flags.minimum}
+	o := client.HoldOptions{
+		Lease: r.flags.lease, Wait: r.flags.wait, Try: r.flags.wait == 0, Minimum: r.flags.minimum,
+		OncePer: r.flags.oncePer, ScheduledAt: r.flags.scheduledAt, Overdue: r.flags.overdue, Record: r.flags.cooldown > 0,
+		Shared: r.flags.shared, Note: r.flags.note,
+	}
+	if !o.Shared {
+		o.Slots = r.flags.slots
+	}
 	if r.flags.cooldown > maxLease {
 		o.Cooldown = r.flags.cooldown // no renewal can replace it, so Hold must refuse an old server
 	}
-	if o.Try || r.flags.cooldown > 0 {
+	if o.Try || o.OncePer > 0 || r.flags.cooldown > 0 {
 		return o // no messages: for scheduled jobs, a held lock is normal
 	}
 	began := time.Now()
@@ -274,9 +306,11 @@ func withoutClientToken(env []string) []string {
 
 // jobEnviron returns the values of jobEnv.
 func (r *runner) jobEnviron(lock *client.Ticket) []string {
+	token := strconv.FormatUint(lock.Token(), 10)
 	env := []string{
 		"TICKETING_KEY=" + lock.Key(),
-		"TICKETING_FENCE=" + strconv.FormatUint(lock.Token(), 10),
+		"TICKETING_FENCE=" + token,
+		holdingEnv + "=" + strings.Join(append(slices.Clip(r.holding), token), ","),
 	}
 	if r.flags.timeout > 0 {
 		env = append(env, "TICKETING_DEADLINE="+time.Now().Add(r.flags.timeout).UTC().Format(deadlineFormat))

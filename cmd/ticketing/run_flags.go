@@ -1,20 +1,25 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"strconv"
+	"strings"
 	"time"
+	_ "time/tzdata" // --once-per follows TZ also on machines without the database
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/period"
 )
 
 const (
 	// waitForever is the default of --wait, as with flock(1): a command that was started should run.
-	// Meanwhile, run prints why it is waiting. Scheduled jobs should use --try, so that they don't
+	// Meanwhile, run prints why it is waiting. Scheduled jobs should use --once-per or --try, so that they don't
 	// pile up.
 	waitForever = time.Duration(math.MaxInt64)
 	// defaultKillAfter is the time that a stopped command has to clean up, between TERM and KILL.
@@ -34,6 +39,12 @@ type runFlags struct {
 	timeout      time.Duration
 	killAfter    time.Duration
 	waitChildren bool
+	oncePer      time.Duration
+	scheduledAt  time.Time
+	overdue      time.Duration
+	slots        int
+	shared       bool
+	note         string
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -47,11 +58,45 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
 	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
 	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
+	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day, week, or a duration that divides a day", f.setOncePer)
+	fs.Func("scheduled-at", "with --once-per: the `TIME` that chooses the period, as RFC 3339 or @UNIX-SECONDS (default now)", f.setScheduledAt)
+	durationVar(fs, &f.overdue, "overdue", 0, "mark the job as overdue after this time without a success, up to 400d")
+	fs.IntVar(&f.slots, "slots", 1, "let up to `N` hold the lock at once")
+	fs.BoolVar(&f.shared, "shared", false, "hold the lock together with any number of other shared holders")
+	textVar(fs, &f.note, "note", "TEXT", "text that \"ticketing holder\" shows, such as an address; up to 256 bytes")
+	notBoth(cmd, "slots", "shared")
 	notBoth(cmd, "try", "wait")
 	f.client.add(cmd)
 }
 
-// check returns an error for invalid durations. It also sets the wait to 0 for --try.
+func (f *runFlags) setOncePer(text string) (err error) {
+	if f.oncePer, err = input.Duration(text); err != nil || period.Check(f.oncePer) != nil {
+		f.oncePer, err = period.Parse(input.Trim(text))
+	}
+	return err
+}
+
+func (f *runFlags) setScheduledAt(text string) (err error) {
+	if digits, ok := strings.CutPrefix(input.Trim(text), "@"); ok {
+		var unix int64
+		unix, err = strconv.ParseInt(digits, 10, 64)
+		f.scheduledAt = time.Unix(unix, 0)
+	} else {
+		f.scheduledAt, err = time.Parse(time.RFC3339, strings.Replace(input.Trim(text), " ", "T", 1))
+	}
+	if err != nil || f.scheduledAt.Unix() <= 0 {
+		return errors.New("use a time with its offset, such as 2026-03-01T02:00:00+01:00, or Unix seconds, such as @1772326800")
+	}
+	return nil
+}
+
+// scheduled reports whether the job depends on the record of its success.
+func (f *runFlags) scheduled() bool { return f.oncePer > 0 || f.overdue > 0 }
+
+// skipsIfHeld reports whether a held lock means that another machine does the job.
+func (f *runFlags) skipsIfHeld() bool { return f.cooldown > 0 && f.oncePer == 0 }
+
+// check returns an error for invalid values. It also sets the wait to 0 for --try.
 func (f *runFlags) check() error {
 	if f.try {
 		f.wait = 0
@@ -65,7 +110,15 @@ func (f *runFlags) check() error {
 		return fmt.Errorf("invalid --kill-after %s: must not be negative", f.killAfter)
 	case checkCooldown("cooldown", f.cooldown) != nil:
 		return checkCooldown("cooldown", f.cooldown)
-	case f.cooldown > 0 && f.wait > f.cooldown/2:
+	case f.overdue < 0 || f.overdue > wire.MaxOverdue:
+		return fmt.Errorf("invalid --overdue %s: must be 0s to 400d", f.overdue)
+	case f.oncePer == 0 && !f.scheduledAt.IsZero():
+		return errors.New("--scheduled-at requires --once-per")
+	case f.slots < 1 || uint64(f.slots) >= wire.Unlimited:
+		return fmt.Errorf("invalid --slots %d: must be 1 to %d. For no limit, use --shared", f.slots, uint32(wire.Unlimited-1))
+	case (f.shared || f.slots > 1) && (f.scheduled() || f.cooldown > 0 || f.minimum > 0):
+		return errors.New("--once-per, --overdue, --cooldown and --minimum require an exclusive lock: remove --slots or --shared")
+	case f.skipsIfHeld() && f.wait > f.cooldown/2:
 		// A late machine could wait until the cooldown ends, and then get the lock.
 		return fmt.Errorf("--cooldown %s requires --try or a --wait of at most %s: otherwise a machine with a late clock could run the job again", f.cooldown, f.cooldown/2)
 	}

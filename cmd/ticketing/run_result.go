@@ -18,20 +18,20 @@ import (
 // command was not started.
 func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
 	if err != nil {
-		lock.Close()
+		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed}) // Close tries again
 		return &fault{runError, err, advice{"The command was not started.", "Try again."}}
 	}
 	if !end.Gone {
 		lock.Detach() // keep the lock until its lease expires, because processes are still running
 		return unkillableFault(end.Left, advice{"They may continue while another client holds the lock.", "Check these processes: they may be blocked on a disk or network, or belong to another user."})
 	}
-	if end.Cause == job.Exited && end.Exit == 0 && r.flags.cooldown > 0 {
-		return r.coolDown(lock)
+	if end.Cause == job.Exited && end.Exit == 0 && (r.flags.cooldown > 0 || r.flags.scheduled()) {
+		return r.recordSuccess(lock, reportOf(end))
 	}
 	held := lock.Remaining() > 0
 	var release error
 	if end.Cause == job.Exited || end.Cause == job.TimedOut || end.Cause == job.GuardKilled { // otherwise the lease is almost over
-		release = lock.Release(context.Background()) // takes at most 5 s
+		release = lock.ReleaseWith(context.Background(), reportOf(end)) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
 	if end.Cause != job.Exited {
@@ -40,16 +40,36 @@ func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
 	return r.ended(held, end.Exit, release)
 }
 
-// coolDown releases the lock with the cooldown. A server without cooldowns gets a renewal instead. It
-// tries until the lease expires or a signal arrives.
-func (r *runner) coolDown(lock *client.Ticket) error {
+// reportOf returns the outcome of a command.
+func reportOf(end job.End) client.ReleaseOptions {
+	switch {
+	case end.Cause == job.TimedOut:
+		return client.ReleaseOptions{Outcome: client.TimedOut}
+	case end.Signal != 0:
+		return client.ReleaseOptions{Outcome: client.Signalled, Code: uint32(end.Signal)}
+	case end.Cause != job.Exited || end.Exit != 0:
+		return client.ReleaseOptions{Outcome: client.Failed, Code: uint32(end.Exit)}
+	case end.CutShort:
+		return client.ReleaseOptions{Outcome: client.CutShort}
+	}
+	return client.ReleaseOptions{Outcome: client.Succeeded}
+}
+
+// recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a
+// renewal instead. It tries at least until the lease expires, unless a signal arrives.
+func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) error {
 	ctx, stop := signals.CancelOn(context.Background(), r.signals)
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, max(lock.Remaining(), time.Second))
+	limit := max(lock.Remaining(), time.Second)
+	if r.flags.scheduled() {
+		limit = max(limit, client.ReportTimeout)
+	}
+	with.Cooldown = r.flags.cooldown
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := untilAnswered(ctx, func() error { return lock.ReleaseWith(ctx, client.ReleaseOptions{Cooldown: r.flags.cooldown}) })
+	err := untilAnswered(ctx, func() error { return lock.ReleaseWith(ctx, with) })
 	key, token := lock.Detach()
-	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.cooldown <= maxLease
+	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.cooldown <= maxLease && !r.flags.scheduled()
 	if renewal {
 		err = untilAnswered(ctx, func() error { return r.broker.Renew(ctx, key, token, r.flags.cooldown) })
 	}
@@ -61,6 +81,8 @@ func (r *runner) coolDown(lock *client.Ticket) error {
 		return nil
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
 		return r.lostWhileRunning(err)
+	case r.flags.scheduled():
+		return &exitCodeError{warning: &fault{0, fmt.Errorf("no server confirmed the success: %w", err), outcomeOf(client.ErrNotRecorded).acquire}}
 	}
 	return &exitCodeError{code: 0, warning: &fault{0, fmt.Errorf("cooldown: %w", err),
 		advice{"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A machine that starts this job more than %s later may run it again.", r.flags.lease)}}}
@@ -101,8 +123,12 @@ const forgottenAdvice = `A single server without a data directory forgets its lo
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had
 // ended.
 func (r *runner) lostWhileRunning(err error) *fault {
-	return &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
+	f := &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
 		advice{"Another client may have held the lock at the same time. Check the work.", forgottenAdvice}}
+	if r.flags.oncePer > 0 {
+		f.todo = `No success was recorded, so the job may run again. To see why: ticketing jobs KEY`
+	}
+	return f
 }
 
 // endedByRun returns the fault for a command that run stopped or did not start.
@@ -127,7 +153,9 @@ func (r *runner) endedByRun(end job.End) *fault {
 	default:
 		f.err = fmt.Errorf("lock %q was lost: no server renewed it within its lease of %s", r.key, r.flags.lease)
 		f.todo = "Check the servers and the network. A longer --lease tolerates longer outages."
-		if err := r.dials.err(); errors.Is(err, client.ErrAuthFailed) {
+		if denial := r.denial.Load(); denial != nil {
+			f.err, f.todo = fmt.Errorf("lock %q was lost: %w", r.key, *denial), "The namespaces or the client token changed while the command ran."
+		} else if err := r.dials.err(); errors.Is(err, client.ErrAuthFailed) {
 			f.err = fmt.Errorf("lock %q was lost: the server no longer accepts the client token\n%w", r.key, err)
 			f.todo = "The token was revoked or replaced. " + tokenTodo
 		} else if err != nil {
@@ -141,6 +169,18 @@ func (r *runner) endedByRun(end job.End) *fault {
 		f.means = "The command was stopped, but some of its processes continued for a moment after the lock was lost. Check the work."
 	}
 	return f
+}
+
+// record keeps the events that can explain a lost lock.
+func (r *runner) record(e client.Event) {
+	switch {
+	case e.Kind != client.EventRenew:
+		r.dials.record(e)
+	case e.Err == nil:
+		r.denial.Store(nil)
+	case errors.Is(e.Err, client.ErrDenied):
+		r.denial.Store(&e.Err)
+	}
 }
 
 // dialErrors has the error of the last connection attempt to each node.
@@ -181,8 +221,12 @@ func (r *runner) warn(err error, a advice) {
 func (r *runner) reportChildren(end job.End) {
 	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
 	if end.CutShort {
+		means := "Their work may be incomplete."
+		if r.flags.oncePer > 0 && reportOf(end).Outcome == client.CutShort {
+			means += " The run counts as a success that was cut short, and is not repeated."
+		}
 		r.warn(fmt.Errorf("stopped processes that the command left running: %s", job.List(end.Stopped)),
-			advice{"Their work may be incomplete.", todo + " Start a daemon with setsid."})
+			advice{means, todo + " Start a daemon with setsid."})
 	}
 	if len(end.Killed) > 0 {
 		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.killAfter, job.List(end.Killed)),

@@ -66,9 +66,9 @@ func keyLabel(key string) string {
 	return fmt.Sprintf("%d:", h.Sum64())
 }
 
-// Enclosing returns the fencing tokens of the runs for key whose job this process belongs to. It reads the
+// Enclosing returns the fencing tokens of the runs whose job this process belongs to, and those for key. It reads the
 // command lines of its ancestors: su and sudo clear the environment, and a daemon keeps it after the job.
-func Enclosing(key string) (tokens []uint64) {
+func Enclosing(key string) (all, ofKey []uint64) {
 	pid := os.Getppid()
 	for range maxAncestors {
 		p, ok := parseStat(pid, procFile(pid, "stat"))
@@ -76,12 +76,14 @@ func Enclosing(key string) (tokens []uint64) {
 			break
 		}
 		args := strings.Split(strings.TrimSuffix(string(procFile(pid, "cmdline")), "\x00"), "\x00")
-		if text, ok := strings.CutPrefix(args[len(args)-1], keyLabel(key)); ok && args[0] == GuardTitle {
+		if label, text, ok := strings.Cut(args[len(args)-1], ":"); ok && args[0] == GuardTitle {
 			if token, err := strconv.ParseUint(text, 10, 64); err == nil {
-				tokens = append(tokens, token)
+				if all = append(all, token); label+":" == keyLabel(key) {
+					ofKey = append(ofKey, token)
+				}
 			}
 		}
 		pid = p.parent
 	}
-	return tokens
+	return all, ofKey
 }

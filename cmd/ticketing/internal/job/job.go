@@ -68,6 +68,7 @@ type End struct {
 	Started bool // the command was started
 	Cause   Cause
 	Exit    int   // as a shell reports it
+	Signal  int   // that ended the command or cut its children short, or 0
 	Gone    bool  // no process of the command is running
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running

@@ -21,7 +21,7 @@ func (j *Job) Run() (End, error) { return End{}, errLinux }
 func Guard(io.Writer, string) (int, error) { return 0, errLinux }
 
 // Enclosing returns nothing, because no job can run here.
-func Enclosing(string) []uint64 { return nil }
+func Enclosing(string) (all, ofKey []uint64) { return nil, nil }
 
 // PassOnCtrlC does nothing, because no job can run here.
 func (End) PassOnCtrlC() {}

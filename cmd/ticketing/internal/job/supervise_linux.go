@@ -161,6 +161,9 @@ func (s *supervisor) onReport(r report) (finished bool) {
 // onExit starts the time that the children of the command get.
 func (s *supervisor) onExit(status syscall.WaitStatus) {
 	s.end.Exit, s.exitedAt = shellStatus(status), bootTime()
+	if status.Signaled() {
+		s.end.Signal = int(status.Signal())
+	}
 	if status.Signal() == unix.SIGINT {
 		s.end.ctrlC = s.tty.ctrlCTarget(s.sawINT)
 	}
@@ -212,7 +215,7 @@ func (s *supervisor) onSignal(sig syscall.Signal) {
 // fail turns a success into the exit code for a signal, because the signal cut the children short.
 func (s *supervisor) fail(sig syscall.Signal) {
 	if s.end.Exit == 0 {
-		s.end.Exit = signals.ExitBase + int(sig)
+		s.end.Exit, s.end.Signal = signals.ExitBase+int(sig), int(sig)
 	}
 }
 

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/core/display"
+)
+
+func newHolder(p *program) *cobra.Command {
+	var (
+		flags         clientFlags
+		watch, asJSON bool
+	)
+	cmd := &cobra.Command{
+		Use:     "holder KEY",
+		Short:   "Show who holds a lock",
+		GroupID: groupLocks,
+		Long: `Show the holders of the lock KEY with their notes, or "nobody". It needs only a client token.
+
+With --watch, print each newer state too. If no server confirms the state, print "unknown"
+and keep trying.
+
+The exit code is 0 also if nobody holds the lock, and 1 if the holders are unknown.`,
+		Example: `  ticketing run scheduler --note "$(hostname):8080" -- ./scheduler    # each candidate
+  ticketing holder scheduler --watch                                  # each follower
+  ticketing holder scheduler --json | jq -r '.holders[].note'`,
+		Args:              exactArgs("KEY"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			broker, err := flags.connect(p)
+			if err != nil {
+				return holderFault(cmd.Context(), err)
+			}
+			defer broker.Close()
+			ctx, stop := signals.Interruptible(cmd.Context())
+			defer stop()
+			for seen, err := range broker.Observe(ctx, args[0]) {
+				if watch && ctx.Err() != nil {
+					break
+				}
+				if err != nil && (!watch || !errors.Is(err, client.ErrCutOff)) {
+					return holderFault(ctx, err)
+				}
+				if err := printObservation(p.stdout, observationOf(args[0], seen, err), asJSON); err != nil || !watch {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&watch, "watch", false, "print each newer state until interrupted")
+	jsonFlag(cmd, &asJSON)
+	flags.add(cmd)
+	return cmd
+}
+
+func holderFault(ctx context.Context, err error) *fault {
+	o := outcomeOf(err)
+	f := &fault{exitOr(ctx, err, exitError), err, advice{}}
+	switch o.err {
+	case client.ErrInvalidKey, client.ErrConfig:
+		f.exit, f.advice = exitUsage, o.acquire
+	case client.ErrAuthFailed, client.ErrNotConnected, client.ErrDenied, client.ErrBusy:
+		f.todo = o.acquire.todo
+	}
+	return f
+}
+
+// observationJSON is one line of holder --json. Only a known state has a count and holders.
+type observationJSON struct {
+	Key     string         `json:"key"`
+	Known   bool           `json:"known"`
+	Count   *int           `json:"count,omitempty"`
+	Holders []observedJSON `json:"holders,omitzero"`
+	Error   string         `json:"error,omitempty"`
+}
+
+type observedJSON struct {
+	Token  string `json:"token"`
+	Name   string `json:"name"`
+	Note   string `json:"note"`
+	Slots  int    `json:"slots,omitempty"`
+	Shared bool   `json:"shared,omitempty"`
+}
+
+func observationOf(key string, seen client.Observation, cutOff error) observationJSON {
+	if cutOff != nil {
+		return observationJSON{Key: key, Error: strings.TrimPrefix(cutOff.Error(), client.ErrCutOff.Error()+": ")}
+	}
+	o := observationJSON{Key: key, Known: true, Count: &seen.Count, Holders: []observedJSON{}}
+	for _, h := range seen.Holders {
+		o.Holders = append(o.Holders, observedJSON{strconv.FormatUint(h.Token, 10), h.Name, h.Note, h.Slots, h.Slots == 0})
+	}
+	return o
+}
+
+func printObservation(w io.Writer, o observationJSON, asJSON bool) error {
+	if !asJSON {
+		return printText(w, "%s", printable(o.text()))
+	}
+	var line bytes.Buffer
+	if err := printJSON(&line, o); err != nil {
+		return err
+	}
+	_, err := w.Write(display.JSON(line.Bytes()))
+	return printed(err)
+}
+
+// text quotes names and notes, so that they can't pass for another line or field.
+func (o observationJSON) text() string {
+	switch {
+	case !o.Known:
+		return "unknown: " + indented(o.Error)
+	case *o.Count == 0:
+		return "nobody"
+	}
+	var lines []string
+	if *o.Count > 1 {
+		lines = append(lines, fmt.Sprintf("%d holders:", *o.Count))
+	}
+	for _, h := range o.Holders {
+		line := fmt.Sprintf("%q  token %s", h.Name, h.Token)
+		if h.Shared {
+			line += "  shared"
+		} else if h.Slots > 1 {
+			line += fmt.Sprintf("  slots %d", h.Slots)
+		}
+		if h.Note != "" {
+			line += fmt.Sprintf("  note %q", h.Note)
+		}
+		lines = append(lines, line)
+	}
+	if more := *o.Count - len(o.Holders); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(lines, "\n  ")
+}

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestRunRejectsInvalidJobFlags(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--once-per 7m":                  "divide a day",
+		"--once-per=":                    "invalid period",
+		"--scheduled-at @1772326800":     "requires --once-per",
+		"--once-per day --scheduled-at=": "with its offset",
+		"--overdue 401d":                 "400d",
+		"--slots 0":                      "--shared",
+		"--slots 2 --shared":             "--shared",
+		"--try --wait 1s":                "--wait",
+		"--slots 2 --once-per 1d":        "exclusive",
+		"--shared --try --cooldown 1m":   "exclusive",
+	} {
+		if r := ticketing(t, nil, strings.Fields("run k "+flags+" -- no-such-command")...); r.code != runError || !strings.Contains(r.stderr, want) {
+			t.Errorf("%s: %v", flags, r)
+		}
+	}
+}

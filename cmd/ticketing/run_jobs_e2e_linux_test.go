@@ -1,0 +1,182 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// recordedRuns returns the runs that "ticketing jobs" shows.
+func (c *testCluster) recordedRuns(key string) []jobs.Run {
+	var job jobs.Job
+	eventually(c.t, "the record of "+key, func() bool {
+		return json.Unmarshal([]byte(c.operate(c.leader(), "jobs", key, "--json").stdout), &job) == nil
+	})
+	return job.Runs
+}
+
+func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	now := time.Now()
+	for _, step := range []struct {
+		zone, flags, script string
+		code                int
+		stderr              string
+	}{
+		{"Asia/Tokyo", "", "exit 143", 143, ""},
+		{"Asia/Tokyo", "", "kill $$", 143, ""},
+		{"Asia/Tokyo", "--timeout 100ms", "sleep 100", runTooLong, "timed out"},
+		{"Europe/Berlin", "--try --cooldown 1m", "true", runError, "Asia/Tokyo"},
+		{"Asia/Tokio", "", "true", runError, "unknown time zone"},
+		{"Asia/Tokyo", fmt.Sprint("--scheduled-at @", now.Unix()+7200), "true", runError, "ahead of"},
+		{"Asia/Tokyo", "--kill-after 100ms", "sleep 100 &", 0, "cut short"},
+		{"Japan", "", "exit 9", 0, ""},
+	} {
+		args := strings.Fields(fmt.Sprintf("run k --once-per day --scheduled-at @%d %s -- sh -c", now.Unix()-2*86400, step.flags))
+		r := programResult(t, append(c.env(), "TZ="+step.zone), append(args, step.script)...)
+		if r.code != step.code || !strings.Contains(r.stderr, step.stderr) || step.stderr == "" && r.stderr != "" {
+			t.Errorf("%+v: %v", step, r)
+		}
+	}
+	var got []string
+	for _, r := range c.recordedRuns("k") {
+		if r.Token != "" {
+			got = append(got, fmt.Sprint(r.Outcome, " ", r.Code))
+		}
+	}
+	if want := []string{"failed 143", "signalled 15", "timed_out 0", "cut_short 0"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	c.acquire("taken", 250*time.Second)
+	r := programResult(t, append(c.env(), "TZ=UTC"), "run", "taken", "--once-per", "2s", "--cooldown", "1m", "--", "true")
+	if r.code != runHeld && r.code != runUnavailable || !strings.Contains(r.stderr, "the period ended") {
+		t.Errorf("a waiter at the end of its period: %v", r)
+	}
+}
+
+func TestRunSharesALock(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	for _, flag := range []string{"--shared", "--slots=2"} {
+		startRun(t, s, "k", flag, "--note="+flag, "--", "sh", "-c", "echo ready; sleep 100").stdout.await("ready")
+	}
+	if r := runResult(t, s, "k", "--shared", "--try", "--", "true"); r.code != runHeld {
+		t.Errorf("a third holder: %v", r)
+	}
+	if r := ticketing(t, s.env(), "holder", "k"); !strings.Contains(r.stdout, `shared  note "--shared"`) || !strings.Contains(r.stdout, "slots 2") {
+		t.Error(r)
+	}
+}
+
+// One of the jobs loses its environment, as under sudo.
+func TestNestedRunsShowTheirDeadlock(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	s, dir := &server{t: t, addr: c.addrs()[0]}, t.TempDir()
+	const script = `touch "$1/$TICKETING_KEY"; until [ -e "$1/$2" ]; do sleep 0.1; done; "$0" run "$2" -- true`
+	startRun(t, s, "a", "--", "sh", "-c", `[ "$TICKETING_HOLDING" = "$TICKETING_FENCE" ] || exit; `+script, thisTest, dir, "b")
+	startRun(t, s, "b", "--", "sh", "-c", "unset TICKETING_HOLDING; "+script, thisTest, dir, "a")
+	eventually(t, "the deadlock", func() bool { return strings.Contains(c.operate(c.leader(), "status").stdout, "DEADLOCK") })
+}
+
+// Six machines start a job in each of 30 periods. A machine's skew shifts the moment at which its scheduler
+// fires, and --scheduled-at is what its clock shows then.
+func TestEachPeriodHasOneSuccessOrAReason(t *testing.T) {
+	t.Parallel()
+	const periods, length = 30, 2 * time.Second
+	skews := [...]time.Duration{-900 * time.Millisecond, -20 * time.Millisecond, 0, 20 * time.Millisecond, 700 * time.Millisecond, 2500 * time.Millisecond}
+	c := startCluster(t, 3, 0)
+	env := append(c.env(), "TZ=UTC")
+	fire := func(at time.Time, script string) result {
+		return programResult(t, env, "run", "job", "--once-per", length.String(), "--scheduled-at", at.Format(time.RFC3339), "--", "sh", "-c", script)
+	}
+	// The record explains only the periods between its runs.
+	bracket := func() { eventually(t, "a success", func() bool { return fire(time.Now(), "true").code == 0 }) }
+	bracket()
+	first := time.Now().Truncate(length).Add(2 * length)
+	startOf := func(p int) time.Time { return first.Add(time.Duration(p) * length) }
+
+	var results [periods][len(skews)]result
+	var record []jobs.Run // it keeps only recent runs, so the test collects them
+	var machines sync.WaitGroup
+	defer machines.Wait()
+	var killed *clusterNode
+	for p := range periods {
+		time.Sleep(time.Until(startOf(p - 1)))
+		record = append(record, c.recordedRuns("job")...)
+		for m, skew := range skews {
+			script := "sleep 0.2; printf $TICKETING_FENCE"
+			switch {
+			case p == 10, p%4 == 1 && m < 2:
+				script = "exit 3"
+			case p == 17: // outlasts the next period
+				script = "sleep 5; " + script
+			}
+			machines.Go(func() {
+				time.Sleep(time.Until(startOf(p).Add(skew)))
+				results[p][m] = fire(startOf(p), script)
+			})
+		}
+		switch p % 10 {
+		case 4: // while the first machine works
+			killed = c.leader()
+			time.Sleep(time.Until(startOf(p).Add(skews[0] + 150*time.Millisecond)))
+			c.kill(killed)
+		case 6:
+			c.start(killed)
+		}
+	}
+	machines.Wait()
+	bracket()
+	record = append(record, c.recordedRuns("job")...)
+
+	succeeded := 0
+	for p := range periods {
+		if checkPeriod(t, startOf(p+1), record, results[p][:]) {
+			succeeded++
+		}
+	}
+	if t.Logf("%d of %d periods have a success", succeeded, periods); succeeded == 0 || succeeded == periods {
+		t.Error("want successes, but none in the period in which all jobs fail")
+	}
+}
+
+// checkPeriod compares the record of a period with what its machines did, and reports whether it has a success.
+func checkPeriod(t *testing.T, end time.Time, record []jobs.Run, results []result) bool {
+	outcomes := map[string]string{} // by token, which is empty if nothing ran
+	success := ""
+	for _, r := range record {
+		covers := r.PeriodEnd.Equal(end) || r.Outcome == "not_asked" && end.After(r.Start) && !end.After(r.End)
+		if !covers || r.Outcome == "running" || r.Outcome == "waiting" {
+			continue
+		}
+		if outcomes[r.Token] = r.Outcome; r.Outcome == "succeeded" {
+			if success != "" && success != r.Token {
+				t.Errorf("period until %v: two successes", end)
+			}
+			success = r.Token
+		}
+	}
+	if t.Logf("period until %s: %v", end.Format(time.TimeOnly), outcomes); len(outcomes) == 0 {
+		t.Errorf("period until %v: neither a success nor a reason: %v", end, results)
+	}
+	if success != "" && !slices.ContainsFunc(results, func(r result) bool { return r.stdout == success }) {
+		t.Errorf("period until %v: no machine did the work of the success: %v", end, results)
+	}
+	for _, r := range results {
+		if r.stderr == "" && (r.stdout != "" && r.stdout != success || r.code != 0 && r.code != 3) {
+			t.Errorf("period until %v: unrecorded work or an error, without a message: %v", end, r)
+		}
+	}
+	return success != ""
+}
