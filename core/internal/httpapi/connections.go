@@ -19,7 +19,7 @@ import (
 
 const (
 	// firstID keeps the IDs of HTTP connections apart from those of the lock port.
-	firstID = 1 << 48
+	firstID = 1_000_000_000_000
 	// maxSubject is how many bytes of a client certificate's subject are kept for display.
 	maxSubject = 256
 )

@@ -1,0 +1,131 @@
+package httpapi
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	_ "time/tzdata"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+// mistakes are bodies of an acquire, with a part of their error.
+var mistakes = map[string]string{
+	``:                                  "one JSON object",
+	`{"key": "k"} {}`:                   "one JSON object",
+	"{\"key\": \"\xff\"}":               "in UTF-8",
+	`{}`:                                `missing field "key"`,
+	`{"Key": "k"}`:                      `unknown field "Key"`,
+	`{"key": "k", "key": "l"}`:          "repeated field",
+	`{"key": "k", "cooldown": "1s"}`:    "unknown field",
+	`{"key": "k\r"}`:                    `must not contain '\r'`,
+	`{"key": "\ud800\\ufffd"}`:          "surrogate",
+	`{"key": "k", "once_per": null}`:    "null",
+	`{"key": "k", "once_per": ""}`:      "invalid once_per",
+	`{"key": "k", "lease": 30}`:         "with a unit",
+	`{"key": "k", "lease": "0s"}`:       "invalid lease",
+	`{"key": "k", "lease": "250001ms"}`: "invalid lease",
+	`{"key": "k", "wait": "-1ns"}`:      "invalid wait",
+	`{"key": "k", "wait": "2h"}`:        "needs a claim and poll",
+	`{"key": "k", "poll": "1s"}`:        "need a claim",
+	`{"key": "k", "slots": 0}`:          "invalid slots",
+	`{"key": "k", "holding": [1]}`:      "in quotes",
+
+	`{"key": "k", "slots": 1, "shared": true}`:                      "exclude each other",
+	`{"key": "k", "slots": 2, "minimum": "1s"}`:                     "exclusive lock",
+	`{"key": "k", "claim": "nightly-report-2026-03-01-live-1"}`:     "random UUID",
+	`{"key": "k", "claim": "00000000-0000-4000-8000-000000000042"}`: "random UUID",
+	`{"key": "k", "zone": "UTC"}`:                                   "need once_per",
+	`{"key": "k", "once_per": "day"}`:                               "needs the zone",
+	`{"key": "k", "once_per": "7h", "zone": "UTC"}`:                 "invalid period",
+	`{"key": "k", "once_per": "day", "zone": "Local"}`:              "unknown zone",
+
+	`{"key": "k", "once_per": "day", "zone": "UTC", "claim": "0123456789abcdef0123456789abcdef"}`: "needs scheduled_at",
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	for body, want := range mistakes {
+		if _, err := operations["acquire"].parse([]byte(body), noon); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", body, err, want)
+		}
+	}
+}
+
+const daily = `{"key": "k", "claim": "5e0c1f6a-93d7-4b28-a1c4-7f2e8d6b3a90", "wait": "2d", "poll": "20s", "overdue": "26h", "job": true,
+	"holding": ["18446744073709551615"], "once_per": "day", "zone": "Europe/Berlin", "scheduled_at": "2026-03-01T13:00:00+01:00"}`
+
+func TestRepeatedPollStaysInItsPeriod(t *testing.T) {
+	end := noon.Add(11 * time.Hour)
+	for _, now := range []time.Time{noon, end.Add(-time.Second), end.Add(time.Second)} {
+		want := wire.Options{
+			Period: 24 * time.Hour, Start: uint64(noon.UnixMilli()), PeriodEnd: uint64(end.UnixMilli()), Zone: "Europe/Berlin +01:00/+02:00",
+			Clock: uint64(now.UnixMilli()), Overdue: 26 * time.Hour, Job: true, Holding: wire.Tokens("").With(1<<64 - 1),
+		}
+		r, err := operations["acquire"].parse([]byte(daily), now)
+		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(r, 0, r.Wait).Code != codePeriodOver {
+			t.Errorf("at %v: got %+v, %v", now, r, err)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for body := range mistakes {
+		f.Add(body)
+	}
+	f.Add(daily)
+	f.Add(`{"key": "k", "token": "7", "outcome": "failed", "exit": 3}`)
+	f.Add("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+	f.Fuzz(func(t *testing.T, text string) {
+		if trace := traceOf(text); trace != (wire.Trace{}) && [16]byte(trace[:]) == [16]byte{} {
+			t.Errorf("accepted the trace %x", trace)
+		}
+		for name, o := range operations {
+			r, err := o.parse([]byte(text), noon)
+			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
+				t.Errorf("%s accepted %+v", name, r)
+			}
+		}
+	})
+}
+
+func TestDocumentsListEveryFieldAndCode(t *testing.T) {
+	spec, _ := os.ReadFile("../../../docs/openapi.yaml")
+	manual, _ := os.ReadFile("../../../docs/http-api.md")
+	var api struct {
+		Components struct {
+			Schemas map[string]struct {
+				Required   []string
+				Properties map[string]struct{ Description string }
+			}
+		}
+	}
+	if err := yaml.Unmarshal(spec, &api); err != nil {
+		t.Fatal(err)
+	}
+	schemas, words := api.Components.Schemas, slices.Collect(maps.Keys(statuses))
+	for _, code := range words {
+		if !strings.Contains(schemas["Problem"].Properties["code"].Description, code) {
+			t.Errorf("openapi.yaml lacks the code %s", code)
+		}
+	}
+	names := map[string]string{"acquire": "Acquire", "renew": "Renew", "release": "Release", "cancel": "Cancel", "holders": "Observe"}
+	for name, o := range operations {
+		schema, fields := schemas[names[name]], slices.Concat(o.required, o.optional)
+		if slices.Sort(fields); !slices.Equal(slices.Sorted(maps.Keys(schema.Properties)), fields) || !slices.Equal(schema.Required, o.required) {
+			t.Errorf("%s: openapi.yaml has %v, want %v", name, schema, o)
+		}
+		words = append(words, fields...)
+	}
+	for _, word := range words {
+		if !strings.Contains(string(manual), "`"+word+"`") {
+			t.Errorf("http-api.md lacks %s", word)
+		}
+	}
+}

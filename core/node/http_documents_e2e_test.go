@@ -1,0 +1,75 @@
+//go:build e2e
+
+package node_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/testenv"
+)
+
+// noProxy keeps the requests of tools on this machine.
+var noProxy = []string{"no_proxy=*", "NO_PROXY=*"}
+
+func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
+	need.Tool(t, "curl")
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
+	manual, err := os.ReadFile("../../docs/http-api.md")
+	examples := regexp.MustCompile(`(?m)^\$ curl -s 127\.0\.0\.1:5227(/.*)\n(.*\n)`).FindAllStringSubmatch(string(manual), -1)
+	if len(examples) != 4 {
+		t.Fatalf("got %d examples, %v", len(examples), err)
+	}
+	tokens, token := regexp.MustCompile(`\d{16}`), ""
+	for _, e := range examples {
+		got := testenv.Run(t, "", noProxy, "sh", "-c", fmt.Sprint("curl -s ", n.HTTPAddr(), tokens.ReplaceAllString(e[1], token)))
+		if token == "" {
+			token = tokens.FindString(got)
+		}
+		if want := tokens.ReplaceAllString(e[2], token); got != want {
+			t.Errorf("%s: got %s, want %s", e[1], got, want)
+		}
+	}
+}
+
+func TestFetchExampleWaitsReleasesAndNoticesALoss(t *testing.T) {
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
+	postJSON(n, nil, "acquire", `{"key": "order-42", "lease": "1500ms"}`)
+	const script = `const { hold } = await import('./lock.mjs');
+		await hold('k', async (token, signal) => {
+			const body = JSON.stringify({ key: 'k', token: String(token) });
+			await fetch(process.env.TICKETING_URL + '/v1/release', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body });
+			if (!signal.aborted) await new Promise((done) => signal.addEventListener('abort', done));
+		}, 2000).catch((error) => console.log(error.message));`
+	env := append([]string{fmt.Sprint("TICKETING_URL=http://", n.HTTPAddr()), "TICKETING_TOKEN="}, noProxy...)
+	got := testenv.Run(t, "../../docs/examples", env, need.Tool(t, "node"), "--input-type=module", "-e", script)
+	if !regexp.MustCompile(`^working with fencing token \d+\nlost the lock k\n$`).MatchString(got) || n.ServiceStats().Held != 0 {
+		t.Errorf("got %q, and %d held locks", got, n.ServiceStats().Held)
+	}
+}
+
+func TestServerConformsToItsOpenAPIFile(t *testing.T) {
+	bin, root := testenv.Venv(t, "schemathesis==4.32.5"), testenv.Root(t)
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
+	env := append([]string{"SCHEMATHESIS_HOOKS=durations", "PYTHONPATH=" + filepath.Dir(write(t, t.TempDir(), "durations.py", []byte(durationsHook)))}, noProxy...)
+	// The schema can't say that lengths are in bytes, or which fields need each other. So valid data may be rejected.
+	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", filepath.Join(root, "docs/openapi.yaml"),
+		"--url", fmt.Sprint("http://", n.HTTPAddr()), "--seed", "1", "--max-examples", "15", "--generation-database", "none",
+		"--phases", "examples,coverage,fuzzing,stateful", "--checks", "all", "--exclude-checks", "positive_data_acceptance",
+		"--generation-with-security-parameters", "false", "--suppress-health-check", "all", "--request-timeout", "60", "--max-response-time", "60", "--no-color")
+	if t.Log(out); !strings.Contains(out, "Tested: 6") {
+		t.Error("not all operations were tested")
+	}
+}
+
+// durationsHook makes schemathesis send valid durations, and only short ones.
+const durationsHook = `import schemathesis
+from hypothesis import strategies
+
+schemathesis.openapi.format("ticketing-duration", strategies.sampled_from(["1ms", "0.002s", "5 ms"]))
+`

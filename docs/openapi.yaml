@@ -1,0 +1,250 @@
+openapi: 3.0.3
+info:
+  title: Ticketing HTTP API for locks
+  version: "1"
+  description: >-
+    Locks with leases, ordered waiters and fencing tokens. docs/http-api.md has the rules that a safe client must follow.
+    Lengths of strings are in bytes of UTF-8.
+servers:
+  - url: http://127.0.0.1:5227
+security: [{clientToken: []}, {}]
+paths:
+  /v1/acquire:
+    post:
+      operationId: acquire
+      summary: Acquire a lock. Only status 200 is a grant.
+      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Trace"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Acquire"}
+            example: {key: order-42, lease: 30s}
+      responses:
+        "200":
+          description: The lock is granted.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Grant"}}}
+          links:
+            renew: {operationId: renew, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
+            release: {operationId: release, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
+        "409":
+          description: "Not granted: held, waiting, done or period_over."
+          content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+        4XX: {$ref: "#/components/responses/Rejected"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/renew:
+    post:
+      operationId: renew
+      summary: Extend a lease.
+      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Renew"}}}
+      responses:
+        "200":
+          description: The lease is renewed.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Renewed"}}}
+        "410": {$ref: "#/components/responses/NotCurrent"}
+        4XX: {$ref: "#/components/responses/Rejected"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/release:
+    post:
+      operationId: release
+      summary: Release a lock, and report how its job ended.
+      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Trace"}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Release"}}}
+      responses:
+        "200":
+          description: The lock is released.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
+        "410": {$ref: "#/components/responses/NotCurrent"}
+        4XX: {$ref: "#/components/responses/Rejected"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/cancel:
+    post:
+      operationId: cancel
+      summary: End the wait and the grant of a claim.
+      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Cancel"}}}
+      responses:
+        "200":
+          description: The claim is cancelled. released says whether it had a grant.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
+        4XX: {$ref: "#/components/responses/Rejected"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/holders:
+    post:
+      operationId: holders
+      summary: List the holders of a key when their version differs from yours, or after the wait.
+      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Observe"}
+            example: {key: order-42}
+      responses:
+        "200":
+          description: The current holders.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Holders"}}}
+        4XX: {$ref: "#/components/responses/Rejected"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/ready:
+    get:
+      operationId: ready
+      summary: Health check for load balancers.
+      security: []
+      responses:
+        "200":
+          description: The node knows a leader and doesn't drain.
+          content: {application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}}
+        "503": {$ref: "#/components/responses/Unavailable"}
+components:
+  securitySchemes:
+    clientToken: {type: http, scheme: bearer, description: A client token. Leave it out if the server has none.}
+  parameters:
+    Cluster:
+      name: Ticketing-Cluster
+      in: header
+      description: Makes a single server reject the request. Send it if you use several addresses.
+      schema: {type: string, enum: [required]}
+    Trace:
+      name: traceparent
+      in: header
+      description: The W3C trace context. An invalid one is ignored.
+      schema: {type: string}
+  responses:
+    NotCurrent:
+      description: The token doesn't hold the lock.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+    Rejected:
+      description: This request had no effect. 400 is invalid, 401 unauthorized, 403 denied, 422 against a rule, and 429 busy.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+    Unavailable:
+      description: There is no leader, or the outcome is unknown. Repeat the request, an acquire with the same claim.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+  schemas:
+    Key: {type: string, minLength: 1, maxLength: 128, pattern: '^[^ \n\r]+$'}
+    Name: {type: string, minLength: 1, maxLength: 128, pattern: '^[^\n]+$', description: "Host, program and process, for operators."}
+    Token: {type: string, pattern: "^[0-9]+$", description: A fencing token. It can exceed 2^53.}
+    Version: {type: string, pattern: "^[0-9]+$", description: Identifies the holders of a key. Versions have no order.}
+    Stamp: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: A waiter's place. Send the last one that you received.}
+    Claim:
+      type: string
+      pattern: "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$"
+      description: A new random UUID for each acquire, and the same in its repeats. Two callers with the same claim both get the lock.
+    Lease: {type: string, format: ticketing-duration, default: 30s, description: 1ms to 250s.}
+    Validity: {type: integer, format: int64, minimum: 1, description: The lock is yours until this many milliseconds after you sent this request.}
+    Acquire:
+      type: object
+      additionalProperties: false
+      required: [key]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        lease: {$ref: "#/components/schemas/Lease"}
+        wait: {type: string, format: ticketing-duration, default: 0s, description: "The time left to wait: up to 1h, or 365d with poll."}
+        claim: {$ref: "#/components/schemas/Claim"}
+        poll: {type: string, format: ticketing-duration, description: "Answer waiting after this time, up to 60s. Needs claim."}
+        stamp: {$ref: "#/components/schemas/Stamp"}
+        waited: {type: string, format: ticketing-duration, description: The time since the first request of this claim.}
+        name: {$ref: "#/components/schemas/Name"}
+        slots: {type: integer, format: int64, minimum: 1, maximum: 4294967295, description: How many may hold the key at once.}
+        shared: {type: boolean, description: Any number may hold the key. Not with slots.}
+        note: {type: string, maxLength: 256, description: For observers.}
+        minimum: {type: string, format: ticketing-duration, description: "The key stays unavailable this long after the grant, up to 7d."}
+        job: {type: boolean, description: Show the key on the Jobs page.}
+        overdue: {type: string, format: ticketing-duration, description: "Report the job if it has no success for this long, up to 400d."}
+        once_per: {type: string, description: "minute, hour, day, week, or a duration that divides a day."}
+        zone: {type: string, description: "The calendar of the periods, such as Europe/Berlin. Required with once_per."}
+        scheduled_at: {type: string, format: date-time, description: Selects the period. Required with once_per and claim.}
+        clock: {type: string, format: date-time, description: Your time now. Needs once_per.}
+        holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: The locks that you hold while you wait.}
+    Renew:
+      type: object
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        token: {$ref: "#/components/schemas/Token"}
+        lease: {$ref: "#/components/schemas/Lease"}
+        name: {$ref: "#/components/schemas/Name"}
+    Release:
+      type: object
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        token: {$ref: "#/components/schemas/Token"}
+        cooldown: {type: string, format: ticketing-duration, description: "The key stays unavailable this long, up to 7d."}
+        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short], description: Only succeeded and cut_short complete a period.}
+        exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: The exit code or signal. Needs outcome.}
+        name: {$ref: "#/components/schemas/Name"}
+    Cancel:
+      type: object
+      additionalProperties: false
+      required: [key, claim]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        claim: {$ref: "#/components/schemas/Claim"}
+        name: {$ref: "#/components/schemas/Name"}
+    Observe:
+      type: object
+      additionalProperties: false
+      required: [key]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        version: {$ref: "#/components/schemas/Version"}
+        wait: {type: string, format: ticketing-duration, default: 0s, description: Up to 60s.}
+    Grant:
+      type: object
+      required: [key, token, valid_ms, exclusive, durable]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        token: {$ref: "#/components/schemas/Token"}
+        valid_ms: {$ref: "#/components/schemas/Validity"}
+        exclusive: {type: boolean, description: Only the token of an exclusive lock can fence.}
+        durable: {type: boolean, description: Tokens increase across restarts of the server.}
+    Renewed:
+      type: object
+      required: [valid_ms]
+      properties:
+        valid_ms: {$ref: "#/components/schemas/Validity"}
+    Released:
+      type: object
+      required: [released]
+      properties:
+        released: {type: boolean}
+    Holders:
+      type: object
+      required: [version, count, holders]
+      properties:
+        version: {$ref: "#/components/schemas/Version"}
+        count: {type: integer, minimum: 0}
+        holders: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/Holder"}, description: The oldest holders.}
+    Holder:
+      type: object
+      required: [token, slots, name, note]
+      properties:
+        token: {$ref: "#/components/schemas/Token"}
+        slots: {type: integer, format: int64, minimum: 1, description: 4294967295 for a shared lock.}
+        name: {type: string}
+        note: {type: string}
+    Problem:
+      type: object
+      required: [code, message]
+      properties:
+        code:
+          type: string
+          description: >-
+            held, waiting, done, period_over, not_current, superseded, busy, over_quota, no_leader, unknown, invalid,
+            unauthorized, denied, browser, zone, clock, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
+            method, too_large or media_type. Later versions can add codes.
+        message: {type: string}
+        reason: {type: string, description: "With busy: the limit."}
+        stamp: {$ref: "#/components/schemas/Stamp"}
+        cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
+        period_end: {type: string, format: date-time, description: With done and period_over.}
