@@ -31,7 +31,7 @@ func loadAxe(t *testing.T) string {
 
 // accessible runs axe-core and reports serious accessibility problems. The debugger runs the
 // script, so the content security policy doesn't have to allow it.
-func (b *tab) accessible(t *testing.T, axe string, th theme) {
+func (b *tab) accessible(t testing.TB, axe string, th theme) {
 	t.Helper()
 	if axe == "" {
 		return

@@ -112,7 +112,7 @@ func handOver(t *testing.T, leads *server, viewer string, from, to *client.Broke
 }
 
 // wide checks that the page is not wider than the window.
-func (b *tab) wide(t *testing.T) {
+func (b *tab) wide(t testing.TB) {
 	t.Helper()
 	if over := eval[int](b, "document.documentElement.scrollWidth - document.documentElement.clientWidth"); over > 0 {
 		t.Errorf("the page is %d pixels wider than the window", over)
@@ -121,7 +121,7 @@ func (b *tab) wide(t *testing.T) {
 
 // cut checks that tables and buttons are not cut off, and that buttons are large enough for touch
 // screens.
-func (b *tab) cut(t *testing.T, th theme) {
+func (b *tab) cut(t testing.TB, th theme) {
 	t.Helper()
 	for _, text := range eval[[]string](b, `[...document.querySelectorAll('main .scroll, main button')]
 		.filter((e) => e.scrollWidth > e.clientWidth + 1).map((e) => e.textContent.slice(0, 60))`) {
@@ -134,7 +134,7 @@ func (b *tab) cut(t *testing.T, th theme) {
 	}
 }
 
-func save(t *testing.T, name string, png []byte) {
+func save(t testing.TB, name string, png []byte) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		t.Fatal(err)

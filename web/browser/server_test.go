@@ -25,7 +25,7 @@ import (
 
 // server is a running server process.
 type server struct {
-	t      *testing.T
+	t      testing.TB
 	name   string
 	args   []string
 	client string // address for clients
@@ -62,7 +62,7 @@ var nextPort = func() *atomic.Int64 {
 }()
 
 // freeAddr returns an unused address.
-func freeAddr(t *testing.T) string {
+func freeAddr(t testing.TB) string {
 	t.Helper()
 	const lowest, highest = 14000, 18000 // suites that run at once have their own ranges
 	for range highest - lowest {
@@ -131,7 +131,7 @@ func (s *server) stop() {
 }
 
 // eventually waits until a condition is true.
-func eventually(t *testing.T, what string, is func() bool) {
+func eventually(t testing.TB, what string, is func() bool) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -149,7 +149,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 type credentials map[string]string
 
 // makeCredentials writes a file with one credential for each role.
-func makeCredentials(t *testing.T) (file string, tokens credentials) {
+func makeCredentials(t testing.TB) (file string, tokens credentials) {
 	t.Helper()
 	tokens = credentials{}
 	var list []access.Credential
@@ -173,14 +173,14 @@ func makeCredentials(t *testing.T) (file string, tokens credentials) {
 }
 
 // startSingle starts a single server with credentials.
-func startSingle(t *testing.T, args ...string) (*server, credentials) {
+func startSingle(t testing.TB, args ...string) (*server, credentials) {
 	t.Helper()
 	file, tokens := makeCredentials(t)
 	return startAlone(t, append(args, "--admin-credentials-file", file)...), tokens
 }
 
 // startAlone starts a single server without credentials.
-func startAlone(t *testing.T, args ...string) *server {
+func startAlone(t testing.TB, args ...string) *server {
 	t.Helper()
 	s := &server{t: t, name: "the server", client: freeAddr(t), admin: freeAddr(t)}
 	s.args = append([]string{"serve", "--listen", s.client, "--admin-listen", s.admin}, args...)
@@ -211,7 +211,7 @@ func (s *server) link() (link string) {
 
 // cluster is a cluster of three nodes.
 type cluster struct {
-	t      *testing.T
+	t      testing.TB
 	nodes  []*server
 	tokens credentials
 }
@@ -219,7 +219,7 @@ type cluster struct {
 // clientTokens are the cluster's client tokens by name.
 var clientTokens = map[string]string{"billing": "of-billing-in-a-test", "reports": "of-reports-in-a-test", "warehouse": "of-warehouse-in-a-test"}
 
-func startCluster(t *testing.T) *cluster {
+func startCluster(t testing.TB) *cluster {
 	t.Helper()
 	file, tokens := makeCredentials(t)
 	c := &cluster{t: t, tokens: tokens}

@@ -23,7 +23,7 @@ import (
 // tab is a tab of the browser. Unexpected exceptions, console errors, failed requests and
 // violations of the content security policy fail the test.
 type tab struct {
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 
 	mu     sync.Mutex
@@ -32,7 +32,7 @@ type tab struct {
 }
 
 // openTab opens a tab in a new browser, without the cookies of others.
-func openTab(t *testing.T) *tab {
+func openTab(t testing.TB) *tab {
 	t.Helper()
 	need.Tool(t, "chromium")
 	browser, end := chromedp.NewExecAllocator(context.Background(), options...)
@@ -50,7 +50,7 @@ func (b *tab) another() *tab {
 	return newTab(b.t, ctx)
 }
 
-func newTab(t *testing.T, ctx context.Context) *tab {
+func newTab(t testing.TB, ctx context.Context) *tab {
 	t.Helper()
 	b := &tab{t: t, ctx: ctx}
 	chromedp.ListenTarget(ctx, b.listen)
