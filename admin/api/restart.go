@@ -36,6 +36,9 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		answers := make(turnSink, 2) // an answer, and the end of the session
 		session := a.Locks.Open(answers, lock.Holder{Name: "restart of " + of.ID})
 		defer a.Locks.Leave(session)
+		if s, ok := a.Locks.(interface{ Exempt(*service.Session) }); ok {
+			s.Exempt(session)
+		}
 		a.Locks.Acquire(session, service.Acquire{Key: restartKey, Wait: restartWait, Lease: restartLease})
 		select {
 		case got := <-answers:

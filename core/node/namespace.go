@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/sha256"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -9,18 +10,20 @@ import (
 
 // setNamespaces puts the namespaces of a configuration in force.
 func (n *Node) setNamespaces(cfg *config.Config) {
-	digest := cfg.NamespaceDigest()
-	if digest == n.namespaceDigest() {
-		return // SetNamespaces counts all keys while requests wait
+	names := map[service.TokenSum]string{}
+	for _, t := range cfg.ClientTokens {
+		names[sha256.Sum256(t.Secret())] = t.Name()
 	}
 	var rules []service.Namespace
 	for _, r := range cfg.Namespaces {
 		r.Clients, r.Observers = withNextTokens(r.Clients), withNextTokens(r.Observers)
 		rules = append(rules, service.Namespace(r))
 	}
-	n.service.SetNamespaces(rules)
-	n.namespaces.Store(digest)
-	n.log.Info("namespaces loaded", "namespaces", len(rules), "digest", digest)
+	n.service.SetAccess(rules, names)
+	if digest := cfg.NamespaceDigest(); digest != n.namespaceDigest() {
+		n.namespaces.Store(digest)
+		n.log.Info("namespaces loaded", "namespaces", len(rules), "digest", digest)
+	}
 }
 
 // namespaceDigest identifies the rules in force.

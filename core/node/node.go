@@ -273,9 +273,9 @@ func (n *Node) Reload(cfg config.Config) error {
 	if names := config.NeedRestart(*n.config.Load(), cfg); len(names) > 0 {
 		n.log.Warn("some changed settings take effect only after a restart", "settings", strings.Join(names, ", "))
 	}
+	n.setNamespaces(&cfg) // first, so that a new token never meets the old rules
 	ended := n.server.SetTokens(tokens(cfg))
 	n.http.SetTokens(tokens(cfg))
-	n.setNamespaces(&cfg)
 	if c != nil && n.tls.Load() != nil {
 		n.tls.Store(c)
 	}

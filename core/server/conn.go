@@ -25,7 +25,7 @@ type conn struct {
 	opened       time.Time
 	handshaking  *list.Element // element of Server.unauthenticated; guarded by Server.mu
 	token        *clientToken  // set after authentication; guarded by Server.mu
-	tokenName    string        // name of the client token; used only by the reader
+	firstToken   clientToken   // token at the handshake; never changes
 	handshakeErr error         // for the log; used only by the reader
 	decoder      wire.RequestDecoder
 	yielded      bool   // whether yield let others go first the last time
@@ -59,6 +59,9 @@ func newConn(s *Server, nc net.Conn) *conn {
 	return c
 }
 
+// TokenSum implements service.TokenSink.
+func (c *conn) TokenSum() service.TokenSum { return c.firstToken.sum }
+
 // run serves the connection from accept to close.
 func (c *conn) run() {
 	if rest, ok := c.handshake(); ok {
@@ -70,7 +73,7 @@ func (c *conn) run() {
 // serve handles requests until the connection must end. rest is the input that followed the
 // digest. It is decoded after the ready frame was sent.
 func (c *conn) serve(rest []byte) {
-	session := c.server.service.Open(c, holder(c.tokenName, c.socket.RemoteAddr()))
+	session := c.server.service.Open(c, holder(c.firstToken.name, c.socket.RemoteAddr()))
 	c.mu.Lock()
 	c.session = session
 	ready := c.ready

@@ -30,7 +30,7 @@ func (s *Server) report(c *conn, reason CloseReason) {
 	if f, ok := failures[reason]; ok {
 		s.logFailure(c, f, reason)
 	}
-	s.log.Debug("connection closed", "remote", c.socket.RemoteAddr(), "client", c.tokenName, "reason", string(reason), "duration", lasted)
+	s.log.Debug("connection closed", "remote", c.socket.RemoteAddr(), "client", c.firstToken.name, "reason", string(reason), "duration", lasted)
 }
 
 // logFailure logs why a client could not connect. Clients that disconnect without sending

@@ -44,7 +44,7 @@ func (c *conn) authenticate(nonce wire.Nonce, line []byte) bool {
 			c.markEnding(ClosedDisplaced, noReply)
 			return false
 		case !stale:
-			c.tokenName = t.name
+			c.firstToken = *t
 			return true
 		}
 	}

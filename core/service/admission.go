@@ -99,7 +99,7 @@ func (s *Service) admit(a *arrival, q *queue, held, taken, own bool) (Outcome, R
 		}
 	}
 	switch {
-	case !held && q == nil && a.space.locksFull(): // sealShared checks further holders
+	case !held && q == nil && a.space.locksFull() && !a.session.exempt: // sealShared checks further holders
 		return Busy, RefusedLockQuota
 	case s.gates[GateAcquires].closed, s.spaces.overShare(a.space.acquiring, s.acquiring, s.limits.Acquires):
 		return Busy, RefusedAcquires

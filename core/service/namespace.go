@@ -51,6 +51,7 @@ type spaces struct {
 	prefixes []string // sorted
 	list     []*space // in the same order
 	rest     *space
+	names    map[TokenSum]string
 	stale    bool // they were counted while an entry was in flight
 }
 
@@ -75,7 +76,7 @@ func (all *spaces) of(key string) *space {
 
 func (p *space) mayLock(c *Session) bool {
 	r := p.rules
-	return r == nil || slices.Contains(r.Clients, c.identity) || r.Clients == nil && !slices.Contains(r.Observers, c.identity)
+	return r == nil || c.exempt || slices.Contains(r.Clients, c.identity) || r.Clients == nil && !slices.Contains(r.Observers, c.identity)
 }
 
 func (p *space) mayObserve(c *Session) bool {
@@ -98,8 +99,12 @@ func (all *spaces) overShare(own, total, limit int) bool {
 
 // SetNamespaces replaces the rules. The prefixes must differ, and the Proposer must be a Summarizer.
 // Waiters and observers that are no longer allowed are denied. Lower quotas end nothing.
-func (s *Service) SetNamespaces(rules []Namespace) {
-	all := spaces{rest: new(space)}
+func (s *Service) SetNamespaces(rules []Namespace) { s.SetAccess(rules, nil) }
+
+// SetAccess is SetNamespaces, and sets the names of the client tokens at the same instant. So a token can be
+// renamed together with its rules while it holds locks.
+func (s *Service) SetAccess(rules []Namespace, names map[TokenSum]string) {
+	all := spaces{rest: new(space), names: names}
 	for _, r := range slices.SortedFunc(slices.Values(rules), func(a, b Namespace) int { return strings.Compare(a.Prefix, b.Prefix) }) {
 		p := &space{rules: &r, parent: all.of(r.Prefix)}
 		all.prefixes, all.list = append(all.prefixes, r.Prefix), append(all.list, p)
@@ -107,6 +112,9 @@ func (s *Service) SetNamespaces(rules []Namespace) {
 	s.lock(nil)
 	defer s.unlock()
 	s.spaces = all
+	for c := range s.sessions.all() {
+		s.updateIdentity(c)
+	}
 	s.countSpaces()
 	for _, q := range s.queues {
 		for _, w := range slices.Collect(q.waiters.all()) {

@@ -35,6 +35,9 @@ func (s *Service) DropWaiter(key string, id uint64) error {
 	return ErrNoWaiter
 }
 
+// MaxForcedReleases bounds the undecided forced releases. Half of an entry remains for clients.
+const MaxForcedReleases = maxCommands / 2
+
 // ForceRelease ends a grant or a cooldown by its exact token for an operator. It does not count towards the
 // limit of releases in flight. It calls done exactly once, like ProposeCommand. released is false if the
 // token was not current. err can be ErrUnknown, ErrNotServing or ErrTooManyCommands.
@@ -45,7 +48,7 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 	switch {
 	case s.servingState != serving:
 		s.answerForced(done, false, ErrNotServing)
-	case s.forcedReleases > maxOrders:
+	case s.forcedReleases > MaxForcedReleases:
 		s.answerForced(done, false, ErrTooManyCommands)
 	default:
 		g, _ := s.proposer.Current(key, s.now)

@@ -120,12 +120,12 @@ func TestForcedReleasesAreBounded(t *testing.T) {
 		limits.Releases = 1
 		w := newLeader(t, limits, nil)
 		results := map[string]int{}
-		for range maxOrders + 2 {
+		for range MaxForcedReleases + 2 {
 			w.s.ForceRelease("k", 1, func(released bool, err error) { results[fmt.Sprint(released, err)]++ })
 		}
 		w.commitAll()
-		if results["false "+ErrTooManyCommands.Error()] != 2 || results["false <nil>"] != maxOrders || w.s.forcedReleases != 0 {
-			t.Errorf("got the results %v and %d pending, want %d done, 2 rejected, none pending", results, w.s.forcedReleases, maxOrders)
+		if results["false "+ErrTooManyCommands.Error()] != 2 || results["false <nil>"] != MaxForcedReleases || w.s.forcedReleases != 0 {
+			t.Errorf("got the results %v and %d pending, want %d done, 2 rejected, none pending", results, w.s.forcedReleases, MaxForcedReleases)
 		}
 	})
 }

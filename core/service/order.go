@@ -6,8 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// maxOrders bounds the queued orders, and separately the undecided forced releases. Only operators
-// and the cluster itself create them, a few at a time.
+// maxOrders bounds the queued orders. Only operators and the cluster itself create them, a few at a time.
 const maxOrders = 64
 
 // Errors of ProposeCommand and ForceRelease.

@@ -89,7 +89,8 @@ type Session struct {
 	sink     Sink
 	holder   lock.Holder  // shown to operators as the holder of its grants
 	waiters  list[waiter] // undecided acquires; those with the same cancelID are adjacent
-	identity string       // the holder's name at Open, for namespaces
+	identity string       // the holder's name at Open, for namespaces; see also TokenSink
+	exempt   bool
 	watches  list[watch]
 	ended    bool         // Sink.End was called; only releases and renewals are still processed
 	extended bool         // Extend was called
@@ -114,6 +115,7 @@ func (s *Service) Open(sink Sink, holder lock.Holder) *Session {
 	c := &Session{sink: sink, holder: holder, identity: holder.Name}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.updateIdentity(c)
 	c.leaderVersion = s.leaderVersion
 	s.sessions.pushBack(&c.inSessions, c)
 	switch {

@@ -12,6 +12,7 @@ import (
 // client is a client token.
 type client struct {
 	name   string
+	sum    [sha256.Size]byte
 	valid  context.Context // ends when the token is revoked, or the server stops
 	revoke context.CancelFunc
 }
@@ -50,7 +51,7 @@ func (s *Server) SetTokens(tokens []server.Token) {
 		if !kept {
 			c.valid, c.revoke = context.WithCancel(s.running)
 		}
-		c.name = clip(t.Name, lock.MaxHolderName)
+		c.name, c.sum = clip(t.Name, lock.MaxHolderName), sha256.Sum256(t.Secret)
 		s.clients[id] = c
 	}
 	for id, c := range old {

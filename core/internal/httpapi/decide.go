@@ -38,6 +38,7 @@ type call struct {
 
 // exchange is a session for one request.
 type exchange struct {
+	token   service.TokenSum
 	service *service.Service
 	session *service.Session
 	stamp   atomic.Pointer[wire.Stamp]
@@ -82,6 +83,9 @@ func (*exchange) taken(a service.Answer) service.Answer {
 	return a
 }
 
+// TokenSum implements service.TokenSink.
+func (e *exchange) TokenSum() service.TokenSum { return e.token }
+
 // await returns the answer and ends the session. Only if the request waits in a queue for the time of a
 // poll, it returns service.Queued, and the session stays open.
 func (e *exchange) await(ctx context.Context, poll time.Duration) service.Answer {
@@ -104,8 +108,8 @@ func (e *exchange) await(ctx context.Context, poll time.Duration) service.Answer
 }
 
 // submit passes a request to the service. It can block until ctx ends.
-func (s *Server) submit(ctx context.Context, who lock.Holder, r *request, crowded bool) *exchange {
-	e := &exchange{service: s.Service, queued: make(chan struct{}), answer: make(chan service.Answer, 2)} // an answer and the end
+func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Holder, r *request, crowded bool) *exchange {
+	e := &exchange{token: token, service: s.Service, queued: make(chan struct{}), answer: make(chan service.Answer, 2)} // an answer and the end
 	e.session = s.Service.Open(e, who)
 	defer context.AfterFunc(ctx, func() { s.Service.Leave(e.session) })()
 	if r.name != "" {
@@ -133,7 +137,7 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	s.prepare(from, c, &r)
 	ctx, cancel := context.WithTimeout(ctx, r.open()+answerTime)
 	defer cancel()
-	e := s.submit(ctx, who, &r, c.Crowded)
+	e := s.submit(ctx, from.sum, who, &r, c.Crowded)
 	a := e.await(ctx, r.poll)
 	body := s.bodyOf(c, &r, &a, time.Since(start))
 	p, failed := body.(problem)
@@ -152,7 +156,7 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 		s.background(func() {
 			ctx, cancel := context.WithTimeout(s.running, answerTime)
 			defer cancel()
-			s.submit(ctx, who, &request{op: wire.OpCancel, key: r.key, name: r.name, Fields: wire.Fields{Claim: r.Claim}}, false).await(ctx, 0)
+			s.submit(ctx, from.sum, who, &request{op: wire.OpCancel, key: r.key, name: r.name, Fields: wire.Fields{Claim: r.Claim}}, false).await(ctx, 0)
 		})
 	}
 	stamp := e.stamp.Load()
