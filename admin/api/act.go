@@ -262,7 +262,9 @@ func (a *API) release(ctx context.Context, key string, token uint64) error {
 	case !o.released:
 		k := a.Locks.Key(key)
 		message := "the key is no longer held"
-		if k.Held {
+		if k.Holders > 0 {
+			message = "this grant has ended, but others still hold the key"
+		} else if k.Held {
 			message = "the key has a new grant: its token is now " + decimal(k.Token)
 		}
 		return &answer.Problem{

@@ -34,7 +34,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Connections: []connectionForm{}, Waiting: []longWaitForm{}}
 	connected := map[string]bool{} // the addresses of its connections; locks don't contain the name of the client token
 	for _, c := range a.Connections.OpenConnections() {
-		if h := (lock.Holder{Name: c.Name, Addr: c.Address}); name != c.Client && !h.Is(name) {
+		if h := (lock.Holder{Name: c.Name, Addr: c.Address}); name != c.Client && !isClient(h, name) {
 			continue
 		}
 		connected[c.Address] = true
@@ -46,7 +46,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 			f.Addresses = append(f.Addresses, host)
 		}
 	}
-	matches := func(h lock.Holder) bool { return h.Is(name) || connected[h.Addr] }
+	matches := func(h lock.Holder) bool { return isClient(h, name) || connected[h.Addr] }
 	f.Held = forms(a.Table.HeldBy(matches, table.MaxRows))
 	for _, l := range a.Locks.WaitsOf(matches, table.MaxRows) {
 		f.Waiting = append(f.Waiting, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
@@ -54,7 +54,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	past := a.Memory.History.Timeline(history.Query{Client: matches, Since: now.Add(-24 * time.Hour).UnixMicro(), Limit: timelineRows})
 	f.Events = timelineOf(past.Events, now)
 	for i := range f.Events {
-		if kind := events.Kind(f.Events[i].Kind); kind == events.Timeout || kind == events.Busy {
+		if kind := events.Kind(f.Events[i].Kind); kind == events.Timeout || kind == events.Busy || kind == events.Rejected {
 			f.Refused++
 		}
 	}
@@ -62,6 +62,9 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	answer.JSON(w, f)
 	return nil
 }
+
+// isClient is lock.Holder.Is, but a name without a process ID matches all runs of its program.
+func isClient(h lock.Holder, name string) bool { return h.Is(name) || events.Program(h.Name) == name }
 
 func distinct(list []string) []string {
 	slices.Sort(list)

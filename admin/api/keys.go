@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -61,12 +63,13 @@ type waiterForm struct {
 	Lease      int64  `json:"lease_ms"`
 	InProgress bool   `json:"in_progress"`
 	Unlimited  bool   `json:"unlimited,omitempty"`
+	Slots      uint32 `json:"slots,omitempty"`
 }
 
 func (a *API) waiterOf(w *service.Waiter) waiterForm {
 	f := waiterForm{
 		ID: a.idOf(w.ID), Position: w.Position, Owner: decimal(w.Owner), Waited: w.Waited.Milliseconds(),
-		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(),
+		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(), Slots: w.Slots,
 	}
 	f.Client, f.Address = w.Holder.Name, w.Holder.Addr
 	return f
@@ -92,6 +95,7 @@ type pastForm struct {
 	Ago      int64  `json:"ago_ms"`
 	Waited   int64  `json:"waited_ms"`
 	Cooldown int64  `json:"cooldown_ms,omitempty"`
+	events.Details
 }
 
 // KeyDetails is the answer to GET /key.
@@ -101,6 +105,22 @@ type KeyDetails struct {
 	Queue  []waiterForm `json:"queue"`
 	Total  int          `json:"queue_total"`
 	Grants []pastForm   `json:"grants"`
+	// Holders is a page of the current grants, oldest first. Row and Holder describe the one that sets the limit.
+	Holders []table.Form `json:"holders"`
+	Job     bool         `json:"job,omitempty"` // the key has a job record
+}
+
+// holderRows is how many current grants of a key an answer contains.
+const holderRows = 100
+
+// grantsOf returns a page of the current grants of a key.
+func (a *API) grantsOf(k *service.Key, skip int) (list []service.Key) {
+	if l, ok := a.Locks.(table.SharedLocks); ok && k.Holders > 1 {
+		list, _ = l.Holders(k.Key, skip, holderRows)
+	} else if k.Held && skip == 0 {
+		list = []service.Key{*k}
+	}
+	return list
 }
 
 func (a *API) key(w http.ResponseWriter, r *http.Request) error {
@@ -108,8 +128,19 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 	if !wire.ValidKey(key) {
 		return badRequest(messageInvalidKey)
 	}
+	skip, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("skip_holders"), "0"))
+	if err != nil || skip < 0 {
+		return badRequest("skip_holders must be a number, 0 or more")
+	}
 	k := a.Locks.Key(key)
-	f := KeyDetails{Row: table.FormOf(&k), Queue: []waiterForm{}, Grants: []pastForm{}}
+	f := KeyDetails{Row: table.FormOf(&k), Queue: []waiterForm{}, Grants: []pastForm{}, Holders: []table.Form{}}
+	for _, g := range a.grantsOf(&k, skip) {
+		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
+		f.Holders = append(f.Holders, table.FormOf(&g))
+	}
+	if l, ok := a.Locks.(interface{ Job(string) *lock.Job }); ok {
+		f.Job = l.Job(key) != nil
+	}
 	if k.Held {
 		f.Holder = a.holder(k.Holder)
 	}
@@ -142,6 +173,7 @@ func pastOf(h *history.Holding, now time.Time) pastForm {
 	return pastForm{
 		Token: decimal(h.Token), Owner: decimal(h.Owner), Client: h.Client, Address: h.Address, End: string(h.End),
 		HeldFor: (h.Ended - h.Granted) / 1000, Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: int64(h.Cooldown),
+		Details: h.Details.For(h.End),
 	}
 }
 

@@ -79,6 +79,7 @@ paths:
       x-role: viewer
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
+        - {name: skip_holders, in: query, required: false, schema: {type: integer, minimum: 0, default: 0}, description: "how many of the oldest holders to omit"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -113,17 +114,31 @@ paths:
           description: "OK"
           content: {application/json: {schema: {$ref: "#/components/schemas/Job"}}}
         default: {$ref: "#/components/responses/Problem"}
+  /search:
+    get:
+      summary: "Find keys in the history and the job records, and programs that held locks"
+      x-role: viewer
+      parameters:
+        - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
+        - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched with keys"}
+        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "length of each list"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/Search"}}}
+        default: {$ref: "#/components/responses/Problem"}
   /timeline:
     get:
       summary: "List what happened to a key, to a client, or on the whole server, newest first"
       description: |
         Events are everything unusual (waits of a second or more, timeouts, expired leases, forced releases, rejections,
-        leader changes) and, for a key or a client, the last 16 holders of each key. Other grants are only counted, per minute.
+        failed work, leader changes) and, for a key or a client, the last 16 holders of each key. Other grants are only counted, per minute.
       x-role: viewer
       parameters:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
-        - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name, the name of its client token, or its address without the port"}
-        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h], default: 1h}, description: "time range"}
+        - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name with or without [PID], the name of its client token, or its address without the port"}
+        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "time range"}
         - {name: before, in: query, required: false, schema: {type: string}, description: "only events before this Unix time in µs, such as the next field of the previous page"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -136,7 +151,7 @@ paths:
       summary: "Get a client with its connections, locks, waits and past events"
       x-role: viewer
       parameters:
-        - {name: name, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the client's name, the name of its client token, or its address without the port"}
+        - {name: name, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the client's name with or without [PID], the name of its client token, or its address without the port"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -595,28 +610,34 @@ components:
       patternProperties: {"^(under_way)$": {deprecated: true}}
       additionalProperties: false
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
-      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}}
+      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
     Waiter:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
+      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}}
     LongWait:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}}
+      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
       additionalProperties: false
       required: [id, ago_ms, kind, key, client, address, token, waited_ms, held_for_ms, renewals, holder, text]
       properties:
+        outcome: {$ref: "#/components/schemas/GrantOutcome"}
+        exit_code: {type: integer}
+        signal: {type: integer}
+        released_by: {$ref: "#/components/schemas/Releaser"}
+        slots: {$ref: "#/components/schemas/Slots"}
+        note: {type: string}
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
@@ -628,6 +649,37 @@ components:
         cooldown_after: {$ref: "#/components/schemas/Blocker", description: "replaces holder if most of the wait was for the cooldown after this grant"}
         cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}
         text: {type: string, description: "what else there is to say, such as the reason of a rejection"}
+    GrantOutcome:
+      description: "at the end of a grant: what its holder reported, or lost if its lease expired. cut_short is a success whose child processes had to be stopped"
+      type: string
+      enum: [succeeded, failed, signalled, timed_out, cut_short, lost]
+    Slots:
+      description: "how many holders the acquire allows: 4294967295 for a shared lock, and missing for an exclusive one"
+      type: integer
+    Releaser:
+      description: "the client that released a lock, if it was not the holder"
+      type: object
+      additionalProperties: false
+      required: [client, address]
+      properties: {client: {type: string}, address: {type: string}}
+    Search:
+      type: object
+      additionalProperties: false
+      required: [keys, matched, programs]
+      properties:
+        keys:
+          description: "an exact match, then jobs, then other keys, each the last used first"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, ago_ms, job]
+            properties: {key: {type: string}, ago_ms: {type: integer, description: "since its last use"}, job: {type: boolean}, last: {$ref: "#/components/schemas/Past"}}
+        matched: {type: integer, description: "all matching keys"}
+        programs:
+          description: "client names without process IDs, and how many of their grants the history has"
+          type: array
+          items: {type: object, additionalProperties: false, required: [name, grants], properties: {name: {type: string}, grants: {type: integer}}}
     Blocker:
       description: "the client that held the key during most of the wait; null if that is not known"
       type: [object, "null"]
@@ -639,7 +691,7 @@ components:
       type: object
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
-      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}}
+      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}}
     Timeline:
       type: object
       additionalProperties: false
@@ -659,7 +711,7 @@ components:
         tokens: {type: array, description: "names of its client tokens", items: {type: string}}
         addresses: {type: array, description: "without ports", items: {type: string}}
         connections: {type: array, items: {$ref: "#/components/schemas/Connection"}}
-        held: {type: array, description: "at most 500", items: {$ref: "#/components/schemas/Row"}}
+        held: {type: array, description: "a row for each of its grants, at most 500", items: {$ref: "#/components/schemas/Row"}}
         waiting: {type: array, description: "at most 500, the oldest of each connection first", items: {$ref: "#/components/schemas/LongWait"}}
         refused: {type: integer, description: "timeouts and rejections among the events"}
         events: {type: array, description: "of the last 24 hours, newest first, at most 200; GET /timeline has the others", items: {$ref: "#/components/schemas/PastEvent"}}
@@ -682,7 +734,7 @@ components:
       type: object
       additionalProperties: false
       required: [row, holder, queue, queue_total, grants]
-      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}}
+      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, job: {type: boolean, description: "the key has a job record"}}
     Holder:
       type: object
       additionalProperties: false
@@ -693,7 +745,7 @@ components:
       type: object
       additionalProperties: false
       required: [token, owner, client, address, end, held_for_ms, renewals, ago_ms, waited_ms]
-      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}}
+      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
     Connection:
       type: object
       additionalProperties: false
@@ -847,7 +899,7 @@ components:
       type: object
       additionalProperties: false
       required: [kind]
-      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}}
+      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
     AuditLine:
       type: object
       additionalProperties: false

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -31,6 +32,7 @@ type TimelineEvent struct {
 	Cooldown int64   `json:"cooldown_ms,omitempty"`
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
 	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
+	events.Details
 }
 
 // Holder is a client that held a key.
@@ -49,6 +51,7 @@ type Minute struct {
 	Timeout  uint32 `json:"timeout"`
 	Busy     uint32 `json:"busy"`
 	MaxWait  uint32 `json:"max_wait_ms"`
+	Rejected uint32 `json:"rejected,omitempty"`
 }
 
 // Timeline is the answer to GET /timeline.
@@ -61,18 +64,20 @@ type Timeline struct {
 }
 
 // timelineSpans are the valid values of the parameter since.
-var timelineSpans = map[string]time.Duration{"15m": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour}
+var timelineSpans = map[string]time.Duration{
+	"15m": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour, "7d": 7 * 24 * time.Hour, "30d": 30 * 24 * time.Hour,
+}
 
 func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	span, ok := timelineSpans[cmp.Or(v.Get("since"), "1h")]
 	if !ok {
-		return badRequest("since must be 15m, 1h or 24h")
+		return badRequest("since must be 15m, 1h, 24h, 7d or 30d")
 	}
 	now := time.Now()
 	q := history.Query{Key: v.Get("key"), Since: now.Add(-span).UnixMicro(), Limit: timelineRows}
 	if name := v.Get("client"); name != "" {
-		q.Client = func(h lock.Holder) bool { return h.Is(name) }
+		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
 	}
 	if q.Key != "" && !validKey(q.Key) {
 		return badRequest(messageInvalidKey)
@@ -83,8 +88,11 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 			return badRequest("before must be the next field of the previous page")
 		}
 	}
-	if k := a.Locks.Key(q.Key); k.Held {
-		q.Current = &history.Holding{Holder: history.Holder{Token: k.Token, Client: k.Holder.Name, Address: k.Holder.Addr}, Granted: now.Add(-k.HeldFor).UnixMicro()}
+	for _, g := range a.grantsOf(new(a.Locks.Key(q.Key)), 0) {
+		q.Sharing = append(q.Sharing, history.Holding{
+			Holder: history.Holder{Token: g.Token, Client: g.Holder.Name, Address: g.Holder.Addr}, Granted: now.Add(-g.HeldFor).UnixMicro(),
+			Details: &events.Details{Slots: g.Slots, Note: g.Note},
+		})
 	}
 	t := a.Memory.History.Timeline(q)
 	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
@@ -95,7 +103,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 		for _, m := range t.Minutes {
 			f.Minutes = append(f.Minutes, Minute{
 				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
-				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait,
+				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
 			})
 		}
 	}
@@ -113,7 +121,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		e := &list[i]
 		f := TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
-			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown,
+			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)

@@ -23,6 +23,8 @@ const (
 	Action     Kind = "action"      // an operator carried out an action
 	Timeout    Kind = "timeout"
 	Busy       Kind = "busy"
+	Skipped    Kind = "skipped"  // its job has already succeeded in this period
+	Rejected   Kind = "rejected" // by a rule, which Text names
 
 	Reclaimed     Kind = "reclaimed"      // a claim that was sent again received its grant
 	Interrupted   Kind = "interrupted"    // an attempt of a claim has ended, but not its wait
@@ -48,6 +50,7 @@ type Event struct {
 	Behind   *Behind
 	Cooldown time.Duration // ends: how long the key cools down
 	Attempt  uint32        // acquires with a claim
+	Details  *Details      // nil for most events
 }
 
 // Behind describes a grant that another client waited for.
@@ -73,6 +76,7 @@ type Form struct {
 	Renewed  uint64 `json:"renewals,omitempty"`
 	Text     string `json:"text,omitempty"`
 	Cooldown int64  `json:"cooldown_ms,omitempty"`
+	Details
 }
 
 // Form returns the JSON form, with the age of the event at the given time.
@@ -80,6 +84,7 @@ func (e *Event) Form(now time.Time) Form {
 	f := Form{
 		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, now.Sub(e.At).Milliseconds()), Kind: e.Kind, Key: e.Key,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewed: e.Renewals, Text: e.Text, Cooldown: e.Cooldown.Milliseconds(),
+		Details: e.Details.For(e.Kind),
 	}
 	if e.Token != 0 {
 		f.Token = strconv.FormatUint(e.Token, 10)

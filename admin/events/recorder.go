@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -51,7 +52,7 @@ func New(store func(list []Event, lost uint64)) *Recorder {
 	return r
 }
 
-// Close ends all watches. Later events are ignored.
+// Close passes on the remaining events and ends all watches. Later events are ignored.
 func (r *Recorder) Close() {
 	close(r.stop)
 	<-r.done
@@ -98,13 +99,15 @@ func signal(c chan struct{}) {
 
 // AcquireDecided implements service.Observer.
 func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
-	late := (e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed) && e.Waited >= shortWait
-	if !late && !unusual(e) && r.watches.Load() == 0 {
+	// The end of a grant has neither its wait nor its note.
+	granted := e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed
+	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped
+	if !needed && !unusual(e) && r.watches.Load() == 0 {
 		return nil
 	}
 	note := Event{
 		At: e.At.Add(e.Waited), Kind: Kind(e.Result.String()), Key: e.Key, Token: e.Token, Owner: e.Owner,
-		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e), Attempt: e.Attempt,
+		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e), Attempt: e.Attempt, Details: shareDetails(e.Share),
 	}
 	if e.Refused != 0 {
 		note.Text = e.Refused.String()
@@ -117,12 +120,12 @@ func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 }
 
 // unusual reports whether people may ask about an acquire later. That excludes attempts with wait 0
-// on a locked key, and redirected or interrupted acquires, because the leader records their end.
+// on a locked key, skipped runs, and redirected or interrupted acquires, because the leader records their end.
 func unusual(e *service.AcquireEvent) bool {
 	switch e.Result {
 	case service.AcquireTimedOut:
 		return e.Wait > 0
-	case service.AcquireRedirected, service.AcquireInterrupted:
+	case service.AcquireRedirected, service.AcquireInterrupted, service.AcquireSkipped:
 		return false
 	case service.AcquireGranted, service.AcquireReclaimed, service.AcquireCancelled, service.AcquireGone:
 		return e.Waited >= SlowWait
@@ -134,11 +137,12 @@ func unusual(e *service.AcquireEvent) bool {
 func (r *Recorder) ReleaseDecided(e *service.ReleaseEvent) {
 	switch {
 	case e.Current && e.Forced:
-		r.ended(Forced, e.Key, &e.End)
+		r.ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}), true)
 	case e.Current:
-		r.ended(Released, e.Key, &e.End)
+		details, unusual := releaseDetails(e)
+		r.ended(Released, e.Key, &e.End, details, unusual)
 	default:
-		r.add(&Event{At: e.At, Kind: NotCurrent, Key: e.Key, Token: e.Token, Text: "release", Unusual: true})
+		r.add(&Event{At: e.At, Kind: NotCurrent, Key: e.Key, Token: e.Token, Holder: e.By, Text: "release", Unusual: true})
 	}
 }
 
@@ -158,12 +162,14 @@ func (r *Recorder) LeaseRenewed(e *service.RenewEvent) {
 }
 
 // LeaseEnded implements service.Observer.
-func (r *Recorder) LeaseEnded(e *service.LeaseEvent) { r.ended(Expired, e.Key, &e.End) }
+func (r *Recorder) LeaseEnded(e *service.LeaseEvent) {
+	r.ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}), true)
+}
 
-func (r *Recorder) ended(kind Kind, key string, e *service.End) {
+func (r *Recorder) ended(kind Kind, key string, e *service.End, details *Details, unusual bool) {
 	r.add(&Event{
 		At: e.At, Kind: kind, Key: key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals,
-		Cooldown: e.Cooldown, Unusual: kind != Released,
+		Cooldown: e.Cooldown, Unusual: unusual, Details: details,
 	})
 }
 

@@ -92,12 +92,12 @@ func (r *Recorder) wantsRenewals(key string) bool {
 func (r *Recorder) run() {
 	defer close(r.done)
 	var to []*Watch
-	for {
+	for stopped := false; !stopped; {
 		select {
 		case <-r.wake:
 		case <-r.halfFull:
 		case <-r.stop:
-			return
+			stopped = true
 		}
 		for {
 			var batch []Event
@@ -118,7 +118,6 @@ func (r *Recorder) run() {
 		case <-time.After(batchPause):
 		case <-r.halfFull:
 		case <-r.stop:
-			return
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package history
 
 import (
+	"iter"
+	"slices"
 	"sort"
 	"time"
 )
@@ -17,6 +19,9 @@ const (
 type Cursor struct {
 	Events int64 `json:"events"` // µs, by the clock of the other node
 	Keys   int64 `json:"keys"`
+	// Backlog is how long before Keys the copy was last complete. Keys are copied in the order of their last
+	// changes, so those that remain can have earlier changes too.
+	Backlog int64 `json:"backlog,omitempty"`
 }
 
 // Part is a part of a node's history that another node copies.
@@ -36,6 +41,7 @@ type KeyPart struct {
 	Key     string    `json:"key"`
 	Since   int64     `json:"since"`
 	Holders []Holding `json:"holders"`
+	Skips   []Event   `json:"skips,omitempty"`
 	Minutes []Minute  `json:"minutes"`
 }
 
@@ -64,14 +70,16 @@ func (s *Store) Part(from Cursor) Part {
 	} else {
 		entry = entry.Prev()
 	}
+	complete := from.Keys - from.Backlog
+	p.Next.Backlog = 0
 	for holdings := 0; entry != nil; entry = entry.Prev() {
 		k := entry.Value.(*key)
 		if holdings >= partHoldings && k.stamp != p.Next.Keys {
-			p.More = true
+			p.More, p.Next.Backlog = true, p.Next.Keys-complete
 			break
 		}
-		part := k.part(from.Keys)
-		holdings += len(part.Holders) + 1
+		part := k.part(complete)
+		holdings += part.rows()
 		p.Keys = append(p.Keys, part)
 		p.Next.Keys = k.stamp
 	}
@@ -85,7 +93,55 @@ func (k *key) part(from int64) KeyPart {
 			p.Holders = append(p.Holders, h)
 		}
 	}
+	for _, e := range k.skips {
+		if e.stamp > from {
+			p.Skips = append(p.Skips, *e)
+		}
+	}
 	return p
+}
+
+func (p *KeyPart) rows() int { return 1 + len(p.Holders) + len(p.Skips) }
+
+// totals returns the counts of all keys together.
+func (s *Store) totals() minutes {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.all)
+}
+
+// snapshot returns everything before a cursor, for one iteration. Unlike a series of calls of Part, it
+// ends even if the keys change faster than they are read.
+func (s *Store) snapshot() (iter.Seq[*Part], Cursor) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first := &Part{Began: s.began, Lost: s.lost, Pushed: s.pushed, Minutes: slices.Clone(s.all)}
+	log, names := slices.Clone(s.log), make([]string, 0, len(s.keys))
+	for entry := s.recent.Back(); entry != nil; entry = entry.Prev() {
+		names = append(names, entry.Value.(*key).name)
+	}
+	return func(yield func(*Part) bool) {
+		for p := first; yield(p) && len(log)+len(names) > 0; {
+			p = &Part{Began: first.Began}
+			for ; len(log) > 0 && len(p.Events) < partEvents; log = log[1:] {
+				p.Events = append(p.Events, *log[0])
+			}
+			p.Keys, names = s.wholeKeys(names)
+		}
+	}, Cursor{Events: s.stamp, Keys: s.stamp}
+}
+
+// wholeKeys returns as many of the keys as fit into a part, and the remaining names.
+func (s *Store) wholeKeys(names []string) (list []KeyPart, rest []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for rows := 0; len(names) > 0 && rows < partHoldings; names = names[1:] {
+		if k := s.keys[names[0]]; k != nil {
+			part := k.part(0)
+			list, rows = append(list, part), rows+part.rows()
+		}
+	}
+	return list, names
 }
 
 // Merge adds a part of another node's history. Existing events stay unchanged.
@@ -112,11 +168,14 @@ func (s *Store) Merge(p *Part) {
 
 func (s *Store) mergeKey(p *KeyPart) {
 	k := s.key(p.Key)
-	before, news := k.size(), false
+	before, news := k.size(), k.stamp == 0
 	k.since = min(k.since, p.Since)
 	for _, h := range p.Holders {
 		h.stamp = secondOf(s.stamp)
 		news = k.put(h) || news
+	}
+	for _, e := range p.Skips {
+		news = k.skip(&e, s.stamp) || news
 	}
 	for i := range p.Minutes {
 		m := k.minutes.at(p.Minutes[i].Minute, keyMinutes)

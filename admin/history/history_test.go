@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 )
 
 const mib = 1 << 20
@@ -284,10 +285,73 @@ func TestCopyIsComplete(t *testing.T) {
 			t.Errorf("got %d of %d events since %v, %d keys", len(got.Events), len(all.Events), time.UnixMicro(got.Since), len(b.keys))
 		}
 		want(t, b.Timeline(Query{Key: "k2999", Limit: 10}), "released new", "granted new", "expired web", "granted web")
-		if p := a.Part(Cursor{b.stamp, b.stamp}); len(p.Events)+len(p.Keys) > 0 {
+		if p := a.Part(Cursor{Events: b.stamp, Keys: b.stamp}); len(p.Events)+len(p.Keys) > 0 {
 			t.Errorf("got %d events and %d keys that were already copied", len(p.Events), len(p.Keys))
 		}
 	})
+}
+
+// A key in a later part must have its holders from before the earlier parts.
+func TestCopyInPartsHasOldHolders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := locks{Store: New(mib)}, New(mib)
+		a.run("report", "monday")
+		time.Sleep(time.Hour)
+		for i := range partHoldings {
+			a.run(fmt.Sprint("k", i), "web")
+		}
+		a.run("report", "tuesday")
+		for p := (Part{More: true}); p.More; b.Merge(&p) {
+			p = a.Part(p.Next)
+		}
+		if got := b.Past("report"); len(got) != 2 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+// A node of an older release passes grants on without their details.
+func TestDetailsSurviveOlderNodes(t *testing.T) {
+	old := Holding{Holder: Holder{Token: 1}, End: events.Released}
+	full := old
+	full.Details = &events.Details{Outcome: "failed"}
+	for _, order := range [][]Holding{{old, full}, {full, old}} {
+		s := New(mib)
+		s.Merge(&Part{Keys: []KeyPart{{Key: "k", Holders: order}}})
+		if got := s.Past("k"); len(got) != 1 || got[0].Details.For("") != *full.Details {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
+
+func TestWriterWaitedForTheSlowReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib), token: 100}
+		read := func(name string, token uint64, held time.Duration) {
+			time.Sleep(time.Second)
+			l.add(events.Event{Kind: events.Released, Key: "k", Token: token, Holder: client(name), Held: held, Details: &events.Details{Slots: lock.Unlimited}})
+		}
+		for i := range uint64(2 * holdersMax) {
+			read("quick", 2+i, time.Minute)
+		}
+		read("slow", 1, time.Hour)
+		l.grant("k", "writer", time.Minute)
+		want(t, l.Timeline(Query{Key: "k", Limit: 2}), "granted writer waited 60s behind slow", "released slow")
+	})
+}
+
+func TestSkipsAreOrdinaryAndRejectionsAreNot(t *testing.T) {
+	s := New(mib)
+	r, now := events.New(s.Add), time.Now()
+	for range 100 {
+		r.AcquireDecided(&service.AcquireEvent{Key: "k", Result: service.AcquireSkipped, At: now})
+	}
+	r.AcquireDecided(&service.AcquireEvent{Key: "k", Result: service.AcquireRejected, Refused: service.RefusedZone, Holder: client("web"), At: now})
+	r.Close()
+	want(t, s.Timeline(Query{Limit: 100}), "rejected web, zone")
+	if got := s.Timeline(Query{Key: "k", Limit: 100}); len(got.Events) != skipsMax+1 {
+		t.Errorf("got %q", lines(got))
+	}
 }
 
 // BenchmarkKeep measures the cost of storing a grant and its end. This happens outside the lock of

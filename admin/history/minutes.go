@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -22,6 +23,7 @@ type Minute struct {
 	Expired  uint32 `json:"expired,omitempty"`
 	Timeout  uint32 `json:"timeout,omitempty"`
 	Busy     uint32 `json:"busy,omitempty"`
+	Rejected uint32 `json:"rejected,omitempty"`
 	MaxWait  uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
 	Kept     uint32 `json:"kept,omitempty"`     // unusual events that were stored
 }
@@ -42,6 +44,8 @@ func (m *Minute) count(e *events.Event) {
 		}
 	case events.Busy:
 		m.Busy++
+	case events.Rejected:
+		m.Rejected++
 	}
 	m.MaxWait = max(m.MaxWait, uint32(min(e.Waited.Milliseconds(), math.MaxUint32)))
 }
@@ -51,10 +55,19 @@ func (m *Minute) count(e *events.Event) {
 func (m *Minute) merge(o *Minute) {
 	m.Granted, m.Released, m.Expired = max(m.Granted, o.Granted), max(m.Released, o.Released), max(m.Expired, o.Expired)
 	m.Timeout, m.Busy, m.MaxWait, m.Kept = max(m.Timeout, o.Timeout), max(m.Busy, o.Busy), max(m.MaxWait, o.MaxWait), max(m.Kept, o.Kept)
+	m.Rejected = max(m.Rejected, o.Rejected)
 }
 
 // minutes is sorted. Minutes can be missing.
 type minutes []Minute
+
+// find returns the counts of a minute, which are zero if it is missing.
+func (m minutes) find(minute uint32) (_ Minute, found bool) {
+	if at, found := slices.BinarySearchFunc(m, minute, func(m Minute, n uint32) int { return cmp.Compare(m.Minute, n) }); found {
+		return m[at], true
+	}
+	return Minute{Minute: minute}, false
+}
 
 // granted counts a grant if its minute is still kept.
 func (m minutes) granted(minute uint32) {
@@ -77,6 +90,9 @@ func (m *minutes) at(minute uint32, most int) *Minute {
 		return &list[i-1]
 	}
 	if len(list) < most {
+		if len(list) == cap(list) { // Insert would allocate more than the limit needs
+			list = append(make(minutes, 0, min(max(1, 2*len(list)), most)), list...)
+		}
 		*m = slices.Insert(list, i, Minute{Minute: minute})
 		return &(*m)[i]
 	}

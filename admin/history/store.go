@@ -17,6 +17,8 @@ const (
 	// include all events.
 	keyMinuteMax = 20
 	minuteMax    = 600
+	// operatorMinuteMax replaces both for forced releases. One action can release all locks.
+	operatorMinuteMax = 2 * minuteMax
 )
 
 // Event is an unusual event, a grant, or the end of a grant.
@@ -35,6 +37,8 @@ type Event struct {
 	Cooldown int64       `json:"cooldown,omitempty"` // ms
 	Attempt  uint32      `json:"attempt,omitempty"`
 	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
+
+	Details *events.Details `json:"details,omitempty"`
 
 	stamp int64 // when it was stored here
 }
@@ -126,16 +130,27 @@ func (s *Store) add(e *events.Event, at int64) {
 		}
 		k.minutes.granted(began)
 	}
-	if always := e.Kind == events.Forced || e.Kind == events.CooldownEnded; e.Unusual && (always || minute.Kept < keyMinuteMax && total.Kept < minuteMax) {
+	byOperator := e.Kind == events.Forced || e.Kind == events.CooldownEnded
+	if e.Unusual && (byOperator && total.Kept < operatorMinuteMax || minute.Kept < keyMinuteMax && total.Kept < minuteMax) {
 		minute.Kept++
 		total.Kept++
-		kept := eventOf(e, at)
-		if e.Waited > 0 {
-			kept.Behind, kept.Cooling = k.behind(e, at)
+		s.keep(k.explain(e, at))
+	} else if e.Kind == events.Skipped {
+		if n := len(k.skips); n > 0 {
+			at = max(at, k.skips[n-1].At+1) // one success skips all waiters at once
 		}
-		s.keep(kept)
+		k.skip(k.explain(e, at), s.stamp)
 	}
 	s.changed(k, before)
+}
+
+// explain returns an event with the holder that it waited for.
+func (k *key) explain(e *events.Event, at int64) *Event {
+	kept := eventOf(e, at)
+	if e.Waited > 0 {
+		kept.Behind, kept.Cooling = k.behind(e, at)
+	}
+	return kept
 }
 
 // redirected is the kind of an acquire that was sent to a follower. The leader records it.
@@ -145,7 +160,7 @@ func eventOf(e *events.Event, at int64) *Event {
 	return &Event{
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
-		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt,
+		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details,
 	}
 }
 
@@ -175,12 +190,20 @@ func (s *Store) has(at int64) bool {
 
 // Estimated memory in bytes.
 const (
-	eventSize = 192 + 60 // with its entries in log and known
-	textSize  = 16       // of a string, in addition to its characters
+	eventSize   = 192 + 60 // with its entries in log and known
+	textSize    = 16       // of a string, in addition to its characters
+	detailsSize = 80 + 2*textSize
 )
 
+func sizeOf(d *events.Details) int {
+	if d == nil {
+		return 0
+	}
+	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
+}
+
 func (e *Event) size() int {
-	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize
+	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details)
 	if e.Behind != nil {
 		n += 48 + len(e.Behind.Client) + len(e.Behind.Address) + 2*textSize
 	}

@@ -17,7 +17,8 @@ type Query struct {
 	// Current is the current grant of the key, which may not be in the history yet; nil if there is
 	// none.
 	Current *Holding
-	Before  int64 // only events before this Unix time in µs; 0 for all
+	Sharing []Holding // like Current, for any number of grants
+	Before  int64     // only events before this Unix time in µs; 0 for all
 	Limit   int
 }
 
@@ -94,8 +95,11 @@ func (s *Store) find(q *Query) (t Timeline, all []Event) {
 			k.each(add)
 		}
 	}
-	if h := q.Current; h != nil {
-		add(&Event{At: h.Granted, Kind: events.Granted, Key: q.Key, Token: h.Token, Client: h.Client, Address: h.Address})
+	if q.Current != nil {
+		add(new(q.Current.event(q.Key)))
+	}
+	for i := range q.Sharing {
+		add(new(q.Sharing[i].event(q.Key)))
 	}
 	if q.Client == nil {
 		t.Minutes = s.minutesOf(q.Key, q.Since)
@@ -134,6 +138,9 @@ func (e *Event) ID() string {
 	if e.isOfGrant() {
 		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
 	}
+	if e.Kind == events.Skipped { // its time is only unique for its key
+		return strconv.FormatInt(e.At, 10) + "-" + e.Key
+	}
 	return strconv.FormatInt(e.At, 10)
 }
 
@@ -141,19 +148,31 @@ func (e *Event) ID() string {
 // kind.
 func (e *Event) isOfGrant() bool { return e.Token != 0 && e.Kind != events.NotCurrent }
 
-// each calls add with the grants of a key and their ends.
+// event returns the start of a grant.
+func (h *Holding) event(key string) Event {
+	e := Event{At: h.Granted, Kind: events.Granted, Key: key, Token: h.Token, Client: h.Client, Address: h.Address, Waited: h.Waited}
+	if d := h.Details; d != nil {
+		e.Details = &events.Details{Slots: d.Slots, Note: d.Note}
+	}
+	return e
+}
+
+// each calls add with the skipped runs of a key, its grants and their ends.
 func (k *key) each(add func(*Event)) {
+	for _, e := range k.skips {
+		add(e)
+	}
 	holders := k.sorted()
 	for i := range holders {
 		h := &holders[i]
-		e := Event{At: h.Granted, Kind: events.Granted, Key: k.name, Token: h.Token, Client: h.Client, Address: h.Address, Waited: h.Waited}
+		e := h.event(k.name)
 		if i > 0 && h.Waited > 0 {
 			e.Behind, e.Cooling = behind(holders[:i], h.Granted-1000*h.Waited, h.Granted, h.Token)
 		}
 		add(&e)
 		if h.End != "" {
 			e.At, e.Kind, e.Held, e.Renewals, e.Waited, e.Behind = h.Ended, h.End, (h.Ended-h.Granted)/1000, h.Renewals, 0, nil
-			e.Cooldown, e.Cooling = int64(h.Cooldown), false
+			e.Cooldown, e.Cooling, e.Details = int64(h.Cooldown), false, h.Details
 			add(&e)
 		}
 	}
@@ -187,10 +206,7 @@ func (s *Store) minutesOf(name string, since int64) []Minute {
 	}
 	list := s.all.since(since)
 	for i := range list {
-		list[i] = Minute{Minute: list[i].Minute}
-		if at, found := slices.BinarySearchFunc(k.minutes, list[i].Minute, func(m Minute, n uint32) int { return cmp.Compare(m.Minute, n) }); found {
-			list[i] = k.minutes[at]
-		}
+		list[i], _ = k.minutes.find(list[i].Minute)
 	}
 	slices.Reverse(list)
 	return list

@@ -86,17 +86,27 @@ func parseCursor(text string, s Sort) (*Row, error) {
 	return &Row{Key: c.Key, Held: c.Held, Token: c.Token, Waiters: c.Waiters, Granted: c.Granted, Deadline: c.Deadline}, nil
 }
 
-// HeldBy returns the keys whose holder matches, sorted by key, at most limit.
+// HeldBy returns a row for each grant whose holder matches, sorted by key, at most limit.
 func (t *Table) HeldBy(matches func(lock.Holder) bool, limit int) Page {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := Page{Now: t.update(0), Total: len(t.rows)}
+	shared, _ := t.locks.(SharedLocks)
 	for _, r := range t.rows {
-		if r.Held && matches(r.Holder) {
+		if r.Holders > 1 && shared != nil {
+			grants, _ := shared.Holders(r.Key, 0, r.Holders)
+			for i := range grants {
+				if matches(grants[i].Holder) {
+					own := rowOf(&grants[i], p.Now)
+					own.Waiters, own.Waiting, own.InProgress = r.Waiters, r.Waiting, r.InProgress
+					p.Rows = append(p.Rows, own)
+				}
+			}
+		} else if r.Held && matches(r.Holder) {
 			p.Rows = append(p.Rows, r)
 		}
 	}
-	slices.SortFunc(p.Rows, func(a, b *Row) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(p.Rows, func(a, b *Row) int { return strings.Compare(a.Key, b.Key) })
 	p.Matched = len(p.Rows)
 	p.Rows = p.Rows[:min(limit, len(p.Rows))]
 	return p

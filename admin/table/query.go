@@ -120,14 +120,21 @@ func (q *Query) matches(r *Row) bool {
 	switch {
 	case q.Held && !r.Held, q.Cooling && !r.Cooling, q.Contended && r.Waiters == 0, q.Expiring > 0 && !r.Held:
 		return false
+	}
+	return q.MatchesKey(r.Key)
+}
+
+// MatchesKey reports whether a key matches the text of the query.
+func (q *Query) MatchesKey(key string) bool {
+	switch {
 	case q.Q == "":
 		return true
 	case q.Match == Prefix:
-		return strings.HasPrefix(r.Key, q.Q)
+		return strings.HasPrefix(key, q.Q)
 	case q.Match == Glob:
-		return glob(q.Q, r.Key)
+		return glob(q.Q, key)
 	}
-	return strings.Contains(r.Key, q.Q)
+	return strings.Contains(key, q.Q)
 }
 
 // expiresFrom returns when a held key starts to match Expiring: that many ms before its lease

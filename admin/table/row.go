@@ -24,12 +24,14 @@ type Row struct {
 	Waiters    int
 	Waiting    int64 // since when the first waiter waits
 	Cooling    bool  // the key cools down until Deadline, and Token is its last one
+	Holders    int   // as in service.Key
+	lock.Share
 }
 
 func rowOf(k *service.Key, now int64) *Row {
 	r := &Row{
 		Key: k.Key, Held: k.Held, InProgress: k.InProgress, Token: k.Token, Owner: k.Owner, Holder: k.Holder,
-		Lease: ms(k.Lease), Renewals: k.Renewals, Waiters: k.Waiters,
+		Lease: ms(k.Lease), Renewals: k.Renewals, Waiters: k.Waiters, Holders: k.Holders, Share: k.Share,
 	}
 	if k.Held {
 		r.Granted, r.Deadline = now-ms(k.HeldFor), now+ms(k.Left)
@@ -64,6 +66,12 @@ type Form struct {
 	// Only while the key cools down: the time left, and the token of the grant that has ended.
 	Cooldown      int64  `json:"cooldown_ms,omitempty"`
 	CooldownToken string `json:"cooldown_token,omitempty"`
+
+	// Only if the grant is not exclusive: how many hold the key, and how many this grant allows.
+	Holders int    `json:"holders,omitempty"`
+	Slots   uint32 `json:"slots,omitempty"`
+
+	Note string `json:"note,omitempty"`
 }
 
 // Form returns the row at a time of the table's clock. The browser can compute the original times
@@ -73,6 +81,7 @@ func (r *Row) Form(now int64) Form {
 	if r.Held {
 		f.Token, f.Owner = strconv.FormatUint(r.Token, 10), strconv.FormatUint(r.Owner, 10)
 		f.Client, f.Address = r.Holder.Name, r.Holder.Addr
+		f.Holders, f.Slots, f.Note = r.Holders, r.Slots, r.Note
 		f.HeldFor, f.Lease, f.Expires, f.Renewals = now-r.Granted, r.Lease, r.Deadline-now, r.Renewals
 	}
 	if r.Cooling {

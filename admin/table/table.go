@@ -29,6 +29,11 @@ type Locks interface {
 	EachKey(each func(service.Key))
 }
 
+// SharedLocks are Locks whose keys can have several holders.
+type SharedLocks interface {
+	Holders(key string, skip, limit int) (list []service.Key, total int)
+}
+
 // Table is a copy of all active keys. Its methods are safe for concurrent use.
 type Table struct {
 	locks Locks

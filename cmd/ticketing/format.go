@@ -27,8 +27,15 @@ func printKeys(b *strings.Builder, title string, keys []table.Form) {
 			fmt.Fprintf(t, "%s\t%d\t-\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters)
 			continue
 		}
+		holder := shortened(printable(cmp.Or(k.Client, "-")), maxClient)
+		if k.Holders > 1 {
+			holder += fmt.Sprintf(" and %d more", k.Holders-1)
+		}
+		if k.Holders > 0 {
+			holder += " (" + lockMode(k.Slots) + ")"
+		}
 		fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\t%d\t%s\t%s\n", printable(k.Key), k.Waiters,
-			shortened(printable(cmp.Or(k.Client, "-")), maxClient), printable(cmp.Or(k.Address, "-")), rounded(k.HeldFor), k.Renewals, rounded(k.Expires), k.Token)
+			holder, printable(cmp.Or(k.Address, "-")), rounded(k.HeldFor), k.Renewals, rounded(k.Expires), k.Token)
 	}
 }
 

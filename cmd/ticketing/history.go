@@ -14,16 +14,21 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // maxHistory is the number of events after which history requests no more pages.
 const maxHistory = 2000
 
+// countedSpan is how long the server keeps the counts per minute.
+const countedSpan = 24 * time.Hour
+
 // timelineSpans are the time ranges that the API supports.
 var timelineSpans = []struct {
 	name string
 	time.Duration
-}{{"15m", 15 * time.Minute}, {"1h", time.Hour}, {"24h", 24 * time.Hour}}
+}{{"15m", 15 * time.Minute}, {"1h", time.Hour}, {"24h", 24 * time.Hour}, {"7d", 7 * 24 * time.Hour}, {"30d", 30 * 24 * time.Hour}}
 
 func newHistory(p *program) *cobra.Command {
 	var (
@@ -34,21 +39,20 @@ func newHistory(p *program) *cobra.Command {
 		Use:     "history [KEY]",
 		Short:   "Show who held a lock in the past, and who waited for it",
 		GroupID: groupServer,
-		Long: `Show what happened to a key: who held it, who waited for it and behind whom, timeouts, expired leases
-and forced releases. Without KEY, show everything unusual on the server, such as waits of a second or
-more.
+		Long: `Show what happened to a key: who held it and how their work ended, who waited for it and behind whom,
+timeouts, expired leases and forced releases. Without KEY, show everything unusual on the server, such
+as failed runs and waits of a second or more. To find a key, use "locks list --past".
 
 The server keeps unusual events for hours, and the last 16 holders of each key. Older grants are only
-counted. A cluster remembers them after a change of leader; a single server forgets them when it is
-restarted.`,
+counted. With a data directory, the history survives a restart.`,
 		Example: `  ticketing history order-42
   ticketing history order-42 --since 15m --json
   ticketing history --client web-3 --since 24h`,
 		Args: optionalArg("KEY"),
 	}
 	fs := cmd.Flags()
-	durationVar(fs, &since, "since", time.Hour, "how far to look back, at most 24h")
-	textVar(fs, &client, "client", "NAME", "only this client: its name, or its address without the port")
+	durationVar(fs, &since, "since", time.Hour, "how far to look back, at most 30d")
+	textVar(fs, &client, "client", "NAME", "only this client: its name, with or without [PID], or its address without the port")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		query := url.Values{}
 		for _, span := range slices.Backward(timelineSpans) {
@@ -57,7 +61,7 @@ restarted.`,
 			}
 		}
 		if !query.Has("since") {
-			return usageFault(cmd, fmt.Errorf("invalid --since %s: use a duration up to 24h", since))
+			return usageFault(cmd, fmt.Errorf("invalid --since %s: use a duration up to 30d", since))
 		}
 		if client != "" {
 			query.Set("client", client)
@@ -92,14 +96,18 @@ func timeline(ctx context.Context, r *remote, query url.Values, since time.Durat
 	}
 	all.From = since.Milliseconds()
 	all.Events = slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Ago > all.From })
-	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return m.Ago > all.From })
+	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return millis(m.Ago) > min(since, countedSpan) })
 	return all, nil
 }
 
 // timelineText returns the output of history without --json. The newest event comes last, as in a log.
 func timelineText(t *api.Timeline, now time.Time) string {
 	var b strings.Builder
-	at := func(ago int64) string { return now.Add(-millis(ago)).Format("15:04:05") }
+	layout, total := time.TimeOnly, "in total"
+	if millis(t.From) > countedSpan {
+		layout, total = time.DateTime, "in the last 24 hours"
+	}
+	at := func(ago int64) string { return now.Add(-millis(ago)).Format(layout) }
 	if t.CompleteSince < t.From {
 		fmt.Fprintf(&b, "The history before %s is incomplete or lost.\n", at(t.CompleteSince))
 	}
@@ -119,7 +127,7 @@ func timelineText(t *api.Timeline, now time.Time) string {
 	}
 	var sum api.Minute
 	for _, m := range t.Minutes {
-		sum.Granted, sum.Timeout, sum.Busy, sum.Expired = sum.Granted+m.Granted, sum.Timeout+m.Timeout, sum.Busy+m.Busy, sum.Expired+m.Expired
+		sum.Granted, sum.Timeout, sum.Busy, sum.Expired = sum.Granted+m.Granted, sum.Timeout+m.Timeout, sum.Busy+m.Busy+m.Rejected, sum.Expired+m.Expired
 		sum.MaxWait = max(sum.MaxWait, m.MaxWait)
 	}
 	longest := int64(sum.MaxWait)
@@ -129,15 +137,15 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		}
 	}
 	if len(t.Minutes) > 0 {
-		fmt.Fprintf(&b, "\nin total: %d granted, %d expired, %d timed out, %d rejected; the longest wait took %s\n",
-			sum.Granted, sum.Expired, sum.Timeout, sum.Busy, roundedToMillis(longest))
+		fmt.Fprintf(&b, "\n%s: %d granted, %d expired, %d timed out, %d rejected; the longest wait took %s\n",
+			total, sum.Granted, sum.Expired, sum.Timeout, sum.Busy, roundedToMillis(longest))
 	}
 	return b.String()
 }
 
-// details returns the last column of an event: waiting time, time held and text.
+// details returns the last column of an event: outcome, waiting time, time held and text.
 func details(e *api.TimelineEvent) string {
-	var list []string
+	list := grantFacts(&e.Details)
 	if e.Waited > 0 {
 		text := "waited " + roundedToMillis(e.Waited)
 		if h := cmp.Or(e.Holder, e.CooldownAfter); h != nil {
@@ -158,6 +166,41 @@ func details(e *api.TimelineEvent) string {
 		list = append(list, e.Text)
 	}
 	return strings.Join(list, ", ")
+}
+
+// grantFacts describes the details of a grant or an acquire. The texts are not escaped.
+func grantFacts(d *events.Details) (list []string) {
+	switch {
+	case d.ExitCode != 0:
+		list = append(list, fmt.Sprintf("failed with exit code %d", d.ExitCode))
+	case d.Signal != 0:
+		list = append(list, fmt.Sprintf("ended by signal %d", d.Signal))
+	case d.Outcome == lock.CutShort.String():
+		list = append(list, "cut short (warning: its child processes had to be stopped)")
+	case d.Outcome != "":
+		list = append(list, strings.ReplaceAll(d.Outcome, "_", " "))
+	}
+	if by := d.ReleasedBy; by != (events.Client{}) {
+		list = append(list, "released by "+cmp.Or(by.Client, "another client")+" @ "+by.Address)
+	}
+	if d.Slots > 1 {
+		list = append(list, lockMode(d.Slots))
+	}
+	if d.Note != "" {
+		list = append(list, fmt.Sprintf("note %q", d.Note))
+	}
+	return list
+}
+
+// lockMode describes the slots of a grant or an acquire.
+func lockMode(slots uint32) string {
+	switch slots {
+	case 0, 1:
+		return "exclusive"
+	case lock.Unlimited:
+		return "shared"
+	}
+	return fmt.Sprintf("%d slots", slots)
 }
 
 // roundedToMillis is like rounded, but shows durations below one second in milliseconds.

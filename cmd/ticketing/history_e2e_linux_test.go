@@ -5,8 +5,12 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -79,4 +83,41 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 		leaders := slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Kind != "leader" })
 		return len(leaders) >= 3
 	})
+}
+
+// Damage to the history's file affects neither the locks nor the start, and neither does a leftover file in
+// an emptied directory.
+func TestHistorySurvivesRestarts(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, ".history")
+	damage := func() {
+		if err := os.WriteFile(file, []byte("damaged"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	damage()
+	s, env := consoleServer(t, "--data-dir", dir)
+	acquireToken(t, env, "held", "--lease", "250s")
+	for _, stop := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
+		key := fmt.Sprintf("report-%d", stop)
+		ticketing(t, env, "release", key, acquireToken(t, env, key))
+		eventually(t, "the release is in the file", func() bool {
+			text, _ := exec.Command("gzip", "-dc", file).Output() // the last record may be incomplete
+			return stop == syscall.SIGTERM || strings.Contains(string(text), `"released"`)
+		})
+		s.signal(stop)
+		s.wait()
+		s, env = consoleServer(t, "--data-dir", dir)
+		eventually(t, "the history of "+key, func() bool {
+			return strings.Contains(ticketing(t, env, "history", key).stdout, "released") &&
+				strings.Contains(ticketing(t, env, "locks", "list", "--past", "--match", "report").stdout, key)
+		})
+	}
+	s.signal(syscall.SIGKILL)
+	s.wait()
+	damage()
+	_, env = consoleServer(t, "--data-dir", dir)
+	if r := ticketing(t, env, "acquire", "held", "--wait", "0s"); r.code != exitTimeout {
+		t.Errorf("acquire of a held key: %v", r)
+	}
 }

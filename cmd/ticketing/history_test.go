@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 func TestHistoryText(t *testing.T) {
@@ -37,10 +40,28 @@ func TestHistoryPages(t *testing.T) {
 		if r.code != exitOK || !strings.Contains(r.stdout, "granted") || !strings.Contains(r.stdout, "timeout") || strings.Contains(r.stdout, "released") {
 			t.Errorf("got %v", r)
 		}
-		for _, since := range []string{"0s", "25h", "-1m"} {
+		for _, since := range []string{"0s", "31d", "-1m"} {
 			if r := f.run("history", "--since", since, "--node", "a.example:5226"); r.code != exitUsage {
 				t.Errorf("--since %s: %v", since, r)
 			}
 		}
 	})
+}
+
+func TestOutcomesAndSharedKeysAsText(t *testing.T) {
+	week := api.Timeline{From: 7 * 86400e3, CompleteSince: 7 * 86400e3}
+	for i, d := range []events.Details{
+		{Outcome: "succeeded"}, {Outcome: "failed", ExitCode: 3}, {Outcome: "signalled", Signal: 9}, {Outcome: "cut_short"},
+		{ReleasedBy: events.Client{Client: "web", Address: "10.0.0.2:1"}}, {Slots: 5, Note: "two\nlines"},
+	} {
+		week.Events = append(week.Events, api.TimelineEvent{Ago: int64(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
+	}
+	holders := []table.Form{
+		{Token: "1", Client: "reader", Slots: lock.Unlimited, Note: "a\tb"},
+		{Key: "pool", Held: true, Token: "2", Client: "worker", Holders: 2, Slots: 3},
+	}
+	var list strings.Builder
+	printKeys(&list, "KEY", holders[1:])
+	golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC))+"---\n"+
+		keyText(&api.KeyDetails{Row: holders[1], Holders: holders})+"---\n"+list.String())
 }

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/url"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -27,15 +29,16 @@ const keyPage = "500"
 
 func newLocksList(p *program) *cobra.Command {
 	var (
-		match                    string
-		held, cooling, contended bool
+		match                          string
+		held, cooling, contended, past bool
 	)
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the keys that are held, cooling down or waited for",
 		Long:  "List the keys that are held, cooling down or waited for, with holder, waiters and fencing token.",
 		Example: `  ticketing locks list
-  ticketing locks list --match 'order-*' --contended`,
+  ticketing locks list --match 'order-*' --contended
+  ticketing locks list --past --match report`,
 		Args: exactArgs(),
 	}
 	fs := cmd.Flags()
@@ -43,15 +46,26 @@ func newLocksList(p *program) *cobra.Command {
 	fs.BoolVar(&held, "held", false, "only held keys")
 	fs.BoolVar(&cooling, "cooling", false, "only keys that are cooling down")
 	fs.BoolVar(&contended, "contended", false, "only keys with waiters")
+	fs.BoolVar(&past, "past", false, "list the keys of the history and of jobs instead")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		query := url.Values{"limit": {keyPage}, "q": {match}}
 		if strings.ContainsAny(match, "*?") {
 			query.Set("match", "glob")
 		}
 		for name, set := range map[string]bool{"held": held, "cooling": cooling, "contended": contended} {
+			if set && past {
+				return usageFault(cmd, errors.New("--past can't be combined with --held, --cooling or --contended"))
+			}
 			if set {
 				query.Set(name, "1")
 			}
+		}
+		if past {
+			var found api.Search
+			if err := c.Get(ctx, "/search", query, &found); err != nil {
+				return err
+			}
+			return c.show(found, pastKeysText(&found))
 		}
 		all, err := listKeys(ctx, c.remote, query)
 		if err != nil {
@@ -62,6 +76,23 @@ func newLocksList(p *program) *cobra.Command {
 		fmt.Fprintf(&b, "\n%d of %d keys", len(all.Rows), all.Total)
 		return c.show(all, b.String())
 	})
+}
+
+// pastKeysText returns the output of locks list --past without --json.
+func pastKeysText(found *api.Search) string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "KEY\tLAST USED\tLAST HOLDER\tRESULT")
+	for _, k := range found.Keys {
+		holder, result := "-", "-"
+		if g := k.Last; g != nil {
+			holder, result = cmp.Or(g.Client, g.Address), strings.Join(append([]string{g.End}, grantFacts(&g.Details)...), ", ")
+		}
+		fmt.Fprintf(t, "%s\t%s ago\t%s\t%s\n", printable(k.Key), rounded(k.Ago), shortened(printable(holder), maxClient), printable(result))
+	}
+	t.Flush()
+	fmt.Fprintf(&b, "\n%d of %d matching keys", len(found.Keys), found.Matched)
+	return b.String()
 }
 
 // listKeys reads all pages of a list of keys.

@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/url"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 func newLocksShow(p *program) *cobra.Command {
@@ -25,6 +28,16 @@ func newLocksShow(p *program) *cobra.Command {
 		if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
 			return err
 		}
+		for skip := len(k.Holders); skip < k.Row.Holders; {
+			var page api.KeyDetails
+			if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}, "skip_holders": {strconv.Itoa(skip)}}, &page); err != nil {
+				return err
+			}
+			if len(page.Holders) == 0 {
+				break
+			}
+			k.Holders, skip = append(k.Holders, page.Holders...), skip+len(page.Holders)
+		}
 		return c.show(k, keyText(&k))
 	})
 }
@@ -37,6 +50,8 @@ func keyText(k *api.KeyDetails) string {
 		return printable(cmp.Or(name, "-")) + "\t" + printable(cmp.Or(address, "-"))
 	}
 	switch row := &k.Row; {
+	case row.Holders > 0:
+		printSharedKey(t, k)
 	case row.Held:
 		fmt.Fprintf(t, "%s\theld for %s\n", printable(row.Key), rounded(row.HeldFor))
 		fmt.Fprintf(t, "token\t%s\n", row.Token)
@@ -44,6 +59,9 @@ func keyText(k *api.KeyDetails) string {
 		fmt.Fprintf(t, "address\t%s\n", printable(cmp.Or(row.Address, "-")))
 		fmt.Fprintf(t, "connection\t%s\n", printable(cmp.Or(k.Holder.Connection, "closed, or on another node")))
 		fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", rounded(row.Expires), row.Renewals)
+		if row.Note != "" {
+			fmt.Fprintf(t, "note\t%s\n", printable(strconv.Quote(row.Note)))
+		}
 	case row.Cooldown > 0:
 		fmt.Fprintf(t, "%s\tcooling down, %s left\n", printable(row.Key), rounded(row.Cooldown))
 		fmt.Fprintf(t, "last token\t%s\n", printable(row.CooldownToken))
@@ -52,11 +70,21 @@ func keyText(k *api.KeyDetails) string {
 	}
 	t.Flush()
 	if len(k.Queue) > 0 {
-		fmt.Fprintln(t, "\nWAITER\tCLIENT\tADDRESS\tWAITED\tTIMES OUT IN")
+		head, shared := "\nWAITER\tCLIENT\tADDRESS\tWAITED\tTIMES OUT IN", k.Row.Holders > 0
+		for _, w := range k.Queue {
+			shared = shared || w.Slots > 1
+		}
+		if shared {
+			head += "\tMODE"
+		}
+		fmt.Fprintln(t, head)
 		for _, w := range k.Queue {
 			left := rounded(w.Left)
 			if w.Unlimited {
 				left = "no limit"
+			}
+			if shared {
+				left += "\t" + lockMode(w.Slots)
 			}
 			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", printable(w.ID), client(w.Client, w.Address), rounded(w.Waited), left)
 		}
@@ -69,6 +97,9 @@ func keyText(k *api.KeyDetails) string {
 		fmt.Fprintln(t, "\nRECENT GRANTS\tCLIENT\tADDRESS\tHELD FOR\tENDED")
 		for _, g := range k.Grants {
 			ended := printable(g.End) + " " + rounded(g.Ago) + " ago"
+			for _, fact := range grantFacts(&g.Details) {
+				ended += ", " + printable(fact)
+			}
 			if g.Cooldown > 0 {
 				ended += ", cooldown " + roundedToMillis(g.Cooldown)
 			}
@@ -77,4 +108,24 @@ func keyText(k *api.KeyDetails) string {
 		t.Flush()
 	}
 	return b.String()
+}
+
+// printSharedKey prints the limit and the holders of a key that is not held exclusively.
+func printSharedKey(t io.Writer, k *api.KeyDetails) {
+	row := &k.Row
+	fmt.Fprintf(t, "%s\theld by %d\n", printable(row.Key), row.Holders)
+	if row.Slots == lock.Unlimited {
+		fmt.Fprintln(t, "limit\tnone")
+	} else {
+		fmt.Fprintf(t, "limit\t%d, set by %s (token %s)\n", row.Slots, printable(cmp.Or(row.Client, row.Address)), printable(row.Token))
+	}
+	fmt.Fprintln(t, "\nTOKEN\tHOLDER\tADDRESS\tMODE\tHELD FOR\tEXPIRES IN\tNOTE")
+	for _, h := range k.Holders {
+		note := "-"
+		if h.Note != "" {
+			note = strconv.Quote(h.Note)
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(h.Token), printable(cmp.Or(h.Client, "-")), printable(cmp.Or(h.Address, "-")),
+			lockMode(h.Slots), rounded(h.HeldFor), rounded(h.Expires), printable(note))
+	}
 }

@@ -188,6 +188,7 @@ func (e *eventJSON) line(now time.Time) string {
 	if e.Cooldown > 0 {
 		part("  cooling down for %s", millis(e.Cooldown).String())
 	}
+	part("  %s", strings.Join(grantFacts(&e.Details), "  "))
 	part("  %s", e.Text)
 	return strings.ReplaceAll(printable(b.String()), "\n", `\n`)
 }

@@ -121,3 +121,23 @@ func TestAttemptsOfAClaim(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestReleaseHasTheOutcome(t *testing.T) {
+	list := record(t, Config{}, func(tr *Tracer) {
+		tr.Release(&service.ReleaseEvent{Current: true, End: service.End{Token: 1}, Trace: sampled(1), Report: lock.Report{Ending: lock.Failed, Code: 3}})
+	})
+	if got := show(list[0]); !strings.Contains(got, "work.exit_code=3 work.outcome=failed") {
+		t.Error(got)
+	}
+}
+
+func TestReleaseThatAdmitsSeveralReadersIsRecordedOnce(t *testing.T) {
+	list := record(t, Config{}, func(tr *Tracer) {
+		for i := range uint64(3) {
+			decide(tr, service.AcquireEvent{Result: service.AcquireGranted, Token: 2 + i, At: start, Waited: time.Minute, Behind: service.End{Token: 1, At: start}})
+		}
+	})
+	if len(list) != 4 {
+		t.Errorf("got %d traces, want three acquires and one release", len(list))
+	}
+}

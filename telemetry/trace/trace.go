@@ -50,6 +50,10 @@ const (
 	roleAttr       = attribute.Key("ticketing.role")
 	reasonAttr     = attribute.Key("ticketing.sampling_reason")
 	heldAttr       = attribute.Key("ticketing.held_s")
+	slotsAttr      = attribute.Key("ticketing.slots")
+	workAttr       = attribute.Key("ticketing.work.outcome")
+	exitCodeAttr   = attribute.Key("ticketing.work.exit_code")
+	signalAttr     = attribute.Key("ticketing.work.signal")
 	lagAttr        = attribute.Key("ticketing.expiry_lag_s")
 	indexAttr      = attribute.Key("ticketing.raft.index")
 	termAttr       = attribute.Key("ticketing.raft.term")
@@ -104,6 +108,9 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	if e.Refused != 0 {
 		root.Attributes = append(root.Attributes, refusedAttr.String(e.Refused.String()))
 	}
+	if e.Slots > 1 {
+		root.Attributes = append(root.Attributes, slotsAttr.Int64(int64(e.Slots)))
+	}
 	if e.Attempt > 1 {
 		root.Attributes = append(root.Attributes, attemptAttr.Int64(int64(e.Attempt)))
 	}
@@ -156,14 +163,28 @@ func (t *Tracer) endTrace(q *request) *Trace {
 	}
 	if e.Expired {
 		root.Name, root.Start = SpanExpire, decided.Add(-e.Lag)
-		root.Attributes = append(root.Attributes, lagAttr.Float64(e.Lag.Seconds()))
+		root.Attributes = append(root.Attributes, lagAttr.Float64(e.Lag.Seconds()), workAttr.String(lock.Lost.String()))
 	}
+	root.Attributes = appendReport(root.Attributes, q.report)
 	root.Attributes = append(root.Attributes, entryAttributes(e.Entry)...)
 	if e.Cooldown > 0 {
 		root.Attributes = append(root.Attributes, cooldownAttr.Float64(e.Cooldown.Seconds()))
 	}
 	root.Links = linksTo(q.grant.acquire)
 	return &Trace{ID: q.id.trace, Key: t.key(q.key), Spans: []Span{root}}
+}
+
+// appendReport appends the outcome that a holder reported, if there is one.
+func appendReport(list []attribute.KeyValue, r lock.Report) []attribute.KeyValue {
+	switch {
+	case r.Ending == 0:
+		return list
+	case r.Code != 0 && r.Ending == lock.Failed:
+		list = append(list, exitCodeAttr.Int64(int64(r.Code)))
+	case r.Code != 0 && r.Ending == lock.Signalled:
+		list = append(list, signalAttr.Int64(int64(r.Code)))
+	}
+	return append(list, workAttr.String(r.Ending.String()))
 }
 
 // common returns the attributes that every root span has.

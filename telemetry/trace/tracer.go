@@ -12,6 +12,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -111,8 +112,9 @@ type request struct {
 	wanted  bool                  // a caller's trace links to it
 
 	// For the end of a grant:
-	key string
-	end service.End
+	key    string
+	end    service.End
+	report lock.Report
 }
 
 // took returns the duration of an acquire, including its reply.
@@ -196,6 +198,9 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 		if !b.At.IsZero() && !p.grant.end.valid() {
 			if p.grant.end = t.salt.end(b.Token); !p.grant.acquire.valid() {
 				t.enqueue(request{id: p.grant.end, reason: ReasonLinked, key: e.Key, end: *b, wanted: p.parent.valid()})
+				if p.parent.valid() || t.config.Callers != OnlyCallers {
+					t.ended.set(b.Token, p.grant) // one release can let many waiters in
+				}
 			}
 		}
 	}
@@ -207,18 +212,18 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 // Release records the end of a released grant, if its acquire was recorded or its caller asks for it.
 func (t *Tracer) Release(e *service.ReleaseEvent) {
 	if t != nil && e.Current {
-		t.grantEnded(e.Key, &e.End, &e.Trace)
+		t.grantEnded(e.Key, &e.End, &e.Trace, e.Report)
 	}
 }
 
 // LeaseEnded records the end of an expired grant, if its acquire was recorded.
 func (t *Tracer) LeaseEnded(e *service.LeaseEvent) {
 	if t != nil {
-		t.grantEnded(e.Key, &e.End, new(wire.Trace))
+		t.grantEnded(e.Key, &e.End, new(wire.Trace), lock.Report{})
 	}
 }
 
-func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace) {
+func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace, report lock.Report) {
 	spans, known := t.spansOf(e.Token)
 	parent, declined := t.caller(from)
 	if !known && (declined || parent.valid()) {
@@ -233,7 +238,7 @@ func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace) {
 	}
 	if reason == ReasonLinked || parent.valid() && t.withinRate() {
 		spans.end = t.salt.end(e.Token).below(parent)
-		t.enqueue(request{id: spans.end, parent: parent, reason: reason, key: key, end: *e, grant: spans})
+		t.enqueue(request{id: spans.end, parent: parent, reason: reason, key: key, end: *e, report: report, grant: spans})
 	}
 	if known || spans.end.valid() {
 		t.held.remove(e.Token)

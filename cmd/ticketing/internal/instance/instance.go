@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/telemetry"
@@ -23,6 +24,8 @@ const (
 	// watchEndTime is the timeout for the last traces and scrapes after the node has stopped: a
 	// collector that hangs must not delay a restart.
 	watchEndTime = 2 * time.Second
+	// historyEndTime is the timeout for saving the last history. It overlaps with watchEndTime.
+	historyEndTime = 3 * time.Second
 	// failedStartTime is the timeout for stopping a node whose console failed to start.
 	failedStartTime = 10 * time.Second
 )
@@ -53,6 +56,7 @@ type Instance struct {
 	node         *node.Node
 	telemetry    *telemetry.Telemetry
 	history      *history.Store
+	historyFile  *history.File // nil without a data directory
 	events       *events.Recorder
 	console      *console
 	notifier     notifier
@@ -74,6 +78,9 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	if i.node, err = node.Start(ctx, c.Node, i.observe(node.Options{Logger: c.Logger, Level: c.Level})); err != nil {
 		i.stopWatching(ctx)
 		return nil, err
+	}
+	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
+		i.historyFile = history.Open(past, dir, c.Logger)
 	}
 	if err := i.watch(ctx); err != nil {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), failedStartTime)
@@ -175,6 +182,11 @@ func (i *Instance) stopWatching(ctx context.Context) {
 		err = i.console.stop(ctx)
 	}
 	i.events.Close()
+	if i.historyFile != nil {
+		saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), historyEndTime)
+		defer cancel()
+		defer i.historyFile.Close(saving)
+	}
 	if err := errors.Join(err, i.telemetry.Shutdown(ctx)); err != nil {
 		i.Logger.Debug("some telemetry could not be sent", "error", err)
 	}

@@ -1,0 +1,88 @@
+package events
+
+import (
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// Details are the facts that most grants don't have. Events and the history share them by pointer, so
+// they never change.
+type Details struct {
+	Outcome    string `json:"outcome,omitempty"` // the name of a lock.Ending
+	ExitCode   uint32 `json:"exit_code,omitempty"`
+	Signal     uint32 `json:"signal,omitempty"`
+	Slots      uint32 `json:"slots,omitempty"` // 0 if it is exclusive
+	Note       string `json:"note,omitempty"`
+	ReleasedBy Client `json:"released_by,omitzero"` // only if that was not the holder
+}
+
+// Client is the JSON form of a lock.Holder.
+type Client struct {
+	Client  string `json:"client"`
+	Address string `json:"address"`
+}
+
+// For returns the details as operators see them for an event of this kind. d may be nil.
+func (d *Details) For(kind Kind) (shown Details) {
+	if d != nil {
+		shown = *d
+	}
+	if kind == Expired {
+		shown.Outcome = lock.Lost.String()
+	}
+	return shown
+}
+
+// shareDetails returns nil for an exclusive lock without a note.
+func shareDetails(s lock.Share) *Details {
+	if s == (lock.Share{}) {
+		return nil
+	}
+	return &Details{Slots: s.Slots, Note: s.Note}
+}
+
+// releaseDetails returns nil for an ordinary release. A release is unusual if the work went wrong, or if it
+// came from another program. Scripts often acquire and release with separate processes.
+func releaseDetails(e *service.ReleaseEvent) (d *Details, unusual bool) {
+	other := e.By != e.Holder && e.By != (lock.Holder{}) && !reconnected(e.Holder, e.By)
+	if !other && e.Report.Ending == 0 && e.Slots == 0 {
+		return nil, false
+	}
+	d = &Details{Outcome: e.Report.Ending.String(), Slots: e.Slots}
+	switch e.Report.Ending {
+	case lock.Failed:
+		d.ExitCode = e.Report.Code
+	case lock.Signalled:
+		d.Signal = e.Report.Code
+	}
+	if other {
+		d.ReleasedBy = Client{e.By.Name, e.By.Addr}
+		unusual = Program(e.By.Name) != Program(e.Holder.Name) || host(e.By) != host(e.Holder)
+	}
+	return d, unusual || e.Report.Ending > lock.Succeeded
+}
+
+// reconnected reports whether two connections seem to be of one client. A name with a process ID is enough
+// for that. Other names can be those of client tokens, which many machines share.
+func reconnected(a, b lock.Holder) bool {
+	return a.Name == b.Name && (Program(a.Name) != a.Name || host(a) == host(b))
+}
+
+func host(h lock.Holder) string {
+	if port := strings.LastIndexByte(h.Addr, ':'); port >= 0 {
+		return h.Addr[:port]
+	}
+	return h.Addr
+}
+
+// Program returns a client's name without its process ID: "web-3 report" for "web-3 report[4121]".
+func Program(name string) string {
+	rest, closed := strings.CutSuffix(name, "]")
+	open := strings.LastIndexByte(rest, '[')
+	if !closed || open <= 0 || open == len(rest)-1 || strings.Trim(rest[open+1:], "0123456789") != "" {
+		return name
+	}
+	return name[:open]
+}
