@@ -45,7 +45,7 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 	w.await(row + "?.textContent.includes('127.0.0.1:')")
 	w.do(evaluate(`window.seen = new Set(); setInterval(() => window.seen.add(` + row + `?.lastElementChild.textContent), 50)`))
 	w.to("/keys?expiring=10")
-	w.awaitText("No matching keys")
+	w.awaitText("No active key matches")
 	w.to("/keys")
 	w.await("window.seen.size > 0 && " + row)
 	w.to("/key?key=scheduler")

@@ -1,6 +1,10 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { cooldowns, entries, gaps, lanes, nearest, rangeOf, ticks } from '../static/js/past.js';
+import { cooldowns, entries, gaps, lanes, nearest, programs, rangeOf, ticks } from '../static/js/past.js';
+import { axisLabels } from '../static/js/format.js';
+import { obstacle, unlimited } from '../static/js/outcome.js';
+
+process.env.TZ = 'Europe/Berlin';
 
 const event = (id, kind, ago_ms, more = {}) => ({
   id, kind, ago_ms, key: 'k', client: 'web', address: 'h:1', token: '', waited_ms: 0, held_for_ms: 0, renewals: 0, holder: null, text: '', ...more,
@@ -57,4 +61,24 @@ test('an operator or the next grant ends a cooldown early', () => {
   assert.deepEqual(ends({ kind: 'timeout', at: 30 }), [120]);
   assert.deepEqual(ends({ kind: 'cooldown_ended', token: '1', at: 40 }), [40]);
   assert.deepEqual(ends({ kind: 'held', token: '2', at: 50 }), [50]);
+});
+
+test('an axis has labels for any range, and dates at midnight, also when the clocks change', () => {
+  const from = new Date(2031, 2, 29, 13, 0, 10).getTime();
+  const labels = (ms) => axisLabels(ticks(from, from + ms, 4));
+  assert.deepEqual(labels(90e3), ['13:00:30', '13:01:00', '13:01:30']);
+  assert.deepEqual(labels(86400e3), ['18:00', '30 Mar', '06:00', '12:00']);
+  assert.deepEqual(labels(7 * 86400e3), ['31 Mar', '2 Apr', '4 Apr']);
+});
+
+test('runs of one program are one group', () => {
+  const run = (n, kind, outcome) => event(`${n}`, kind, n, { token: `${n}`, client: `db backup[${n}]`, outcome });
+  assert.deepEqual(programs(entries([run(1, 'released', 'succeeded'), run(2, 'released', 'succeeded'), run(3, 'expired'), run(4, 'skipped')], now)),
+    [{ name: 'db backup', results: { succeeded: { tone: 'ok', n: 2 }, lost: { tone: 'bad', n: 1 } } }]);
+});
+
+test('a waiter of a shared key is told what is in its way', () => {
+  const why = (slots, limit) => obstacle({ position: 2, slots }, { holders: 3, slots: limit });
+  assert.deepEqual([why(undefined, 5), why(5, 3), why(2, 5), why(unlimited, 5)],
+    ['all holders must release first', 'all 3 slots are taken', 'it needs fewer than 2 holders', 'it would fit, but can’t overtake']);
 });

@@ -40,14 +40,19 @@ const pages = [
 /** Detail pages for the items that another page lists. @type {Record<string, {page: any, of: string}>} */
 const detailPages = { '/job': { page: JobPage, of: '/jobs' }, '/key': { page: KeyPage, of: '/keys' }, '/client': { page: ClientPage, of: '/connections' } };
 
+/** How many pages the navigation of a phone always shows. The others are below "More". */
+const tabPages = 4;
+
 function Rail() {
   const { path } = currentPage();
   const at = detailPages[path]?.of ?? path;
-  // On a phone, the navigation scrolls.
-  useEffect(() => { document.querySelector('.rail [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); }, [at]);
-  return html`<nav class="rail" aria-label="Pages"><a class="brand" href="#/"><img src="icon.svg" alt=""/>Ticketing</a>
-    ${pages.map((p) => html`<a class="page" key=${p.path} href=${href(p.path)} aria-current=${p.path === at ? 'page' : undefined}>
+  const [open, setOpen] = useState(false);
+  const further = pages.slice(tabPages);
+  return html`<nav class="rail ${open ? 'open' : ''}" aria-label="Pages"><a class="brand" href="#/"><img src="icon.svg" alt=""/>Ticketing</a>
+    ${pages.map((p) => html`<a class="page ${further.includes(p) ? 'further' : ''}" key=${p.path} href=${href(p.path)} aria-current=${p.path === at ? 'page' : undefined} onClick=${() => setOpen(false)}>
       <svg viewBox="0 0 16 16" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linecap="round" stroke-linejoin="round" aria-hidden="true"><path d=${p.icon}/></svg>${p.name}</a>`)}
+    <button type="button" class="menu ${further.some((p) => p.path === at) ? 'current' : ''}" aria-expanded=${open ? 'true' : 'false'} onClick=${() => setOpen(!open)}>
+      <svg viewBox="0 0 16 16" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linecap="round" aria-hidden="true"><path d=${open ? 'M3 6l5 5 5-5' : 'M3 10l5-5 5 5'}/></svg>${open ? 'Less' : 'More'}</button>
     <div class="rest"><span class="muted" title=${`Signed in via ${session.value?.via}`}>${session.value?.user} · ${session.value?.role}</span>
       <div><${ThemeButton}/> ${session.value?.via === 'session' && html`<button type="button" class="quiet small" onClick=${leave}>Sign out</button>`}</div></div></nav>`;
 }

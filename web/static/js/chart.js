@@ -1,12 +1,15 @@
 // A chart, drawn by uPlot. All charts of a page share the time axis and the cursor.
 import { useEffect, useRef } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
-import { duration, rate } from './format.js';
+import { axisLabels, duration, moment, rate } from './format.js';
+import { ticks } from './past.js';
 
 /** @typedef {{label: string, values: (number | null)[], metric: string, colour?: string}} Series */
 
 const colours = ['--accent', '--muted', '--line-strong'];
 const height = 168;
+/** The width that a label of the time axis needs, in px. */
+const labelWidth = 88;
 /** Possible distances between the lines of an axis. The smallest is 0.1, because labels have one decimal. */
 const steps = Array.from({ length: 10 }, (_, i) => [1, 2, 5].map((n) => (n * 10 ** i) / 10)).flat();
 /** The smallest wait in a chart, in ms. Shorter ones are drawn here, because a logarithmic axis has no 0. */
@@ -87,7 +90,6 @@ function options(element, series, unit, label) {
     stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false },
     font: `11px ${colour('--sans')}`,
   };
-  const time = (/** @type {number} */ s, /** @type {number} */ letters) => new Date(s * 1000).toTimeString().slice(0, letters);
   return {
     width: element.clientWidth, height,
     padding: [8, 28, 0, 0],
@@ -98,10 +100,15 @@ function options(element, series, unit, label) {
         ? { distr: 3, range: (/** @type {any} */ _, /** @type {number} */ low, /** @type {number} */ high) => [power(low || leastWait), Math.max(high, 10) * 1.5] }
         : { range: (/** @type {any} */ _, /** @type {number} */ _low, /** @type {number} */ high) => [0, Math.max(high * 1.1, 1)] },
     },
-    axes: [{ ...axis, size: 24, space: 80, values: (/** @type {any} */ _, /** @type {number[]} */ at, /** @type {number} */ _axis, /** @type {number} */ _space, /** @type {number} */ step) => at.map((s) => time(s, step < 60 ? 8 : 5)) },
+    axes: [
+      {
+        ...axis, size: 28, font: `12px ${colour('--sans')}`,
+        splits: (/** @type {any} */ u, /** @type {number} */ _axis, /** @type {number} */ from, /** @type {number} */ to) => ticks(from * 1000, to * 1000, u.width / labelWidth).map((at) => at / 1000),
+        values: (/** @type {any} */ _, /** @type {number[]} */ at) => axisLabels(at.map((s) => s * 1000)),
+      },
       { ...axis, size: 52, space: 32, incrs: steps, ...(unit === 'ms' && { splits: powers, filter: undefined }), values: (/** @type {any} */ _, /** @type {number[]} */ at) => at.map((v) => (v === null ? null : unit === 'ms' ? short(v) : rate(v))) }],
     series: [
-      { label: 'time', value: (/** @type {any} */ _, /** @type {number | null} */ s) => (s === null ? 'now' : time(s, 8)) },
+      { label: 'time', value: (/** @type {any} */ _, /** @type {number | null} */ s) => (s === null ? 'now' : moment(new Date(s * 1000), new Date())) },
       ...series.map((s, i) => {
         const stroke = colour(s.colour ?? colours[i]);
         return {

@@ -73,6 +73,12 @@ export function moment(at, now) {
   return `${day}, ${clock(at).slice(0, 5)}`;
 }
 
+/** Formats the round times of an axis. Midnight shows as its date. @param {number[]} list by Date.now() */
+export function axisLabels(list) {
+  const letters = list.some((at) => at % 60000) ? 8 : 5;
+  return list.map((at) => new Date(at)).map((at) => (clock(at) === '00:00:00' ? at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' }) : clock(at).slice(0, letters)));
+}
+
 /**
  * Splits a key or client name into plain and escaped parts. Characters are escaped if they are invisible or change how
  * other text is shown.
@@ -139,6 +145,11 @@ export function whoText(who) {
   const name = keyText(who.client ?? '');
   if (name && who.address) return `${name} @ ${who.address}`;
   return name || who.address || 'unknown';
+}
+
+/** Returns a client's name without its process ID, like admin/events. @param {string} name */
+export function programOf(name) {
+  return name.replace(/(.)\[\d+\]$/s, '$1');
 }
 
 /** Returns an address without its port. @param {string} address */

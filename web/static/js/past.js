@@ -1,22 +1,24 @@
 // The data of a timeline: the history of a key or client, created from events. No side effects.
+import { hostOf, programOf } from './format.js';
+import { resultOf } from './outcome.js';
 
 /**
  * An event from the API.
  * @typedef {{id: string, ago_ms: number, kind: string, key: string, client: string, address: string, token: string, waited_ms: number,
  *   held_for_ms: number, renewals: number, holder: {client: string, address: string, token: string, cooling?: boolean} | null, text: string, cooldown_ms?: number,
- *   cooldown_after?: {client: string, address: string, token: string}}} PastEvent
+ *   cooldown_after?: {client: string, address: string, token: string}} & import('./outcome.js').Details} PastEvent
  *
  * The result of one acquire, or an event that affects all keys, such as a new leader. Times are those of Date.now().
  * @typedef {{id: string, kind: string, key: string, client: string, address: string, token: string, waited: number, at: number, until: number | null,
- *   renewals: number, holder: PastEvent['holder'], text: string, cooldown?: number}} Entry at: when it was granted or failed; until: when the grant ended
+ *   renewals: number, holder: PastEvent['holder'], text: string, cooldown?: number} & import('./outcome.js').Details} Entry at: when it was granted or failed; until: when the grant ended
  */
 
 /** The time ranges of a timeline, in ms. @type {Record<string, number>} */
-const ranges = { '15m': 900e3, '1h': 3600e3, '24h': 86400e3 };
+const ranges = { '15m': 900e3, '1h': 3600e3, '24h': 86400e3, '7d': 7 * 86400e3, '30d': 30 * 86400e3 };
 
 /** Returns the shortest range that contains a time. @param {number} ago ms */
 export function rangeOf(ago) {
-  return Object.keys(ranges).find((r) => ago < ranges[r]) ?? '24h';
+  return Object.keys(ranges).find((r) => ago < ranges[r]) ?? '30d';
 }
 
 const ends = ['released', 'expired', 'forced'];
@@ -37,6 +39,7 @@ export function entries(events, now, held = []) {
     const entry = {
       id: e.id, kind: e.kind, key: e.key, client: e.client, address: e.address, token: e.token, waited: e.waited_ms,
       at: ended ? at - e.held_for_ms : at, until: ended ? at : null, renewals: e.renewals, holder: e.holder, text: e.text,
+      outcome: e.outcome, exit_code: e.exit_code, signal: e.signal, slots: e.slots, note: e.note, released_by: e.released_by,
       ...(e.cooldown_ms && { cooldown: e.cooldown_ms }), ...(e.cooldown_after && { holder: { ...e.cooldown_after, cooling: true } }),
     };
     if (!ended && e.kind !== 'granted') {
@@ -45,8 +48,8 @@ export function entries(events, now, held = []) {
     }
     const id = `${e.token} ${e.key}`, known = grants.get(id);
     if (!known) grants.set(id, entry);
-    else if (ended) grants.set(id, { ...entry, waited: known.waited || entry.waited, holder: known.holder ?? entry.holder });
-    else Object.assign(known, { waited: entry.waited || known.waited, holder: entry.holder ?? known.holder });
+    else if (ended) grants.set(id, { ...entry, waited: known.waited || entry.waited, holder: known.holder ?? entry.holder, note: known.note ?? entry.note });
+    else Object.assign(known, { waited: entry.waited || known.waited, holder: entry.holder ?? known.holder, note: entry.note ?? known.note });
   }
   return [...grants.values(), ...others].sort((a, b) => b.at - a.at);
 }
@@ -80,24 +83,25 @@ export function nearest(list, at) {
 }
 
 /**
- * Assigns overlapping waits to different lanes. If all lanes are used, a wait is only counted.
+ * Assigns overlapping entries to different lanes. If all lanes are used, an entry is only counted.
  * @param {Entry[]} list @param {number} most lanes
+ * @param {(e: Entry) => number[]} [span] start and end; by default those of its wait
  */
-export function lanes(list, most) {
+export function lanes(list, most, span = (e) => [e.at - e.waited, e.at]) {
   /** @type {number[]} */
   const free = []; // when each lane became free
   /** @type {{entry: Entry, lane: number}[]} */
   const placed = [];
   let hidden = 0;
-  for (const entry of [...list].sort((a, b) => a.at - a.waited - (b.at - b.waited))) {
-    const from = entry.at - entry.waited;
+  for (const entry of [...list].sort((a, b) => span(a)[0] - span(b)[0])) {
+    const [from, to] = span(entry);
     let lane = free.findIndex((since) => since <= from);
     if (lane < 0) lane = free.length;
     if (lane >= most) {
       hidden++;
       continue;
     }
-    free[lane] = entry.at;
+    free[lane] = to;
     placed.push({ entry, lane });
   }
   return { placed, hidden, count: free.length };
@@ -121,10 +125,26 @@ export function gaps({ from_ms, complete_since_ms, minutes }) {
 
 /** Returns at most "most" round local times for an axis. @param {number} from @param {number} to @param {number} most */
 export function ticks(from, to, most) {
-  const minute = 60000;
-  const step = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360].map((m) => m * minute).find((s) => (to - from) / s <= most) ?? 720 * minute;
-  const zone = new Date(to).getTimezoneOffset() * minute;
-  const list = [];
-  for (let at = Math.ceil((from - zone) / step) * step + zone; at <= to; at += step) list.push(at);
-  return list;
+  const steps = [0.25, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1440, 2880, 7200, 10080];
+  const seconds = 60 * (steps.find((minutes) => (to - from) / (minutes * 60000) <= most) ?? 20160);
+  const list = new Set();
+  // Counts on the wall clock from midnight, so that the times stay round when daylight saving time changes.
+  for (let i = 0, at = -Infinity; at <= to; at = new Date(from).setHours(0, 0, seconds * i++, 0)) if (at >= from) list.add(at);
+  return /** @type {number[]} */ ([...list]);
+}
+
+/**
+ * Groups the ended grants by program, and counts their results. The program with the newest grant is first.
+ * @param {Entry[]} list the newest first
+ */
+export function programs(list) {
+  /** @type {Map<string, {name: string, results: Record<string, {tone: string, n: number}>}>} */
+  const all = new Map();
+  for (const e of list.filter((e) => e.until)) {
+    const name = programOf(e.client) || hostOf(e.address), result = resultOf(e);
+    const program = all.get(name) ?? { name, results: {} };
+    (program.results[result.name] ??= { tone: result.tone, n: 0 }).n++;
+    all.set(name, program);
+  }
+  return [...all.values()];
 }

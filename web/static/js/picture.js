@@ -1,12 +1,16 @@
 // The chart of a key's timeline: holders, waits and number of grants.
 import { html } from './ui.js';
-import { clock, count, duration, keyText, whoText } from './format.js';
+import { axisLabels, clock, count, duration, keyText, programOf, whoText } from './format.js';
+import { resultOf } from './outcome.js';
 import { cooldowns, gaps, lanes, longWait, ticks } from './past.js';
 
 /** @typedef {import('./past.js').Entry} Entry */
 
-/** The maximum number of lanes for waits. */
+/** The maximum number of lanes for waits, and for grants that overlap. */
 const waitLanes = 6;
+const holdLanes = 8;
+/** The height of a lane of grants, in px. */
+const holdHeight = 24;
 
 /** @typedef {{ago_ms: number, granted: number, max_wait_ms: number}} Minute */
 
@@ -15,7 +19,7 @@ const waitLanes = 6;
  */
 export function Picture({ list, of, now, chosen, onChoose }) {
   // If the server started recently, show a shorter range.
-  const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, of.from_ms / 15));
+  const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, of.from_ms / 15, ...list.map((e) => (now - e.at) * 1.05)));
   const from = now - range;
   const x = (/** @type {number} */ at) => `${Math.max(0, Math.min(100, (100 * (at - from)) / range))}%`;
   const across = (/** @type {number} */ a, /** @type {number} */ b) => ({ left: x(a), width: `calc(${x(b)} - ${x(a)})` });
@@ -23,18 +27,37 @@ export function Picture({ list, of, now, chosen, onChoose }) {
   // The API lists only some grants of a busy key. These are the minutes with more grants than listed.
   const counted = of.minutes.filter((m) => m.granted > grants.filter((e) => e.at >= now - m.ago_ms && e.at < now - m.ago_ms + 60000).length);
   const waits = lanes(list.filter((e) => e.waited >= longWait), waitLanes);
+  const sharing = lanes(grants.filter((e) => e.slots), holdLanes, (e) => [e.at, e.until ?? now]);
+  const laneOf = new Map(sharing.placed.map((p) => [p.entry, { top: `${p.lane * holdHeight}px`, height: `${holdHeight - 1}px` }]));
+  const drawn = grants.filter((e) => !e.slots || laneOf.has(e)), cooling = cooldowns(list), unknown = gaps(of).filter((g) => g.to < range);
+  const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 7), labels = axisLabels(marks);
+  const legend = [
+    ...drawn.map((e) => (resultOf(e).tone ? [resultOf(e).tone, resultOf(e).name] : ['', 'held'])), ...cooling.map(() => ['cooling', 'cooling down']),
+    ...counted.map(() => ['counted', 'grants, only counted']), ...waits.placed.map(({ entry }) => [`wait ${waitTone(entry)}`, waitTone(entry) ? `waited, ${entry.kind}` : 'waited']),
+    ...unknown.map(() => ['unknown', 'not known']), ...list.filter((e) => e.kind === 'leader').map(() => ['leader', 'new leader']),
+  ];
   return html`<div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} waits of a second or more since ${clock(new Date(from))}`}>
-    <span>Held</span><div class="lane holds"><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooldowns(list).map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
-      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${grants.map((e) => html`<i key=${e.id} class=${`${e.kind} ${e === chosen ? 'chosen' : ''}`} style=${across(e.at, e.until ?? now)} onClick=${() => onChoose(e)}
-      title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${e.kind}`}>${(e.until ?? now) - e.at > range / 12 && keyText(e.client || e.address)}</i>`)}</div>
-    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} class=${`${e.until || e.kind === 'held' ? '' : e.kind} ${e === chosen ? 'chosen' : ''}`}
+    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
+      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${drawn.map((e) => html`<i key=${e.id} class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
+      title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${resultOf(e).name}`}>${(e.until ?? now) - e.at > range / 12 && keyText(programOf(e.client) || e.address)}</i>`)}</div>
+    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
       style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`)}</div>
     <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms} text=${duration}/>
     <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted} text=${(/** @type {number} */ n) => `${count(n)} a minute`}/>
-    <div class="over">${gaps(of).map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}
+    <div class="over">${unknown.map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}
       ${list.filter((e) => e.kind === 'leader').map((e) => html`<i class="leader" style=${{ left: x(e.at) }} title=${`New leader at ${clock(new Date(e.at))}: ${e.text}`}></i>`)}</div>
-    <div class="axis">${ticks(from + range / 30, now - range / 30, 6).map((at) => html`<span style=${{ left: x(at) }}>${clock(new Date(at)).slice(0, 5)}</span>`)}</div>
-  </div>`;
+    <div class="axis">${marks.map((at, i) => html`<span style=${{ left: x(at) }}>${labels[i]}</span>`)}</div>
+  </div><${Legend} of=${legend} hidden=${sharing.hidden + waits.hidden}/>`;
+}
+
+/** Returns the colour of a wait, which only failed acquires have. @param {Entry} e */
+const waitTone = (e) => (e.token ? '' : resultOf(e).tone);
+
+/** Explains each colour of the picture once. @param {{of: string[][], hidden: number}} props of: class and meaning of each mark */
+function Legend({ of, hidden }) {
+  const classes = [...new Set(of.map(([css]) => css))].sort();
+  return html`<ul class="legend" aria-label="Legend">${classes.map((css) => html`<li><i class=${css}></i>${[...new Set(of.filter((m) => m[0] === css).map((m) => m[1]))].sort().join(' or ')}</li>`)}
+    ${hidden > 0 && html`<li>${count(hidden)} more in the table</li>`}</ul>`;
 }
 
 /** Values per minute as bars, with the highest value as text. @param {{name: string, of: Minute[], range: number, value: (m: Minute) => number, text: (n: number) => string}} props */
@@ -46,5 +69,5 @@ function Minutes({ name, of, range, value, text }) {
 
 /** @param {{of: Minute[], range: number, most: number, value: (m: Minute) => number}} props */
 function Bars({ of, range, most, value }) {
-  return html`<svg viewBox="0 0 ${range} ${most}" preserveAspectRatio="none"><path d=${of.map((m) => `M${range - m.ago_ms} ${most}v${-value(m)}h60000V${most}`).join('')}/></svg>`;
+  return html`<svg viewBox="0 0 ${range} ${most}" preserveAspectRatio="none"><path d=${of.map((m) => `M${range - m.ago_ms} ${most}v${-value(m)}h${Math.max(60000, range / 500)}V${most}`).join('')}/></svg>`;
 }

@@ -1,17 +1,17 @@
 // The timeline of a key or client: holders, waits and their reasons.
 import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
-import { html, Answer, Badge, Empty, Key, Who, usePoll } from './ui.js';
+import { html, Answer, Badge, Empty, Key, Name, Result, Who, usePoll } from './ui.js';
 import { get, Problem } from './api.js';
-import { duration, keyText, moment } from './format.js';
-import { kinds } from './events.js';
-import { entries, longWait, matchDistance, nearest, rangeOf } from './past.js';
+import { count, duration, keyText, moment, whoText } from './format.js';
+import { modeOf, resultOf } from './outcome.js';
+import { entries, longWait, matchDistance, nearest, programs, rangeOf } from './past.js';
 import { href, currentPage, notify, replaceParams } from './state.js';
 import { Picture } from './picture.js';
 
 /** @typedef {import('./past.js').Entry} Entry */
 
 /** @type {Record<string, string>} */
-const names = { '15m': '15 minutes', '1h': '1 hour', '24h': '24 hours' };
+const names = { '15m': '15 min', '1h': '1 hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' };
 
 /**
  * Returns the link that explains a wait.
@@ -22,12 +22,13 @@ export function whyLink(key, at) {
 }
 
 /**
- * @param {{of: {key: string} | {client: string}, held?: Entry[]}} props held: the grants that have not ended
+ * @param {{of: {key: string} | {client: string}, held?: Entry[], idle?: number}} props
+ * held: the grants that have not ended; idle: ms since the last grant, which the default range includes
  */
-export function Timeline({ of, held = [] }) {
+export function Timeline({ of, held = [], idle = 0 }) {
   const { path, query } = currentPage();
   const at = Number(query.get('at'));
-  const since = query.get('since') ?? (at ? rangeOf(Date.now() - at) : '1h');
+  const since = query.get('since') ?? (at ? rangeOf(Date.now() - at) : rangeOf(Math.max(idle, 900e3)));
   const url = `/timeline?${new URLSearchParams({ ...of, since })}`;
   const answer = usePoll(url, 3000);
   const [pages, setPages] = useState(/** @type {{data: any, now: number}[]} */ ([])); // older events; while any are loaded, the timeline doesn't update
@@ -59,8 +60,21 @@ export function Timeline({ of, held = [] }) {
     <${Answer} of=${answer}>${() => html`
       ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">Nothing is known about ${moment(new Date(at), new Date())}.</p>`)}
       ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
+      <${Programs} list=${list}/>
       ${list.length === 0 ? html`<${Empty} title="No events in this time"/>` : html`<${Table} list=${list} chosen=${chosen} keys=${!('key' in of)}/>`}
       <footer>${next ? html`<button type="button" class="small" onClick=${() => load(loaded, next)}>Show older</button>` : coverage(answer.data, now)}</footer>`}</${Answer}></section>`;
+}
+
+/** How many programs the summary of a timeline shows. */
+const programRows = 6;
+
+/** The results of each program, if one of them had several runs. @param {{list: Entry[]}} props */
+function Programs({ list }) {
+  const all = programs(list);
+  if (all.length === list.filter((e) => e.until).length) return null;
+  return html`<dl class="programs">${all.slice(0, programRows).map(({ name, results }) => html`<dt><a href=${href('/client', { name })}><${Name} of=${name}/></a></dt>
+    <dd>${Object.entries(results).sort().map(([result, { tone, n }]) => html`<span class="badge ${tone}">${count(n)} ${result}</span>`)}</dd>`)}
+    ${all.length > programRows && html`<dt class="muted">Other programs</dt><dd>${count(all.length - programRows)}</dd>`}</dl>`;
 }
 
 /** @param {any} d @param {number} now */
@@ -77,7 +91,7 @@ const endings = {
 /** @type {Record<string, string>} */
 const failures = {
   timeout: 'gave up after', cancelled: 'stopped waiting after', disconnected: 'disconnected after', busy: 'was rejected as busy after', unknown: 'got no clear result after',
-  interrupted: 'had to send its acquire again after',
+  interrupted: 'had to send its acquire again after', skipped: 'was skipped after', rejected: 'was rejected after',
 };
 
 /** Explains why an acquire waited, and its result. @param {{of: Entry, children?: any}} props */
@@ -88,13 +102,17 @@ export function Why({ of: e, children }) {
   const granted = e.kind === 'granted' || e.kind === 'reclaimed' || endings[e.kind];
   const who = html`<b><${Who} of=${e} brief/></b>`;
   const waited = html`<b>${duration(e.waited)}</b>`;
+  const { name, code, means, tone } = resultOf(e);
+  const ending = e.released_by ? `another client released it: ${whoText(e.released_by)}` : endings[e.kind];
   return html`<div class="why" role="status"><p>
       ${granted ? (e.waited >= longWait ? html`${who} waited ${waited} because ${by}.` : html`${who} got the lock without a long wait.`)
       : failures[e.kind] && e.waited > 0 ? html`${who} ${failures[e.kind]} ${waited}${e.text && ` (${keyText(e.text)})`}, while ${by}.`
       : e.kind === 'cooldown_ended' ? 'An operator ended the cooldown.'
       : html`${who}: ${e.kind.replace('_', ' ')}${e.text && `, ${keyText(e.text)}`}.`}</p>
+    ${(e.outcome || means) && html`<p>${e.outcome && html`Result: <span class="kind ${tone}">${name}</span>${code && `, ${code}`}. `}${means}</p>`}
+    ${e.slots && html`<p>Mode: ${modeOf(e.slots)}.${e.waited >= longWait && ' It also had to wait for all earlier waiters.'}</p>`}${e.note && html`<p>Note: <${Name} of=${e.note} whole/></p>`}
     <p class="muted">${e.waited >= longWait ? `It waited from ${from} to ${to}. ` : `At ${to}. `}
-      ${granted && (e.until || endings[e.kind]) && `Then it held the lock${e.until ? ` for ${duration(e.until - e.at)}` : ''}${endings[e.kind] ? ` and ${endings[e.kind]}` : ''}. `}${e.cooldown && `A cooldown of ${duration(e.cooldown)} followed. `}${e.token && html`Fencing token <span class="mono">${e.token}</span>.`} ${children}</p></div>`;
+      ${granted && (e.until || endings[e.kind]) && `Then it held the lock${e.until ? ` for ${duration(e.until - e.at)}` : ''}${ending ? ` and ${ending}` : ''}. `}${e.cooldown && `A cooldown of ${duration(e.cooldown)} followed. `}${e.token && html`${e.slots ? 'Token' : 'Fencing token'} <span class="mono">${e.token}</span>.`} ${children}</p></div>`;
 }
 
 /** @param {{list: Entry[], chosen: Entry | null, keys: boolean}} props keys: whether to show the key instead of the client */
@@ -107,20 +125,14 @@ function Table({ list, chosen, keys }) {
   return html`<div class="scroll entries" ref=${box} tabindex="0"><table><thead><tr><th scope="col">Time</th><th scope="col">${keys ? 'Key' : 'Client'}</th><th scope="col" class="wider">Waited</th><th scope="col" class="num wide">Held for</th><th scope="col">Result</th></tr></thead>
     <tbody>${list.map((e) => html`<tr class="row" key=${e.id} aria-current=${e === chosen ? 'true' : undefined}>
       <td class="mono">${e.key ? html`<a href=${whyLink(e.key, e.at)} title="Why did it wait?">${moment(new Date(e.at), new Date())}</a>` : moment(new Date(e.at), new Date())}</td>
-      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : e.kind === 'action' || e.kind === 'cooldown_ended' ? html`<span class="muted">an operator</span>` : html`<${Who} of=${e} brief/>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
+      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : e.kind === 'action' || e.kind === 'cooldown_ended' ? html`<span class="muted">an operator</span>` : html`<${Who} of=${e} brief/>`}${e.note && html`<div class="muted detail"><${Name} of=${e.note}/></div>`}
+        ${e.released_by && html`<div class="releaser detail"><span class="late">released by</span> <${Who} of=${e.released_by} brief=${e.released_by.client !== e.client}/></div>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
         <td class="num wide">${e.kind === 'held' ? html`<span class="muted">until now</span>` : e.until ? duration(e.until - e.at) : '–'}</td>` : html`<td class="prose">${e.kind === 'leader' && 'New leader: '}${keyText(e.text)}</td><td class="wider"></td><td class="wide"></td>`}
-      <td>${result(e)}${e.cooldown && html`<div class="muted cooled">cooldown <span>${duration(e.cooldown)}</span></div>`}</td></tr>`)}</tbody></table></div>`;
+      <td>${e.kind === 'held' ? html`<${Badge} kind="accent">holds it</${Badge}>` : html`<${Result} of=${e}/>`}${e.slots && html` <span class="muted detail">${modeOf(e.slots)}</span>`}${e.cooldown && html`<div class="muted cooled">cooldown <span>${duration(e.cooldown)}</span></div>`}</td></tr>`)}</tbody></table></div>`;
 }
 
 /** @param {Entry} e */
 function waited(e) {
   if (e.waited < longWait) return html`<span class="muted">${e.waited ? duration(e.waited) : '–'}</span>`;
   return html`<b>${duration(e.waited)}</b>${e.holder && html` <span class="muted">for</span> ${e.holder.cooling ? 'the cooldown' : html`<${Who} of=${e.holder} brief/>`}`}`;
-}
-
-/** @param {Entry} e */
-function result(e) {
-  if (e.kind === 'held') return html`<${Badge} kind="accent">holds it</${Badge}>`;
-  if (e.kind === 'released' || e.kind === 'granted') return html`<span class="muted">${e.kind}</span>` ; // the normal case, without a highlight
-  return html`<span class="kind ${kinds[e.kind] ?? ''}" title=${keyText(e.text)}>${e.kind.replace('_', ' ')}</span>`;
 }

@@ -2,7 +2,8 @@
 import { h, Fragment } from '../vendor/preact.mjs';
 import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
 import htm from '../vendor/htm.mjs';
-import { duration, hostOf, keyEnds, keyParts, keyText, running, times, whoText } from './format.js';
+import { count, duration, hostOf, keyEnds, keyParts, keyText, programOf, running, times, whoText } from './format.js';
+import { resultOf, unlimited } from './outcome.js';
 import { renewedInTime } from './table.js';
 import { tick, serverNow, href, stale, serverProblem } from './state.js';
 import { get, Problem } from './api.js';
@@ -45,9 +46,9 @@ export function Name({ of, whole = false, title }) {
   return html`<${Text} of=${of} whole=${whole} kind="client" title=${title}/>`;
 }
 
-/** A link to the page of a client, by its name or address. @param {{of: {client?: string, address?: string}, children?: any}} props */
+/** A link to the page of a client with all runs of its program, by its name or address. @param {{of: {client?: string, address?: string}, children?: any}} props */
 export function ClientLink({ of, children }) {
-  return html`<a class="to-client" href=${href('/client', { name: of.client || hostOf(of.address ?? '') })}>${children}</a>`;
+  return html`<a class="to-client" href=${href('/client', { name: programOf(of.client ?? '') || hostOf(of.address ?? '') })}>${children}</a>`;
 }
 
 /** A client's name and address. The address is never shortened. With brief, the address is shown only without a name. @param {{of: {client?: string, address?: string}, brief?: boolean}} props */
@@ -68,8 +69,15 @@ export function Lease({ of }) {
 
 /** The holder of a key in a list, or why it has none. @param {{of: import('./table.js').Timed}} props */
 export function KeyState({ of }) {
+  if (of.holders) return html`<${Badge}>${of.slots === unlimited ? `shared by ${count(of.holders)}` : `${count(of.holders)} of ${count(of.slots ?? 1)} slots`}</${Badge}>`;
   if (of.held) return html`<${Who} of=${of} brief/>`;
   return html`<${Badge}>${of.cooldown_ms ? 'cooling down' : of.in_progress ? 'granting' : 'free'}</${Badge}>`;
+}
+
+/** The result of an acquire or a grant. The normal cases have no highlight. @param {{of: Parameters<typeof resultOf>[0]}} props */
+export function Result({ of }) {
+  const { name, tone, means, code } = resultOf(of);
+  return html`<span class=${tone && of.kind !== 'granted' ? `kind ${tone}` : 'muted'} title=${means || keyText(of.text ?? '')}>${name}</span>${code && html` <span class="muted detail">${code}</span>`}`;
 }
 
 /** What is left of a key's lease or cooldown. @param {{of: import('./table.js').Timed}} props */

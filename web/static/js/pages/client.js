@@ -18,7 +18,7 @@ export function ClientPage() {
     <${Answer} of=${answer}>${(/** @type {any} */ d) => html`<div class="grid">
       <section class="card flush span-6"><header><h2>Holds</h2><span class="muted">${some(d.held.length, 'lock')}</span></header><${Held} list=${d.held} at=${answer.at}/></section>
       <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}${d.refused > 0 && `, ${some(d.refused, 'acquire')} failed in the last 24 hours`}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>
-    <div class="grid below"><${Timeline} of=${{ client: name }}/></div>
+    <div class="grid below"><${Timeline} of=${{ client: name }} idle=${answer.data ? answer.data.events[0]?.ago_ms ?? (answer.data.connections.length ? 0 : Infinity) : 0}/></div>
     ${answer.data && html`<section class="card flush below"><header><h2>Connections</h2><span class="muted">${[some(answer.data.connections.length, 'connection'), answer.data.addresses.length && `from ${answer.data.addresses.join(', ')}`,
       answer.data.tokens.some(Boolean) && `client token ${answer.data.tokens.filter(Boolean).join(', ')}`].filter(Boolean).join(', ')}</span></header>
       ${answer.data.connections.length === 0 ? html`<${Empty} title="Not connected"/>` : html`<${Open} list=${answer.data.connections} onClose=${setDialog}/>`}</section>`}
@@ -32,7 +32,7 @@ const some = (n, what) => `${count(n)} ${what}${n === 1 ? '' : 's'}`;
 function Held({ list, at }) {
   if (list.length === 0) return html`<p class="muted none">No locks.</p>`;
   return html`<div class="scroll some" tabindex="0"><table><thead><tr><th scope="col">Key</th><th scope="col" class="num">Held for</th><th scope="col" class="num wider">Waiters</th><th scope="col" class="num">Expires in</th></tr></thead>
-    <tbody>${list.map((r) => html`<tr class="row" key=${r.key}><td class="of-key"><${Key} of=${r.key}/></td><td class="num">${duration(r.held_for_ms)}</td><td class="num wider">${count(r.waiters)}</td><td class="num"><${Lease} of=${timed(r, at - feed.offset)}/></td></tr>`)}</tbody></table></div>`;
+    <tbody>${list.map((r) => html`<tr class="row" key=${r.token}><td class="of-key"><${Key} of=${r.key}/></td><td class="num">${duration(r.held_for_ms)}</td><td class="num wider">${count(r.waiters)}</td><td class="num"><${Lease} of=${timed(r, at - feed.offset)}/></td></tr>`)}</tbody></table></div>`;
 }
 
 /** @param {{list: any[]}} props */

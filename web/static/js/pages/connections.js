@@ -1,7 +1,7 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { html, Title, ClientLink, Name, Answer, Badge, Empty, usePoll } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
-import { bytes, count, duration, whoText } from '../format.js';
+import { bytes, count, duration, hostOf, programOf, times, whoText } from '../format.js';
 import { feed, hasRole, currentPage, replaceParams } from '../state.js';
 
 /** @type {Record<string, string>} */
@@ -23,17 +23,27 @@ export function Connections() {
     <div class="toolbar"><input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q} maxlength="128"
       onInput=${(/** @type {InputEvent} */ e) => replaceParams('/connections', { q: /** @type {HTMLInputElement} */ (e.target).value })}/></div>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => {
-      const open = d.open.filter(fits), ended = d.closed.filter(fits);
+      const open = d.open.filter(fits), ended = grouped(d.closed.filter(fits));
       return html`<div class="grid">
       <section class="card flush"><header><h2>Open</h2><span class="muted">${count(d.open_total)} of ${count(d.limit)}${d.open_total > d.open.length ? `, showing the newest ${count(d.open.length)}` : ''}</span></header>
         ${open.length === 0 ? html`<${Empty} title="No open connections"/>` : html`<${Open} list=${open} onClose=${setDialog}/>`}</section>
       <section class="card flush"><header><h2>Recently closed</h2></header>
         ${ended.length === 0 ? html`<p class="muted none">No closed connections.</p>` : html`<div class="scroll" tabindex="0" style=${{ maxHeight: '52vh' }}><table>
         <thead><tr><th scope="col">Client</th><th scope="col" class="wide">Address</th><th scope="col">Reason</th><th scope="col" class="num wide">Duration</th><th scope="col" class="num">Closed</th></tr></thead>
-        <tbody>${ended.map((/** @type {any} */ c) => html`<tr class="row" key=${c.id}><td class="of-key"><${Client} of=${c}/><div class="narrow">${c.address}</div></td><td class="mono wide">${c.address}</td><td title=${c.reason}>${reasons[c.reason] ?? `protocol error: ${c.reason}`}</td>
+        <tbody>${ended.map((/** @type {any} */ c) => html`<tr class="row" key=${c.id}><td class="of-key"><${Client} of=${c}/><div class="narrow">${c.address}</div></td><td class="mono wide">${c.address}</td><td title=${c.reason}>${reasons[c.reason] ?? `protocol error: ${c.reason}`}${c.n > 1 && html` <span class="muted detail">${times(c.n)}</span>`}</td>
           <td class="num wide">${duration(c.duration_ms)}</td><td class="num">${duration(c.ago_ms)} ago</td></tr>`)}</tbody></table></div>`}</section></div>`;
     }}</${Answer}>
     ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${answer.reload}/>`}`;
+}
+
+/** Returns the newest closed connection of each program and reason, with their number. @param {any[]} list the newest first */
+function grouped(list) {
+  const groups = new Map();
+  for (const c of list) {
+    const client = programOf(c.client), id = JSON.stringify([client, hostOf(c.address), c.client_token, c.reason]), newest = groups.get(id);
+    groups.set(id, newest ? { ...newest, client, n: newest.n + 1 } : { ...c, n: 1 });
+  }
+  return [...groups.values()];
 }
 
 /** @param {{list: any[], onClose: (dialog: any) => void}} props */

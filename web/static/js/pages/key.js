@@ -1,20 +1,26 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, ClientLink, Key, Name, Who, Empty, Badge, Answer, usePoll } from '../ui.js';
+import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, Answer, usePoll } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { count, duration, keyText, moment, running, times, whoText } from '../format.js';
+import { modeOf, obstacle, unlimited } from '../outcome.js';
 import { renewedInTime, timed } from '../table.js';
-import { back, feed, rows, currentPage, hasRole, tick, eventListeners, serverNow } from '../state.js';
+import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Timeline } from '../timeline.js';
 
 /** The shortest time between two renderings because of events, in ms. */
 const redrawTime = 200;
+/** How many holders a response has at most. */
+const holderRows = 100;
 
 export function KeyPage() {
   const key = currentPage().query.get('key') ?? '';
   const [happened, setHappened] = useState(0);
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
-  const answer = usePoll(`/key?key=${encodeURIComponent(key)}`, 2000, `${happened} ${rowOf(key)}`);
+  const [skip, setSkip] = useState(0);
+  const answer = usePoll(`/key?key=${encodeURIComponent(key)}${skip ? `&skip_holders=${skip}` : ''}`, 2000, `${happened} ${rowOf(key)}`);
+  useEffect(() => { if (answer.data?.holders?.length === 0) setSkip(0); }, [answer.data]);
+  const last = answer.data?.grants[0];
   useEffect(() => {
     feed.subscribe({
       query: { q: key, match: 'prefix', held: false, contended: false, expiring_ms: 0, sort: 'key', order: 'asc', offset: 0, limit: 1 },
@@ -32,36 +38,37 @@ export function KeyPage() {
   }, [key]);
   useKeys({ Escape: () => { if (!dialog) back('/keys'); } });
   return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
-      ${hasRole('admin') && answer.data?.row.held && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
+      ${answer.data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
+      ${hasRole('admin') && answer.data?.row.held && !answer.data.row.holders && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
       ${hasRole('admin') && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
     </${Title}>
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
-        <section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>
+        ${d.row.holders ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
+        : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`}
         <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
           <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>`}</${Answer}></div>
-      <div class="stack span-8"><${Timeline} of=${{ key }} held=${answer.data ? holding(answer.data, answer.at) : []}/></div>
+      <div class="stack span-8"><${Timeline} of=${{ key }} idle=${last && !answer.data.row.held ? last.ago_ms + last.held_for_ms : 0} held=${answer.data ? holding(answer.data, answer.at) : []}/></div>
       ${answer.data && html`<section class="card"><details><summary>Raw JSON</summary><pre class="raw">${JSON.stringify(answer.data, null, 2)}</pre></details></section>`}
     </div>
     ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${answer.reload}/>`}`;
 }
 
 /**
- * Returns the current grant as entries of the timeline.
+ * Returns the current grants as entries of the timeline.
  * @param {any} d @param {number} at when the response arrived, by performance.now()
  * @returns {import('../past.js').Entry[]}
  */
-function holding({ row, holder }, at) {
-  if (!row.held) return [];
-  const granted = Date.now() - (performance.now() - at) - row.held_for_ms;
-  return [{ id: row.token, kind: 'held', key: row.key, client: holder.client, address: holder.address, token: row.token, waited: 0, at: granted, until: null, renewals: row.renewals, holder: null, text: '' }];
+function holding({ row, holders = row.held ? [row] : [] }, at) { // an older leader sends no list
+  const now = Date.now() - (performance.now() - at);
+  return holders.map((/** @type {any} */ h) => ({ ...h, id: h.token, kind: 'held', waited: 0, at: now - h.held_for_ms, until: null, holder: null, text: '' }));
 }
 
 /** Returns the key's row in the feed. The page polls again when it changes. @param {string} key */
 function rowOf(key) {
   rows.value;
   const r = feed.table.rows.get(key);
-  return r ? `${r.token} ${r.waiters} ${r.in_progress}` : '';
+  return r ? `${r.token} ${r.waiters} ${r.in_progress} ${r.holders}` : '';
 }
 
 /** @param {string} key @param {any} d */
@@ -74,6 +81,16 @@ function release(key, d) {
         ? 'The holder learns about the release at its next renewal' : 'The holder is not notified'}, so it may still be working: only a fencing check at the resource stops it. ${' '}
       ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>
       <p class="muted">If the token has changed in the meantime, nothing is released.</p>`,
+  };
+}
+
+/** @param {string} key @param {import('../table.js').Row} grant one that is not exclusive */
+function releaseOne(key, grant) {
+  return {
+    title: 'Force release', path: '/actions/force-release', body: { key, token: grant.token }, typed: keyText(key), typedName: 'key', button: 'Release lock', done: 'Lock released.',
+    says: html`<p><${Key} of=${key} whole link=${false}/></p>
+      <p>This ends the grant of <b>${whoText(grant)}</b> with token <code>${grant.token}</code>. Other holders keep theirs.</p>
+      <p><b>Stop this holder first.</b> It may still be working, and fencing doesn’t cover semaphores and shared locks.</p>`,
   };
 }
 
@@ -114,11 +131,25 @@ function Holder({ of: d, at }) {
     <div><div class="held">${running(held)}</div><span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span></div>
     <${LeaseBar} of=${row} left=${left}/>
     <dl class="facts"><dt>Client</dt><dd>${d.holder.client ? html`<${ClientLink} of=${d.holder}><${Name} of=${d.holder.client} whole/></${ClientLink}>` : html`<span class="muted">unnamed</span>`}</dd>
+      ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole/></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
       <dt>Connection</dt><dd>${d.holder.connection ? html`open (#${d.holder.connection.split('-')[0]})` : html`<span class="muted">closed; the lock is held until its lease expires</span>`}</dd>
       <dt>Renewed</dt><dd>${times(row.renewals)}</dd>
       <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd><dt>Owner</dt><dd class="mono">${d.row.owner}</dd></dl></div>`;
+}
+
+/** The grants of a semaphore or a shared lock. @param {{of: any, at: number, skip: number, onSkip: (n: number) => void, onRelease: (grant: any) => void}} props */
+function Holders({ of: { row, holders }, at, skip, onSkip, onRelease }) {
+  return html`<section class="card flush"><header><h2>Holders</h2><span class="muted">${count(row.holders)}, oldest first</span></header>
+    <p class="limit">${row.slots === unlimited ? 'Shared, without a limit' : html`<span><b>Limit ${count(row.slots)}</b>, set by </span><${Who} of=${row} brief/>`}</p>
+    <ol class="queue">${holders.map((/** @type {any} */ h, /** @type {number} */ i) => html`<li key=${h.token} data-holder=${h.token} title=${`Token ${h.token}`}>
+      <span class="place">${skip + i + 1}</span><${Who} of=${h} brief/>
+      <span class="for"><span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> <${Lease} of=${timed(h, at - feed.offset)}/>
+        <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div></span>
+      ${hasRole('admin') && html`<button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button>`}</li>`)}</ol>
+    ${row.holders > holderRows && html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
+      <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`}</section>`;
 }
 
 /** @param {{of: any, at: number}} props */
@@ -147,7 +178,8 @@ function Queue({ of: d, onDrop }) {
   if (d.queue.length === 0) return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
   return html`<ol class="queue">${d.queue.map((/** @type {any} */ w) => html`<li key=${w.id} data-waiter=${w.id}>
       <span class="place" aria-label=${`Position ${w.position}`}>${w.position}</span><${Who} of=${w} brief/>
-      <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`}</span>`}</span>
+      <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`}</span>`}
+        ${(w.slots || d.row.holders) && html`<div class="muted detail">${[modeOf(w.slots), !w.in_progress && obstacle(w, d.row)].filter(Boolean).join(': ')}</div>`}</span>
       ${hasRole('admin') && !w.in_progress && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}</li>`)}
     ${d.queue_total > d.queue.length && html`<li class="muted">and ${count(d.queue_total - d.queue.length)} more</li>`}</ol>`;
 }

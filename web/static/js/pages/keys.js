@@ -1,8 +1,9 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Key, Name, KeyState, Empty, Loading, Sortable, TimeLeft, Elapsed, usePoll } from '../ui.js';
+import { html, Title, Key, KeyState, Empty, Loading, Sortable, TimeLeft, Elapsed } from '../ui.js';
 import { count } from '../format.js';
-import { feed, rows, currentPage, replaceParams, href, feedState } from '../state.js';
+import { feed, rows, currentPage, replaceParams, feedState } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
+import { Found } from '../search.js';
 
 // Same width as in css/pages.css: on a phone, the holder is below its key.
 const phone = matchMedia('(max-width: 760px)');
@@ -82,8 +83,7 @@ export function Keys() {
       ${toggle('held', 'Held')}${toggle('contended', 'Contended')}${toggle('cooling', 'Cooling down')}${toggle('expiring', 'Expiring within 10 s', '10')}
       <span class="count" role="status" aria-live="off">${table.seq === 0 ? '' : filtered ? `${count(matched)} of ${count(table.total)} keys` : `${count(table.total)} active keys`}</span>
     </div>
-    ${v.q && html`<${Clients} q=${v.q}/>`}
-    <div class="card flush data fill">
+    <div class="card flush data fill ${v.q && matched < 10 ? 'few' : ''}">
       <div class="scroll keys-scroll" ref=${scroll} onScroll=${onScroll} tabindex="0" role="region" aria-label="Keys">
         ${table.seq === 0 || (loaded.query !== queryText && list.length === 0) ? html`<${Loading}/>` : matched === 0 ? html`<${NoKeys} filtered=${filtered}/>` : html`
         <table class="keys" aria-rowcount=${matched + 1}>
@@ -98,7 +98,7 @@ export function Keys() {
             <tr class="spacer" aria-hidden="true"><td colspan="6" style=${{ height: `${above}px` }}></td></tr>
             ${shown.map((r, i) => html`<tr class="row" key=${r.key} data-key=${r.key} aria-rowindex=${first + from + i + 2}>
               <td class="of-key"><${Key} of=${r.key}/><div class="narrow"><${KeyState} of=${r}/></div></td>
-              <td class="wide of-name"><${KeyState} of=${r}/></td><td class="mono wider">${r.address || '–'}</td>
+              <td class="wide of-name"><${KeyState} of=${r}/></td><td class="mono wider">${(!r.holders && r.address) || '–'}</td>
               <td class="num">${r.waiters ? html`<b>${count(r.waiters)}</b>` : html`<span class="muted">0</span>`}</td>
               <td class="num wide">${r.held ? html`<${Elapsed} from=${r.granted}/>` : '–'}</td>
               <td class="num"><${TimeLeft} of=${r}/></td></tr>`)}
@@ -106,21 +106,12 @@ export function Keys() {
           </tbody></table>`}
       </div>
     </div>
+    ${v.q && html`<${Found} q=${v.q} match=${v.match}/>`}
     <p class="muted wide" style=${{ marginTop: '8px' }}><kbd>/</kbd> search <kbd>j</kbd> <kbd>k</kbd> move <kbd>Enter</kbd> open <kbd>?</kbd> help</p>`;
-}
-
-/** Clients whose names match the search, because many users look for a job instead of a key. @param {{q: string}} props */
-function Clients({ q }) {
-  const { data } = usePoll('/connections', 10000);
-  const names = new Set(data && [...data.open, ...data.closed].flatMap((c) => [c.client, c.client_token]).filter((name) => name.includes(q)));
-  const most = 5;
-  if (names.size === 0) return null;
-  return html`<p class="clients"><span class="muted">Clients:</span> ${[...names].slice(0, most).map((client) => html`<a key=${client} class="badge" href=${href('/client', { name: client })}><${Name} of=${client}/></a> `)}
-    ${names.size > most && html`<a href=${href('/connections', { q })}>${count(names.size - most)} more</a>`}</p>`;
 }
 
 /** @param {{filtered: any}} props */
 function NoKeys({ filtered }) {
-  return filtered ? html`<${Empty} title="No matching keys"><p>Only keys that are held, cooling down or waited for are listed.</p></${Empty}>`
+  return filtered ? html`<${Empty} title="No active key matches"/>`
     : html`<${Empty} title="No active keys"><p>To acquire a lock, run this in the directory of the program:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`;
 }

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Key, Who, Empty } from '../ui.js';
-import { count, duration, times, clock, keyText } from '../format.js';
+import { count, duration, times, clock, keyText, whoText } from '../format.js';
+import { modeOf, resultOf } from '../outcome.js';
 import { feed, eventListeners, droppedListeners, currentPage, replaceParams } from '../state.js';
 import { keptPerKind, kinds, newest } from '../events.js';
 import { useKeys } from '../keyboard.js';
@@ -49,13 +50,13 @@ export function Live() {
       <span class="count">${paused ? 'Paused' : 'Live'}, newest first</span></div>
     <div class="card flush data fill">${shown.length === 0 ? html`<${Empty} title="No events yet"><p>Grants, releases, expired leases and rejected acquires appear here.</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`
       : html`<div class="events scroll" role="log" aria-live="off" aria-label="Events" tabindex="0">${shown.map((e) => html`<div class="event" key=${e.seq}>
-        <span class="muted">${clock(e.at)}<span class="wide">.${String(e.at.getMilliseconds()).padStart(3, '0')}</span></span><span class="kind ${kinds[e.kind] ?? ''}">${e.kind.replace('_', ' ')}</span>
+        <span class="muted">${clock(e.at)}<span class="wide">.${String(e.at.getMilliseconds()).padStart(3, '0')}</span></span><span class="kind ${resultOf(e).tone}" title=${resultOf(e).means}>${resultOf(e).name}</span>
         <span>${e.key ? html`<${Key} of=${e.key}/>` : ''}</span><span class="said">${said(e)}</span></div>`)}</div>`}</div>`;
 }
 
 /** @param {any} e */
 function said(e) {
-  const parts = [];
+  const parts = [resultOf(e).code, e.kind === 'expired' && 'lease expired', e.released_by && `released by ${whoText(e.released_by)}`, e.slots && modeOf(e.slots), e.note && `note ${keyText(e.note)}`].filter(Boolean);
   if (e.waited_ms) parts.push(`waited ${duration(e.waited_ms)}`);
   if (e.held_for_ms) parts.push(`held ${duration(e.held_for_ms)}`);
   if (e.renewals) parts.push(`renewed ${times(e.renewals)}`);

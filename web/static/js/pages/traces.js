@@ -5,9 +5,9 @@ import { back, feed, currentPage, replaceParams, href } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Why, whyLink } from '../timeline.js';
 
-const outcomes = ['granted', 'timeout', 'cancelled', 'busy', 'unknown', 'disconnected', 'redirected', 'exhausted', 'interrupted', 'reclaimed'];
+const outcomes = ['granted', 'timeout', 'cancelled', 'busy', 'unknown', 'disconnected', 'redirected', 'exhausted', 'interrupted', 'reclaimed', 'skipped', 'rejected'];
 /** @type {Record<string, 'ok' | 'warn' | 'bad' | ''>} */
-const kinds = { granted: 'ok', timeout: 'warn', busy: 'bad', unknown: 'bad', exhausted: 'bad', redirected: 'warn', disconnected: '' };
+const kinds = { granted: 'ok', timeout: 'warn', busy: 'bad', rejected: 'bad', unknown: 'bad', exhausted: 'bad', redirected: 'warn', disconnected: '' };
 /** @type {Record<string, string>} */
 const reasons = { ratio: 'sampled', caller: 'sampled by the caller', slow: 'slow', unknown: 'unknown outcome', link: 'linked from another trace' };
 
@@ -64,7 +64,8 @@ function entryOf(t, now) {
   return {
     id: t.id, kind: t.outcome, key: t.key, client: about['ticketing.client'] ?? '', address: about['client.address'] ? `${about['client.address']}:${about['client.port']}` : '',
     token: about['ticketing.token'] ?? '', waited: t.spans.find((/** @type {any} */ s) => s.name === 'queue')?.duration_ms ?? 0, at: now - t.ago_ms, until: null, renewals: 0,
-    holder: holder ? { client: holder, address: '', token: '', cooling: !!last } : null, text: '',
+    holder: holder ? { client: holder, address: '', token: '', cooling: !!last } : null, text: about['ticketing.rejection_reason'] ?? '',
+    slots: Number(about['ticketing.slots']) || undefined,
   };
 }
 

@@ -1,0 +1,52 @@
+// How events and the ends of grants are named and coloured. No side effects.
+import { kinds } from './events.js';
+import { count } from './format.js';
+
+/** @typedef {{outcome?: string, exit_code?: number, signal?: number, slots?: number, note?: string, released_by?: {client: string, address: string}}} Details */
+
+/** @type {Record<string, [tone: string, explanation: string]>} */
+const outcomes = {
+  succeeded: ['ok', ''], failed: ['bad', ''], signalled: ['bad', ''],
+  timed_out: ['bad', 'The work was stopped at its time limit.'],
+  cut_short: ['warn', 'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.'],
+  lost: ['bad', 'The holder reported nothing. It may have crashed, or lost its connection.'],
+};
+
+/** The reasons of the result "rejected". @type {Record<string, string>} */
+const rules = {
+  denied: 'Its client token is not allowed in this namespace.', lock_quota: 'The namespace has reached its quota of locks.',
+  waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.', clock: 'Its clock is far from the server’s.',
+  jobs_full: 'There is no room for another job record.', in_memory: 'Running once per period needs a server with a data directory.',
+};
+
+/**
+ * Returns the result of an event: its name, its code, the class of its colour, and what it means.
+ * @param {Details & {kind: string, text?: string}} e
+ */
+export function resultOf(e) {
+  const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
+  const reason = e.kind === 'skipped' ? 'The job had already succeeded in this period.' : e.kind === 'rejected' ? rules[e.text ?? ''] : '';
+  const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reason ?? ''];
+  const name = outcome === 'signalled' ? 'failed' : (outcome || e.kind).replace('_', ' ');
+  return { name, tone, means, code: e.exit_code ? `exit code ${e.exit_code}` : e.signal ? `signal ${e.signal}` : '' };
+}
+
+/** The slots of a shared lock. */
+export const unlimited = 2 ** 32 - 1;
+
+/** @param {number} [slots] */
+export function modeOf(slots) {
+  return !slots ? 'exclusive' : slots === unlimited ? 'shared' : `${count(slots)} slots`;
+}
+
+/**
+ * Explains why a waiter of a key with shared grants doesn't get in.
+ * @param {{position: number, slots?: number}} waiter @param {{holders?: number, slots?: number}} row
+ */
+export function obstacle({ position, slots = 1 }, { holders = 0, slots: limit = 1 }) {
+  if (holders === 0) return '';
+  if (slots === 1) return 'all holders must release first';
+  if (holders >= limit) return `all ${count(limit)} slots are taken`;
+  if (holders >= slots) return `it needs fewer than ${count(slots)} holders`;
+  return position > 1 ? 'it would fit, but can’t overtake' : '';
+}
