@@ -129,7 +129,7 @@ func TestMemoryLimit(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
-	for _, test := range []struct{ name, keys, minutes, least int }{{40, 3000, keyMinutes, 2500}, {128, 15_000, 4, 0}} {
+	for _, test := range []struct{ name, keys, minutes, least int }{{40, 2500, keyMinutes, 2500}, {128, 15_000, 4, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			before := heap()
 			l := locks{Store: New(limit)}

@@ -53,7 +53,7 @@ type key struct {
 // Estimated memory in bytes: of a key with its map entry but without its name, and of each holder
 // and minute.
 const (
-	keySize     = 352
+	keySize     = 320
 	holdingSize = 112
 	minuteSize  = 36
 )

@@ -90,9 +90,6 @@ func (m *minutes) at(minute uint32, most int) *Minute {
 		return &list[i-1]
 	}
 	if len(list) < most {
-		if len(list) == cap(list) { // Insert would allocate more than the limit needs
-			list = append(make(minutes, 0, min(max(1, 2*len(list)), most)), list...)
-		}
 		*m = slices.Insert(list, i, Minute{Minute: minute})
 		return &(*m)[i]
 	}
