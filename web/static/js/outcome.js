@@ -28,7 +28,7 @@ export function resultOf(e) {
   const reason = e.kind === 'skipped' ? 'The job had already succeeded in this period.' : e.kind === 'rejected' ? rules[e.text ?? ''] : '';
   const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reason ?? ''];
   const name = outcome === 'signalled' ? 'failed' : (outcome || e.kind).replace('_', ' ');
-  return { name, tone, means, code: e.exit_code ? `exit code ${e.exit_code}` : e.signal ? `signal ${e.signal}` : '' };
+  return { name, tone, means, code: e.exit_code ? `exit code ${e.exit_code}` : e.signal ? `signal ${e.signal}` : outcome === 'cut_short' ? 'children stopped' : '' };
 }
 
 /** The slots of a shared lock. */

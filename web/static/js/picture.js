@@ -19,7 +19,7 @@ const holdHeight = 24;
  */
 export function Picture({ list, of, now, chosen, onChoose }) {
   // If the server started recently, show a shorter range.
-  const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, of.from_ms / 15, ...list.map((e) => (now - e.at) * 1.05)));
+  const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, 60000, ...list.map((e) => (now - e.at) * 1.05)));
   const from = now - range;
   const x = (/** @type {number} */ at) => `${Math.max(0, Math.min(100, (100 * (at - from)) / range))}%`;
   const across = (/** @type {number} */ a, /** @type {number} */ b) => ({ left: x(a), width: `calc(${x(b)} - ${x(a)})` });
@@ -30,7 +30,7 @@ export function Picture({ list, of, now, chosen, onChoose }) {
   const sharing = lanes(grants.filter((e) => e.slots), holdLanes, (e) => [e.at, e.until ?? now]);
   const laneOf = new Map(sharing.placed.map((p) => [p.entry, { top: `${p.lane * holdHeight}px`, height: `${holdHeight - 1}px` }]));
   const drawn = grants.filter((e) => !e.slots || laneOf.has(e)), cooling = cooldowns(list), unknown = gaps(of).filter((g) => g.to < range);
-  const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 7), labels = axisLabels(marks);
+  const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 6), labels = axisLabels(marks);
   const legend = [
     ...drawn.map((e) => (resultOf(e).tone ? [resultOf(e).tone, resultOf(e).name] : ['', 'held'])), ...cooling.map(() => ['cooling', 'cooling down']),
     ...counted.map(() => ['counted', 'grants, only counted']), ...waits.placed.map(({ entry }) => [`wait ${waitTone(entry)}`, waitTone(entry) ? `waited, ${entry.kind}` : 'waited']),

@@ -11,7 +11,7 @@ import { Picture } from './picture.js';
 /** @typedef {import('./past.js').Entry} Entry */
 
 /** @type {Record<string, string>} */
-const names = { '15m': '15 min', '1h': '1 hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' };
+const names = { '15m': '15 min', '1h': '1 h', '24h': '24 h', '7d': '7 d', '30d': '30 d' };
 
 /**
  * Returns the link that explains a wait.
