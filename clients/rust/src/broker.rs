@@ -39,6 +39,8 @@ pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(10);
 pub(crate) const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 /// The highest number of pending releases, and of pending renewals.
 const MAX_CHANGES: usize = 128;
+/// The highest number of pending requests for holders.
+const MAX_OBSERVERS: usize = 1024;
 /// The highest number of releases in the background.
 const MAX_BACKGROUND: usize = 1024;
 
@@ -60,6 +62,7 @@ pub(crate) struct Broker {
     pub acquires: Arc<Semaphore>,
     pub releases: Arc<Semaphore>,
     pub renewals: Arc<Semaphore>,
+    pub observers: Arc<Semaphore>,
     held: Mutex<HashMap<Token, Lock>>,
     /// Places for releases in the background.
     pub later: Arc<Semaphore>,
@@ -81,6 +84,7 @@ impl TicketBroker {
             acquires: Arc::new(Semaphore::new(max_pending)),
             releases: Arc::new(Semaphore::new(MAX_CHANGES)),
             renewals: Arc::new(Semaphore::new(MAX_CHANGES)),
+            observers: Arc::new(Semaphore::new(MAX_OBSERVERS)),
             held: Mutex::default(),
             later: Arc::new(Semaphore::new(MAX_BACKGROUND)),
             cancels: Arc::new(Semaphore::new(max_pending + MAX_BACKGROUND)),
@@ -125,6 +129,7 @@ impl TicketBroker {
         broker.cluster.leave(|| {
             broker.acquires.available_permits() == broker.max_pending as usize
                 && broker.releases.available_permits() == MAX_CHANGES
+                && broker.observers.available_permits() == MAX_OBSERVERS
                 && !broker.is_renewing()
                 && self.held().is_empty()
         })

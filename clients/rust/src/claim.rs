@@ -1,24 +1,22 @@
 //! Claims, which make an acquire safe to send again (docs/CLIENT.md, section 5).
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ring::rand::{SecureRandom, SystemRandom};
 use tokio::time::Instant;
 
 use crate::{
-    Error, ErrorKind,
-    wire::extension::{Frame, millis},
+    Error, ErrorKind, Token,
+    terms::Terms,
+    wire::extension::{Frame, MAX_HOLDING, MAX_LONG_WAIT, millis},
 };
 
 /// What the attempts of a hold for one key have in common.
 pub(crate) struct Claim {
     pub secret: [u8; 16],
-    pub minimum: Duration,
-    /// An acquire without the claim can't replace it.
-    pub required: bool,
+    pub terms: Terms,
+    /// The encoded tokens that the caller keeps while it waits.
+    holding: Vec<u8>,
     began: Instant,
     progress: Mutex<Progress>,
 }
@@ -33,11 +31,13 @@ struct Progress {
 }
 
 impl Claim {
-    pub fn new(minimum: Duration, required: bool) -> Result<Self, Error> {
+    pub fn new(terms: Terms, holding: &[Token]) -> Result<Self, Error> {
         let mut secret = [0; 16];
         let no_random = |_| Error::new(ErrorKind::Config, "the system provides no random numbers");
         SystemRandom::new().fill(&mut secret).map_err(no_random)?;
-        Ok(Self { secret, minimum, required, began: Instant::now(), progress: Mutex::default() })
+        let newest = &holding[holding.len().saturating_sub(MAX_HOLDING)..];
+        let holding = newest.iter().flat_map(|token| token.get().to_be_bytes()).collect();
+        Ok(Self { secret, terms, holding, began: Instant::now(), progress: Mutex::default() })
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -45,15 +45,16 @@ impl Claim {
     }
 
     /// Makes an acquire the next attempt, right before it is sent.
-    pub fn attach(&self, acquire: &mut Frame<'_>) {
+    pub fn attach<'a>(&'a self, acquire: &mut Frame<'a>) {
         let mut progress = self.progress();
         if progress.attempts > 0 {
-            acquire.waited = millis(self.began.elapsed());
+            acquire.waited = millis(self.began.elapsed().min(MAX_LONG_WAIT));
         }
         progress.attempts += 1;
         progress.earlier_may_hold |= progress.latest_may_hold;
         progress.latest_may_hold = true;
-        (acquire.claim, acquire.minimum) = (Some(self.secret), millis(self.minimum));
+        self.terms.attach(acquire);
+        (acquire.claim, acquire.holding) = (Some(self.secret), &self.holding);
         (acquire.attempt, acquire.stamp) = (progress.attempts, progress.stamp);
     }
 
@@ -64,7 +65,7 @@ impl Claim {
             progress.stamp = reply.stamp.or(progress.stamp);
             progress.latest_may_hold = matches!(reply.kind, b'A' | b'Q');
             // The `T` for a withdrawal says nothing about earlier attempts.
-            progress.earlier_may_hold &= reply.kind != b'T' || withdrawn;
+            progress.earlier_may_hold &= reply.kind != b'D' && (reply.kind != b'T' || withdrawn);
         }
     }
 

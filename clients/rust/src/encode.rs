@@ -7,10 +7,11 @@ use tokio::sync::oneshot;
 use crate::{
     Error, ErrorKind,
     clock::Moment,
-    requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, State},
+    requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, Source, State},
+    terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
-        extension::{CLAIM_LEVEL, Frame, millis},
+        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, millis},
         seconds,
     },
 };
@@ -34,6 +35,7 @@ impl State {
         }
         self.fill_changes(out, now, &mut answers);
         self.fill_acquires(out, now, &mut answers);
+        self.fill_observes(out, &mut answers);
         for owner in self.cancels.drain(..) {
             if let Some(call) = self.acquires.get(&owner) {
                 Request { op: b'C', owner, key: &call.key, ..Request::default() }.append(out);
@@ -45,7 +47,12 @@ impl State {
     fn key_that_needs_negotiation(&self) -> Option<Arc<str>> {
         let changes = self.unsent.iter().filter(|change| change.wants_extension()).map(|change| &change.key);
         let acquires = self.queue.iter().filter_map(|owner| self.acquires.get(owner));
-        changes.chain(acquires.filter(|call| call.wants_extension()).map(|call| &call.key)).next().cloned()
+        let observes = self.unsent_observes.iter().map(|(_, call)| &call.key);
+        changes
+            .chain(acquires.filter(|call| call.wants_extension()).map(|call| &call.key))
+            .chain(observes)
+            .next()
+            .cloned()
     }
 
     fn fill_changes(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
@@ -63,6 +70,18 @@ impl State {
             }
         }
         deferred.into_iter().rev().for_each(|change| self.unsent.push_front(change));
+    }
+
+    fn fill_observes(&mut self, out: &mut Vec<u8>, answers: &mut Vec<Answer>) {
+        while let Some((id, call)) = self.unsent_observes.pop_front_if(|_| self.server.known && out.len() < MAX_WRITE) {
+            if let Err(err) = self.server.require(Feature { name: "observers", level: 0 }) {
+                answers.push(Answer::Observed(call, Err(err)));
+            } else {
+                let (key, version, wait) = (&*call.key, call.version, millis(call.wait));
+                Frame { kind: b'O', id, key, version, wait, ..Frame::default() }.append(out);
+                self.observes.insert(id, call);
+            }
+        }
     }
 
     fn fill_acquires(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
@@ -100,15 +119,17 @@ impl Acquire {
             let lease = 1000 * u64::from(lease);
             Frame { kind: b'A', id: owner, key, lease, wait, trace: self.trace, ..Frame::default() }
         };
+        if let Some(feature) = self.claim.as_ref().and_then(|claim| claim.terms.feature()) {
+            server.require(feature).map_err(Failed::Rejected)?;
+        }
         match &self.claim {
             Some(claim) if server.level >= CLAIM_LEVEL => {
-                let mut frame = extended(millis(left));
+                let mut frame = extended(millis(left.min(MAX_LONG_WAIT)));
                 claim.attach(&mut frame);
                 frame.append(out);
                 self.attempt = frame.attempt;
             }
-            Some(claim) if claim.required => return Err(Failed::Rejected(server.unsupported())),
-            _ if self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
+            _ if server.rejects || self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
             _ => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
         }
         Ok(())
@@ -117,12 +138,15 @@ impl Acquire {
 
 impl Change {
     fn wants_extension(&self) -> bool {
-        self.action.needs_claim_level() || matches!(self.action, Action::Release { trace: Some(_), .. })
+        self.source == Source::Caller
+            || self.action.has_outcome()
+            || self.action.needs_claim_level()
+            || matches!(self.action, Action::Release { trace: Some(_), .. })
     }
 
     fn append(&mut self, server: &Server, out: &mut Vec<u8>) -> Result<(), Error> {
-        if self.action.needs_claim_level() && server.level < CLAIM_LEVEL {
-            return Err(server.unsupported());
+        if self.action.needs_claim_level() {
+            server.require(COOLDOWNS)?;
         }
         self.extended = self.wants_extension() && server.is_extended();
         let (id, key, token) = (self.id, &*self.key, self.action.token());
@@ -130,8 +154,12 @@ impl Change {
             Action::Cancel(ref claim) => {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
-            Action::Release { cooldown, trace, .. } if self.extended => {
-                Frame { kind: b'R', id, key, token, cooldown: millis(cooldown), trace, ..Frame::default() }.append(out);
+            Action::Release { cooldown, outcome, trace, .. } if self.extended => {
+                let (cooldown, outcome) = (millis(cooldown), outcome as u64);
+                Frame { kind: b'R', id, key, token, cooldown, outcome, trace, ..Frame::default() }.append(out);
+            }
+            Action::Renew { lease, .. } if self.extended => {
+                Frame { kind: b'K', id, key, token, lease: 1000 * u64::from(lease), ..Frame::default() }.append(out);
             }
             Action::Release { .. } => Request { op: b'R', token, key, ..Request::default() }.append(out),
             Action::Renew { lease, .. } => Request { op: b'K', lease, token, key, ..Request::default() }.append(out),
@@ -141,15 +169,15 @@ impl Change {
 }
 
 impl Server {
-    fn unsupported(&self) -> Error {
-        if !self.is_extended() {
-            return Error::new(ErrorKind::Unsupported, "it is too old for cooldowns and minimums; upgrade it");
-        }
-        let why = format!(
-            "cooldowns and minimums need feature level {CLAIM_LEVEL}, but the level is {}; \
-             upgrade all nodes, then run \"ticketing upgrade finalize\"",
-            self.level
-        );
-        Error::new(ErrorKind::Unsupported, why)
+    fn require(&self, Feature { name, level }: Feature) -> Result<(), Error> {
+        let why = if !self.is_extended() {
+            format!("it is too old for {name}; upgrade it")
+        } else if self.level < level {
+            let advice = "upgrade all nodes, then run \"ticketing upgrade finalize\"";
+            format!("{name} need feature level {level}, but the level is {}; {advice}", self.level)
+        } else {
+            return Ok(());
+        };
+        Err(Error::new(ErrorKind::Unsupported, why))
     }
 }

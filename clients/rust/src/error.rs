@@ -41,19 +41,40 @@ pub enum ErrorKind {
     Protocol,
     /// The configuration is invalid.
     Config,
-    /// A server answered that the lock was not free within the wait. It is the only error after which
-    /// a program may leave its job to another process. Test for it with [`Error::is`]: the error's
+    /// A server answered that the lock was not free within the wait. Only after this error or `Done`
+    /// may a program leave its job to another process. Test for it with [`Error::is`]: the error's
     /// [`kind`](Error::kind) is `Timeout`.
     Held,
     /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
     /// would wait for its own caller. Nothing was sent.
     Nested,
-    /// The server is too old for a cooldown or a minimum, or its feature level is too low. The request
-    /// had no effect.
+    /// The server is too old for an option or a call, its feature level is too low, or it has no data
+    /// directory for `once_per`. The request had no effect.
     Unsupported,
     /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
     /// confirmed the cooldown. The job may run again elsewhere.
     NoCooldown,
+    /// The namespace of the key doesn't allow this client token. The request had no effect.
+    Denied,
+    /// The namespace of the key has reached its limit of locks or waiters. The lock was not acquired.
+    OverQuota,
+    /// The job has already succeeded in this period. Skip it.
+    Done,
+    /// The period of the job ended during the wait. Perhaps nobody has done the work.
+    PeriodOver,
+    /// The work of a [`Job`](crate::Job) succeeded, but no server confirmed its record. The job may run
+    /// again, or be reported as overdue.
+    NotRecorded,
+    /// The record of the job has another time zone, or the zone is unknown.
+    Zone,
+    /// This machine's clock is more than 5 minutes from the server's, or the run is scheduled that far ahead.
+    Clock,
+    /// The server has no room for the record of another job.
+    JobsFull,
+    /// An option of a hold is out of range, or conflicts with another. The request had no effect.
+    InvalidOptions,
+    /// No server answers an [`Observer`](crate::Observer). The holders may have changed.
+    CutOff,
 }
 
 impl fmt::Display for ErrorKind {
@@ -77,6 +98,16 @@ impl fmt::Display for ErrorKind {
             Self::Nested => "the caller already holds this lock",
             Self::Unsupported => "not supported by the server",
             Self::NoCooldown => "the work succeeded, but its cooldown is not confirmed",
+            Self::Denied => "denied",
+            Self::OverQuota => "over quota",
+            Self::Done => "the job has already succeeded in this period",
+            Self::PeriodOver => "the period ended, and no success of the job is known",
+            Self::NotRecorded => "the work succeeded, but its record is not confirmed",
+            Self::Zone => "wrong time zone",
+            Self::Clock => "wrong clock",
+            Self::JobsFull => "too many jobs",
+            Self::InvalidOptions => "invalid options",
+            Self::CutOff => "the holders are unknown",
         })
     }
 }
@@ -132,6 +163,27 @@ impl Error {
         }
     }
 
+    /// An `F` with this code.
+    pub(crate) fn failure(code: &str, message: &str) -> Self {
+        let kind = match code {
+            "level" | "unsupported" | "in_memory" => ErrorKind::Unsupported,
+            "denied" => ErrorKind::Denied,
+            "over_quota" => ErrorKind::OverQuota,
+            "zone" => ErrorKind::Zone,
+            "clock" => ErrorKind::Clock,
+            "jobs_full" => ErrorKind::JobsFull,
+            "invalid" => ErrorKind::InvalidOptions,
+            _ => return Self::new(ErrorKind::Protocol, format!("{code:?}: {message:?}")),
+        };
+        Self::new(kind, message.replace(char::is_control, "?"))
+    }
+
+    /// Replaces the first kind, and keeps the most specific one as the second, unless that permits a skip.
+    pub(crate) fn into_kind(self, kind: ErrorKind) -> Self {
+        let cause = self.cause.filter(|cause| *cause != ErrorKind::Held).or(Some(self.kind));
+        Self { kind, cause, ..self }
+    }
+
     /// Adds a second kind: what lies behind the first one.
     pub(crate) fn because(mut self, cause: ErrorKind) -> Self {
         self.cause = Some(cause);
@@ -176,7 +228,7 @@ impl Error {
             ErrorKind::Indeterminate => true,
             ErrorKind::InsufficientLease => call.node.is_some(), // else nothing was sent
             ErrorKind::NotCurrent | ErrorKind::Lost | ErrorKind::Nested => false,
-            _ => call.operation != "acquire",
+            _ => !matches!(call.operation, "acquire" | "observe"),
         }
     }
 }

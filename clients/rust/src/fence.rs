@@ -67,6 +67,8 @@ pub enum FenceError {
     SingleProcess,
     /// The database failed. You can try again.
     Database(sqlx::Error),
+    /// The lock is shared or has several slots. The fence would reject all its holders but the newest.
+    NotExclusive,
 }
 
 impl fmt::Display for FenceError {
@@ -78,6 +80,7 @@ impl fmt::Display for FenceError {
                 "the lock server has no data directory: start it with \"ticketing serve --data-dir DIR\", \
                  or call allow_single_process to accept the risk",
             ),
+            Self::NotExclusive => f.write_str("only an exclusive lock can fence: hold it without slots or shared"),
             Self::Database(err) => write!(f, "check fencing token: {err}"),
         }
     }
@@ -183,6 +186,9 @@ impl<DB: Dialect> Fence<DB> {
     }
 
     async fn begin(&self, lock: &Lock, again: bool) -> Result<Transaction<'static, DB>, FenceError> {
+        if !lock.is_exclusive() {
+            return Err(FenceError::NotExclusive);
+        }
         if lock.domain() != Domain::Cluster && !self.allow_single_process {
             return Err(FenceError::SingleProcess);
         }

@@ -1,9 +1,9 @@
 use std::{
     convert::Infallible,
-    fmt,
+    env, fmt,
     future::poll_fn,
     pin::pin,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, LazyLock, Mutex, PoisonError},
     task::Poll,
     time::Duration,
 };
@@ -14,19 +14,22 @@ use tokio::{
 };
 
 use crate::{
-    Error, ErrorKind, Lock, Ticket, TicketBroker,
+    Error, ErrorKind, Lock, Ticket, TicketBroker, Token,
     acquire::{Attempt, TURN},
-    broker::{LATER_TIME, check_cooldown, check_key, check_lease},
+    broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
     requests::Action,
     session::Session,
-    wire::extension::MAX_LONG_WAIT,
+    terms::Terms,
+    wire::extension::{MAX_LONG_WAIT, Outcome},
 };
 
 /// The default lease of a hold. After a holder dies, others wait at most this long.
 const DEFAULT_LEASE: Duration = Duration::from_secs(15);
 /// How long `try_once` retries while no server gives a certain answer.
 const TRY_TIME: Duration = Duration::from_secs(30);
+/// How long the report of a success is awaited. Without it, the job runs again.
+const RECORD_TIME: Duration = Duration::from_secs(30);
 /// By how much a change of the leader may lengthen a lease, which doesn't run while no node serves.
 const ELECTION_TIME: Duration = Duration::from_secs(10);
 /// The first and the longest pause after an attempt without a certain answer.
@@ -44,6 +47,11 @@ const NEXT_REPORT: Duration = Duration::from_mins(1);
 /// Renewals within this time are sent together.
 const GROUP: Duration = Duration::from_millis(100);
 
+/// The tokens of the `ticketing run` commands around this process.
+static INHERITED: LazyLock<Vec<Token>> = LazyLock::new(|| {
+    env::var("TICKETING_HOLDING").unwrap_or_default().split(',').filter_map(|token| token.parse().ok()).collect()
+});
+
 tokio::task_local! {
     /// The locks of the holds whose work is being polled.
     static HELD: Vec<(TicketBroker, Lock)>;
@@ -57,8 +65,7 @@ pub struct Hold {
     lease: Duration,
     wait: Option<Duration>,
     once: bool,
-    minimum: Duration,
-    cooldown: Duration,
+    pub(crate) terms: Terms,
     waiting: Box<dyn Fn(&str) + Send + Sync>,
 }
 
@@ -78,8 +85,7 @@ impl Hold {
             lease: DEFAULT_LEASE,
             wait: None,
             once: false,
-            minimum: Duration::ZERO,
-            cooldown: Duration::ZERO,
+            terms: Terms::default(),
             waiting: Box::new(|_| {}),
         }
     }
@@ -107,7 +113,26 @@ impl Hold {
     /// Keeps the keys unavailable for at least this time from their grant, up to 7 days, also if the work
     /// fails or this process dies. It is void if `run` gives up before the work starts.
     pub fn minimum(mut self, minimum: Duration) -> Self {
-        self.minimum = minimum;
+        self.terms.minimum = minimum;
+        self
+    }
+
+    /// Makes the lock a semaphore: up to this many may hold each key at once. If holders disagree, the smallest
+    /// number applies. The default is 1. With more, the token can't fence.
+    pub fn slots(mut self, slots: u32) -> Self {
+        self.terms.slots = (slots != 1).then_some(slots);
+        self
+    }
+
+    /// Makes this a reader, which shares the keys with any number of other readers. It never overtakes a waiting
+    /// writer, and can't be upgraded.
+    pub fn shared(self) -> Self {
+        self.slots(u32::MAX)
+    }
+
+    /// Attaches up to 256 bytes for [observers](TicketBroker::observe), such as the address of this process.
+    pub fn note(mut self, note: impl Into<String>) -> Self {
+        self.terms.note = note.into();
         self
     }
 
@@ -134,8 +159,9 @@ impl Hold {
     /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks. Locks are
     ///   not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
-    /// - [`ErrorKind::Unsupported`]: the server is too old for a minimum or a cooldown. `work` was not called.
-    /// - `AuthenticationFailed`, `InvalidKey`, `UnsupportedDuration` or `Closed`.
+    /// - [`ErrorKind::Unsupported`]: the server is too old for an option. `work` was not called.
+    /// - `Denied`, `OverQuota`, `AuthenticationFailed`, `InvalidOptions`, `InvalidKey`,
+    ///   `UnsupportedDuration` or `Closed`.
     ///
     /// # Cancellation safety
     ///
@@ -146,7 +172,7 @@ impl Hold {
 
     /// Like [`run`](Self::run), but if `work` returns `Ok`, the keys stay unavailable for `cooldown` after
     /// their release: up to 7 days. With [`try_once`](Self::try_once), a job that starts on several
-    /// machines then runs only once. After an `Err`, another machine can try at once.
+    /// machines then runs only once. After an `Err`, another machine can try at once. The Jobs page shows both results.
     ///
     /// # Errors
     ///
@@ -157,21 +183,23 @@ impl Hold {
         cooldown: Duration,
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
-        self.cooldown = cooldown;
+        self.terms.cooldown = cooldown;
         self.run_and_release(work, Result::is_ok).await
     }
 
-    async fn run_and_release<F: Future>(
+    pub(crate) async fn run_and_release<F: Future>(
         self,
         work: impl FnOnce(Vec<Lock>) -> F,
-        cools_down: fn(&F::Output) -> bool,
+        succeeded: fn(&F::Output) -> bool,
     ) -> Result<F::Output, Error> {
         let keys = self.check()?;
         let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
         self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
         let mut kept = self.acquire_all(&keys).await?;
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO)); // from here on, a minimum holds
+        let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
+        // From here on, a minimum holds, and a panic or a dropped future is a failure.
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Failed)));
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
@@ -182,8 +210,8 @@ impl Hold {
             },
             lost = self.first_lost(&kept) => Err(lost),
         };
-        if result.as_ref().is_ok_and(cools_down) {
-            kept.iter_mut().for_each(|kept| kept.ticket.plan_release(self.cooldown));
+        if result.as_ref().is_ok_and(succeeded) {
+            kept.iter_mut().for_each(|kept| kept.ticket.plan_release(self.terms.cooldown, report(Outcome::Succeeded)));
         }
         let released = self.release(kept).await;
         result.and_then(|output| released.map(|()| output))
@@ -192,8 +220,9 @@ impl Hold {
     /// Returns the keys in the order in which they are acquired, so that two callers can't deadlock.
     fn check(&self) -> Result<Vec<Arc<str>>, Error> {
         check_lease(self.lease)?;
-        check_cooldown("minimum", self.minimum)?;
-        check_cooldown("cooldown", self.cooldown)?;
+        check_cooldown("minimum", self.terms.minimum)?;
+        check_cooldown("cooldown", self.terms.cooldown)?;
+        self.terms.check(self.keys.len())?;
         let mut keys = self.keys.iter().map(|key| check_key(key)).collect::<Result<Vec<_>, _>>()?;
         keys.sort();
         if keys.is_empty() || keys.windows(2).any(|pair| pair[0] == pair[1]) {
@@ -212,6 +241,14 @@ impl Hold {
         Ok(())
     }
 
+    /// The tokens that this call and the holds around it keep while it waits. The server finds deadlocks by them.
+    fn holding(&self, kept: &[Kept]) -> Vec<Token> {
+        let outer = HELD.try_with(Vec::clone).unwrap_or_default();
+        let same = outer.iter().filter(|(broker, _)| broker.cluster().same_servers(self.broker.cluster()));
+        let own = same.map(|(_, lock)| lock.token()).chain(kept.iter().map(|kept| kept.ticket.token()));
+        INHERITED.iter().copied().chain(own).collect()
+    }
+
     /// Acquires all locks. If one is lost before the last is granted, all are released, and it starts again.
     async fn acquire_all(&self, keys: &[Arc<str>]) -> Result<Vec<Kept>, Error> {
         let reason = Mutex::new(String::new());
@@ -219,6 +256,11 @@ impl Hold {
             (true, _) => Some(Instant::now() + TRY_TIME),
             (false, wait) => wait.and_then(|wait| Instant::now().checked_add(wait)),
         };
+        if let Some(period) = &self.terms.period {
+            // A run that starts near or after the end still needs time to reach a server.
+            let end = Instant::now() + period.remaining().max(TRY_TIME);
+            until = Some(until.map_or(end, |until| until.min(end)));
+        }
         let acquire = async {
             loop {
                 let mut kept = Vec::new();
@@ -227,6 +269,9 @@ impl Hold {
                     Ok(()) => return Ok(kept),
                     Err(err) => {
                         drop(self.release(kept).await);
+                        if err.kind() == ErrorKind::Timeout && self.terms.is_period_over() {
+                            return Err(err.into_kind(ErrorKind::PeriodOver));
+                        }
                         if err.kind() != ErrorKind::Lost {
                             return Err(err);
                         }
@@ -262,7 +307,7 @@ impl Hold {
     ) -> Result<(), Error> {
         for key in keys {
             let ticket = tokio::select! {
-                ticket = self.acquire(key, until, reason) => ticket?,
+                ticket = self.acquire(key, kept, until, reason) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
             };
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
@@ -275,10 +320,11 @@ impl Hold {
     async fn acquire(
         &self,
         key: &Arc<str>,
+        kept: &[Kept],
         until: &mut Option<Instant>,
         reason: &Mutex<String>,
     ) -> Result<Ticket, Error> {
-        let claim = Arc::new(Claim::new(self.minimum, !(self.minimum + self.cooldown).is_zero())?);
+        let claim = Arc::new(Claim::new(self.terms.clone(), &self.holding(kept))?);
         let _cancel = CancelOnDrop { broker: &self.broker, key, claim: &claim };
         let left = |until: Option<Instant>| until.map_or(ENDLESS, |at| at.saturating_duration_since(Instant::now()));
         let (mut pause, mut crowded_pause) = (FIRST_PAUSE, FIRST_CROWDED_PAUSE);
@@ -301,6 +347,9 @@ impl Hold {
             if self.once {
                 wait = wait.min(behind);
             }
+            if let Some(period) = &self.terms.period {
+                wait = wait.min(period.remaining());
+            }
             let (began, attempts) = (Instant::now(), claim.attempts());
             let mut attempt =
                 Attempt { key, wait, lease, min_work: Duration::ZERO, claim: Some(&claim), session: None };
@@ -317,7 +366,7 @@ impl Hold {
                 err = Error::new(ErrorKind::Timeout, why).during("acquire", key, None, began.elapsed());
             }
             match err.kind() {
-                ErrorKind::Timeout if held && self.once => return Err(err),
+                ErrorKind::Timeout if held && (self.once || self.terms.is_period_over()) => return Err(err),
                 ErrorKind::Timeout if held && began.elapsed() >= wait.min(TURN) => {
                     last = Some(err);
                     continue;
@@ -379,28 +428,35 @@ impl Hold {
         why.unwrap_or_else(lost).during("hold", lock.shared_key(), None, Duration::ZERO)
     }
 
-    /// Releases all locks at once. Fails if the server says that one was lost, or confirms no cooldown.
+    /// Releases all locks at once. Fails if the server says that one was lost, or confirms no cooldown or record.
     async fn release(&self, kept: Vec<Kept>) -> Result<(), Error> {
         let connected = self.broker.ready().is_ok();
         let mut releases = JoinSet::new();
         for Kept { ticket, renewals } in kept {
             drop(renewals);
             let cooling = matches!(ticket.ending, Action::Release { cooldown, .. } if !cooldown.is_zero());
-            if !connected && !cooling {
+            let recording = self.terms.needs_record()
+                && matches!(ticket.ending, Action::Release { outcome: Outcome::Succeeded, .. });
+            if !connected && !cooling && !recording {
                 ticket.release_later(LATER_TIME);
                 continue;
             }
             let broker = self.broker.clone();
             releases.spawn(async move {
                 let (key, ending) = (ticket.shared_key().clone(), ticket.ending.clone());
-                let err = ticket.end_grant().await.err()?;
+                let err = ticket.end_grant(if recording { RECORD_TIME } else { RELEASE_TIME }).await.err()?;
                 let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
                 if err.kind() != ErrorKind::NotCurrent {
                     broker.release_later(key.clone(), ending, LATER_TIME);
                 } else if !err.is(ErrorKind::Indeterminate) {
                     return Some(failed(ErrorKind::Lost, "the server no longer knew the lock".into()));
                 }
-                cooling.then(|| failed(ErrorKind::NoCooldown, err.why().into()))
+                let unconfirmed = |kind| failed(kind, err.why().into());
+                match (recording, cooling) {
+                    (true, true) => Some(unconfirmed(ErrorKind::NotRecorded).because(ErrorKind::NoCooldown)),
+                    (true, false) => Some(unconfirmed(ErrorKind::NotRecorded)),
+                    (false, _) => cooling.then(|| unconfirmed(ErrorKind::NoCooldown)),
+                }
             });
         }
         let errors = releases.join_all().await.into_iter().flatten();

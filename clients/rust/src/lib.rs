@@ -15,11 +15,16 @@ mod error;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 pub mod fence;
 mod hold;
+mod holders;
 mod input;
+mod job;
 mod lock;
+mod observe;
+mod period;
 mod release;
 mod requests;
 mod session;
+mod terms;
 mod ticket;
 mod tls;
 mod wire;
@@ -29,7 +34,10 @@ pub use builder::Builder;
 pub use config::TlsMode;
 pub use error::{Error, ErrorKind};
 pub use hold::Hold;
+pub use holders::{Holder, Holders};
+pub use job::Job;
 pub use lock::{Domain, Lock, Token};
+pub use observe::Observer;
 pub use ticket::Ticket;
 
 #[cfg(test)]

@@ -67,6 +67,7 @@ struct Shared {
     key: Arc<str>,
     token: Token,
     domain: Domain,
+    exclusive: bool,
     trace: Option<Trace>,
     lease: Mutex<Lease>,
     over: Notify,
@@ -81,10 +82,17 @@ struct Lease {
 }
 
 impl Lock {
-    pub(crate) fn new(key: Arc<str>, token: Token, durable: bool, end: Moment, trace: Option<Trace>) -> Self {
+    pub(crate) fn new(
+        key: Arc<str>,
+        token: Token,
+        durable: bool,
+        exclusive: bool,
+        end: Moment,
+        trace: Option<Trace>,
+    ) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
         let lease = Mutex::new(Lease { end, over: false, kept: false });
-        Self(Arc::new(Shared { key, token, domain, trace, lease, over: Notify::new() }))
+        Self(Arc::new(Shared { key, token, domain, exclusive, trace, lease, over: Notify::new() }))
     }
 
     /// The key of the lock.
@@ -100,6 +108,11 @@ impl Lock {
     /// Tells which tokens the token can be compared with.
     pub fn domain(&self) -> Domain {
         self.0.domain
+    }
+
+    /// Reports whether the lock excludes all other holders. Only then can its token fence.
+    pub fn is_exclusive(&self) -> bool {
+        self.0.exclusive
     }
 
     /// How much of the lease is left. It is never more than on the server, and 0 after the end.

@@ -13,13 +13,13 @@ use tokio::{
 };
 
 use crate::{
-    Error, ErrorKind, Token,
+    Error, ErrorKind, Holders, Token,
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
     wire::{
         Reply,
-        extension::{Frame, Trace},
+        extension::{Frame, Outcome, Trace},
     },
 };
 
@@ -47,6 +47,9 @@ pub(crate) struct State {
     /// Releases and renewals, in the order in which they will be sent or were sent.
     pub unsent: VecDeque<Change>,
     pub sent: VecDeque<Change>,
+    /// Requests for holders by ID.
+    pub unsent_observes: VecDeque<(u64, Observe)>,
+    pub observes: HashMap<u64, Observe>,
     pub probe: Probe,
 }
 
@@ -56,6 +59,8 @@ pub(crate) struct Server {
     /// The negotiation is over, so requests that want the extension can be written.
     pub known: bool,
     pub level: u64,
+    /// It has rejected a plain acquire. Only the answer to an extended one has the reason.
+    pub rejects: bool,
     /// What the last `S` said.
     serving: Option<bool>,
     /// What the last `L` said. A single server sends none.
@@ -162,7 +167,7 @@ pub(crate) enum Failed {
     Late,
     /// A `T`, `B` or `F`, or the server lacks a feature.
     Rejected(Error),
-    /// Certainly not sent.
+    /// Certainly not sent, or without effect. It can be sent again.
     Unsent,
     /// The session ended before the answer.
     Lost(Error),
@@ -171,7 +176,7 @@ pub(crate) enum Failed {
 /// A request that names its grant, and so can be sent twice.
 #[derive(Clone)]
 pub(crate) enum Action {
-    Release { token: Token, cooldown: Duration, trace: Option<Trace> },
+    Release { token: Token, cooldown: Duration, outcome: Outcome, trace: Option<Trace> },
     Renew { token: Token, lease: u8 },
     Cancel(Arc<Claim>),
 }
@@ -179,7 +184,7 @@ pub(crate) enum Action {
 impl Action {
     /// A release without a cooldown.
     pub fn release(token: Token, trace: Option<Trace>) -> Self {
-        Self::Release { token, cooldown: Duration::ZERO, trace }
+        Self::Release { token, cooldown: Duration::ZERO, outcome: Outcome::Unreported, trace }
     }
 
     /// The token, or 0 for a cancel.
@@ -194,14 +199,37 @@ impl Action {
         matches!(self, Self::Renew { .. })
     }
 
+    pub fn has_outcome(&self) -> bool {
+        matches!(self, Self::Release { outcome, .. } if *outcome != Outcome::Unreported)
+    }
+
     pub fn needs_claim_level(&self) -> bool {
         !matches!(self, Self::Renew { .. } | Self::Release { cooldown: Duration::ZERO, .. })
     }
 }
 
+/// A request for the holders of a key. Dropping `answer` has the observer ask again.
+pub(crate) struct Observe {
+    pub key: Arc<str>,
+    pub version: u64,
+    pub wait: Duration,
+    pub answer: Option<oneshot::Sender<Result<Holders, Error>>>,
+    #[expect(dead_code, reason = "it is held until the answer")]
+    pub place: OwnedSemaphorePermit,
+}
+
+/// Where the token of an action comes from.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Source {
+    Ticket,
+    /// The key may be in a namespace of others. A plain request would get `N` instead of the denial.
+    Caller,
+}
+
 /// An action on its way.
 pub(crate) struct Change {
     pub action: Action,
+    pub source: Source,
     pub id: u64,
     /// It was sent as an extended request, so its reply has the ID.
     pub extended: bool,
@@ -243,6 +271,7 @@ pub(crate) enum Event {
 pub(crate) enum Answer {
     Acquired(Acquire, Result<Grant, Failed>),
     Changed(Change, Changed),
+    Observed(Observe, Result<Holders, Error>),
 }
 
 impl Answer {
@@ -253,6 +282,7 @@ impl Answer {
                     caller.deliver(outcome);
                 }
             }
+            Self::Observed(call, outcome) => drop(call.answer.map(|answer| answer.send(outcome))),
             Self::Changed(change, outcome) => {
                 if let Some(answer) = change.answer {
                     drop(answer.send(outcome));
@@ -277,6 +307,8 @@ impl State {
             cancels: Vec::new(),
             unsent: VecDeque::new(),
             sent: VecDeque::new(),
+            unsent_observes: VecDeque::new(),
+            observes: HashMap::new(),
             probe: Probe::default(),
         }
     }
@@ -288,7 +320,9 @@ impl State {
             // A second empty frame: the server keeps its locks on disk.
             b'\n' => self.durable |= fresh,
             b'S' => self.take_state(&reply.extended.unwrap_or_default(), events),
-            b'A' | b'T' | b'B' | b'Q' => self.take_for_acquire(reply, events)?,
+            b'O' => self.take_for_observe(reply, events)?,
+            b'B' | b'F' if self.observes.contains_key(&reply.owner) => self.take_for_observe(reply, events)?,
+            b'A' | b'T' | b'B' | b'Q' | b'D' => self.take_for_acquire(reply, events)?,
             b'F' if self.acquires.contains_key(&reply.owner) => self.take_for_acquire(reply, events)?,
             b'N' if reply.token == 0 && reply.extended.is_none() && self.probe.key.as_deref() == Some(reply.text) => {
                 self.probe.key = None;
@@ -343,6 +377,13 @@ impl State {
                 self.acquires.entry(reply.owner).and_modify(|call| call.queued = true);
                 return Ok(());
             }
+            // It may be a denial, so the acquire is sent again in the extended form.
+            b'B' if reply.extended.is_none() && self.server.is_extended() && !call.withdrawn => {
+                self.server.rejects = true;
+                let call = self.acquires.remove(&reply.owner).expect("it was found");
+                events.push(Event::Answer(Answer::Acquired(call, Err(Failed::Unsent))));
+                return Ok(());
+            }
             // The key may be free behind a slow commit.
             b'T' if call.is_claimed() && call.withdrawn && !call.queued => {
                 Err(Error::new(ErrorKind::Timeout, "the server did not decide in time"))
@@ -350,10 +391,23 @@ impl State {
             b'A' => Ok(self.grant(call, sent, reply)),
             b'T' => Err(Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown))),
             b'B' => Err(Error::busy(fields.code)),
+            b'D' => Err(Error::new(ErrorKind::Done, "")),
             _ => Err(failure(&fields)),
         };
         let call = self.acquires.remove(&reply.owner).expect("it was found");
         events.push(Event::Answer(Answer::Acquired(call, outcome.map_err(Failed::Rejected))));
+        Ok(())
+    }
+
+    fn take_for_observe(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
+        let call = self.observes.remove(&reply.owner).filter(|call| reply.op == b'F' || *call.key == *reply.text);
+        let (call, fields) = call.zip(reply.extended).ok_or_else(|| unexpected(reply))?;
+        let outcome = match reply.op {
+            b'O' => Holders::from_reply(&fields).ok_or_else(|| unexpected(reply)),
+            b'B' => Err(Error::busy(fields.code)),
+            _ => Err(failure(&fields)),
+        };
+        events.push(Event::Answer(Answer::Observed(call, outcome)));
         Ok(())
     }
 
@@ -409,9 +463,10 @@ impl State {
         [asked, probed, self.named].into_iter().flatten().min().map(|since| since.max(self.last_read).elapsed())
     }
 
-    /// Asks for a probe if an acquire has waited for longer than the pause between probes.
+    /// Asks for a probe if an acquire has waited for longer than the pause between probes. Observers need
+    /// probes too, which reveal a dead connection.
     pub fn ask_probe(&mut self, now: Instant) -> bool {
-        if self.probe.key.is_some() || self.acquires.is_empty() {
+        if self.probe.key.is_some() || self.acquires.is_empty() && self.observes.is_empty() {
             return false;
         }
         let last = self.probe.floor.map(|floor| floor.timer);
@@ -422,12 +477,14 @@ impl State {
             return false;
         }
         let waiting = |call: &&Acquire| call.sent.is_some_and(|sent| is_due(sent.timer));
-        self.probe.key = self.acquires.values().find(waiting).map(|call| call.key.clone());
+        let observed = self.observes.values().next().map(|call| &call.key);
+        self.probe.key = self.acquires.values().find(waiting).map(|call| &call.key).or(observed).cloned();
         self.probe.key.is_some()
     }
 
     pub fn take_unsent(&mut self) -> Vec<Answer> {
         let mut answers = Vec::new();
+        self.unsent_observes.clear();
         for owner in self.queue.drain(..) {
             answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(Failed::Unsent))));
         }
@@ -438,8 +495,7 @@ impl State {
 
 /// The error for an `F`.
 fn failure(reply: &Frame<'_>) -> Error {
-    let kind = if matches!(reply.code, "level" | "unsupported") { ErrorKind::Unsupported } else { ErrorKind::Protocol };
-    Error::new(kind, format!("{:?}: {:?}", reply.code, reply.message))
+    Error::failure(reply.code, reply.message)
 }
 
 fn unexpected(reply: &Reply<'_>) -> Error {

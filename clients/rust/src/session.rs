@@ -21,7 +21,7 @@ use crate::{
     Error, ErrorKind, Token,
     connect::{Stream, malformed},
     encode::MAX_WRITE,
-    requests::{Acquire, Answer, Change, Changed, Event, Failed, Phase, Role, State},
+    requests::{Acquire, Answer, Change, Changed, Event, Failed, Observe, Phase, Role, State},
     wire::{self, Request, extension::HELLO},
 };
 
@@ -164,7 +164,17 @@ impl Session {
         }
     }
 
-    /// Takes no more requests. Unsent requests, claims and unanswered renewals can move to another session.
+    /// Takes a request for holders, or drops it.
+    pub fn observe(&self, id: u64, call: Observe) {
+        let mut state = self.state();
+        if matches!(state.phase, Phase::Open) {
+            state.unsent_observes.push_back((id, call));
+            drop(state);
+            self.wake.notify_one();
+        }
+    }
+
+    /// Takes no more requests. Unsent requests, claims, observers and renewals can move to another session.
     pub fn retire(&self, within: Duration) {
         let mut state = self.state();
         if !matches!(state.phase, Phase::Open) {
@@ -173,6 +183,7 @@ impl Session {
         state.phase = Phase::Retiring(Instant::now() + within);
         let answers = state.take_unsent();
         let claims = state.take_claims();
+        state.observes.values_mut().for_each(|call| call.answer = None);
         let mut renewals = Vec::new();
         for renewal in state.sent.iter_mut().filter(|change| change.action.is_renewal()) {
             renewals.extend(renewal.answer.take());
@@ -331,13 +342,14 @@ impl Session {
         if self.route.probes.load(Ordering::Relaxed) && state.ask_probe(now) {
             self.wake.notify_one();
         }
-        (pending || owed.is_some(), None)
+        (pending || owed.is_some() || !state.observes.is_empty(), None)
     }
 
     /// Answers everything that is left. Acquires that may have been sent are indeterminate.
     fn end(&self, why: &Error) {
         let mut state = self.state();
         let mut answers = state.take_unsent();
+        state.observes.clear();
         let lost = state.acquires.drain().map(|(_, call)| Answer::Acquired(call, Err(Failed::Lost(why.clone()))));
         answers.extend(lost);
         answers.extend(state.sent.drain(..).map(|change| Answer::Changed(change, Changed::Lost { sent: true })));

@@ -7,10 +7,14 @@ mod extension;
 mod fence;
 mod hold;
 mod input;
+mod jobs;
 pub(crate) mod lab;
+mod observers;
 mod outcomes;
 mod routes;
+mod server;
 mod sessions;
+mod sharing;
 mod tickets;
 
 /// The README of the project shows the first program of this crate, which a documentation test compiles.
@@ -32,6 +36,9 @@ fn modules_import_only_those_before_them() {
         "config TlsMode",
         "tls",
         "connect",
+        "period",
+        "terms",
+        "holders Holder Holders",
         "claim",
         "requests",
         "encode",
@@ -42,6 +49,8 @@ fn modules_import_only_those_before_them() {
         "ticket Ticket",
         "acquire",
         "hold Hold",
+        "job Job",
+        "observe Observer",
         "builder Builder",
         "fence",
     ];

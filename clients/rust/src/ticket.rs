@@ -3,7 +3,8 @@ use std::{fmt, ops::Deref, time::Duration};
 use crate::{
     Error, Lock, TicketBroker, Token,
     broker::{LATER_TIME, RELEASE_TIME, check_lease},
-    requests::{Action, Grant},
+    requests::{Action, Grant, Source},
+    wire::extension::Outcome,
 };
 
 /// A held lock. Dropping it releases the lock in the background: call [`Ticket::release`] if you
@@ -20,22 +21,24 @@ pub struct Ticket {
 
 impl Ticket {
     pub(crate) fn new(broker: TicketBroker, grant: Grant) -> Self {
-        let lock = Lock::new(grant.key, grant.token, grant.durable, grant.lease_end, grant.trace);
+        let exclusive = grant.claim.as_ref().is_none_or(|claim| claim.terms.slots.is_none());
+        let lock = Lock::new(grant.key, grant.token, grant.durable, exclusive, grant.lease_end, grant.trace);
         let mut ending = Action::release(grant.token, grant.trace);
         if let Some(claim) = grant.claim {
             lock.keep();
             claim.hand_over();
-            if !claim.minimum.is_zero() {
-                ending = Action::Cancel(claim); // the minimum is void unless the work starts
+            if !claim.terms.minimum.is_zero() || claim.terms.is_run() {
+                ending = Action::Cancel(claim); // both are void unless the work starts
             }
         }
         broker.held().insert(grant.token, lock.clone());
         Self { lock, broker, armed: true, ending }
     }
 
-    /// Has the grant end with a release that has this cooldown.
-    pub(crate) fn plan_release(&mut self, cooldown: Duration) {
-        self.ending = Action::Release { token: self.token(), cooldown, trace: self.broker.trace().or(self.trace()) };
+    /// Has the grant end with a release that has this cooldown and outcome.
+    pub(crate) fn plan_release(&mut self, cooldown: Duration, outcome: Outcome) {
+        self.ending =
+            Action::Release { token: self.token(), cooldown, outcome, trace: self.broker.trace().or(self.trace()) };
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.
@@ -50,8 +53,8 @@ impl Ticket {
     ///
     /// If the future is dropped, the lock is released in the background.
     pub async fn release(mut self) -> Result<(), Error> {
-        self.plan_release(Duration::ZERO);
-        self.end_grant().await
+        self.plan_release(Duration::ZERO, Outcome::Unreported);
+        self.end_grant(RELEASE_TIME).await
     }
 
     /// Like [`release`](Self::release), but the key stays unavailable for `cooldown`: up to 7 days,
@@ -69,13 +72,13 @@ impl Ticket {
     pub async fn release_with_cooldown(mut self, cooldown: Duration) -> Result<(), Error> {
         let _running = self.broker.work_in_background();
         self.keep();
-        self.plan_release(cooldown);
-        self.end_grant().await
+        self.plan_release(cooldown, Outcome::Unreported);
+        self.end_grant(RELEASE_TIME).await
     }
 
-    pub(crate) async fn end_grant(mut self) -> Result<(), Error> {
+    pub(crate) async fn end_grant(mut self, within: Duration) -> Result<(), Error> {
         self.lock.finish();
-        let result = self.broker.release_lock(self.lock.shared_key(), &self.ending).await;
+        let result = self.broker.release_lock(self.lock.shared_key(), &self.ending, Source::Ticket, within).await;
         self.armed = false;
         self.broker.held().remove(&self.lock.token());
         result
@@ -133,8 +136,12 @@ impl Deref for Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.armed {
-            // The end of the lease can't replace a cooldown or a cancel.
-            self.release_in_background(if self.ending.needs_claim_level() { LATER_TIME } else { RELEASE_TIME });
+            // The end of the lease can't replace a cooldown, an outcome or a cancel.
+            self.release_in_background(if self.ending.needs_claim_level() || self.ending.has_outcome() {
+                LATER_TIME
+            } else {
+                RELEASE_TIME
+            });
         }
     }
 }

@@ -271,6 +271,10 @@ mod tests {
         }
     }
 
+    fn extended_vectors() -> Vec<Value> {
+        ["extension", "options"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
+    }
+
     fn extended(vector: &Value) -> extension::Frame<'_> {
         let fields = &vector["fields"];
         let number = |name| fields[name].as_u64().unwrap_or(0);
@@ -289,6 +293,21 @@ mod tests {
             waited: number("waited"),
             level: number("level"),
             serving: number("serving"),
+            period: number("period"),
+            start: number("start"),
+            period_end: number("period_end"),
+            zone: text(fields, "zone"),
+            clock: number("clock"),
+            overdue: number("overdue"),
+            slots: number("slots"),
+            note: text(fields, "note"),
+            version: number("version"),
+            job: number("job"),
+            outcome: number("outcome"),
+            exit: number("exit"),
+            holding: hex(text(fields, "holding")).leak(),
+            count: number("count"),
+            holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),
             trace: hex(text(fields, "trace")).try_into().ok(),
@@ -297,8 +316,10 @@ mod tests {
 
     #[test]
     fn extended_frames_match_the_vectors() {
-        // Only servers check the fields of requests.
-        for vector in vectors("extension").as_array().unwrap().iter().filter(|v| v["failed"].is_null()) {
+        // Only servers check the fields and the length of requests.
+        let for_servers =
+            |v: &Value| v["failed"].is_string() || v["side"] == "request" && v["error"] == "line_too_long";
+        for vector in extended_vectors().iter().filter(|v| !for_servers(v)) {
             let bytes = hex(text(vector, "hex"));
             if vector["error"].is_string() {
                 assert_eq!(decode(&bytes), Err(text(vector, "error")), "{vector}");
@@ -318,7 +339,7 @@ mod tests {
     #[test]
     fn damaged_extended_frames_are_rejected_or_stay_within_their_length() {
         let mut random = fastrand::Rng::with_seed(1);
-        for vector in vectors("extension").as_array().unwrap() {
+        for vector in &extended_vectors() {
             let intact = hex(text(vector, "hex"));
             for _ in 0..1000 {
                 let mut bytes = intact.clone();

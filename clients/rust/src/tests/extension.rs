@@ -65,10 +65,10 @@ async fn a_failure_ends_one_call_and_not_the_session() {
 #[tokio::test(start_paused = true)]
 async fn only_a_success_cools_down() {
     let (broker, _node, mut peer) = open_at(3).await;
-    for (outcome, cooldown) in [(Ok(()), Some(2)), (Err(()), None)] {
+    for (outcome, cooldown) in [(Ok(()), 2), (Err(()), 0)] {
         let hold = tokio::spawn(broker.hold(["k"]).run_with_cooldown(millis(3) / 2, async move |_| outcome));
         peer.answer('A', "k", b'A').await;
-        assert_eq!(peer.answer('R', "k", b'R').await.extended.map(|x| x.cooldown), cooldown);
+        assert_eq!(peer.answer('R', "k", b'R').await.fields().cooldown, cooldown);
         assert_eq!(hold.await.unwrap().unwrap(), outcome);
     }
 }

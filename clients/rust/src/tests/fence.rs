@@ -3,7 +3,7 @@
 
 use super::lab::{open, secs};
 use crate::{
-    Ticket, TicketBroker, Token,
+    Lock, Ticket, TicketBroker, Token,
     clock::Moment,
     fence::{Dialect, Fence, FenceError},
     requests::Grant,
@@ -21,6 +21,10 @@ async fn check<DB: Dialect>(pool: Pool<DB>) {
     let fence = Fence::new(pool);
     fence.migrate().await.unwrap();
     fence.migrate().await.unwrap();
+
+    let shared = Lock::new("rust-42".into(), Token::new(10).unwrap(), true, false, Moment::now().after(secs(30)), None);
+    assert!(matches!(fence.begin_once(&shared).await, Err(FenceError::NotExclusive)));
+    assert!(matches!(fence.begin_one_of_many(&shared).await, Err(FenceError::NotExclusive)));
 
     let first = ticket(&broker, 9, true);
     drop(fence.begin_once(&first).await.unwrap()); // rolled back, so it can be tried again

@@ -197,6 +197,12 @@ impl Peer {
         asked
     }
 
+    /// Answers the next request with an `F`.
+    pub async fn fail(&mut self, op: char, key: &str, code: &str) {
+        let id = self.next(op, key).await.fields().id;
+        self.frame(Frame { kind: b'F', id, code, message: "the advice", ..Frame::default() }).await;
+    }
+
     /// Lets time pass, and checks that the client asks nothing.
     pub async fn quiet(&mut self, time: Duration) {
         if let Ok(asked) = timeout(time, self.read()).await {

@@ -8,11 +8,27 @@ use super::{Reply, is_key};
 pub(crate) const HELLO: &str = "\0ticketing extension";
 /// The feature level of claims, cooldowns and minimums.
 pub(crate) const CLAIM_LEVEL: u64 = 3;
+/// The feature levels of job records, and of slots and notes.
+pub(crate) const JOB_LEVEL: u64 = 4;
+pub(crate) const SLOTS_LEVEL: u64 = 5;
+pub(crate) const MAX_OVERDUE: Duration = Duration::from_hours(400 * 24);
 pub(crate) const MAX_LONG_WAIT: Duration = Duration::from_hours(365 * 24);
 pub(crate) const MAX_COOLDOWN: Duration = Duration::from_hours(7 * 24);
-/// The limits of a frame in bytes, from its kind to its last field.
+/// The longest note in bytes.
+pub(crate) const MAX_NOTE: usize = 256;
+/// The highest number of tokens in `holding`.
+pub(crate) const MAX_HOLDING: usize = 16;
+/// The limits of a reply in bytes, from its kind to its last field.
 const MIN_BODY: usize = 9;
-const MAX_BODY: usize = 2048;
+const MAX_BODY: usize = 32 << 10;
+
+/// How the work under a lock ended.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Outcome {
+    Unreported = 0,
+    Succeeded = 1,
+    Failed = 2,
+}
 
 /// A W3C trace ID, span ID and flags.
 pub(crate) type Trace = [u8; 25];
@@ -32,12 +48,27 @@ pub(crate) struct Frame<'a> {
     pub stamp: Option<[u8; 16]>,
     pub minimum: u64,
     pub cooldown: u64,
+    pub period: u64,
+    pub start: u64,
+    pub period_end: u64,
+    pub zone: &'a str,
+    pub clock: u64,
+    pub overdue: u64,
+    pub slots: u64,
+    pub note: &'a str,
+    pub version: u64,
     pub waited: u64,
     pub trace: Option<Trace>,
     pub level: u64,
     pub serving: u64,
     pub code: &'a str,
     pub message: &'a str,
+    pub job: u64,
+    pub outcome: u64,
+    pub exit: u64,
+    pub holding: &'a [u8],
+    pub count: u64,
+    pub holders: &'a [u8],
 }
 
 impl<'a> Frame<'a> {
@@ -47,6 +78,7 @@ impl<'a> Frame<'a> {
         out.extend(self.id.to_be_bytes());
         let number = |n: u64| (n != 0).then(|| n.to_be_bytes());
         let text = |text: &'a str| (!text.is_empty()).then_some(text);
+        let bytes = |bytes: &'a [u8]| (!bytes.is_empty()).then_some(bytes);
         field(out, 1, text(self.key));
         field(out, 2, number(self.token));
         field(out, 3, number(self.lease));
@@ -56,12 +88,27 @@ impl<'a> Frame<'a> {
         field(out, 7, self.stamp);
         field(out, 8, number(self.minimum));
         field(out, 9, number(self.cooldown));
+        field(out, 10, number(self.period));
+        field(out, 11, number(self.start));
+        field(out, 12, number(self.period_end));
+        field(out, 13, text(self.zone));
+        field(out, 14, number(self.clock));
+        field(out, 15, number(self.overdue));
+        field(out, 16, number(self.slots));
+        field(out, 17, text(self.note));
+        field(out, 18, number(self.version));
         field(out, 128, number(self.waited));
         field(out, 129, self.trace);
         field(out, 130, number(self.level));
         field(out, 131, number(self.serving));
         field(out, 132, text(self.code));
         field(out, 133, text(self.message));
+        field(out, 134, number(self.job));
+        field(out, 135, number(self.outcome));
+        field(out, 136, number(self.exit));
+        field(out, 137, bytes(self.holding));
+        field(out, 138, number(self.count));
+        field(out, 139, bytes(self.holders));
         let length = (out.len() - start - 3) as u16;
         out[start + 1..start + 3].copy_from_slice(&length.to_be_bytes());
         out.push(b'\n');
@@ -106,12 +153,27 @@ impl<'a> Frame<'a> {
                 7 => self.stamp = Some(value.try_into().ok()?),
                 8 => self.minimum = number()?,
                 9 => self.cooldown = number()?,
+                10 => self.period = number()?,
+                11 => self.start = number()?,
+                12 => self.period_end = number()?,
+                13 => self.zone = text()?,
+                14 => self.clock = number()?,
+                15 => self.overdue = number()?,
+                16 => self.slots = number()?,
+                17 => self.note = text()?,
+                18 => self.version = number()?,
                 128 => self.waited = number()?,
                 129 => self.trace = Some(value.try_into().ok()?),
                 130 => self.level = number()?,
                 131 => self.serving = number()?,
                 132 => self.code = text()?,
                 133 => self.message = text()?,
+                134 => self.job = number()?,
+                135 => self.outcome = number()?,
+                136 => self.exit = number()?,
+                137 => self.holding = value,
+                138 => self.count = number()?,
+                139 => self.holders = value,
                 _ => {}
             }
         }
@@ -121,8 +183,9 @@ impl<'a> Frame<'a> {
     pub(super) fn into_reply(self) -> Result<Reply<'a>, &'static str> {
         match self.kind {
             b'S' | b'F' => {}
-            kind if !b"ATBQRKN".contains(&kind) => return Err("bad_op"),
+            kind if !b"ATBQRKNDO".contains(&kind) => return Err("bad_op"),
             b'A' | b'R' | b'K' if self.token == 0 => return Err("bad_token"),
+            b'O' if parse_holders(self.holders, |_, _, _, _| Some(())).is_none() => return Err("bad_text"),
             _ if !is_key(self.key) => return Err("bad_key"),
             _ => {}
         }
@@ -138,9 +201,26 @@ fn field(out: &mut Vec<u8>, tag: u8, value: Option<impl AsRef<[u8]>>) {
     }
 }
 
-/// Rounds up to milliseconds, and stops at the longest duration of any field.
+/// Calls `holder` with the token, slots, name and note of each entry of the field `holders`.
+pub(crate) fn parse_holders<T>(
+    mut data: &[u8],
+    holder: impl Fn(u64, u32, &[u8], &[u8]) -> Option<T>,
+) -> Option<Vec<T>> {
+    let mut list = Vec::new();
+    while !data.is_empty() {
+        let mut take = |length: u16| data.split_off(..usize::from(length));
+        let token = u64::from_be_bytes(take(8)?.try_into().ok()?);
+        let slots = u32::from_be_bytes(take(4)?.try_into().ok()?);
+        let name = u16::from_be_bytes(take(2)?.try_into().ok()?);
+        let note = u16::from_be_bytes(take(2)?.try_into().ok()?);
+        list.push(holder(token, slots, take(name)?, take(note)?)?);
+    }
+    Some(list)
+}
+
+/// Rounds up to milliseconds.
 pub(crate) fn millis(time: Duration) -> u64 {
-    time.min(MAX_LONG_WAIT).as_nanos().div_ceil(1_000_000) as u64
+    time.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX)
 }
 
 /// Parses a W3C `traceparent` header. Versions after 00 may have more parts.

@@ -1,0 +1,91 @@
+//! The options of a hold that a server must know.
+
+use std::time::Duration;
+
+use crate::{
+    Error, ErrorKind,
+    period::Period,
+    wire::extension::{CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_NOTE, MAX_OVERDUE, SLOTS_LEVEL, millis},
+};
+
+/// Options that a server below a feature level can't provide.
+#[derive(Clone, Copy)]
+pub(crate) struct Feature {
+    pub name: &'static str,
+    pub level: u64,
+}
+
+pub(crate) const COOLDOWNS: Feature = Feature { name: "cooldowns and minimums", level: CLAIM_LEVEL };
+const JOBS: Feature = Feature { name: "jobs", level: JOB_LEVEL };
+const SLOTS: Feature = Feature { name: "slots, shared locks and notes", level: SLOTS_LEVEL };
+
+#[derive(Clone, Default)]
+pub(crate) struct Terms {
+    pub minimum: Duration,
+    pub cooldown: Duration,
+    /// `None` for an exclusive lock.
+    pub slots: Option<u32>,
+    pub note: String,
+    /// The caller asks for an outcome in the release. A cooldown sends one too, but works without it.
+    pub reports: bool,
+    pub period: Option<Period>,
+    pub overdue: Duration,
+}
+
+impl Terms {
+    /// Checks all but the minimum and the cooldown, for a hold of this many keys.
+    pub fn check(&self, keys: usize) -> Result<(), Error> {
+        let invalid = |why| Err(Error::new(ErrorKind::InvalidOptions, why));
+        if self.overdue > MAX_OVERDUE {
+            let why = format!("overdue must be 0 to 400 days, not {:?}", self.overdue);
+            Err(Error::new(ErrorKind::UnsupportedDuration, why))
+        } else if self.slots == Some(0) {
+            invalid("slots must be at least 1")
+        } else if self.note.len() > MAX_NOTE {
+            invalid("a note must have at most 256 bytes")
+        } else if self.slots.is_some() && (self.cools_down() || self.needs_record()) {
+            invalid("a minimum, a cooldown, once_per and overdue need an exclusive lock")
+        } else if self.period.is_some() && keys > 1 {
+            invalid("once_per needs a single key; hold further keys inside the work")
+        } else {
+            Ok(())
+        }
+    }
+
+    fn cools_down(&self) -> bool {
+        !self.minimum.is_zero() || !self.cooldown.is_zero()
+    }
+
+    pub fn needs_record(&self) -> bool {
+        self.period.is_some() || !self.overdue.is_zero()
+    }
+
+    /// Reports whether the grant is a run on the Jobs page.
+    pub fn is_run(&self) -> bool {
+        self.needs_record() || !self.cooldown.is_zero()
+    }
+
+    /// The feature with the highest level that these terms need.
+    pub fn feature(&self) -> Option<Feature> {
+        if self.slots.is_some() || !self.note.is_empty() {
+            Some(SLOTS)
+        } else if self.reports {
+            Some(JOBS)
+        } else {
+            self.cools_down().then_some(COOLDOWNS)
+        }
+    }
+
+    pub fn is_period_over(&self) -> bool {
+        self.period.as_ref().is_some_and(|period| period.remaining().is_zero())
+    }
+
+    pub fn attach<'a>(&'a self, acquire: &mut Frame<'a>) {
+        (acquire.minimum, acquire.overdue) = (millis(self.minimum), millis(self.overdue));
+        (acquire.slots, acquire.note) = (self.slots.unwrap_or(0).into(), &self.note);
+        acquire.job = self.is_run().into();
+        if let Some(period) = &self.period {
+            period.attach(acquire);
+        }
+    }
+}
