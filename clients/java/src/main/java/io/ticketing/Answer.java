@@ -40,7 +40,9 @@ record Answer(String code, String message, String stamp, long token, Deadline le
                 return foreign;
             }
             if (status != 200) {
-                boolean error = body.code != null && !body.code.equals(OK);
+                // Gateways send JSON with a code of their own.
+                boolean error = body.code != null && (status < 500 ? !body.code.equals(OK)
+                        : body.code.equals("no_leader") || body.code.equals(UNKNOWN));
                 return error ? new Answer(body.code, body.message, body.stamp, 0, null) : foreign;
             }
             if (operation.equals("release") || operation.equals("cancel")) {

@@ -1,0 +1,203 @@
+package io.ticketing;
+
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.ticketing.shedlock.TicketingLockProvider;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rules for a safe client, with a real server behind a proxy. */
+@Timeout(120)
+class FaultsTest {
+    private final String key = UUID.randomUUID().toString();
+    private final Locks other = Locks.builder().urls(Server.url()).build();
+    private final Proxy proxy;
+    private final Locks locks;
+
+    FaultsTest() throws IOException {
+        proxy = new Proxy();
+        locks = Locks.builder().urls(proxy.url()).build();
+    }
+
+    @AfterEach
+    void stop() {
+        proxy.stop();
+    }
+
+    private static void assertFails(String code, Executable call) {
+        TicketingException e = assertThrows(TicketingException.class, call);
+        assertThat(e.code()).as(e.getMessage()).isEqualTo(code);
+    }
+
+    private LockConfiguration job(Duration atMost, Duration atLeast) {
+        return new LockConfiguration(Instant.now(), key, atMost, atLeast);
+    }
+
+    private void assertJobFails(String code, Locks.Builder client, String prefix) {
+        var provider = new TicketingLockProvider(client.retryTime(ZERO).build(), prefix);
+        assertThat(assertThrows(LockException.class, () -> provider.lock(job(ofHours(1), ofHours(1)))))
+                .hasMessageContaining(": " + code + ": ");
+    }
+
+    @Test
+    void lockOutlastsItsLeaseWhileTheCommonPoolIsBusy() throws Exception {
+        var done = new CountDownLatch(1);
+        for (int i = 0; i < ForkJoinPool.getCommonPoolParallelism(); i++) {
+            ForkJoinPool.commonPool().execute(() -> Server.await(() -> done.getCount() == 0));
+        }
+        proxy.once.put("renew", Proxy::swallow);
+        try (Lock lock = locks.request(key).lease(ofSeconds(5)).hold()) {
+            assertThat(other.request(key).tryHold(Duration.ofMillis(5100))).isEmpty();
+            assertThat(lock.isHeld()).isTrue();
+        } finally {
+            done.countDown();
+        }
+        assertThat(Server.holders(key)).isEmpty();
+    }
+
+    @Test
+    void swallowedRepliesAreNeitherHeldNorLost() throws Exception {
+        proxy.once.put("acquire", Proxy::swallow);
+        proxy.once.put("release", Proxy::swallow);
+        locks.request(key).tryHold().orElseThrow().close();
+        assertThat(proxy.sent("acquire")).hasSizeGreaterThan(1);
+        assertThat(proxy.sent("cancel")).isEmpty();
+    }
+
+    @Test
+    void expiredGrantIsNotAccepted() throws Exception {
+        proxy.once.put("acquire", (x, status, body) -> Proxy.pass(x, status, body.replaceAll("_ms\":\\d+", "_ms\":1")));
+        try (Lock lock = locks.hold(key)) {
+            assertThat(lock.isHeld()).isTrue();
+            assertThat(proxy.sent("acquire")).hasSizeGreaterThan(1);
+        }
+    }
+
+    @Test
+    void stalledRenewalsLoseTheLock() throws Exception {
+        proxy.always.put("renew", Proxy::stall);
+        Lock lock = locks.request(key).lease(ofSeconds(1)).hold();
+        var told = new CountDownLatch(1);
+        lock.onLost(told::countDown);
+        told.await();
+        assertThat(lock.extend(ofHours(1))).isFalse();
+        assertFails("lost", lock::close);
+    }
+
+    @Test
+    void releaseDetectsALoss() throws Exception {
+        Lock lock = locks.hold(key);
+        Server.forceRelease(key);
+        assertFails("lost", lock::close);
+        lock.close();
+    }
+
+    @Test
+    void interruptedThreadReleases() throws Exception {
+        Lock lock = locks.hold(key);
+        Thread.currentThread().interrupt();
+        lock.close();
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(Server.holders(key)).isEmpty();
+    }
+
+    @Test
+    void waiterKeepsItsPlaceAndCancelsWhenInterrupted() throws Exception {
+        Lock blocker = other.hold(key);
+        var waiter = Transport.THREADS.submit(() -> locks.hold(key));
+        Server.await(() -> proxy.sent("acquire").stream().anyMatch(request -> request.has("stamp")));
+        waiter.cancel(true);
+        Server.await(() -> !proxy.sent("cancel").isEmpty());
+        assertThat(proxy.sent("cancel").get(0).get("claim")).isEqualTo(proxy.sent("acquire").get(0).get("claim"));
+        blocker.close();
+    }
+
+    @Test
+    void nestedHoldNamesItsGrantsAndCannotWaitForItself() throws Exception {
+        try (Lock outer = locks.hold(key)) {
+            proxy.sent("acquire").clear();
+            locks.hold(key + "-inner").close();
+            assertThat(proxy.sent("acquire").get(0).get("holding").getAsLong()).isEqualTo(outer.token());
+            assertFails("nested", () -> locks.hold(key));
+        }
+    }
+
+    @Test
+    void smallestNumberOfSlotsApplies() throws Exception {
+        try (Lock a = locks.request(key).slots(2).note("\"é").hold(); Lock b = other.request(key).shared().hold()) {
+            assertThat(b.token()).isGreaterThan(a.token());
+            assertThat(other.request(key).shared().tryHold()).isEmpty();
+            assertThat(Server.holders(key).get(0).getAsJsonObject().get("note").getAsString()).isEqualTo("\"é");
+        }
+    }
+
+    @Test
+    void tokenFileIsReadAgain(@TempDir Path dir) throws Exception {
+        Path file = Files.writeString(dir.resolve("token"), "revoked");
+        Locks rotating = Locks.builder().urls(Server.url()).tokenFile(file).build();
+        assertFails("unauthorized", () -> rotating.hold(key));
+        Files.writeString(file, System.getenv("TICKETING_TOKEN"));
+        rotating.hold(key).close();
+    }
+
+    @Test
+    void failuresNeverSkipAJob() throws Exception {
+        assertJobFails("denied", Locks.builder().urls(Server.url()), "theirs/");
+        try (Socket refusing = new Socket()) {
+            refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+            String down = "127.0.0.1:" + refusing.getLocalPort();
+            assertJobFails("unreachable", Locks.builder().urls(down), "");
+            assertFails("not_cluster", () -> Locks.builder().urls(down, Server.url()).build().hold(key));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"409,''", "409,{}", "200,{}", "200,<html>", "502,[]", "500,{\"code\":\"ok\"}", "504,{\"code\":504}"})
+    void foreignAnswerFailsTheJobAndVoidsItsMinimum(int status, String body) throws Exception {
+        proxy.always.put("acquire", (exchange, realStatus, realBody) -> Proxy.pass(exchange, status, body));
+        assertJobFails("unknown", Locks.builder().urls(proxy.url()), "");
+        other.request(key).tryHold().orElseThrow().close();
+    }
+
+    @Test
+    void lostJobIsInterruptedAndKeepsItsMinimum() throws Exception {
+        SimpleLock lock = new TicketingLockProvider(locks).lock(job(ofHours(2), ofHours(1))).orElseThrow();
+        Server.forceRelease(key);
+        SimpleLock renewing = lock.extend(ofHours(2), ZERO).orElseThrow();
+        assertThrows(InterruptedException.class, () -> Thread.sleep(Server.TIMEOUT.toMillis()));
+        assertThrows(LockException.class, renewing::unlock);
+        assertThat(other.request(key).tryHold()).isEmpty();
+    }
+
+    @Test
+    void jobGoesOnAfterLockAtMostFor() {
+        SimpleLock lock = new TicketingLockProvider(locks).lock(job(Duration.ofMillis(1), ZERO)).orElseThrow();
+        Server.await(() -> !proxy.sent("release").isEmpty());
+        assertThat(proxy.sent("acquire").get(0).get("lease").getAsString()).isEqualTo("3001ms");
+        assertThat(proxy.sent("release").get(0).get("outcome").getAsString()).isEqualTo("timed_out");
+        lock.unlock();
+        assertThat(Thread.interrupted()).isFalse();
+    }
+}
