@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -23,7 +24,7 @@ func openHold(ctx context.Context, addrs []string) (locker, error) {
 }
 
 func connect(ctx context.Context, addrs []string) (acquireLocker, error) {
-	broker, err := client.Connect(addrs...)
+	broker, err := client.New(client.Config{Addrs: addrs, Token: os.Getenv("TICKETING_TOKEN")})
 	if err != nil {
 		return acquireLocker{}, err
 	}

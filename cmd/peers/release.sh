@@ -6,6 +6,7 @@
 #   BENCH_SETUPS      "single cluster", or one of them
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
 #                     64 goroutines on one broker with Acquire or with Hold
+#   BENCH_NAMESPACES  number of namespaces of this version's server; the keys are in one of them (0)
 #   BENCH_ROUNDS      number of measurements of each workload (5)
 #   BENCH_SECONDS     length of a measurement in seconds (2)
 #   BENCH_DIR         data directory of the nodes; must be on a disk (build)
@@ -30,6 +31,21 @@ build_release() {
   go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -o "$work/old" .
 }
 
+# configure COUNT: write the configuration of each version. With namespaces, both get a client token.
+configure() {
+  local n prefix
+  touch "$work/old.toml" "$work/new.toml"
+  (($1 > 0)) || return 0
+  export TICKETING_TOKEN=the-token-of-the-benchmark
+  (umask 077 && echo "bench $TICKETING_TOKEN" > "$work/tokens")
+  echo 'client_tokens_file = "tokens"' | tee "$work/old.toml" > "$work/new.toml"
+  for ((n = 0; n < $1; n++)); do
+    prefix=team-$n/
+    ((n > 0)) || prefix=bench-
+    printf '[[namespace]]\nprefix = "%s"\nclients = ["bench"]\nmax_locks = 400\nmax_waiters = 100\n' "$prefix"
+  done >> "$work/new.toml"
+}
+
 declare -A programs=([old]=$work/old [new]=$work) addrs
 
 # start SETUP VERSION: start a single server or a cluster.
@@ -37,14 +53,14 @@ start() {
   local n ports members='' program=${programs[$2]}/ticketing
   mapfile -t ports < <("$peers" ports 9)
   if [[ $1 == single ]]; then
-    launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
+    launch "$2" "$program" serve --config "$work/$2.toml" --listen "${ports[0]}" --admin-listen "${ports[1]}"
     addrs[$2]=${ports[0]}
   else
     for n in 0 1 2; do
       members+=,n$n=${ports[n + 3]}=${ports[n]}
     done
     for n in 0 1 2; do
-      launch "$2-$n" "$program" serve --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
+      launch "$2-$n" "$program" serve --config "$work/$2.toml" --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
         --cluster-data-dir "$work/data-$2-$n" --cluster-listen "${ports[n + 3]}" --cluster-members "${members#,}"
     done
     addrs[$2]=${ports[0]},${ports[1]},${ports[2]}
@@ -54,6 +70,7 @@ start() {
 
 build
 build_release
+configure "${BENCH_NAMESPACES:-0}"
 declare -A rate
 for setup in ${BENCH_SETUPS:-single cluster}; do
   start "$setup" old
@@ -73,5 +90,5 @@ for setup in ${BENCH_SETUPS:-single cluster}; do
   stop KILL "${!pids[@]}"
 done
 
-echo "$(machine); compared with $release, medians of $rounds rounds of $seconds s."
+echo "$(machine); ${BENCH_NAMESPACES:+$BENCH_NAMESPACES namespaces, }compared with $release, medians of $rounds rounds of $seconds s."
 "$peers" table "$results"
