@@ -16,7 +16,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## start a server that only this machine can reach
-	exec $(BIN) serve
+	TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
 
 cluster: build ## start a cluster of three nodes on this machine; ARGS=-fresh deletes its data first
 	CGO_ENABLED=0 go build -trimpath -o bin/devcluster ./cmd/devcluster

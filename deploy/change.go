@@ -94,6 +94,7 @@ func (n *Node) inherit(from *Node) {
 	fill(&n.ClientPort, from.ClientPort)
 	fill(&n.RaftPort, from.RaftPort)
 	fill(&n.AdminPort, from.AdminPort)
+	fill(&n.HTTPPort, from.HTTPPort)
 	fill(&n.DataDir, from.DataDir)
 }
 

@@ -38,10 +38,7 @@ func (c *checker) node(i int) {
 			c.fault(at("listen"), "listens only on %s: other machines can't reach it at %s", n.Listen, n.host())
 		}
 	}
-	for _, p := range []struct {
-		field string
-		port  int
-	}{{"client_port", n.ClientPort}, {"raft_port", n.RaftPort}, {"admin_port", n.AdminPort}} {
+	for _, p := range c.s.portsOf(n) {
 		if p.port < 1 || p.port > 65535 {
 			c.fault(at(p.field), "invalid port %d: use 1 to 65535", p.port)
 		} else if p.port < 1024 && c.s.has(TargetDeb) {
@@ -50,6 +47,21 @@ func (c *checker) node(i int) {
 	}
 	c.dataDir(at("data_dir"), n.DataDir)
 	c.appliance(i)
+	c.http(i)
+}
+
+// nodePort is a port with the name of its field.
+type nodePort struct {
+	field string
+	port  int
+}
+
+func (s *Spec) portsOf(n *Node) []nodePort {
+	list := []nodePort{{"client_port", n.ClientPort}, {"raft_port", n.RaftPort}, {"admin_port", n.AdminPort}}
+	if s.HTTP {
+		list = append(list, nodePort{"http_port", s.httpPort(n)})
+	}
+	return list
 }
 
 // unusableDirs are directories that systemd hides from the service, or that a reboot clears.
@@ -101,10 +113,7 @@ func (c *checker) clashes() {
 		}
 		ids[strings.ToLower(n.ID)] = i
 		for j, host := range n.Hosts {
-			for _, p := range []struct {
-				field string
-				port  int
-			}{{"client_port", n.ClientPort}, {"raft_port", n.RaftPort}, {"admin_port", n.AdminPort}} {
+			for _, p := range c.s.portsOf(n) {
 				if strings.EqualFold(host, "localhost") {
 					host = "127.0.0.1"
 				}

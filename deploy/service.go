@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"io/fs"
+	"slices"
 	"strings"
 )
 
@@ -35,7 +36,7 @@ const packagedProgram = "/usr/bin/ticketing"
 func (m *maker) serviceFiles(n *Node) error {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
-		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: min(n.ClientPort, n.RaftPort, n.AdminPort) < 1024,
+		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
 		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest,
 	}
 	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}

@@ -37,6 +37,9 @@ func (s *Spec) generated(i int) map[string]any {
 		"cluster.node_id": n.ID, "cluster.data_dir": n.DataDir, "cluster.listen": n.listenOn(n.RaftPort),
 		"cluster.cert": nodeCert, "cluster.key": nodeKey, "cluster.ca": clusterCAs,
 	}
+	if s.HTTP {
+		set[httpSetting] = n.listenOn(s.httpPort(&n))
+	}
 	if s.ClientTLS.Mode != TLSOff {
 		set["tls.cert"], set["tls.key"] = serverCert, serverKey
 	}
@@ -164,6 +167,9 @@ func (c *checker) settings() {
 		for _, name := range names {
 			if _, ok := generated[name]; ok {
 				fault(name, "follows from the rest of %s: change it there", SpecFile)
+				delete(set, name)
+			} else if name == httpSetting {
+				fault(name, "set http = true at the top of %s instead, which also opens the port", SpecFile)
 				delete(set, name)
 			} else if secret[name] {
 				fault(name, "%s has no secrets: name the clients there, and their tokens are generated", SpecFile)

@@ -43,6 +43,8 @@ type Spec struct {
 	OTLPEndpoint string `toml:"otlp_endpoint,omitempty" json:"otlp_endpoint,omitempty"`
 	// Metrics adds the credential and configuration for Prometheus. The default is true.
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
+	// HTTP turns on the HTTP API for locks.
+	HTTP bool `toml:"http,omitempty" json:"http,omitempty"`
 	// TimeServers are the NTP servers of appliances. The default is those from DHCP, or else Debian's.
 	TimeServers []string `toml:"time_servers,omitempty" json:"time_servers,omitempty"`
 	// SyslogServer receives the logs of appliances: tcp://HOST:PORT or udp://HOST:PORT.
@@ -115,6 +117,8 @@ type Node struct {
 	ClientPort int `toml:"client_port,omitempty" json:"client_port,omitempty"`
 	RaftPort   int `toml:"raft_port,omitempty" json:"raft_port,omitempty"`
 	AdminPort  int `toml:"admin_port,omitempty" json:"admin_port,omitempty"`
+	// HTTPPort is the port of the HTTP API, if that is on. The default is ClientPort plus 2.
+	HTTPPort int `toml:"http_port,omitempty" json:"http_port,omitempty"`
 	// DataDir is the data directory. The default is /var/lib/ticketing. A relative path starts at
 	// the node's directory.
 	DataDir string `toml:"data_dir,omitempty" json:"data_dir,omitempty"`
@@ -343,6 +347,9 @@ func (s *Spec) names(i int) (list []string) {
 	}
 	if s.inPods() {
 		list = append(list, s.serviceHost(n), s.serviceName(n), s.podHost(i), s.scrapedAs())
+		if s.HTTP {
+			list = append(list, s.httpHost(), s.Name+"-http")
+		}
 	}
 	return list
 }

@@ -50,6 +50,7 @@ type view struct {
 	First, Last  nodeView
 	Notes        []Note
 	Scheme       string // of the consoles' URLs
+	HTTPURL      string // of the HTTP API, if that is on
 	PodJob       string // Prometheus' job in Kubernetes
 	Operator     string // the first user with the role admin
 	ExampleKey   string // for the first client
@@ -81,7 +82,7 @@ func (m *maker) view() *view {
 	v := &view{
 		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
-		AppliesSetup: m.appliesSetup(),
+		AppliesSetup: m.appliesSetup(), HTTPURL: s.httpURL(),
 	}
 	namespaces, _, _ := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
@@ -102,6 +103,10 @@ func (m *maker) view() *view {
 		}
 		v.Published = v.Published && !slices.Contains(client, n.ClientPort) && !slices.Contains(admin, n.AdminPort)
 		client, raft, admin = append(client, n.ClientPort), append(raft, n.RaftPort), append(admin, n.AdminPort)
+		if n.HTTPPort = s.httpPort(&n.Node); s.HTTP {
+			v.Published = v.Published && !slices.Contains(client, n.HTTPPort)
+			client = append(client, n.HTTPPort)
+		}
 		v.Nodes = append(v.Nodes, n)
 	}
 	v.First, v.Last = v.Nodes[0], v.Nodes[len(v.Nodes)-1]

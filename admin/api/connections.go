@@ -42,6 +42,9 @@ type ConnectionList struct {
 func (a *API) connections(w http.ResponseWriter, _ *http.Request) error {
 	open := a.Connections.OpenConnections()
 	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.Connections.Stats().Limit, Ended: []endedForm{}}
+	if all, ok := a.Connections.(interface{ ConnectionLimit() int }); ok { // with those of the HTTP API
+		f.Limit = all.ConnectionLimit()
+	}
 	now := time.Now()
 	// If there are too many, show the newest ones.
 	for _, c := range slices.Backward(open[max(0, len(open)-openRows):]) {

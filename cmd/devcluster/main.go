@@ -111,8 +111,10 @@ func (c *cluster) load(port int, fresh bool) (err error) {
 	kept, err := deploy.Load(c.dir)
 	if err == nil && len(kept.Files) > 0 {
 		if c.spec, err = kept.Spec(); err != nil || !fresh {
-			c.bundle = kept
-			return err
+			if c.bundle = kept; err != nil || c.spec.HTTP {
+				return err
+			}
+			return c.render(kept)
 		}
 		for _, n := range c.spec.Nodes {
 			if err := os.RemoveAll(c.path("nodes", n.ID, "data")); err != nil {
@@ -126,7 +128,13 @@ func (c *cluster) load(port int, fresh bool) (err error) {
 		Name: "dev", ClientTLS: deploy.ClientTLS{Mode: deploy.TLSOff}, Nodes: []deploy.Node{node(1, port), node(2, port), node(3, port)},
 		Clients: []deploy.Client{{Name: "app"}}, Admins: []deploy.Admin{{Name: "admin", Role: "admin"}},
 	}
-	if c.bundle, err = deploy.Render(c.spec, deploy.Options{}); err != nil {
+	return c.render(nil)
+}
+
+// render writes the bundle, with the HTTP API on. It keeps the keys and tokens of an earlier one, which may be nil.
+func (c *cluster) render(earlier *deploy.Bundle) (err error) {
+	c.spec.HTTP = true
+	if c.bundle, err = deploy.Render(c.spec, deploy.Options{Keep: earlier}); err != nil {
 		return err
 	}
 	return c.bundle.Write(c.dir)
@@ -233,6 +241,7 @@ func (c *cluster) help() {
     %[1]s release order-42 TOKEN
     %[1]s bench --duration 10s
     %[1]s members list --config %[2]s/nodes/n1/ticketing.toml
+    sed 's/^/Authorization: Bearer /' $TICKETING_TOKEN_FILE | curl -H @- 127.0.0.1:%[5]d/v1/acquire --json '{"key": "order-43"}'
 
   The console: %[4]s/   Sign in with the token in %[2]s/admins/admin/admin-token
 
@@ -242,5 +251,5 @@ func (c *cluster) help() {
     add       start another node
     Ctrl-C    stop all nodes; their data stays (-fresh deletes it)
 
-`, c.program, c.dir, strings.Join(c.addrs(), ","), c.spec.Console())
+`, c.program, c.dir, strings.Join(c.addrs(), ","), c.spec.Console(), c.spec.Nodes[0].ClientPort+2)
 }

@@ -79,6 +79,7 @@ The CA keys must be in the bundle.`,
 	fs.IntVar(&n.ClientPort, "client-port", 0, "listen on `PORT` for clients")
 	fs.IntVar(&n.RaftPort, "raft-port", 0, "listen on `PORT` for the other nodes")
 	fs.IntVar(&n.AdminPort, "admin-port", 0, "listen on `PORT` for the console and metrics")
+	fs.IntVar(&n.HTTPPort, "http-port", 0, "listen on `PORT` for the HTTP API, if that is on")
 	return cmd
 }
 

@@ -25,6 +25,7 @@ type initFlags struct {
 	target, dataDir         string
 	hosts, clients, admins  []string
 	certificates, plaintext bool
+	http                    bool
 }
 
 func newGenerateInit(p *program) *cobra.Command {
@@ -54,6 +55,7 @@ instead, use "ticketing generate --web".`,
 	textVar(fs, &f.dataDir, "data-dir", "DIR", "data directory; a relative path is below the node's directory")
 	fs.BoolVar(&f.certificates, "client-certificates", false, "require a certificate from clients, in addition to their token")
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
+	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages")
 	return cmd
 }
 
@@ -103,7 +105,7 @@ func programName() string {
 
 // spec returns the description of the cluster that the flags select.
 func (f *initFlags) spec() (deploy.Spec, error) {
-	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target}
+	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target, HTTP: f.http}
 	s.ClientTLS = deploy.ClientTLS{Mode: cmp.Or(f.tls, deploy.TLSGenerated), ClientCertificates: f.certificates, AllowPlaintext: f.plaintext}
 	if f.hosts != nil && f.nodes != "" && f.nodes != strconv.Itoa(len(f.hosts)) {
 		return s, fmt.Errorf("--nodes %s doesn't match the number of --host flags, %d: omit --nodes", f.nodes, len(f.hosts))

@@ -63,11 +63,22 @@ func (c *cluster) Dial(ctx context.Context, to httpapi.Leader) (net.Conn, error)
 // Clients is the Server, but its open connections include those of the HTTP API.
 type Clients struct {
 	*server.Server
-	http *httpapi.Server
+	http  *httpapi.Server
+	limit int
 }
 
 // Clients returns the connections of both ports for clients.
-func (n *Node) Clients() Clients { return Clients{n.server, n.http} }
+func (n *Node) Clients() Clients { return Clients{n.server, n.http, connectionLimit(n.config.Load())} }
+
+func connectionLimit(cfg *config.Config) int {
+	if cfg.HTTP.Listen == "" {
+		return cfg.MaxConnections
+	}
+	return cfg.MaxConnections + cfg.HTTP.MaxConnections
+}
+
+// ConnectionLimit returns the sum of the limits of both ports.
+func (c Clients) ConnectionLimit() int { return c.limit }
 
 // OpenConnections returns the open connections, oldest first.
 func (c Clients) OpenConnections() []server.Connection {

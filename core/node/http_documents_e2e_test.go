@@ -55,7 +55,10 @@ func TestFetchExampleWaitsReleasesAndNoticesALoss(t *testing.T) {
 
 func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	bin, root := testenv.Venv(t, "schemathesis==4.32.5"), testenv.Root(t)
-	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
+	c := newTestCluster(t, 1) // a single server rejects the header Ticketing-Cluster
+	c.flags[0]["http-listen"] = "127.0.0.1:0"
+	c.startAll()
+	n := c.nodes[0]
 	env := append([]string{"SCHEMATHESIS_HOOKS=durations", "PYTHONPATH=" + filepath.Dir(write(t, t.TempDir(), "durations.py", []byte(durationsHook)))}, noProxy...)
 	// The schema can't say that lengths are in bytes, or which fields need each other. So valid data may be rejected.
 	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", filepath.Join(root, "docs/openapi.yaml"),

@@ -82,11 +82,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.config.Store(&cfg)
-	connections := cfg.MaxConnections
-	if cfg.HTTP.Listen != "" {
-		connections += cfg.HTTP.MaxConnections
-	}
-	raiseFileLimit(connections, n.log)
+	raiseFileLimit(connectionLimit(&cfg), n.log)
 	// A cluster node listens later, but reports now if the address is in use.
 	listener, err := server.Listen(ctx, cfg.Listen)
 	if err != nil {

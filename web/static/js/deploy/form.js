@@ -54,6 +54,8 @@ export function ClusterCard({ spec, faults, set }) {
       <small class="muted">${spec.node.length === 1 ? 'no service while the node is down' : `can lose ${Math.floor((spec.node.length - 1) / 2)} of ${spec.node.length}`}</small></fieldset>
     <div class="whole"><${Choice} label="How the nodes run" name="target" value=${spec.target ?? ''} options=${targets} onChange=${(/** @type {string} */ target) => set({ target })}/>
       <${Wrong} of="target" faults=${faults}/></div>
+    <div class="whole"><${Check} name="http" label="HTTP API for locks" hint="for Python, Java and other languages" checked=${spec.http ?? false} onChange=${(/** @type {boolean} */ on) => set({ http: on || undefined })}/>
+      <${Wrong} of="http" faults=${faults}/></div>
   </div></section>`;
 }
 
@@ -72,6 +74,7 @@ export function NodesCard({ spec, faults, set }) {
         <${Field} label="Client port" type="number" at=${`node[${i}].client_port`} value=${n.client_port} placeholder="5225" faults=${faults} onChange=${(/** @type {string} */ t) => change(i, { client_port: port(t) })}/>
         <${Field} label="Port for other nodes" type="number" at=${`node[${i}].raft_port`} value=${n.raft_port} placeholder="5226" faults=${faults} onChange=${(/** @type {string} */ t) => change(i, { raft_port: port(t) })}/>
         <${Field} label="Console port" type="number" at=${`node[${i}].admin_port`} value=${n.admin_port} placeholder="5280" faults=${faults} onChange=${(/** @type {string} */ t) => change(i, { admin_port: port(t) })}/>
+        ${spec.http && html`<${Field} label="HTTP API port" type="number" at=${`node[${i}].http_port`} value=${n.http_port} placeholder=${String((n.client_port ?? 5225) + 2)} faults=${faults} onChange=${(/** @type {string} */ t) => change(i, { http_port: port(t) })}/>`}
         <${Field} label="Data directory" at=${`node[${i}].data_dir`} value=${n.data_dir} placeholder="/var/lib/ticketing" faults=${faults} onChange=${(/** @type {string} */ data_dir) => change(i, { data_dir })}/>
         <${Field} label="Listen address" at=${`node[${i}].listen`} value=${n.listen} placeholder="all addresses" faults=${faults} onChange=${(/** @type {string} */ listen) => change(i, { listen })}/>
         <${ListField} label="Additional names in certificates" at=${`node[${i}].sans`} value=${n.sans ?? []} faults=${faults} onChange=${(/** @type {string[]} */ sans) => change(i, { sans })}/>

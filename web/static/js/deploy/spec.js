@@ -1,8 +1,8 @@
 // The data of the form: a cluster.toml as JSON.
 
 /**
- * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number, admin_port?: number, data_dir?: string, settings?: Record<string, any>}} Node
- * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
+ * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number, admin_port?: number, http_port?: number, data_dir?: string, settings?: Record<string, any>}} Node
+ * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean, http?: boolean,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: {name: string, role: string}[]}} Spec
  * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules

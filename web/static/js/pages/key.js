@@ -134,7 +134,7 @@ function Holder({ of: d, at }) {
       ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole/></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
-      <dt>Connection</dt><dd>${d.holder.connection ? html`open (#${d.holder.connection.split('-')[0]})` : html`<span class="muted">closed; the lock is held until its lease expires</span>`}</dd>
+      <dt>Connection</dt><dd>${d.holder.connection ? html`open (#${d.holder.connection.split('-')[0]})` : html`<span class="muted">none to this node; the lock stays held while its lease is renewed</span>`}</dd>
       <dt>Renewed</dt><dd>${times(row.renewals)}</dd>
       <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd><dt>Owner</dt><dd class="mono">${d.row.owner}</dd></dl></div>`;
 }
