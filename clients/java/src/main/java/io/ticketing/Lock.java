@@ -47,8 +47,8 @@ public final class Lock implements AutoCloseable {
 
     static Lock start(Locks locks, String key, Answer grant, Duration lease, Duration maximum) {
         Lock lock = new Lock(locks, key, grant, lease, maximum);
-        Transport.THREADS.execute(lock::keep);
         locks.held.add(lock);
+        Transport.THREADS.execute(lock::keep);
         return lock;
     }
 
@@ -177,13 +177,16 @@ public final class Lock implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
+            locks.held.remove(this);
             synchronized (state) {
                 lose("its renewals have stopped");
-                runListeners();
+                runListeners(); // before the log, which can block
+                if (loss != null) {
+                    Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", key, loss);
+                }
             }
         }
         if (isTimedOut()) {
-            locks.held.remove(this);
             JsonObject release = request();
             release.addProperty("outcome", "timed_out");
             locks.transport.end("release", release); // if this fails, the lease ends it
@@ -242,7 +245,6 @@ public final class Lock implements AutoCloseable {
         if (!closed && loss == null) {
             loss = reason;
             state.notifyAll();
-            Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", key, reason);
         }
     }
 
