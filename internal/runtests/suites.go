@@ -42,6 +42,7 @@ var needs = map[string]string{
 	"deploy":                 "cargo",
 	"deploy/packaging":       "root, podman, runc, gcc",
 	"internal/compat":        "the git history",
+	"internal/librarytest":   "a JDK, Maven, cargo",
 	"internal/released":      "the git history",
 	"web":                    "npm",
 	"web/browser":            "chromium, npm, nginx",
