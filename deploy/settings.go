@@ -178,7 +178,7 @@ func (c *checker) settings() {
 		}
 		text, err := document(set)
 		if err == nil {
-			_, _, err = config.Load(config.Sources{Data: text})
+			_, _, err = config.Load(config.Sources{Data: text, Elsewhere: true})
 		}
 		faults, ok := errors.AsType[config.Faults](err)
 		if err != nil && !ok {

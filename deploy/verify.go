@@ -167,8 +167,11 @@ func (v *verifier) nodes() {
 	for i := range v.spec.Nodes {
 		n := &v.spec.Nodes[i]
 		file := nodeDir(n.ID) + "/ticketing.toml"
-		c, warnings, err := config.Load(config.Sources{File: filepath.Join(v.dir, filepath.FromSlash(file))})
+		c, warnings, err := config.Load(config.Sources{File: filepath.Join(v.dir, filepath.FromSlash(file)), Elsewhere: true})
 		v.reportConfig(file, warnings, err)
+		if c.Webhook.URLFile != "" {
+			v.note(file, "webhook.url_file is not part of the bundle: the node needs that file to start")
+		}
 		if err != nil {
 			continue
 		}

@@ -19,6 +19,8 @@ type Sources struct {
 	Flags map[string]string
 	// PlannedTokens are the names of client tokens that don't exist yet. Namespaces may use them.
 	PlannedTokens []string
+	// Elsewhere means that the server runs on another machine, which alone has the file with the webhook's URL.
+	Elsewhere bool
 }
 
 // source is where a value was set.
@@ -63,6 +65,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()
+	c.webhookURL(!from.Elsewhere)
 	c.namespaces(from.PlannedTokens)
 	c.warnLiteralPaths()
 	c.warnOldNames()

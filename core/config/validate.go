@@ -88,7 +88,6 @@ func (c *checker) check() {
 	c.ranges()
 	c.clientTLS()
 	c.admin()
-	c.webhookURL()
 	c.directory("data_dir", c.DataDir)
 	if c.Clustered() {
 		c.cluster()

@@ -13,10 +13,10 @@ type Webhook struct {
 // WebhookURL reads webhook.url_file. The URL is a secret, and "" without that setting. Its error is Faults.
 func (c *Config) WebhookURL() (string, error) {
 	k := checker{Config: c}
-	return k.webhookURL(), k.err()
+	return k.webhookURL(true), k.err()
 }
 
-func (c *checker) webhookURL() string {
+func (c *checker) webhookURL(read bool) string {
 	const key = "webhook.url_file"
 	name := c.Webhook.URLFile
 	if name == "" {
@@ -26,6 +26,9 @@ func (c *checker) webhookURL() string {
 	if strings.Contains(name, "http:/") || strings.Contains(name, "https:/") {
 		c.Webhook.URLFile = "" // "ticketing support" lists the settings of an invalid file too
 		c.fault(key, "expected the name of a file, not a URL; the URL is a secret, so write it into a file")
+		return ""
+	}
+	if !read {
 		return ""
 	}
 	data, ok := c.readSecret(key, name)
