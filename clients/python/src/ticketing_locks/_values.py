@@ -1,0 +1,77 @@
+"""Keys, durations and clocks."""
+
+import hashlib
+import math
+import os
+import re
+import sys
+import time
+from contextlib import suppress
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+Duration = float | timedelta
+
+DAY = 86400
+MAX_KEY = 128
+DIGEST_LENGTH = 32
+
+
+def now() -> float:
+    """Read a monotonic clock that counts while the machine sleeps. time.monotonic does so only on Windows."""
+    if sys.platform == "linux":
+        return time.clock_gettime(time.CLOCK_BOOTTIME)
+    elif sys.platform == "darwin":
+        return time.clock_gettime(time.CLOCK_MONOTONIC)
+    else:
+        return time.monotonic()
+
+
+def key_for(name: str | bytes) -> str:
+    """Map any name to a key, as the adapters for tooz and ShedLock do. A valid key stays as it is."""
+    if isinstance(name, str):
+        # UTF-16 joins surrogate pairs, so that they mean the same as in Java.
+        name = name.encode("utf-16", "surrogatepass").decode("utf-16", "surrogatepass").encode("utf-8", "surrogatepass")
+    if 0 < len(name) <= MAX_KEY and not re.search(b"[ \r\n]", name):
+        with suppress(UnicodeDecodeError):
+            return name.decode()
+    start = name[: MAX_KEY - DIGEST_LENGTH - 1].decode(errors="ignore")
+    return re.sub("[ \r\n]", "_", start) + "~" + hashlib.sha256(name).hexdigest()[:DIGEST_LENGTH]
+
+
+def checked_key(key: str) -> str:
+    if not isinstance(key, str):
+        raise TypeError(f"the key must be a str, not {type(key).__name__}")
+    if key_for(key) != key:
+        raise ValueError(f"invalid key {key[:200]!r}: use 1 to 128 bytes without spaces and line ends, or key_for()")
+    return key
+
+
+def seconds(name: str, value: Duration, low: float, high: float) -> float:
+    if isinstance(value, timedelta):
+        value = value.total_seconds()
+    if isinstance(value, bool) or not isinstance(value, int | float):
+        raise TypeError(f"invalid {name} {value!r}: use a number of seconds or a timedelta")
+    if not low <= value <= high:
+        raise ValueError(f"invalid {name} {value!r}: use {low} to {high} seconds")
+    return value
+
+
+def millis(duration: float) -> str:
+    return f"{math.ceil(round(duration * 1000, 3))}ms"
+
+
+def local_zone() -> str:
+    """Return the IANA name of the zone in which this process reads its local time."""
+    samples = [time.time() + days * DAY for days in (0, 91, 182, 273)]
+    offsets = [timedelta(seconds=time.localtime(t).tm_gmtoff) for t in samples]
+    if not any(offsets):
+        return "UTC"
+    name = os.environ.get("TZ", "").removeprefix(":") or "/etc/localtime"
+    if os.path.isabs(name):
+        name = re.sub(".*/zoneinfo[^/]*/", "", os.path.realpath(name))
+    with suppress(ZoneInfoNotFoundError, ValueError, OSError):
+        # Mounting a host's /etc/localtime into a container replaces the content of the zone UTC.
+        if "UTC" not in name and offsets == [datetime.fromtimestamp(t, ZoneInfo(name)).utcoffset() for t in samples]:
+            return name
+    raise ValueError('cannot find the name of the local time zone: pass it, as in zone="Europe/Berlin"')

@@ -1,0 +1,116 @@
+"""A tooz driver for locks, with URLs such as ticketing+https://a:5227,b:5227,c:5227?prefix=cinder/."""
+
+import functools
+import threading
+from typing import Any
+
+import tooz
+from tooz import coordination, locking, utils
+
+from ._claim import Claim
+from ._client import DEFAULT_LEASE, Locks
+from ._errors import Error, Held, LockLost, Unavailable
+from ._values import key_for
+
+
+class Driver(coordination.CoordinationDriver):
+    """It has locks, but no groups. Locks are renewed without calls of heartbeat."""
+
+    CHARACTERISTICS = (
+        coordination.Characteristics.DISTRIBUTED_ACROSS_THREADS,
+        coordination.Characteristics.DISTRIBUTED_ACROSS_PROCESSES,
+        coordination.Characteristics.DISTRIBUTED_ACROSS_HOSTS,
+        coordination.Characteristics.LINEARIZABLE,
+    )
+
+    def __init__(self, member_id: bytes, parsed_url: Any, options: dict[str, Any]) -> None:
+        super().__init__(member_id, parsed_url, options)
+        options = utils.collapse(options)
+        scheme = "https://" if parsed_url.scheme.endswith("+https") else ""
+        urls = [scheme + host + parsed_url.path for host in parsed_url.netloc.split(",") if host]
+        locks = Locks(urls or None, token_file=options.get("token_file"), ca=options.get("ca"))
+        self._hold = functools.partial(locks.hold, lease=float(options.get("lock_timeout", DEFAULT_LEASE)))
+        self._prefix: bytes = options.get("prefix", "").encode()
+        self._claims: set[Claim] = set()
+
+    def get_lock(self, name: bytes | str) -> "Lock":
+        return Lock(self, name.encode(errors="surrogatepass") if isinstance(name, str) else name)
+
+    def _stop(self) -> None:
+        claims = [claim for claim in self._claims.copy() if not claim.lease.inherited()]
+        for claim in claims:
+            claim.lease.lose("the coordinator was stopped")
+            claim.end()
+        for claim in claims:
+            claim.finish()
+
+
+class Lock(locking.Lock):
+    """Threads can share it. Each acquire is a grant of its own."""
+
+    def __init__(self, driver: Driver, name: bytes) -> None:
+        super().__init__(name)
+        self._driver, self._key = driver, key_for(driver._prefix + name)
+        self._threads: dict[Claim, int] = {}
+        self._entered = threading.local()
+
+    def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
+        wait = timeout if blocking is True else float(blocking)
+        claim = self._driver._hold(self._key, wait=wait, shared=shared)._new_claim()
+        try:
+            self._driver._claims.add(claim)
+            claim.start([])
+            claim.lease.wait(claim.decided, claim.timeout)
+            claim.accept()
+            self._threads[claim] = threading.get_ident()
+            return True
+        except BaseException as error:
+            self._finish(claim)
+            if isinstance(error, Held):
+                return False
+            if isinstance(error, Error):
+                kind = coordination.ToozConnectionError if isinstance(error, Unavailable) else tooz.ToozError
+                raise kind(str(error), error) from error
+            raise
+
+    def is_still_owner(self) -> bool:
+        claim = self._own()
+        return claim is not None and not claim.lease.over()
+
+    def release(self) -> bool:
+        try:
+            return self._release(self._own())
+        except LockLost:
+            return False
+
+    def break_(self) -> bool:
+        raise tooz.NotImplemented("only an operator can release another client's lock")
+
+    def __enter__(self, *args: Any, **kwargs: Any) -> "Lock":
+        self._entered.here = True
+        return super().__enter__(*args, **kwargs)
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        try:
+            # After a release inside the block, another thread may hold the lock.
+            self._release(self._own(or_oldest=not hasattr(self._entered, "here")))
+        except LockLost as lost:
+            if error is None:
+                raise tooz.ToozError(str(lost), lost) from lost
+
+    def _own(self, or_oldest: bool = True) -> Claim | None:
+        """Return this thread's grant. A thread that lost its own must not release the next holder's."""
+        grants = {claim: thread for claim, thread in self._threads.copy().items() if not claim.lease.inherited()}
+        oldest = next(iter(grants), None) if or_oldest else None
+        return next((claim for claim in grants if grants[claim] == threading.get_ident()), oldest)
+
+    def _release(self, claim: Claim | None) -> bool:
+        if claim:
+            self._finish(claim)
+            claim.check_result()
+        return claim is not None
+
+    def _finish(self, claim: Claim) -> None:
+        self._threads.pop(claim, None)
+        self._driver._claims.discard(claim)
+        claim.finish()

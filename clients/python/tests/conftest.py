@@ -1,0 +1,159 @@
+"""Real servers, and a proxy that disturbs their answers. TICKETING_PROGRAM is the path of the server's program."""
+
+import http.client
+import json
+import os
+import subprocess
+import sys
+import threading
+import time
+import uuid
+from contextlib import closing, contextmanager, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+
+from ticketing_locks import Locks
+
+ROOT = Path(__file__).parents[3]
+PROGRAM = os.environ.get("TICKETING_PROGRAM", ROOT / "bin/ticketing")
+TIMEOUT = 60
+
+for variable in [name for name in os.environ if name.startswith("TICKETING_")]:
+    del os.environ[variable]
+
+
+def eventually(condition):
+    deadline = time.monotonic() + TIMEOUT
+    while not (result := condition()):
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
+    return result
+
+
+def post(address, op, **body):
+    return forward(address, f"/v1/{op}", json.dumps(body), {"Content-Type": "application/json"})
+
+
+def forward(address, path, body, headers):
+    with closing(http.client.HTTPConnection(address, timeout=TIMEOUT)) as connection:
+        connection.request("POST", path, body, headers)
+        response = connection.getresponse()
+        return response.status, response.read()
+
+
+def run_python(address, code, *args, cwd=None):
+    command, env = [sys.executable, "-c", code, *args], os.environ | {"TICKETING_URL": address}
+    return subprocess.check_output(command, env=env, cwd=cwd, text=True, timeout=TIMEOUT)
+
+
+@contextmanager
+def serve(directory, *flags):
+    log = directory / "log"
+    command = [PROGRAM, "serve", "--listen=127.0.0.1:0", "--http-listen=127.0.0.1:0", "--log-format=json", *flags]
+
+    def address():
+        assert process.poll() is None, log.read_text()
+        lines = map(json.loads, log.read_text().split("\n")[:-1])
+        return next((line["http"] for line in lines if line["msg"] == "serving"), None)
+
+    with log.open("w") as file, subprocess.Popen(command, stderr=file) as process:
+        try:
+            yield eventually(address)
+        finally:
+            process.kill()
+
+
+@pytest.fixture(scope="session")
+def server(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("server")
+    with serve(directory, "--data-dir", directory / "data") as address:
+        eventually(lambda: post(address, "acquire", key="ready", shared=True)[0] == 200)
+        yield address
+
+
+@pytest.fixture
+def locks(server):
+    return Locks(server)
+
+
+@pytest.fixture
+def key():
+    return uuid.uuid4().hex
+
+
+@pytest.fixture
+def other(server, key):
+    """Another client holds the key until this function is called."""
+    token = json.loads(post(server, "acquire", key=key, lease="250s")[1])["token"]
+    return lambda: post(server, "release", key=key, token=token)
+
+
+class Relay(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def do_POST(self):
+        op, body = self.path.rpartition("/")[2], self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.requests.append((op, json.loads(body or "{}"), self.headers))
+        fault = self.server.once.pop(op, None) or self.server.always.get(op, lambda send: send())
+        headers = {"Content-Type": "application/json"}
+        answer = fault(lambda: forward(self.server.target, f"/v1/{op}", body, headers))
+        self.close_connection = not answer
+        if answer:
+            self.send_response_only(answer[0])
+            for name, value in {"Content-Length": len(answer[1]), **self.server.headers}.items():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(answer[1])
+
+    def handle(self):
+        with suppress(OSError):
+            super().handle()
+
+
+class Proxy(ThreadingHTTPServer):
+    """A fault gets a function that forwards the request. It returns the status and body, or None to hang up."""
+
+    def __init__(self, target):
+        super().__init__(("127.0.0.1", 0), Relay)
+        self.target, self.address = target, f"127.0.0.1:{self.server_port}"
+        self.requests, self.once, self.always, self.headers = [], {}, {}, {}
+        self.locks = Locks(self.address)
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+    def sent(self, op):
+        return [body for name, body, _ in self.requests if name == op]
+
+    def __exit__(self, *error):
+        self.always.clear()
+        try:  # Every test also shows that its holds leave no thread behind.
+            eventually(lambda: not any(thread.name.startswith("ticketing") for thread in threading.enumerate()))
+        finally:
+            self.shutdown()
+            self.server_close()
+
+
+@pytest.fixture
+def proxy(server):
+    with Proxy(server) as proxy:
+        yield proxy
+
+
+def swallow(send):
+    send()
+
+
+def refuse(status, code):
+    return lambda send: (status, json.dumps({"code": code, "message": code}).encode())
+
+
+@pytest.fixture
+def suspend(monkeypatch):
+    """Return a function that advances only the clock that counts during sleep."""
+    if sys.platform != "linux":
+        pytest.skip("needs Linux")
+    real, slept = time.clock_gettime, []
+    monkeypatch.setattr(time, "clock_gettime", lambda clock: real(clock) + sum(slept) * (clock == time.CLOCK_BOOTTIME))
+    return slept.append

@@ -1,0 +1,123 @@
+import json
+import math
+import random
+import re
+import shutil
+import subprocess
+import time
+from datetime import datetime
+
+import pytest
+from conftest import ROOT, refuse, run_python, serve
+
+from ticketing_locks import Locks, Rejected, Unavailable, key_for
+from ticketing_locks._values import local_zone
+
+SECRET = "a-secret-of-more-than-sixteen"
+
+
+def test_key_vectors():
+    rows = json.loads((ROOT / "clients/testdata/keys.json").read_text())
+    names = [bytes.fromhex(row["hex"]) if "hex" in row else row["name"] for row in rows]
+    assert rows and list(map(key_for, names)) == [row["key"] for row in rows]
+    assert key_for("\ud83d\ude00") == "😀"
+
+
+def test_different_names_get_different_valid_keys():
+    draw = random.Random(1)
+    names = {"".join(draw.choices("a_ \r\né😀\ud800", k=draw.randrange(80))) for _ in range(2000)}
+    keys = set(map(key_for, names))
+    assert len(keys) == len(names)
+    assert all(re.fullmatch(b"[^ \r\n]{1,128}", key.encode()) for key in keys)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        *({"key": key} for key in ("", "a b", "a\r", "é" * 65, "\ud800", b"a")),
+        *({"lease": lease} for lease in (0, 251, math.nan, "30s")),
+        *({"wait": wait} for wait in (-1, True)),
+        *({"slots": slots} for slots in (0, 1.5, 2**32)),
+        *({"once_per": period} for period in ("month", 7, 0)),
+        {"shared": True, "slots": 2},
+        {"shared": True, "cooldown": 1},
+        {"zone": "UTC"},
+        {"note": "é" * 129},
+        {"once_per": "day", "scheduled_at": datetime.fromisoformat("2026-01-01")},
+    ],
+    ids=ascii,
+)
+def test_invalid_options_fail_at_once(locks, options):
+    with pytest.raises((ValueError, TypeError)):
+        locks.hold(**{"key": "a", **options})
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        *({"urls": urls} for urls in ("", [], "localhost", "ftp://localhost", "localhost:x", "http://[::1", "a b:1")),
+        {"urls": f"https://app:{SECRET}@localhost"},
+        {"urls": "http://locks.invalid", "token": SECRET},
+        {"urls": "http://localhost", "ca": __file__},
+        {"ca": __file__},
+        {"token": f"{SECRET}\nmore"},
+        {"token_file": "/dev/null"},
+        {"token_file": "/dev/zero"},
+        {"name": "a\nb"},
+    ],
+)
+def test_an_invalid_configuration_fails_without_showing_the_token(options):
+    with pytest.raises(ValueError) as error:
+        Locks(**options)
+    assert SECRET not in str(error.value)
+
+
+def test_the_default_address_does_not_replace_a_configured_server(monkeypatch):
+    monkeypatch.setenv("TICKETING_ADDR", "127.0.0.1:1")
+    pytest.raises(ValueError, Locks).match("TICKETING_URL")
+
+
+@pytest.mark.skipif(not shutil.which("openssl"), reason="needs openssl")
+def test_tls_and_a_rotated_token_from_variables(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    command = "openssl req -x509 -newkey ed25519 -nodes -keyout key -out cert -subj /CN=test -addext"
+    subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], check=True)
+    (tmp_path / "tokens").write_text(SECRET)
+    (tmp_path / "token").write_text("an-outdated-token")
+    with serve(tmp_path, "--tls-cert=cert", "--tls-key=key", "--client-tokens-file=tokens") as address:
+        assert pytest.raises(Rejected, Locks("https://" + address).hold("a")(list)).value.code == "certificate"
+        for name, value in {"URL": f" {address},", "CA": "cert", "TOKEN_FILE": "token", "TOKEN": SECRET}.items():
+            monkeypatch.setenv("TICKETING_" + name, value)
+        work = Locks().hold("a")(lambda: "ran")
+        assert pytest.raises(Rejected, work).value.code == "unauthorized"
+        for encoding in ("utf-16", "utf-16-be", "utf-8-sig"):
+            (tmp_path / "token").write_text(SECRET + "\r\n", encoding)
+            assert work() == "ran" and Locks().holders("a") == []
+        (tmp_path / "token").write_text("")
+        assert work() == "ran"
+
+
+def test_a_lost_attempt_with_a_former_token_is_not_another_holder(proxy, key, tmp_path):
+    (file := tmp_path / "token").write_text("old")
+    proxy.once["acquire"] = lambda send: file.write_text("new") and None
+    proxy.always["acquire"] = refuse(409, "held")
+    pytest.raises(Unavailable, Locks(proxy.address, token_file=file).hold(key, wait=0)(list))
+
+
+def test_the_local_zone_is_never_guessed():
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            for value, name in {":Europe/London": "Europe/London", "UTC0": "UTC", "ABC-3": None}.items():
+                patch.setenv("TZ", value)
+                time.tzset()
+                assert local_zone() == name if name else pytest.raises(ValueError, local_zone)
+    finally:
+        time.tzset()
+
+
+@pytest.mark.parametrize("page", ["docs/python-library.md", "clients/python/README.md"])
+def test_the_examples_print_what_they_say(server, tmp_path, page):
+    code = "".join(re.findall("```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL))
+    expected = [re.escape(line).replace("…", ".+") + "\n" for line in re.findall("# prints: (.*)", code)]
+    output = run_python(server, code, cwd=tmp_path)
+    assert expected and re.fullmatch("".join(expected), output), output

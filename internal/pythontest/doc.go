@@ -1,0 +1,2 @@
+// Package pythontest tests the library in clients/python, as installed from its wheel.
+package pythontest

@@ -1,0 +1,64 @@
+//go:build e2e
+
+package pythontest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/testenv"
+)
+
+func TestPythonLibrary(t *testing.T) {
+	source := filepath.Join(testenv.Root(t), "clients/python")
+	requirements, err := os.ReadFile(filepath.Join(source, "requirements-test.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
+	program := testenv.Program(t)
+
+	// pytest installs the library from a wheel or URL, and runs tests with it, outside the checkout.
+	pytest := func(t *testing.T, from, tests string) {
+		site := t.TempDir()
+		testenv.Run(t, site, nil, bin+"/pip", "install", "--no-index", "--no-build-isolation", "--target", site, from)
+		env := []string{"PYTHONPATH=" + site, "TICKETING_PROGRAM=" + program}
+		// The other project's package is among the requirements, and must stay visible.
+		testenv.Run(t, site, env, bin+"/python", "-c", "import saro_ticketing, ticketing_locks")
+		out := testenv.Run(t, t.TempDir(), env, bin+"/pytest", "-q", "-rfEs", filepath.Join(source, tests))
+		t.Log(out)
+		if skip := regexp.MustCompile(`SKIPPED .*?: (?:needs )?(.*)`).FindStringSubmatch(out); skip != nil {
+			need.Missing(t, "%s", skip[1])
+		}
+	}
+
+	t.Run("lint", func(t *testing.T) {
+		testenv.Run(t, source, nil, bin+"/ruff", "check")
+		testenv.Run(t, source, nil, bin+"/ruff", "format", "--diff")
+		testenv.Run(t, source, nil, bin+"/mypy")
+	})
+	t.Run("wheel", func(t *testing.T) {
+		dist := t.TempDir()
+		testenv.Run(t, dist, nil, bin+"/pip", "wheel", "--no-index", "--no-build-isolation", source)
+		wheels, _ := filepath.Glob(dist + "/*.whl")
+		if len(wheels) != 1 {
+			t.Fatalf("built %q, want one wheel", wheels)
+		}
+		pytest(t, wheels[0], "tests")
+	})
+	t.Run("git URL", func(t *testing.T) {
+		git, repository := need.Tool(t, "git"), t.TempDir() // a copy, so that uncommitted changes count
+		if err := os.CopyFS(repository+"/clients/python", os.DirFS(source)); err != nil {
+			t.Fatal(err)
+		}
+		for _, args := range []string{"init", "add .", "-c user.name=test -c user.email=test@localhost commit -m test"} {
+			testenv.Run(t, repository, []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}, append([]string{git}, strings.Fields(args)...)...)
+		}
+		pytest(t, "ticketing-locks @ git+file://localhost"+repository+"#subdirectory=clients/python",
+			"tests/test_input.py::test_the_examples_print_what_they_say")
+	})
+}
