@@ -26,7 +26,8 @@ func TestPythonLibrary(t *testing.T) {
 	pytest := func(t *testing.T, from, tests string) {
 		site := t.TempDir()
 		testenv.Run(t, site, nil, bin+"/pip", "install", "--no-index", "--no-build-isolation", "--target", site, from)
-		env := []string{"PYTHONPATH=" + site, "TICKETING_PROGRAM=" + program}
+		// Without bytecode, each process of tooz's tests would compile all its drivers.
+		env := []string{"PYTHONPATH=" + site, "PYTHONDONTWRITEBYTECODE=", "TICKETING_PROGRAM=" + program}
 		// The other project's package is among the requirements, and must stay visible.
 		testenv.Run(t, site, env, bin+"/python", "-c", "import saro_ticketing, ticketing_locks")
 		out := testenv.Run(t, t.TempDir(), env, bin+"/pytest", "-q", "-rfEs", filepath.Join(source, tests))

@@ -176,7 +176,8 @@ def test_an_interrupt_at_any_call_strands_nothing(proxy, key):
         def interrupt(frame, event, arg, calls=calls, position=position):
             if frame.f_code.co_name == "_report":  # the lock is released
                 sys.setprofile(None)
-            ours = frame.f_globals["__name__"].startswith("ticketing_locks")
+            # The garbage collector can call _close_idle at any time, and ignores its exceptions.
+            ours = frame.f_globals.get("__package__") == "ticketing_locks" and frame.f_code.co_name != "_close_idle"
             if ours and event in ("call", "c_return") and next(calls) == position:
                 raise KeyboardInterrupt
 

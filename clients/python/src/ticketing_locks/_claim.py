@@ -211,19 +211,22 @@ class Claim:
     def _renew(self, lock: Lock) -> None:
         lease, failures = self.lease, 0
         body = {**self._common, "token": str(lock.token), "lease": millis(lease.length)}
-        pause = lease.left() - lease.length * 2 / 3
-        while not lease.wait(lease.over, pause):
+        due = lease.length * 2 / 3
+        while True:
+            lease.wait(lambda: lease.over() or lease.left() <= due, lease.left() - due)
+            if lease.over():
+                break
             # A silent node must leave time for the others.
             timeout = min(max(lease.left() / 3, 0.5), ANSWER_TIMEOUT)
             answer = self.transport.post("renew", body, timeout, using=self._using)
             if answer.code == "ok":
                 lease.extend(answer.valid_until)
-                failures, pause = 0, lease.left() - lease.length * 2 / 3
+                failures = 0
             elif answer.code == "not_current":
                 lease.lose(answer.message)
             else:
                 failures, lease.obstacle = failures + 1, answer.message
-                pause = self.transport.pause(failures, 0.25)
+                lease.wait(lease.over, self.transport.pause(failures, 0.25))
         if lease.loss():
             log.warning("lock %r: lost: %s", self.key, lease.loss())
 
