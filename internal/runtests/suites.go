@@ -35,7 +35,7 @@ var longest = []string{"client/fence/fencetest", "dashboards", "web/browser", "c
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
 	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
-	"cmd/ticketing":          "root, ip, curl, prometheus, cargo",
+	"cmd/ticketing":          "root, ip, curl, prometheus, cargo, python3, mvn",
 	"core/internal/lint":     "shellcheck",
 	"core/node":              "python3-venv",
 	"dashboards":             "prometheus, npm",
@@ -43,6 +43,7 @@ var needs = map[string]string{
 	"deploy/packaging":       "root, podman, runc, gcc",
 	"internal/compat":        "the git history",
 	"internal/librarytest":   "a JDK, Maven, cargo",
+	"internal/pythontest":    "python3-venv, git, openssl, PostgreSQL",
 	"internal/released":      "the git history",
 	"web":                    "npm",
 	"web/browser":            "chromium, npm, nginx",
