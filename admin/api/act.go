@@ -39,6 +39,11 @@ type action struct {
 	Raft       string `json:"raft"`
 	Client     string `json:"client"`
 	Admin      string `json:"admin"`
+	Prefix     string `json:"prefix"`
+	Cooldowns  string `json:"cooldowns"`
+	UpToToken  string `json:"up_to_token"`
+
+	released string // the number of locks, once the action has released them
 }
 
 // target returns the fields that say what the action changes, for the audit log.
@@ -47,6 +52,7 @@ func (a *action) target() map[string]string {
 	for name, value := range map[string]string{
 		"key": a.Key, "token": a.Token, "waiter": a.Waiter, "connection": a.Connection,
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
+		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 	} {
 		if value != "" {
 			t[name] = value
@@ -127,7 +133,7 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTime)
 	defer cancel()
 	err := act(ctx)
-	line.Outcome = audit.Done
+	line.Outcome, line.Target = audit.Done, body.target()
 	if err != nil {
 		p := problemOf(err)
 		line.Outcome, line.Error = audit.Rejected, p.Message

@@ -105,6 +105,8 @@ type Config struct {
 	Generator Generator
 	// Update verifies an update of the appliance and stores it for installation; nil elsewhere.
 	Update func(io.Reader) error
+	// Namespaces returns the namespaces, sorted by prefix. It may be nil.
+	Namespaces func() []Namespace
 	// Appliance is nil on other machines.
 	Appliance Appliance
 	Logger    *slog.Logger
@@ -115,6 +117,7 @@ type API struct {
 	Config
 	run     string // random for each start of the server; part of the ids from idOf
 	started time.Time
+	counted usageCache
 	stop    chan struct{}
 }
 
@@ -174,6 +177,9 @@ func (a *API) routes() []route {
 		only(access.Admin, get("/memory", a.memory, "after")),
 		get("/connections", a.connections),
 		get("/admission", a.admission),
+		get("/namespaces", a.namespaces),
+		get("/usage", a.usage),
+		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
 		get("/cluster", a.cluster),
 		get("/traces", a.traces, "outcome", "slowest", "key", "limit"),
 		get("/traces/{id}", a.trace, "span"),
@@ -183,6 +189,7 @@ func (a *API) routes() []route {
 		get("/openapi.yaml", a.describe),
 		get("/feed", a.feed),
 		act("force-release", a.forceRelease),
+		act("release-all", a.releaseAll),
 		act("end-cooldown", a.endCooldown),
 		act("reset-job", a.resetJob),
 		act("forget-job", a.forgetJob),

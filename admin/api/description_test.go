@@ -104,6 +104,9 @@ func TestRoutesCheckTheRole(t *testing.T) {
 func TestAnswersMatchTheDescription(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
+	w.api.Namespaces = func() []Namespace {
+		return []Namespace{{}, {Clients: []string{"a"}, Observers: []string{"b"}, Wait: &Times{}, Hold: &Times{}, LastDenial: &Denial{}}}
+	}
 	d := readDescription(t)
 	c, _ := w.session()
 	w.acquire(c, "k", 0)
@@ -123,7 +126,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 			continue
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
-		request += map[string]string{"/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web"}[path]
+		request += map[string]string{"/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web", "/release-preview": "?client=web"}[path]
 		var got any
 		w.get(request, &got)
 		for _, fault := range d.check(path, schema, got) {
@@ -231,7 +234,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 		}
 		body := map[string]string{}
 		for field := range fields {
-			body[field] = map[string]string{"reason": "a test", "token": "1", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
+			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
 			if body[field] == "" {
 				body[field] = "n9"
 			}

@@ -44,6 +44,8 @@ func (a *API) Health() Health {
 
 func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
+	a.addLimits(&h, s.Limits)
+	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	if at := a.Expiring(); !at.IsZero() {
 		h.add(StateDegraded, "Renew the certificates of all nodes. With a generated bundle: ticketing generate renew",
 			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))
@@ -88,12 +90,6 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 			hint = "Add a node: a cluster of three tolerates one failure."
 		}
 		h.add(StateDegraded, hint, "%d of %d voters are healthy: if one more fails, no locks are granted", healthy, voters)
-	}
-	for _, g := range s.Limits {
-		if g.Rejecting {
-			h.add(StateDegraded, "Release locks sooner, or raise the limit. See the runbook: TicketingAdmissionLimitReached.",
-				"%s limit reached (%d of %d): new acquires fail as busy", g.Name, g.Use, g.Limit)
-		}
 	}
 	return h
 }

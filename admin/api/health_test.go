@@ -34,7 +34,6 @@ func TestHealth(t *testing.T) {
 		"two voters":            {members: []Member{a, b}, want: []string{StateDegraded, "2 of 2 voters are healthy"}},
 		"a node without a vote": {members: []Member{a, b, c, {ID: "d", Role: RoleNonvoter, Health: Healthy}}, want: []string{StateDegraded, "node d has no vote yet"}},
 		"after a restore":       {members: []Member{a, b, c}, grace: 100 * time.Second, want: []string{StateUnavailable, "no locks are granted for 1m40s"}},
-		"at a limit":            {change: func(s *Stats) { s.Limits = []limitForm{{Name: "waiters", Use: 90, Limit: 100, Rejecting: true}} }, want: []string{StateDegraded, "waiters limit reached (90 of 100)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Stats{Node: nodeForm{ID: "a", Ready: true}}

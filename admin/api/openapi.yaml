@@ -158,6 +158,36 @@ paths:
           description: "OK"
           content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}
         default: {$ref: "#/components/responses/Problem"}
+  /namespaces:
+    get:
+      summary: "List the namespaces with their rules, their use, and the node's totals since its start"
+      x-role: viewer
+      parameters:
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/NamespaceList"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /usage:
+    get:
+      summary: "Get the ten clients and key prefixes with the most locks and waiters; the answer can be some seconds old"
+      x-role: viewer
+      parameters:
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Usage"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /release-preview:
+    get:
+      summary: "Show what release-all would release; prefix or client is required"
+      x-role: viewer
+      parameters:
+        - {name: prefix, in: query, required: false, schema: {type: string}, description: "the start of the keys"}
+        - {name: client, in: query, required: false, schema: {type: string}, description: "the holder's name, with or without its process ID, its address without the port, or the client token of its open connection"}
+        - {name: cooldowns, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: also cooling keys, which match no client"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasePreview"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /memory:
     get:
       summary: "Get a part of what the node remembers; the nodes of a cluster copy it from each other"
@@ -331,6 +361,15 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/release-all:
+    post:
+      summary: "Release all locks of a client or a prefix"
+      description: "Send the parameters and the up_to_token of GET /release-preview. Later grants stay, so the request is safe to repeat."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, up_to_token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, prefix: {type: string}, client: {type: string}, cooldowns: {type: string, enum: ["0", "1"]}, up_to_token: {type: string}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedAll"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/end-cooldown:
     post:
@@ -604,7 +643,96 @@ components:
       patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
       required: [node, health, members, locks, limits, connections, rates, wait_ms, contended, longest_waits, longest_held]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+    NamespaceList:
+      type: object
+      additionalProperties: false
+      required: [namespaces]
+      properties:
+        namespaces: {type: array, items: {$ref: "#/components/schemas/Namespace"}}
+    Namespace:
+      type: object
+      additionalProperties: false
+      required: [prefix, clients, locks, waiters, granted, busy, denied]
+      properties:
+        prefix: {type: string}
+        clients: {type: [array, "null"], items: {type: string}, description: "null allows all but the observers"}
+        observers: {type: array, items: {type: string}}
+        locks: {$ref: "#/components/schemas/Quota"}
+        waiters: {$ref: "#/components/schemas/Quota"}
+        granted: {type: integer}
+        busy: {type: integer, description: "acquires that the server's limits or state rejected"}
+        denied: {type: integer}
+        wait_ms: {$ref: "#/components/schemas/Times"}
+        hold_ms: {$ref: "#/components/schemas/Times"}
+        last_denial: {$ref: "#/components/schemas/Denial"}
+    Quota:
+      type: object
+      additionalProperties: false
+      required: [in_use, limit, rejected]
+      properties:
+        in_use: {type: integer}
+        limit: {type: integer, description: "0 for none"}
+        rejected: {type: integer}
+    Times:
+      type: object
+      additionalProperties: false
+      required: [mean, max]
+      properties:
+        mean: {type: number}
+        max: {type: number}
+    Denial:
+      type: object
+      additionalProperties: false
+      required: [ago_ms, operation, key, token_name, client, address]
+      properties:
+        ago_ms: {type: integer}
+        operation: {type: string, description: "acquire, renew, release or observe"}
+        key: {type: string}
+        token_name: {type: string}
+        client: {type: string}
+        address: {type: string}
+    Usage:
+      type: object
+      additionalProperties: false
+      required: [locks, cooling, waiters]
+      properties:
+        locks: {$ref: "#/components/schemas/UsageSummary"}
+        cooling: {type: integer, description: "cooling keys among the locks"}
+        waiters: {$ref: "#/components/schemas/UsageSummary"}
+    UsageSummary:
+      type: object
+      additionalProperties: false
+      required: [total, clients, prefixes]
+      properties:
+        total: {type: integer}
+        clients: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+        prefixes: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+    UsagePart:
+      type: object
+      additionalProperties: false
+      required: [name, count]
+      properties:
+        name: {type: string}
+        count: {type: integer}
+    ReleasePreview:
+      type: object
+      additionalProperties: false
+      required: [total, clients, prefixes, cooling, renewed, up_to_token]
+      properties:
+        total: {type: integer}
+        clients: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+        prefixes: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+        cooling: {type: integer}
+        renewed: {type: integer, description: "grants whose holders are probably still working"}
+        up_to_token: {type: string, description: "the highest selected fencing token"}
+    ReleasedAll:
+      type: object
+      additionalProperties: false
+      required: [released, remaining]
+      properties:
+        released: {type: integer}
+        remaining: {type: integer, description: "above 0 if the time was up: repeat the request"}
     Row:
       type: object
       patternProperties: {"^(under_way)$": {deprecated: true}}

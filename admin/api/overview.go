@@ -106,6 +106,7 @@ type Overview struct {
 	Contended    []table.Form   `json:"contended"`
 	LongestWaits []longWaitForm `json:"longest_waits"`
 	LongestHeld  []table.Form   `json:"longest_held"`
+	Namespaces   []Namespace    `json:"namespaces,omitempty"` // the fullest
 	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
 	Jobs         jobs.Counts    `json:"jobs,omitempty"`
 }
@@ -122,6 +123,7 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	if all := a.allJobs(); len(all) > 0 {
 		f.Jobs = jobs.Count(all, time.Now())
 	}
+	f.Namespaces = a.fullestNamespaces()
 	for _, l := range a.Locks.Longest(longestRows) {
 		f.LongestWaits = append(f.LongestWaits, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/bench"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Limits for the flags of bench. Beyond them, it would mainly measure its own memory.
@@ -61,6 +62,8 @@ worker has N pairs in flight.`,
 	fs := cmd.Flags()
 	fs.IntVar(&plan.Workers, "workers", 16, "number of concurrent workers")
 	fs.IntVar(&plan.Keys, "keys", 0, "number of keys that all workers share; 0 gives each worker its own key")
+	plan.Prefix = "bench-"
+	textVar(fs, &plan.Prefix, "prefix", "TEXT", "start of the keys, which end with a number")
 	durationVar(fs, &plan.Duration, "duration", 5*time.Second, "duration of the benchmark")
 	fs.Int64Var(&plan.Count, "count", 0, "total number of pairs, instead of --duration")
 	durationVar(fs, &plan.Wait, "wait", defaultWait, "longest wait for a lock, 0s to 255s")
@@ -86,6 +89,9 @@ func checkPlan(b bench.Plan) error {
 	bound("pipeline", b.Pipeline, 1, maxBenchLoops)
 	bound("keys", b.Keys, 0, maxBenchKeys)
 	bound("connections", b.Connections, 1, maxBenchConnections)
+	if !wire.ValidKey(fmt.Sprint(b.Prefix, maxBenchKeys)) {
+		faults = append(faults, fmt.Errorf("invalid --prefix %.80q: keys have up to %d bytes, and no spaces", b.Prefix, wire.MaxKey))
+	}
 	if b.Count < 0 {
 		faults = append(faults, fmt.Errorf("invalid --count %d: must not be negative", b.Count))
 	}

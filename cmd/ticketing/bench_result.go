@@ -48,7 +48,7 @@ func benchFault(r bench.Result) error {
 			advice{"Two workers held the same lock at the same time, or a fencing token did not increase.", "This is expected if a server without a data directory was restarted, or if an operator force-released a lock. Otherwise, please report it as a bug."}}
 	case r.Pairs == 0:
 		return &fault{exitError, errors.New("no pair succeeded"),
-			advice{"Nothing was measured.", "See the errors above."}}
+			advice{"Nothing was measured.", "See the errors above. If the server has namespaces, choose keys in yours with --prefix."}}
 	}
 	return nil
 }

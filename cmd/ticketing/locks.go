@@ -19,7 +19,7 @@ func newLocks(p *program) *cobra.Command {
 	cmd := group("locks", "List, show and release locks as an operator", `List and show the locks of a server or a cluster, release them by force, end cooldowns, and remove
 waiters.
 
-`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksRelease(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
+`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksRelease(p), newLocksReleaseAll(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
 	cmd.GroupID = groupServer
 	return cmd
 }

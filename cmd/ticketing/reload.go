@@ -19,8 +19,8 @@ func newReload(p *program) *cobra.Command {
 		Short:   "Make the server on this machine reload its tokens and certificates",
 		GroupID: groupServer,
 		Long: `Check the configuration, and send SIGHUP to the server on this machine or in this container. The
-server reloads client tokens, admin credentials, certificates and the log level, and logs the result.
-Run it on Linux, as the server's user or as root.
+server reloads client tokens, namespaces, admin credentials, certificates and the log level, and logs
+the result. Run it on Linux, as the server's user or as root.
 
 In Docker, use it instead of "docker kill -s HUP", after which a container doesn't start at the next boot.`,
 		Example: "  ticketing reload",

@@ -166,6 +166,7 @@ func statusText(o *api.Overview) string {
 		b.WriteString("\n")
 	}
 	printNumbers(&b, o)
+	printNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces)
 	if len(o.Contended) == 0 {
 		b.WriteString("\nno waiters\n")
 	} else {

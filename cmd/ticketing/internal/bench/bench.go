@@ -37,7 +37,8 @@ const (
 
 // Plan says what to measure.
 type Plan struct {
-	Workers, Keys         int // with 0 keys, each worker has its own
+	Prefix                string // of the keys
+	Workers, Keys         int    // with 0 keys, each worker has its own
 	Connections, Pipeline int
 	Duration              time.Duration
 	Count                 int64 // of pairs, instead of the duration
@@ -94,7 +95,7 @@ func newBenchmark(plan Plan, brokers []*client.Broker, kindOf func(error) string
 	}
 	b.keys = make([]lockKey, n)
 	for i := range b.keys {
-		b.keys[i].name = "bench-" + strconv.Itoa(i)
+		b.keys[i].name = plan.Prefix + strconv.Itoa(i)
 	}
 	for i := range b.loops {
 		b.loops[i].errors = make(map[string]int64)

@@ -98,6 +98,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	n := i.node
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
+		Namespaces:   n.Service().Namespaces,
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: func() []metrics.Certificate { return *i.certificates.Load() },
 	}

@@ -58,6 +58,9 @@ func patterns(format string, words ...string) (list []*regexp.Regexp) {
 // keys match the name of a key in JSON, and in the text format of logs and traces.
 var keys = regexp.MustCompile(`("(?:ticketing\.)?key": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
+// prefixes match the start of keys in the health problem about a full table.
+var prefixes = regexp.MustCompile(`prefix '[^'"\n]*'`)
+
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
 	for _, secret := range f.Secrets {
@@ -71,6 +74,7 @@ func (f *Filter) Apply(text []byte) []byte {
 	if !f.HashKeys {
 		return text
 	}
+	text = prefixes.ReplaceAll(text, []byte("prefix "+removed))
 	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys.FindSubmatch(match)
 		return slices.Concat(parts[1], hashed(parts[2]))

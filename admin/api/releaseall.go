@@ -1,0 +1,205 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/usage"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+const (
+	// releaseBatch is the number of releases in flight. It leaves room for other operators.
+	releaseBatch = service.MaxForcedReleases / 2
+	// releaseTime is how long a request starts further batches. The rest of actTime is for the last one.
+	releaseTime = actTime - 6*time.Second
+)
+
+// ReleasePreview is the answer to GET /release-preview.
+type ReleasePreview struct {
+	UsageSummary
+	Cooling int `json:"cooling"` // selected cooldowns
+	Renewed int `json:"renewed"` // grants whose holders are probably still working
+	// UpToToken is the highest selected token. Tokens only rise, so it excludes all later grants.
+	UpToToken string `json:"up_to_token"`
+}
+
+// ReleasedAll is the answer to POST /actions/release-all.
+type ReleasedAll struct {
+	Released  int `json:"released"`
+	Remaining int `json:"remaining"` // when the time was up; the same request continues
+}
+
+// selection selects the locks that match both a prefix and a client. One may be empty.
+type selection struct {
+	prefix, client string
+	cooldowns      bool // also cooling keys, which match no client
+}
+
+func parseSelection(prefix, client, cooldowns string) (selection, error) {
+	s := selection{prefix, client, cooldowns == "1"}
+	switch {
+	case prefix == "" && client == "":
+		return s, badRequest("prefix or client must be set")
+	case prefix != "" && !validKey(prefix):
+		return s, badRequest("prefix must be the start of a key: " + messageInvalidKey)
+	case !s.cooldowns && cooldowns != "" && cooldowns != "0":
+		return s, badRequest("cooldowns must be 0 or 1")
+	}
+	return s, nil
+}
+
+// eachSelected calls each for every selected grant and cooldown.
+func (a *API) eachSelected(s selection, each func(*service.Key)) {
+	withToken := map[lock.Holder]bool{} // grants don't contain the name of the client token
+	for _, c := range a.Connections.OpenConnections() {
+		withToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
+	}
+	a.scan(s.prefix, func(_ *service.Key, locks []service.Key) {
+		for i := range locks {
+			k := &locks[i]
+			if (k.Held || s.cooldowns) && (s.client == "" || isClient(k.Holder, s.client) || withToken[k.Holder]) {
+				each(k)
+			}
+		}
+	})
+}
+
+// checkServing returns an error on a node that sees no locks, so that it doesn't report that none match.
+func (a *API) checkServing() error {
+	if st := a.Node.State(); st.Clustered && !st.Serving {
+		return lockProblem(service.ErrNotServing)
+	}
+	return nil
+}
+
+func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
+	v := r.URL.Query()
+	s, err := parseSelection(v.Get("prefix"), v.Get("client"), v.Get("cooldowns"))
+	if err != nil {
+		return err
+	}
+	var (
+		p       ReleasePreview
+		tally   usage.Tally
+		highest uint64
+	)
+	a.eachSelected(s, func(k *service.Key) {
+		tally.Add(k.Key, clientOf(k.Holder))
+		highest = max(highest, k.Token)
+		if !k.Held {
+			p.Cooling++
+		} else if k.Renewals > 0 {
+			p.Renewed++
+		}
+	})
+	if err := a.checkServing(); err != nil {
+		return err
+	}
+	p.UsageSummary, p.UpToToken = tally.Summary(), decimal(highest)
+	answer.JSON(w, p)
+	return nil
+}
+
+// selectedLock is a grant or a cooldown.
+type selectedLock struct {
+	key   string
+	token uint64
+}
+
+// releaseAll releases the locks of a preview.
+func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "prefix", "client", "cooldowns", "up_to_token")
+	if err != nil {
+		return err
+	}
+	s, err := parseSelection(body.Prefix, body.Client, body.Cooldowns)
+	if err != nil {
+		return err
+	}
+	highest, err := parseToken(body.UpToToken)
+	if err != nil {
+		return badRequest("up_to_token must be the one from GET /release-preview")
+	}
+	var result ReleasedAll
+	err = a.perform(r, "release-all", body, func(ctx context.Context) (err error) {
+		result, err = a.releaseSelected(ctx, s, highest)
+		body.released = strconv.Itoa(result.Released)
+		return err
+	})
+	if err == nil {
+		answer.JSON(w, result)
+	}
+	return err
+}
+
+func (a *API) releaseSelected(ctx context.Context, s selection, highest uint64) (ReleasedAll, error) {
+	defer a.forgetUsage()
+	start := time.Now()
+	var locks []selectedLock
+	a.eachSelected(s, func(k *service.Key) {
+		if k.Token <= highest {
+			locks = append(locks, selectedLock{k.Key, k.Token})
+		}
+	})
+	result := ReleasedAll{Remaining: len(locks)}
+	if err := a.checkServing(); err != nil {
+		return result, err
+	}
+	for batch := range slices.Chunk(locks, releaseBatch) {
+		released, err := a.releaseTogether(ctx, batch, s.cooldowns)
+		result.Released += released
+		if err != nil {
+			p := unknown(fmt.Sprintf("stopped after releasing at least %d of %d locks: %v", result.Released, len(locks), err))
+			p.Hint = "Repeat the request to release the rest. It releases no newer locks."
+			return result, p
+		}
+		if result.Remaining -= len(batch); time.Since(start) > releaseTime {
+			break
+		}
+	}
+	return result, nil
+}
+
+// releaseTogether requests all releases before it waits, so that they share commits.
+func (a *API) releaseTogether(ctx context.Context, locks []selectedLock, cooldowns bool) (released int, err error) {
+	type outcome struct {
+		released bool
+		err      error
+	}
+	results := make(chan outcome, len(locks))
+	for _, l := range locks {
+		// The holder may have finished meanwhile. Without its cooldown, the job would run again.
+		cooling := a.Locks.Key(l.key).Cooldown > 0
+		if cooling && !cooldowns {
+			results <- outcome{}
+			continue
+		}
+		a.Locks.ForceRelease(l.key, l.token, func(released bool, err error) {
+			if released && cooling {
+				a.Events.Add(events.Event{Kind: events.CooldownEnded, Key: l.key, Token: l.token})
+			}
+			results <- outcome{released, err}
+		})
+	}
+	for range locks {
+		select {
+		case o := <-results:
+			if err = cmp.Or(err, o.err); o.released {
+				released++
+			}
+		case <-ctx.Done():
+			return released, errors.New("no confirmation in time")
+		}
+	}
+	return released, err
+}

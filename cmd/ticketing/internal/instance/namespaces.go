@@ -1,0 +1,48 @@
+package instance
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/telemetry/metrics"
+)
+
+// Denied implements service.DenialObserver.
+func (o observers) Denied(d *service.Denial) { o.telemetry.(service.DenialObserver).Denied(d) }
+
+// namespaces returns the namespaces for the console.
+func (i *Instance) namespaces() (list []api.Namespace) {
+	current := i.node.Service().Namespaces()
+	for j, c := range i.telemetry.NamespaceCounts(current) {
+		n := current[j]
+		one := api.Namespace{
+			Prefix: n.Prefix, Clients: configuredNames(n.Clients), Observers: configuredNames(n.Observers),
+			Locks:   api.Quota{Use: n.Locks, Limit: n.MaxLocks, Rejected: c.LockQuota},
+			Waiters: api.Quota{Use: n.Waiters, Limit: n.MaxWaiters, Rejected: c.WaiterQuota},
+			Granted: c.Waits.Count, Busy: c.Busy, Denied: c.Denied, Wait: timesOf(&c.Waits), Hold: timesOf(&c.Holds),
+		}
+		if d := c.LastDenial; c.Denied > 0 {
+			one.LastDenial = &api.Denial{
+				Ago: time.Since(c.LastDenialAt).Milliseconds(), Operation: d.Op, Key: d.Key, TokenName: d.Identity, Client: d.Holder.Name, Address: d.Holder.Addr,
+			}
+		}
+		list = append(list, one)
+	}
+	return list
+}
+
+// configuredNames removes the names that the node has added for token rotations.
+func configuredNames(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.HasSuffix(name, config.NextTokenSuffix) })
+}
+
+func timesOf(d *metrics.Durations) *api.Times {
+	if d.Count == 0 {
+		return nil
+	}
+	return &api.Times{Mean: 1000 * d.Seconds / float64(d.Count), Max: 1000 * d.Longest.Seconds()}
+}

@@ -1,0 +1,224 @@
+//go:build e2e
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/client"
+)
+
+const (
+	// floodLocks and floodWaiters nearly reach 75 % of the server's limits.
+	floodLocks, floodWaiters = 49_000, 100
+	longestLease             = 250 * time.Second
+
+	teamRules = `max_total_waiters = 200
+namespace = [
+  {prefix = "", clients = []},
+  {prefix = "shop/", clients = ["shop"], max_locks = 49000, max_waiters = 100},
+  {prefix = "billing/", clients = ["billing"], observers = ["shop"], max_locks = 100, max_waiters = 40},
+]
+`
+)
+
+// teams is a cluster with teamRules.
+type teams struct {
+	*testCluster
+	rules string // file
+}
+
+func TestTeamsShareACluster(t *testing.T) {
+	rules := writeFile(t, "ticketing.toml", teamRules)
+	tokens := writeFile(t, "tokens", "shop the-token-of-shop\nbilling the-token-of-billing\nbilling.new the-token-of-next\n")
+	c := teams{newCluster(t, 3, 0, "--config", rules, "--client-tokens-file", tokens), rules}
+	for _, n := range c.nodes {
+		c.start(n)
+	}
+	c.awaitStatus("healthy: ")
+	c.guessedTokenReleasesNothing()
+	c.floodRejectsOnlyItsOwnTeam()
+
+	// The lock of a restart is outside all teams' keys, and the next leader keeps the quota.
+	old := c.serving()
+	c.mustOperate(old, "drain", "--in-turn")
+	c.stop(old)
+	c.start(old)
+	c.awaitStatus("healthy: ")
+	c.awaitStatus("49000 of 49000, FULL")
+	c.wantFailure("shop", "max_locks = 49000", "run", "shop/one-more", "--", "true")
+
+	c.releaseTheLeak()
+	c.reloadTheRules()
+}
+
+func (c teams) as(team string) []string {
+	return append(c.env(), "TICKETING_TOKEN=the-token-of-"+team)
+}
+
+func (c teams) brokerOf(team string) *client.Broker {
+	b, err := client.New(client.Config{Addrs: c.addrs(), Token: "the-token-of-" + team, Name: "billing"}) // the name grants nothing
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { b.Close() })
+	return b
+}
+
+func (c teams) awaitStatus(text string) {
+	c.t.Helper()
+	eventually(c.t, "the status "+text, func() bool { return strings.Contains(c.operate(c.nodes[0], "status").stdout, text) })
+}
+
+func (c teams) ask(into any, args ...string) {
+	c.t.Helper()
+	r := c.operate(c.nodes[0], append(args, "--json")...)
+	if err := json.Unmarshal([]byte(r.stdout), into); err != nil || r.code != exitOK {
+		c.t.Fatalf("%v: %v", args, r)
+	}
+}
+
+// serving returns the leader. Unlike testCluster.leader, it needs no handshake.
+func (c teams) serving() *clusterNode {
+	var cluster api.Cluster
+	c.ask(&cluster, "members", "list")
+	return c.nodes[number(c.t, strings.TrimPrefix(cluster.Leader, "n"))-1]
+}
+
+func (c teams) wantFailure(team, text string, args ...string) {
+	c.t.Helper()
+	if r := programResult(c.t, c.as(team), args...); r.code == exitOK || !strings.Contains(r.stderr, text) {
+		c.t.Errorf("%s, %v: got %v, want a failure with %q", team, args, r, text)
+	}
+}
+
+func (c teams) guessedTokenReleasesNothing() {
+	theirs := acquireToken(c.t, c.as("billing"), "billing/invoices", "--lease", "250s")
+	own := acquireToken(c.t, c.as("shop"), "shop/door", "--lease", "250s")
+	if guess := fmt.Sprint(number(c.t, own) - 1); guess != theirs {
+		c.t.Fatalf("guessed %s, but the token is %s", guess, theirs)
+	}
+	c.wantFailure("shop", "not among the clients", "release", "billing/invoices", theirs)
+	c.serving().log.await(`"namespace":"billing/","operation":"release","token_name":"shop"`)
+	if r := ticketing(c.t, c.as("next"), "release", "billing/invoices", theirs); r.code != exitOK {
+		c.t.Errorf("the holder's release, with its next client token: %v", r)
+	}
+	c.wantFailure("billing", "--prefix", "bench", "--count", "1")
+}
+
+// The flood asks for more keys and waiters than the whole server has.
+func (c teams) floodRejectsOnlyItsOwnTeam() {
+	ctx, stop := context.WithCancel(c.t.Context())
+	shop := c.brokerOf("shop")
+	var keys, others sync.WaitGroup
+	defer others.Wait()
+	defer stop()
+	for range 3 * floodWaiters {
+		others.Go(func() { shop.Acquire(ctx, "shop/door", longestLease, longestLease, 0) })
+	}
+	for worker := range 256 {
+		keys.Go(func() {
+			for i := range 260 {
+				shop.Acquire(ctx, fmt.Sprint("shop/cart/", worker, "-", i), timeout, longestLease, 0)
+			}
+		})
+	}
+	billing := c.brokerOf("billing")
+	for range 4 {
+		others.Go(func() {
+			for ctx.Err() == nil {
+				ticket, err := billing.Acquire(c.t.Context(), "billing/contended", timeout, longestLease, 0)
+				if err == nil {
+					err = ticket.Release(c.t.Context())
+				}
+				if err != nil {
+					c.t.Errorf("billing during the flood: %v", err)
+					return
+				}
+			}
+		})
+	}
+	keys.Wait()
+	if r := ticketing(c.t, c.as("billing"), "bench", "--prefix", "billing/bench-", "--keys", "4", "--count", "64"); r.code != exitOK {
+		c.t.Errorf("billing at the height of the flood: %v", r)
+	}
+	var list api.NamespaceList
+	c.ask(&list, "locks", "usage")
+	b, s := list.Namespaces[1], list.Namespaces[2]
+	if b.Granted < 64 || b.Busy+b.Locks.Rejected+b.Waiters.Rejected > 0 || b.Denied != 1 {
+		c.t.Errorf("billing: %+v", b)
+	}
+	if s.Locks.Use != floodLocks || s.Waiters.Use != floodWaiters || s.Locks.Rejected == 0 || s.Waiters.Rejected == 0 {
+		c.t.Errorf("shop: %+v", s)
+	}
+	if err := shop.Hold(ctx, []string{"billing/invoices"}, client.HoldOptions{Try: true}, func(context.Context, []*client.Ticket) error { return nil }); !errors.Is(err, client.ErrDenied) {
+		c.t.Errorf("shop under the name billing: got %v", err)
+	}
+}
+
+func (c teams) releaseTheLeak() {
+	var preview api.ReleasePreview
+	c.ask(&preview, "locks", "release-all", "--prefix", "shop/cart/")
+	var result api.ReleasedAll
+	start := time.Now()
+	c.ask(&result, "locks", "release-all", "--prefix", "shop/cart/", "--up-to-token", preview.UpToToken)
+	c.t.Logf("released %d locks in %v", result.Released, time.Since(start))
+	if preview.Total != floodLocks-1 || result.Released != preview.Total {
+		c.t.Errorf("previewed %d locks and released %d, want %d", preview.Total, result.Released, floodLocks-1)
+	}
+	acquireToken(c.t, c.as("shop"), "shop/one-more")
+}
+
+func (c teams) reloadTheRules() {
+	leader := c.serving()
+	reload := func(text string, nodes ...*clusterNode) {
+		err := os.WriteFile(c.rules, []byte(text), 0o600)
+		for _, n := range nodes {
+			err = errors.Join(err, n.cmd.Process.Signal(syscall.SIGHUP))
+		}
+		if err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	reload(strings.Replace(teamRules, "clients = []", "client = []", 1), leader)
+	leader.log.await("reload failed")
+	c.wantFailure("shop", "not among the clients", "run", "common", "--", "true")
+
+	open := strings.Replace(teamRules, "clients = []", `clients = ["shop"]`, 1)
+	reload(open, leader)
+	c.awaitStatus("node " + c.others(leader)[0].id + " has other namespaces than the leader")
+	acquireToken(c.t, c.as("shop"), "common")
+	reload(open, c.others(leader)...)
+	c.awaitStatus("healthy: ")
+}
+
+// A server gets its first namespaces together with names for its tokens, while clients hold locks.
+func TestNamingATokenKeepsItsLocks(t *testing.T) {
+	rules, tokens := writeFile(t, "ticketing.toml", ""), writeFile(t, "tokens", "the-token-of-billing\n")
+	s := startServer(t, "--config", rules, "--client-tokens-file", tokens, "--admin-listen", "127.0.0.1:0")
+	b, err := client.New(client.Config{Addrs: []string{s.addr}, Token: "the-token-of-billing"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	ticket, err := b.Acquire(t.Context(), "k", timeout, longestLease, 0)
+	if err := errors.Join(err, os.WriteFile(tokens, []byte("billing the-token-of-billing\n"), 0o600),
+		os.WriteFile(rules, []byte(`namespace = [{prefix = "", clients = ["billing"]}]`), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s.signal(syscall.SIGHUP)
+	s.log.await("configuration reloaded")
+	if err := ticket.Release(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
