@@ -16,6 +16,7 @@ import { Keys } from './pages/keys.js';
 import { KeyPage } from './pages/key.js';
 import { Live } from './pages/live.js';
 import { Admission } from './pages/admission.js';
+import { Namespaces } from './pages/namespaces.js';
 import { Connections } from './pages/connections.js';
 import { ClientPage } from './pages/client.js';
 import { Cluster } from './pages/cluster.js';
@@ -29,6 +30,7 @@ const pages = [
   { path: '/jobs', name: 'Jobs', page: Jobs, icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4' },
   { path: '/keys', name: 'Keys', page: Keys, icon: 'M2 3h12M2 8h12M2 13h12' },
   { path: '/live', name: 'Live', page: Live, icon: 'M1 8h3l2-5 4 10 2-5h3' },
+  { path: '/namespaces', name: 'Namespaces', page: Namespaces, icon: 'M2 2h12v12H2zM7 2v12M7 8h7' },
   { path: '/admission', name: 'Admission', page: Admission, icon: 'M3 14V4a2 2 0 012-2h6a2 2 0 012 2v10M1 14h14M10 8v1' },
   { path: '/connections', name: 'Connections', page: Connections, icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2' },
   { path: '/cluster', name: 'Cluster', page: Cluster, icon: 'M8 2v4M8 6l-5 6M8 6l5 6M6 2h4M1 12h4M11 12h4' },

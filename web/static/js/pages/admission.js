@@ -14,6 +14,9 @@ const reasons = {
   grace_period: ['Grace period', 'No locks are granted for 250 s after a snapshot is restored.'],
   crowded: ['Few connections left', 'The last connections are kept for holders. The waiter returns later, and keeps its place.'],
   not_proposed: ['Not replicated', 'The cluster did not accept the request. Check that it has a leader.'],
+  denied: ['Denied', 'A namespace does not allow the client token. See the page Namespaces.'],
+  lock_quota: ['Quota of locks', 'A namespace has reached its max_locks.'],
+  waiter_quota: ['Quota of waiters', 'A namespace has reached its max_waiters.'],
   dropped: ['Dropped', 'An operator dropped the waiter. See the audit log.'],
 };
 
@@ -23,7 +26,7 @@ export function Admission() {
   return html`<${Title} title="Admission" question="Limits, requests in flight and rejected acquires"/>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => {
       const closed = d.limits.filter((/** @type {any} */ g) => g.rejecting);
-      return html`${closed.length > 0 && html`<div class="banner bad" role="alert">Limit reached: ${closed.map((/** @type {any} */ g) => names[g.name]).join(', ')}. <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small></div>`}
+      return html`${closed.length > 0 && html`<div class="banner bad" role="alert">Limit reached: ${closed.map((/** @type {any} */ g) => names[g.name]).join(', ')}. <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small> <a href="#/namespaces">Show who fills it</a></div>`}
       <div class="grid">
         ${d.limits.map((/** @type {any} */ g) => html`<section class="card span-4"><${Gauge} of=${g}/></section>`)}
         <section class="card flush span-8"><header><h2>Rejected acquires since start</h2></header><div class="scroll" tabindex="0"><table>

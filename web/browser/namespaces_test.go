@@ -1,0 +1,90 @@
+package browser
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// An operator sees which namespace is full and who fills it, and releases what the preview has shown.
+func TestNamespacesAndTheReleaseOfALeak(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"tokens": "billing the-token-of-billing\nshop the-token-of-shop\n",
+		"ticketing.toml": `client_tokens_file = "tokens"
+namespace = [
+  {prefix = "billing/", clients = ["billing"], observers = ["shop"], max_locks = 10000, max_waiters = 2000},
+  {prefix = "shop/", clients = ["shop"], max_locks = 40, max_waiters = 5},
+  {prefix = ""},
+]`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, tokens := startSingle(t, "--config", filepath.Join(dir, "ticketing.toml"))
+	as := func(team string) *client.Broker {
+		b, err := client.New(client.Config{Addrs: []string{s.client}, Token: "the-token-of-" + team, Name: "web-3 " + team + "[4121]"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { b.Close() })
+		return b
+	}
+	const lease = 250 * time.Second
+	shop, billing := as("shop"), as("billing")
+	acquire(t, billing, "billing/invoices", lease)
+	wait(t, billing, "billing/invoices", lease)
+	other := acquire(t, shop, "shop/import", lease)
+	for i := range 39 {
+		acquire(t, shop, fmt.Sprint("shop/cart/", i), lease)
+	}
+	for _, key := range []string{"shop/cart/more", "billing/<b>"} {
+		if _, err := shop.Acquire(t.Context(), key, 0, lease, 0); err == nil {
+			t.Fatalf("%s was granted", key)
+		}
+	}
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	axe := loadAxe(t)
+	const release = `button[aria-label="Release the locks of shop/cart/"]`
+	w.to("/namespaces")
+	w.await("document.querySelector(" + js(release) + ") && /^shop.*40 of 40full/.test(document.querySelector('.quotas tbody tr').textContent)")
+	w.await("document.body.textContent.includes('billing/<b>')")
+	for _, th := range themes {
+		w.setTheme(th)
+		w.wide(t)
+		w.cut(t, th)
+		save(t, filepath.Join(artefacts, "namespaces-"+th.name+".png"), w.screenshot())
+		w.accessible(t, axe, th)
+	}
+	w.setTheme(themes[0])
+	w.click(release)
+	w.awaitText("This releases 39 locks")
+	save(t, filepath.Join(artefacts, "release-all.png"), w.screenshot())
+	if err := other.Release(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	newer := acquire(t, shop, "shop/cart/newer", lease)
+	w.fill("dialog [name=typed]", "39")
+	w.fill("dialog [name=reason]", "a leak")
+	w.button("Release 39 locks")
+	w.awaitText("Released 39 locks.")
+	if err := newer.Release(t.Context()); err != nil {
+		t.Errorf("the grant after the preview: %v", err)
+	}
+	w.to("/client?name=billing")
+	w.button("Release all…")
+	w.awaitText("This releases 1 lock of billing")
+	w.button("Cancel")
+
+	w.to("/deploy")
+	w.button("Add namespace")
+	w.fill(`[name="settings.namespace[0].max_locks"]`, "60000")
+	w.awaitText("the total of max_locks is 60000")
+	save(t, filepath.Join(artefacts, "deploy-namespaces.png"), w.screenshot())
+}
