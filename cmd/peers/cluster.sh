@@ -2,6 +2,8 @@
 # Compares a cluster of three nodes with one of etcd, built from its Go module, and prints Markdown
 # tables. Both write each step to disk before they answer. See README.md.
 #
+# With the argument "sharing", it measures only readers and writers, and observers.
+#
 #   BENCH_ROUNDS      number of measurements of each workload; 0 skips them (5)
 #   BENCH_SECONDS     length of a measurement in seconds, such as 1.5 (2)
 #   BENCH_PAIRS       number of pairs in the workload without a fixed length (40000)
@@ -16,6 +18,13 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+only=${1:-}
+if [[ $only == sharing ]]; then
+  BENCH_REST=0 BENCH_KILLS=0 BENCH_ETCD_KILLS=0 BENCH_RESTARTS=0
+elif [[ -n $only ]]; then
+  echo "usage: $0 [sharing]" >&2
+  exit 2
+fi
 rounds=${BENCH_ROUNDS:-5}
 seconds=${BENCH_SECONDS:-2}
 pairs=${BENCH_PAIRS:-40000}
@@ -148,6 +157,19 @@ kill_leader() {
   done
 }
 
+# observers: measure how soon observers know a new holder. They need a cluster that allows more connections.
+observers() {
+  local ms
+  say "observers"
+  data=$work/observers
+  start --max-connections 8192
+  bounded "$peers" observe "$all" 1000
+  while read -r ms; do
+    figure observed "$ms"
+  done <"$work/out"
+  stop KILL ticketing-1 ticketing-2 ticketing-3
+}
+
 # restart: measure a restart of a new cluster with held_keys keys in its snapshot, and the log of log_seconds
 # of load after it.
 restart() {
@@ -203,6 +225,11 @@ rest_all ""
 
 for ((round = 1; round <= rounds; round++)); do
   say "round $round of $rounds"
+  for workers in 16 64; do
+    loop "cluster-rw-$workers" hold "$all" "$workers" -keys 1 -reads 90
+    [[ $etcd != 1 ]] || loop "etcd3-rw-$workers" etcd-rw "$etcd_all" "$workers" -keys 1 -reads 90
+  done
+  [[ $only != sharing ]] || continue
   both 1 1
   both 16 16
   both 64 64
@@ -224,6 +251,7 @@ for ((round = 1; etcd == 1 && round <= etcd_kills; round++)); do
   kill_leader etcd etcd "$etcd_all" "$leader" etcd_node
 done
 stop TERM "${!pids[@]}"
+((rounds == 0)) || observers
 for ((round = 1; round <= restarts; round++)); do
   restart
 done

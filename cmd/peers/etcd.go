@@ -8,6 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	recipe "go.etcd.io/etcd/client/v3/experimental/recipes"
 )
 
 const etcdConnectTimeout = 5 * time.Second
@@ -30,6 +31,33 @@ func (e etcdLocker) lock(ctx context.Context, key string) (func() error, error) 
 		return nil, err
 	}
 	return func() error { return mutex.Unlock(ctx) }, nil
+}
+
+// etcdRWLocker is the RWMutex of etcd's recipes.
+type etcdRWLocker etcdLocker
+
+func openEtcdRW(ctx context.Context, addrs []string) (locker, error) {
+	l, err := openEtcd(ctx, addrs)
+	if err != nil {
+		return nil, err
+	}
+	e := etcdRWLocker(l.(etcdLocker))
+	context.AfterFunc(ctx, func() { e.session.Client().Close() }) // the recipe takes no context
+	return e, nil
+}
+
+func (e etcdRWLocker) lock(_ context.Context, key string) (func() error, error) {
+	mutex := recipe.NewRWMutex(e.session, "/bench-rw/"+key)
+	return mutex.Unlock, mutex.Lock()
+}
+
+func (e etcdRWLocker) read(_ context.Context, key string, work func()) error {
+	mutex := recipe.NewRWMutex(e.session, "/bench-rw/"+key)
+	if err := mutex.RLock(); err != nil {
+		return err
+	}
+	work()
+	return mutex.RUnlock()
 }
 
 // printEtcdLeader waits until all nodes know a leader, and prints its address.

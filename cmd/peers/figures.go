@@ -21,6 +21,7 @@ var namedFigures = []namedFigure{
 	{"etcd3-rest-after-cpu", "etcd at rest after all of this: the busiest node", "% of a core", ""},
 	{"etcd3-rest-after-memory", "etcd at rest after all of this: the largest node", "MiB", ""},
 	{"restart", "Ticketing: all three killed and started with 58,000 active keys: until a client has a lock", "s", "under 5"},
+	{"observed", "Ticketing: from an acquire until 1,000 observers know the new holder", "ms", "under 100"},
 	{"stall-ticketing", "Ticketing: stall of a key with six clients when the leader is killed", "s", "under 1, never above 2"},
 	{"stall-etcd", "etcd: the same", "s", ""},
 	{"release-single-ticketing", "single server, 16 connections", "% of the release's rate", "at least 95"},

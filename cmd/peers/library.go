@@ -48,7 +48,11 @@ func (l acquireLocker) lock(ctx context.Context, key string) (func() error, erro
 }
 
 func (l holdLocker) hold(ctx context.Context, key string, work func()) error {
-	return l.broker.Hold(ctx, []string{key}, client.HoldOptions{Lease: lease}, func(context.Context, []*client.Ticket) error {
+	return l.holdWith(ctx, key, client.HoldOptions{Lease: lease}, work)
+}
+
+func (l holdLocker) holdWith(ctx context.Context, key string, o client.HoldOptions, work func()) error {
+	return l.broker.Hold(ctx, []string{key}, o, func(context.Context, []*client.Ticket) error {
 		work()
 		return nil
 	})

@@ -30,6 +30,7 @@ const usage = `Usage:
   peers stall PEER ADDRS PID
                          kill the leader PID while six clients share a key, and print
                          the longest time without a grant in seconds
+  peers observe ADDRS N  print the milliseconds until N observers know a new holder, ten times
   peers ready ADDRS      print the seconds until a client has acquired and released a lock
   peers hold ADDRS N     acquire N keys with the longest lease, and don't release them
   peers collector ADDR [-hang]
@@ -69,6 +70,8 @@ func command(args []string, out io.Writer) error {
 		return printEtcdLeader(split(args[0]), out)
 	case name == "stall" && len(args) == 3:
 		return printStall(args[0], split(args[1]), args[2], out)
+	case name == "observe" && len(args) == 2 && printObserved != nil:
+		return printObserved(split(args[0]), args[1], out)
 	case name == "ready" && len(args) == 1:
 		return printReady(split(args[0]), out)
 	case name == "hold" && len(args) == 2:
@@ -85,6 +88,9 @@ func command(args []string, out io.Writer) error {
 	return fmt.Errorf("unknown command %q; see peers help", strings.Join(args, " "))
 }
 
+// printObserved is nil in a build with the released library.
+var printObserved func(addrs []string, count string, out io.Writer) error
+
 func split(addrs string) []string { return strings.Split(addrs, ",") }
 
 // peers are the systems that can be measured.
@@ -95,6 +101,7 @@ var peers = map[string]opener{
 	"hold":      openHold,
 	"redis":     openRedis,
 	"etcd":      openEtcd,
+	"etcd-rw":   openEtcdRW,
 	"zookeeper": openZooKeeper,
 }
 
@@ -104,11 +111,12 @@ const timeout = 30 * time.Second
 
 func runCommand(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	peer := flags.String("peer", "ticketing", "echo, ticketing, redis, etcd, zookeeper, or the Go library's acquire or hold")
+	peer := flags.String("peer", "ticketing", "echo, ticketing, redis, etcd, etcd-rw, zookeeper, or the Go library's acquire or hold")
 	addr := flags.String("addr", "127.0.0.1:5225", "comma-separated addresses")
 	workers := flags.Int("workers", 16, "concurrent workers, each with a connection of its own")
 	share := flags.Bool("shared", false, "with acquire or hold: all workers share one broker")
 	keys := flags.Int("keys", 0, "keys shared by all workers; 0 gives each worker its own")
+	reads := flags.Int("reads", 0, "with hold or etcd-rw: percentage of pairs with a shared lock")
 	length := flags.Duration("time", 5*time.Second, "measured time, after a warm-up of a fifth of it")
 	server := flags.Int("server", 0, "PID of the server, to measure its processor time")
 	if err := flags.Parse(args); err != nil {
@@ -124,9 +132,12 @@ func runCommand(args []string, out io.Writer) error {
 	if *workers < 1 || *keys < 0 || *length <= 0 {
 		return errors.New("workers and time must be positive, and keys not negative")
 	}
+	if *reads < 0 || *reads > 100 {
+		return errors.New("reads must be between 0 and 100")
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), *length*6/5+timeout)
 	defer cancel()
-	m, err := measure(ctx, open, split(*addr), load{*workers, *keys, *length, *server})
+	m, err := measure(ctx, open, split(*addr), load{*workers, *keys, *length, *server, *reads})
 	if err != nil {
 		return fmt.Errorf("%s: %w", *peer, err)
 	}

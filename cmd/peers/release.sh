@@ -28,7 +28,7 @@ build_release() {
   git archive "$release" | tar -x -C "$work/source" --exclude cmd/peers
   cp -r cmd/peers "$work/source/cmd"
   go build -C "$work/source" -buildvcs=false -o "$work/old" ./cmd/ticketing
-  go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -o "$work/old" .
+  go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -tags released -o "$work/old" .
 }
 
 # configure COUNT: write the configuration of each version. With namespaces, both get a client token.
