@@ -95,7 +95,7 @@ func (b *Broker) afterHoldRenewal(c *call, now time.Duration) {
 	case c.fault == nil:
 		k.rejected = nil
 		b.renewAt(k, c.sentAt.mono+k.interval()*time.Duration(90+rand.IntN(11))/100)
-	case c.fault.kind == ErrDenied || c.fault.kind == ErrProtocol: // the lease still runs, and the rules may change again
+	case now < c.deadline: // rejected with F: the lease still runs, and the rules may change again
 		k.rejected = c.fault
 		b.renewAt(k, now+k.interval()/4)
 	case now < time.Duration(c.ticket.endMono.Load()):
