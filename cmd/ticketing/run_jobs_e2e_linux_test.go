@@ -5,9 +5,11 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -61,6 +63,38 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 	r := programResult(t, append(c.env(), "TZ=UTC"), "run", "taken", "--once-per", "2s", "--cooldown", "1m", "--", "true")
 	if r.code != runHeld && r.code != runUnavailable || !strings.Contains(r.stderr, "the period ended") {
 		t.Errorf("a waiter at the end of its period: %v", r)
+	}
+}
+
+func TestCommandsNameADenial(t *testing.T) {
+	t.Parallel()
+	const token = "token-of-the-web-team"
+	config, dir := writeFile(t, "ticketing.toml", ""), t.TempDir()
+	s := startServer(t, "--config", config, "--data-dir", t.TempDir(), "--client-tokens-file", writeFile(t, "tokens", "web "+token+"\n"))
+	tokenFile := writeFile(t, "token", token)
+	long := startRun(t, s, "long", "--token-file", tokenFile, "--lease", "8s", "--", "sh", "-c", "echo ready; sleep 100")
+	short := startRun(t, s, "short", "--token-file", tokenFile, "--lease", "250s", "--overdue", "1h", "--",
+		"sh", "-c", `echo ready; while [ -e "$0" ]; do sleep 0.1; done`, dir)
+	long.stdout.await("ready")
+	short.stdout.await("ready")
+	if err := os.WriteFile(config, []byte("[[namespace]]\nprefix = ''\nobservers = ['web']\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.signal(syscall.SIGHUP)
+	long.stderr.await("was lost: renew")
+	if err := os.Remove(dir); err != nil {
+		t.Fatal(err)
+	}
+	short.stderr.await("may run again")
+	if lost, unrecorded := long.wait(), short.wait(); lost != runLost || unrecorded != 0 {
+		t.Errorf("exit codes %d and %d", lost, unrecorded)
+	}
+	for line, code := range map[string]int{
+		"run k --try --cooldown 1m -- true": runError, "acquire k": exitError, "renew k 1": exitError, "release k 1": exitError, "holder short": exitOK,
+	} {
+		if r := programResult(t, s.env(tokenEnv+"="+token), strings.Fields(line)...); r.code != code || code != exitOK && !strings.Contains(r.stderr, "denied") {
+			t.Errorf("%s: %v", line, r)
+		}
 	}
 }
 

@@ -90,9 +90,13 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) 
 
 // untilAnswered repeats a release or renewal, which tries for 5 s, until it has a result or ctx ends.
 func untilAnswered(ctx context.Context, call func() error) error {
+	var last error
 	for {
 		err := call()
-		if ctx.Err() != nil || errors.Is(err, client.ErrNotCurrent) || errors.Is(err, client.ErrUnsupported) ||
+		if last != nil && errors.Is(err, client.ErrCancelled) {
+			return last // it says why no server answered
+		}
+		if last = err; ctx.Err() != nil || errors.Is(err, client.ErrNotCurrent) || errors.Is(err, client.ErrUnsupported) ||
 			!errors.Is(err, client.ErrTimeout) && !errors.Is(err, client.ErrIndeterminate) {
 			return err
 		}
