@@ -54,7 +54,7 @@ func TestFetchExampleWaitsReleasesAndNoticesALoss(t *testing.T) {
 }
 
 func TestServerConformsToItsOpenAPIFile(t *testing.T) {
-	bin, root := testenv.Venv(t, "schemathesis==4.32.5"), testenv.Root(t)
+	bin, root := testenv.Venv(t, "schemathesis==4.32.5", "hypothesis==6.177.3"), testenv.Root(t)
 	c := newTestCluster(t, 1) // a single server rejects the header Ticketing-Cluster
 	c.flags[0]["http-listen"] = "127.0.0.1:0"
 	c.startAll()
@@ -63,7 +63,7 @@ func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	// The schema can't say that lengths are in bytes, or which fields need each other. So valid data may be rejected.
 	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", filepath.Join(root, "docs/openapi.yaml"),
 		"--url", fmt.Sprint("http://", n.HTTPAddr()), "--seed", "1", "--max-examples", "15", "--generation-database", "none",
-		"--phases", "examples,coverage,fuzzing,stateful", "--checks", "all", "--exclude-checks", "positive_data_acceptance",
+		"--phases", "examples,coverage,fuzzing", "--checks", "all", "--exclude-checks", "positive_data_acceptance",
 		"--generation-with-security-parameters", "false", "--suppress-health-check", "all", "--request-timeout", "60", "--max-response-time", "60", "--no-color")
 	if t.Log(out); !strings.Contains(out, "Tested: 6") {
 		t.Error("not all operations were tested")

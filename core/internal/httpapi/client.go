@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // client is a client token.
@@ -71,6 +72,9 @@ func (s *Server) client(digest string) (c client, ok bool) {
 // interruptible calls answer. For a request that waits, its context also ends with the client token, and when
 // the node has drained.
 func (s *Server) interruptible(ctx context.Context, from client, r *request, answer func(context.Context) reply) reply {
+	if r.op == wire.OpRelease || r.op == wire.OpCancel {
+		ctx = s.running // a process that exits may not wait for the answer
+	}
 	if r.Wait == 0 {
 		return answer(ctx)
 	}

@@ -216,3 +216,16 @@ func TestRequestsOfWebPagesAndOtherMistakesTakeNoLock(t *testing.T) {
 		send("Content-Type", "application/json; charset=utf-8").want(200)
 	})
 }
+
+func TestReleaseTakesEffectIfItsCallerDoesNotWaitForTheAnswer(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		for token := 1; token <= 20; token++ {
+			n.nodes["a"].claim(token, longLease).want(200)
+			conn, _ := n.port.dial(t.Context(), "", "")
+			body := fmt.Sprintf(`{"key": "k", "token": "%d"}`, token)
+			fmt.Fprintf(conn, "POST /v1/release HTTP/1.0\r\nAuthorization: Bearer app-secret\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+			conn.Close()
+			synctest.Wait()
+		}
+	})
+}
