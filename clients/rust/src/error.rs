@@ -178,10 +178,14 @@ impl Error {
         Self::new(kind, message.replace(char::is_control, "?"))
     }
 
-    /// Replaces the first kind, and keeps the most specific one as the second, unless that permits a skip.
+    /// Puts another kind before the first one. The second one stays only as text.
     pub(crate) fn into_kind(self, kind: ErrorKind) -> Self {
-        let cause = self.cause.filter(|cause| *cause != ErrorKind::Held).or(Some(self.kind));
-        Self { kind, cause, ..self }
+        let why = match self.cause {
+            Some(cause) if self.why.is_empty() => cause.to_string().into(),
+            Some(cause) => format!("{cause}: {}", self.why).into(),
+            None => self.why,
+        };
+        Self { kind, cause: Some(self.kind), why, ..self }
     }
 
     /// Adds a second kind: what lies behind the first one.

@@ -87,7 +87,7 @@ async fn the_end_of_the_period_ends_the_wait_and_is_not_held() {
     peer.quiet(millis(asked.fields().wait)).await;
     peer.send(b'T', &asked, 0).await;
     let err = run.await.unwrap().unwrap_err();
-    assert!(err.kind() == ErrorKind::PeriodOver && !err.is(ErrorKind::Held), "{err}");
+    assert!(err.kind() == ErrorKind::PeriodOver && err.is(ErrorKind::Timeout) && !err.is(ErrorKind::Held), "{err}");
 }
 
 #[tokio::test(start_paused = true)]
