@@ -54,6 +54,6 @@ func DeadlockOf(cycle service.Deadlock) Deadlock {
 		args = "--token " + d.Token + " -- " + display.ShellWord(d.Key)
 	}
 	d.Message = "deadlock: " + strings.Join(steps, ", while ")
-	d.Hint = "To end it, stop " + d.Client + ", or release its lock: ticketing locks release " + args
+	d.Hint = "To end it, stop " + d.Client + ", then release its lock: ticketing locks release " + args
 	return d
 }

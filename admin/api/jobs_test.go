@@ -76,7 +76,7 @@ func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 	h := w.api.Health()
 	want := Notice{
 		`deadlock: web holds "-b;c" and waits for "a", while web holds "a" and waits for "-b;c"`,
-		`To end it, stop web, or release its lock: ticketing locks release --token 101 -- '-b;c'`,
+		`To end it, stop web, then release its lock: ticketing locks release --token 101 -- '-b;c'`,
 	}
 	if h.State != StateDegraded || !h.OnlyDeadlocks() || h.Problems[0] != want {
 		t.Fatalf("got %+v", h)

@@ -48,6 +48,11 @@ func Describe(j *lock.Job, now time.Time) Job {
 	switch {
 	case f.State == Overdue:
 		f.Text = "no success for more than " + Brief(j.Overdue)
+		if n := len(f.Runs); n > 0 && (f.LastSuccess == nil || f.Runs[n-1] != *f.LastSuccess) {
+			f.Text += "; " + f.Runs[n-1].Text
+		}
+	case f.State == Succeeded && ran.PeriodEnd != 0 && now.After(Time(ran.PeriodEnd)):
+		f.Text = "no run yet in this period"
 	case f.State == Missed:
 		f.Text = RunOf(missed, now).Text
 	case f.State == Running:

@@ -51,7 +51,9 @@ func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
 		runs, text string
 	}{
 		{daily(), 1, Idle, "", "has not run yet"},
-		{daily(on(1, ok)), 2, Succeeded, "succeeded", "succeeded"},
+		{daily(on(1, ok)), 1, Succeeded, "succeeded", "succeeded"},
+		{daily(on(1, ok)), 2, Succeeded, "succeeded", "no run yet in this period"},
+		{watched(daily(on(1, ok))), 3, Overdue, "succeeded not_asked", "no success for more than 26h; no machine asked"},
 		{daily(on(1, ok)), 5, Idle, "succeeded not_asked", "no machine asked to run it for 3 periods"},
 		{daily(on(1, lock.Failed), on(1, ok), on(3, ok)), 3, Succeeded, "failed succeeded not_asked succeeded", ""},
 		{daily(on(1, ok), on(3, lock.Failed), on(2, ok)), 3, Succeeded, "succeeded failed succeeded", ""},

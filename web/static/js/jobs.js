@@ -22,7 +22,7 @@ const stripRuns = 20;
 export const words = (name) => name.replace('_', ' ');
 
 /** @param {Job} job @param {string} [time] */
-export const at = (job, time) => (time ? moment(new Date(time), new Date(job.now)) : '–');
+export const at = (job, time) => (time ? moment(new Date(time), new Date(job.now)).replace(/^\d+:/, 'today, $&') : '–');
 
 /** Returns the age of a time by the server's clock. @param {Job} job @param {string} [time] */
 export const ago = (job, time = job.now) => `${duration(Date.parse(job.now) - Date.parse(time)).replace(/(min) \d+ s$/, '$1')} ago`;

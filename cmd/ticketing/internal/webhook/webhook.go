@@ -27,6 +27,8 @@ const (
 	postTimeout  = 5 * time.Second
 	// maxAttempts is how often a message is sent. The pauses grow from 1 s to 256 s.
 	maxAttempts = 6
+	// resyncPause follows a dropped message. Then the sender reports all that is wrong, like a new leader.
+	resyncPause = time.Hour
 	// messageInterval is the time between two messages. Those about health may be early by healthLead in total.
 	messageInterval = 30 * time.Second
 	healthLead      = 4 * messageInterval
@@ -57,6 +59,7 @@ type sender struct {
 	attempts int
 	retryAt  time.Time
 	nextAt   time.Time
+	resyncAt time.Time // zero unless a message was dropped
 }
 
 // Run posts until the context ends.
@@ -86,6 +89,9 @@ func Run(ctx context.Context, c Config) {
 }
 
 func (s *sender) step(ctx context.Context, leads bool, now time.Time) {
+	if !s.resyncAt.IsZero() && now.After(s.resyncAt) {
+		s.changes, s.resyncAt = changes{}, time.Time{}
+	}
 	s.changes.ofHealth(&s.next, s.Health(), leads, now)
 	if leads {
 		s.changes.ofJobs(&s.next, s.Jobs(), now)
@@ -117,6 +123,7 @@ func (s *sender) attempt(ctx context.Context) {
 	default:
 		s.Logger.Error("cannot post to the webhook; message dropped", "events", len(s.current.Events), "error", err)
 		s.Counts.Dropped.Add(1)
+		s.resyncAt = time.Now().Add(resyncPause)
 		s.next.Undelivered += s.current.Undelivered + s.current.Omitted + len(s.current.Events)
 		s.current = nil
 	}

@@ -184,6 +184,7 @@ func TestRetriesEndAndKeepTheURLSecret(t *testing.T) {
 			w.status = http.StatusNoContent
 			w.run("b", lock.Failed)
 			w.want(time.Minute, "could not be delivered: 1")
+			w.want(3*resyncPause, `job "a": failed`)
 		})
 	}
 }

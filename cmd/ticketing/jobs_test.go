@@ -1,0 +1,55 @@
+package main
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func TestJobsOutput(t *testing.T) {
+	const day = 24 * time.Hour
+	on := func(d time.Duration, e lock.Ending, code uint32) lock.Run {
+		start := d*day + 2*time.Hour
+		return lock.Run{Report: lock.Report{Ending: e, Code: code}, Token: 1, Holder: "db\x1b-1 report[7]", Start: start, End: start + time.Minute, PeriodEnd: (d + 1) * day}
+	}
+	first, failure, last := on(1, lock.Succeeded, 0), on(4, lock.Failed, 3), on(4, lock.Succeeded, 0)
+	list, err := jobs.Select([]*lock.Job{
+		{Key: "backup", LastSuccess: last, Runs: []lock.Run{last}},
+		{Key: "report\x1b", Period: day, Zone: "UTC +00:00/+00:00", Overdue: 26 * time.Hour, LastSuccess: first, LastFailure: failure, Runs: []lock.Run{first, on(3, lock.Missed, 0), failure}},
+	}, jobs.Query{ByKey: true, Limit: 2}, jobs.Time(4*day+9*time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	golden(t, "console/job", jobDetailsText(&list.Rows[1], time.UTC))
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		a, one, two := f.node("a"), list, list
+		one.Rows, one.Next, two.Rows = list.Rows[:1], "more", list.Rows[1:]
+		a.answers["/jobs?limit=200&q=&sort=key&state="] = one
+		a.answers["/jobs?after=more&limit=200&q=&sort=key&state="] = two
+		golden(t, "console/jobs", f.run("jobs", "--node", "a.example:5226").String())
+	})
+}
+
+func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
+	deadlocked := func(problems int) api.Overview {
+		return api.Overview{Health: api.Health{State: api.StateDegraded, Problems: make([]api.Notice, problems), Deadlocks: make([]api.Deadlock, 1)}}
+	}
+	withJob := func(s jobs.State) api.Overview {
+		return api.Overview{Health: api.Health{State: api.StateHealthy}, Jobs: jobs.Counts{s: 1}}
+	}
+	for i, c := range []struct {
+		o             api.Overview
+		plain, strict int
+	}{{deadlocked(1), exitOK, exitDegraded}, {deadlocked(2), exitDegraded, exitDegraded}, {withJob(jobs.Overdue), exitOK, exitDegraded}, {withJob(jobs.Finished), exitOK, exitOK}} {
+		withCluster(t, func(t *testing.T, f *fakeCluster) {
+			f.node("a").answers["/overview"] = c.o
+			plain, strict := f.run("status", "--node", "a.example:5226"), f.run("status", "--node", "a.example:5226", "--strict")
+			if plain.code != c.plain || strict.code != c.strict {
+				t.Errorf("case %d: got the exit codes %d and %d", i, plain.code, strict.code)
+			}
+		})
+	}
+}

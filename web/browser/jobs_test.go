@@ -1,0 +1,218 @@
+package browser
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// pastJob is a job with one character for each period, up to the current one.
+type pastJob struct {
+	key, hosts            string
+	period, took, overdue time.Duration
+	runs                  string
+}
+
+var pastEndings = map[rune]lock.Report{'+': {Ending: lock.Succeeded}, 'x': {Ending: lock.Failed, Code: 2}, 't': {Ending: lock.TimedOut}, '!': {Ending: lock.CutShort}}
+
+var exampleJobs = []pastJob{
+	{"nightly-report", "batch", client.Day, 7 * time.Minute, 50 * time.Hour, "++++++x+++++++++++++"},
+	{"backup/postgres", "db", client.Day, 24 * time.Minute, 26 * time.Hour, "+++++++++++++++++++...."},
+	{"billing/send-invoices", "web", time.Hour, 41 * time.Second, 0, "++++++++++++x++++xxx"},
+	{"billing/exchange-rates", "web", time.Hour, 2 * time.Second, 0, "++++++++++++++++++++"},
+	{"search/reindex", "batch", 6 * time.Hour, 95 * time.Second, 0, "++++t+++++++++t++++!"},
+	{"warehouse/export", "batch", client.Day, 3 * time.Minute, 0, "+++++..+++++..+++++..++"},
+	{"renew-certificates", "web", client.Day, 5 * time.Second, 0, "+++++++++"},
+	{"purge-sessions", "web", time.Hour, 800 * time.Millisecond, 0, "+++++++++.++++++++++"},
+}
+
+// restoreJobs gives a new server a past of many days, through a backup.
+func restoreJobs(t testing.TB, s *server, admin string, list []pastJob) {
+	t.Helper()
+	m, now := lock.New(), time.Duration(time.Now().UnixNano())
+	m.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
+	apply := func(c lock.Command) uint64 {
+		var out lock.Outcome
+		m.Apply(&lock.Entry{Epoch: 1, Commands: []lock.Command{c}}, &out)
+		return out.Results[0].Token
+	}
+	for n, j := range list {
+		for i, mark := range j.runs {
+			if mark == '.' {
+				continue
+			}
+			start := (now - j.took).Truncate(j.period) - time.Duration(len(j.runs)-1-i)*j.period
+			token := apply(lock.Command{
+				Kind: lock.KindStart, Key: j.key, Lease: time.Second, Wall: start, Holder: lock.Holder{Name: fmt.Sprintf("%s-%d job.sh[%d]", j.hosts, 1+(n+i)%3, 900+37*i)},
+				Options: &lock.Options{Job: true, Schedule: lock.Schedule{Period: j.period, Start: start, End: start + j.period, Zone: "UTC +00:00/+00:00", Overdue: j.overdue}},
+			})
+			apply(lock.Command{Kind: lock.KindFinish, Key: j.key, Token: token, Report: pastEndings[mark], Wall: start + j.took - j.took*time.Duration(i%7)/53})
+		}
+	}
+	var backup bytes.Buffer
+	if _, err := m.Snapshot().WriteTo(&backup); err != nil {
+		t.Fatal(err)
+	}
+	cmd := s.manage(admin, "snapshot", "restore", "-", "--without-grace-period", "no-lease-is-live")
+	cmd.Stdin = &backup
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
+
+// manage returns an operator's command for this server.
+func (s *server) manage(token string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(s.t.Context(), program, append(args, "--admin", "http://"+s.admin)...)
+	cmd.Env = append(os.Environ(), "TICKETING_ADMIN_CREDENTIAL="+token)
+	return cmd
+}
+
+func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
+	c := startCluster(t)
+	leads, _ := c.leader()
+	restoreJobs(t, leads, c.tokens["admin"], exampleJobs)
+	once, runs := client.HoldOptions{OncePer: client.Day, ScheduledAt: time.Now(), Location: time.UTC}, 0
+	run := func() {
+		t.Helper()
+		err := connectAs(t, "reports", c.clients()...).Hold(t.Context(), []string{"daily-digest"}, once, func(context.Context, []*client.Ticket) error { runs++; return nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	run()
+	for _, s := range c.nodes {
+		s.kill()
+	}
+	for _, s := range c.nodes {
+		s.restart()
+	}
+	_, follows := c.leader()
+	eventually(t, "the cluster is healthy", func() bool { return follows.manage(c.tokens["viewer"], "status").Run() == nil })
+	w, axe := openTab(t), loadAxe(t)
+	w.signIn(follows, c.tokens["admin"])
+	w.awaitText("1 overdue")
+	w.click(".job-states .more")
+	w.await(`/succeeded.*ago.*batch-1/s.test(document.querySelector('[data-job="daily-digest"]')?.innerText)`)
+	if keys := eval[[]string](w, "[...document.querySelectorAll('[data-job]')].map((r) => r.dataset.job)"); !slices.Equal(keys[:2], []string{"backup/postgres", "billing/send-invoices"}) {
+		t.Errorf("overdue and failing jobs must come first: %v", keys)
+	}
+	w.inspect("jobs", axe)
+	if *update {
+		w.setTheme(theme{width: 1440, height: 700})
+		save(t, filepath.Join("..", "..", "docs", "images", "console-jobs.png"), w.screenshot())
+	}
+	w.button("1 overdue")
+	w.await("document.querySelectorAll('[data-job]').length === 1")
+	w.click("[data-job] a")
+	w.awaitText("no machine asked to run it")
+	w.inspect("job", axe)
+
+	act := func(action, done string) {
+		w.button(action + "…")
+		w.fill(`dialog input[name="reason"]`, "a test")
+		w.button(action + " job")
+		w.awaitText(done)
+	}
+	w.expects("/api/v1/job?key=backup") // a poll can follow the removal
+	act("Forget", "Job forgotten.")
+	w.await(`document.querySelector('[data-job]')?.dataset.job === 'billing/send-invoices'`)
+	w.click(`[data-job="daily-digest"] a`)
+	act("Reset", "Job reset.")
+	if run(); runs != 2 {
+		t.Errorf("got %d runs, want one before and one after the reset", runs)
+	}
+}
+
+// The console, status, the metrics and the webhook show a deadlock, and the advice ends it.
+func TestADeadlockIsShownEverywhere(t *testing.T) {
+	var posts output
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(&posts, r.Body) }))
+	t.Cleanup(receiver.Close)
+	file := filepath.Join(t.TempDir(), "url")
+	save(t, file, []byte(receiver.URL))
+	s, tokens := startSingle(t, "--webhook-url-file", file)
+	var holding, ended sync.WaitGroup
+	holding.Add(2)
+	for name, keys := range map[string][]string{"billing": {"orders", "stock"}, "warehouse": {"stock", "orders"}} {
+		b, o := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames[name]}), client.HoldOptions{Lease: time.Minute, Overdue: time.Hour}
+		ended.Go(func() {
+			b.Hold(t.Context(), keys[:1], o, func(ctx context.Context, _ []*client.Ticket) error {
+				holding.Done()
+				holding.Wait()
+				return b.Hold(ctx, keys[1:], client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil })
+			})
+		})
+	}
+	t.Cleanup(ended.Wait)
+	const sentence = `web-3 billing[4121] holds "orders" and waits for "stock"`
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.awaitText(sentence)
+	w.awaitText("needs attention")
+	w.inspect("deadlock", loadAxe(t))
+	eventually(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
+	if awaitPromise(w, `fetch('metrics').then((r) => r.text()).then((text) => Number(/^ticketing_deadlocks (.*)/m.exec(text)[1]))`) != 1 {
+		t.Error("the metrics have no deadlock")
+	}
+	out, err := s.manage(tokens["viewer"], "status").Output()
+	status := string(out)
+	if err != nil || !s.ready() || !strings.HasPrefix(status, "DEADLOCK") || !strings.Contains(status, sentence) {
+		t.Fatalf("%v: %s", err, status)
+	}
+	_, advice, _ := strings.Cut(status, "its lock: ticketing ")
+	advice, _, _ = strings.Cut(advice, "\n")
+	if out, err := s.manage(tokens["admin"], strings.Fields(advice)...).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", advice, err, out)
+	}
+	w.awaitText("healthy")
+	eventually(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an operator") })
+}
+
+// BenchmarkOpenJobs measures the time until the rows are painted, from another page and with loading the console.
+// The table and all records are full.
+func BenchmarkOpenJobs(b *testing.B) {
+	s, tokens := startSingle(b, "--data-dir", b.TempDir())
+	list := make([]pastJob, lock.MaxJobs)
+	for i := range list {
+		list[i] = exampleJobs[2+i%2]
+		list[i].key += fmt.Sprint("-", i)
+	}
+	restoreJobs(b, s, tokens["admin"], list)
+	w := openTab(b)
+	w.signIn(s, tokens["viewer"])
+	measure := func(name string, open func()) {
+		b.Run(name, func(sub *testing.B) {
+			defer func() { w.t = b }()
+			w.t = sub
+			for sub.Loop() {
+				open()
+				awaitPromise(w, `new Promise(function shown(painted) {
+					requestAnimationFrame(() => (document.body.innerText.includes('50 of 10,000') ? setTimeout(painted, 0, 0) : shown(painted)));
+				})`)
+			}
+		})
+	}
+	measure("navigate", func() {
+		w.to("/none")
+		w.awaitText("Page not found")
+		w.to("/jobs")
+	})
+	w.to("/jobs")
+	measure("reload", func() { w.do(chromedp.Reload()) })
+}
