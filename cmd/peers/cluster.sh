@@ -2,7 +2,7 @@
 # Compares a cluster of three nodes with one of etcd, built from its Go module, and prints Markdown
 # tables. Both write each step to disk before they answer. See README.md.
 #
-# With the argument "sharing", it measures only readers and writers, and observers.
+# With the argument "sharing", it measures only readers and writers, and observers. With "http", only the HTTP API.
 #
 #   BENCH_ROUNDS      number of measurements of each workload; 0 skips them (5)
 #   BENCH_SECONDS     length of a measurement in seconds, such as 1.5 (2)
@@ -19,10 +19,10 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 only=${1:-}
-if [[ $only == sharing ]]; then
+if [[ $only == sharing || $only == http ]]; then
   BENCH_REST=0 BENCH_KILLS=0 BENCH_ETCD_KILLS=0 BENCH_RESTARTS=0
 elif [[ -n $only ]]; then
-  echo "usage: $0 [sharing]" >&2
+  echo "usage: $0 [sharing|http]" >&2
   exit 2
 fi
 rounds=${BENCH_ROUNDS:-5}
@@ -50,7 +50,7 @@ node() {
   shift
   launch "ticketing-$n" "$ticketing" serve --listen "${client[$n]}" --admin-listen "${admin[$n]}" \
     --cluster-node-id "n$n" --cluster-data-dir "$data/n$n" --cluster-listen "${raft[$n]}" \
-    --cluster-members "$members" "$@"
+    --http-listen "${http[$n]}" --cluster-members "$members" "$@"
 }
 
 # start FLAGS: start all nodes of Ticketing and wait until a client can acquire a lock.
@@ -197,12 +197,12 @@ ulimit -n "$(ulimit -Hn)"
 data=$work/data
 mkdir "$data"
 
-mapfile -t addrs < <("$peers" ports 15)
-declare -A client raft admin etcd_client etcd_peer
+mapfile -t addrs < <("$peers" ports 18)
+declare -A client raft admin http etcd_client etcd_peer
 members='' all='' etcd_members='' etcd_all=''
 for n in "${nodes[@]}"; do
   client[$n]=${addrs[5 * n - 5]} raft[$n]=${addrs[5 * n - 4]} admin[$n]=${addrs[5 * n - 3]}
-  etcd_client[$n]=${addrs[5 * n - 2]} etcd_peer[$n]=${addrs[5 * n - 1]}
+  etcd_client[$n]=${addrs[5 * n - 2]} etcd_peer[$n]=${addrs[5 * n - 1]} http[$n]=${addrs[14 + n]}
   members+=,n$n=${raft[$n]}=${client[$n]}
   all+=,${client[$n]}
   etcd_members+=,e$n=http://${etcd_peer[$n]}
@@ -225,13 +225,17 @@ rest_all ""
 
 for ((round = 1; round <= rounds; round++)); do
   say "round $round of $rounds"
+  if [[ $only != sharing ]]; then
+    both 16 16
+    loop cluster-http-16 http "${http[1]},${http[2]},${http[3]}" 16
+  fi
+  [[ $only != http ]] || continue
   for workers in 16 64; do
     loop "cluster-rw-$workers" hold "$all" "$workers" -keys 1 -reads 90
     [[ $etcd != 1 ]] || loop "etcd3-rw-$workers" etcd-rw "$etcd_all" "$workers" -keys 1 -reads 90
   done
   [[ $only != sharing ]] || continue
   both 1 1
-  both 16 16
   both 64 64
   both 256 256
   both 16-on-4 16 -keys 4
@@ -251,7 +255,7 @@ for ((round = 1; etcd == 1 && round <= etcd_kills; round++)); do
   kill_leader etcd etcd "$etcd_all" "$leader" etcd_node
 done
 stop TERM "${!pids[@]}"
-((rounds == 0)) || observers
+((rounds == 0)) || [[ $only == http ]] || observers
 for ((round = 1; round <= restarts; round++)); do
   restart
 done

@@ -99,6 +99,7 @@ var peers = map[string]opener{
 	"ticketing": openTicketing,
 	"acquire":   openAcquire,
 	"hold":      openHold,
+	"http":      openHTTP,
 	"redis":     openRedis,
 	"etcd":      openEtcd,
 	"etcd-rw":   openEtcdRW,
@@ -111,7 +112,7 @@ const timeout = 30 * time.Second
 
 func runCommand(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	peer := flags.String("peer", "ticketing", "echo, ticketing, redis, etcd, etcd-rw, zookeeper, or the Go library's acquire or hold")
+	peer := flags.String("peer", "ticketing", "echo, ticketing, http, redis, etcd, etcd-rw, zookeeper, or the Go library's acquire or hold")
 	addr := flags.String("addr", "127.0.0.1:5225", "comma-separated addresses")
 	workers := flags.Int("workers", 16, "concurrent workers, each with a connection of its own")
 	share := flags.Bool("shared", false, "with acquire or hold: all workers share one broker")
