@@ -228,6 +228,10 @@ for ((round = 1; round <= rounds; round++)); do
   if [[ $only != sharing ]]; then
     both 16 16
     loop cluster-http-16 http "${http[1]},${http[2]},${http[3]}" 16
+    leader=$("$peers" leader "$all")
+    for n in "${nodes[@]}"; do
+      [[ ${client[$n]} != "$leader" ]] || loop cluster-http-leader-16 http "${http[$n]}" 16
+    done
   fi
   [[ $only != http ]] || continue
   for workers in 16 64; do
