@@ -78,14 +78,13 @@ type call struct {
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
 	// These need the extension.
-	claim      *claim         // acquire of Hold, cancel
-	claimed    bool           // acquire: it was sent with its claim
-	inQueue    bool           // acquire: its Q has arrived
-	ticketless bool           // release: the caller only has the token
-	level      uint8          // the feature level that it needs, or 0
-	with       ReleaseOptions // release
-	observed   *wire.Options  // observe: the known version, and then the answer
-	trace      *wire.Trace    // acquire, release; nil outside a trace
+	claim    *claim         // acquire of Hold, cancel
+	claimed  bool           // acquire: it was sent with its claim
+	inQueue  bool           // acquire: its Q has arrived
+	level    uint8          // the feature level that it needs, or 0
+	with     ReleaseOptions // release
+	observed *wire.Options  // observe: the known version, and then the answer
+	trace    *wire.Trace    // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration

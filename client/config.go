@@ -52,10 +52,6 @@ type Config struct {
 	// ends. Hold sends them, so that operators see deadlocks. The default is TICKETING_HOLDING, which
 	// "ticketing run" sets.
 	Holding string
-	// ExactErrors makes every call report a namespace's rejection as ErrDenied or ErrOverQuota, as Hold
-	// always does. Otherwise the calls use a faster form where they can: the first rejected Acquire in a
-	// minute can be ErrBusy, and a denied release or renewal ErrNotCurrent.
-	ExactErrors bool
 
 	// Logger receives messages about connections. Nil disables logging. The client token
 	// is never logged.

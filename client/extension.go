@@ -34,14 +34,14 @@ func (s *session) endNegotiation() {
 }
 
 // wantsExtension reports whether c must be extended if the server allows that.
-func (s *session) wantsExtension(c *call) bool {
-	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve || s.b.cfg.ExactErrors
+func (c *call) wantsExtension() bool {
+	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
 // requests a probe, because a server without the extension ignores the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || s.node.noProbe || c.claim == nil && !s.wantsExtension(c) {
+	if s.negotiated || s.node.noProbe || c.claim == nil && !c.wantsExtension() {
 		return false
 	}
 	if s.probe.key == "" {
@@ -67,15 +67,8 @@ func (s *session) unsupported(c *call) *fault {
 		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}
 }
 
-// mayExtend reports whether c is extended although a plain request would do. That carries a trace context or
-// an outcome, and tells a denial from a lost lock or a busy server.
-func (s *session) mayExtend(c *call, now time.Duration) bool {
-	return s.extended && (s.wantsExtension(c) || c.ticketless || c.op == wire.OpRenew || c.op == wire.OpAcquire && now < s.explainUntil)
-}
-
-// explainTime is how long acquires are extended after a B. The plain form is faster, but its B also stands
-// for a namespace's rejection, which a caller would otherwise retry for ever.
-const explainTime = time.Minute
+// mayExtend reports whether c is extended although a plain request would do, to carry a trace context or an outcome.
+func (s *session) mayExtend(c *call) bool { return s.extended && c.wantsExtension() }
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
@@ -119,7 +112,9 @@ func (s *session) sentRelease(id uint64) *call {
 // handleFailure handles an F.
 func (s *session) handleFailure(r wire.Reply, now time.Duration) {
 	c := s.sentOwners.get(r.Owner)
-	if c == nil {
+	if r.Owner == 0 {
+		c = s.sentPlain(r)
+	} else if c == nil {
 		c = s.sentRelease(r.Owner)
 	}
 	if c == nil {

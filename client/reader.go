@@ -134,9 +134,6 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	case wire.OpDone:
 		s.b.finish(c, &fault{kind: ErrDone, detail: "the next one begins at " + time.UnixMilli(int64(r.Ext.PeriodEnd)).Format(time.RFC3339)}, now.mono)
 	case wire.OpTimeout, wire.OpBusy:
-		if r.Op == wire.OpBusy {
-			s.explainUntil = now.mono + explainTime
-		}
 		f := refusal(r)
 		if c.cancelled != nil {
 			f = c.cancelled
@@ -192,10 +189,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		s.endNegotiation()
 		return
 	}
-	c := s.sentTokens.get(r.Token)
-	for c != nil && (c.key != r.Text || c.owner != 0) { // an extended request gets an extended reply
-		c = c.nextSameToken
-	}
+	c := s.sentPlain(r)
 	if r.Ext != nil {
 		c = s.sentRelease(r.Owner)
 	}
@@ -220,6 +214,15 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		}
 	}
 	s.b.finish(c, f, now.mono)
+}
+
+// sentPlain returns the oldest plain release or renewal with the key and token of r, or nil.
+func (s *session) sentPlain(r wire.Reply) *call {
+	c := s.sentTokens.get(r.Token)
+	for c != nil && (c.key != r.Text || c.owner != 0) {
+		c = c.nextSameToken
+	}
+	return c
 }
 
 // unexpectedReply ends the session because r matches no request.

@@ -52,7 +52,7 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 
 // setRelease gives the release c its options. t is nil if the caller only has the token.
 func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *wire.Trace) {
-	c.with, c.trace, c.ticketless = o, trace, t == nil
+	c.with, c.trace = o, trace
 	switch {
 	case o.Outcome != 0 && t != nil && t.scheduled:
 		c.level = wire.JobLevel

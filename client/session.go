@@ -84,8 +84,6 @@ type session struct {
 	level      uint64 // the server's feature level; 0 without the extension
 	negotiated bool   // extended and level are known
 
-	explainUntil time.Duration // until then, all acquires are extended: see explainTime
-
 	writing      bool          // the writer is active
 	writingSince time.Duration // when the current write began, or 0
 	identified   bool          // the client's name was sent

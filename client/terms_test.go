@@ -187,15 +187,13 @@ func TestNamespacesNameTheirRejections(t *testing.T) {
 		h := l.holdKeys(b, HoldOptions{}, "k")
 		denying := []service.Namespace{{Clients: []string{"other"}}}
 		c.leader.service.SetNamespaces(denying)
-		l.acquire(b, "l", 0).wantError("busy")
 		l.acquire(b, "l", 0).wantError("denied")
 		l.release(b, "k", h.locks[0].Token()).wantError("denied")
 		l.sleep(8 * time.Second)
 
 		c.leader.service.SetNamespaces([]service.Namespace{{MaxLocks: 1}})
-		l.sleep(2 * explainTime)
-		exact := l.broker(func(c *Config) { c.Addrs, c.ExactErrors = b.cfg.Addrs, true })
-		l.acquire(exact, "l", time.Second).wantError("over quota")
+		l.sleep(time.Minute)
+		l.acquire(b, "l", time.Second).wantError("over quota")
 		wantKinds(l, h.ctx.Err())
 
 		c.leader.service.SetNamespaces(denying)

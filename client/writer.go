@@ -116,7 +116,7 @@ func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
 	}
 	s.releases.remove(c)
 	s.markSent(c, now)
-	if c.level > 0 || s.mayExtend(c, now.mono) {
+	if c.level > 0 || s.mayExtend(c) {
 		return s.appendExtended(buf, c, 0, now.mono)
 	}
 	c.owner = 0 // an earlier attempt may have been extended
@@ -155,7 +155,7 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {
 		c.cancelAt = c.answerDueAt + serverTimeoutGrace // the server's own T should arrive first
 	}
-	if c.claimed || s.mayExtend(c, now.mono) {
+	if c.claimed || s.mayExtend(c) {
 		return s.appendExtended(buf, c, wait, now.mono)
 	}
 	return wire.Request{Op: wire.OpAcquire, Wait: uint8(wait / time.Second), Lease: c.lease, Owner: c.owner, Key: c.key}.Append(buf)

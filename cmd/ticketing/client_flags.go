@@ -72,9 +72,6 @@ func (f *clientFlags) connect(p *program, change ...func(*client.Config)) (*clie
 	return client.New(cfg)
 }
 
-// exactErrors is a change for connect, for commands that send a single request.
-func exactErrors(c *client.Config) { c.ExactErrors = true }
-
 func (f *clientFlags) config(p *program) (client.Config, error) {
 	cfg := client.Config{Addrs: splitList(strings.Join(f.addrs, ","))}
 	if len(cfg.Addrs) == 0 {

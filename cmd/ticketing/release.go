@@ -37,7 +37,7 @@ Exit codes:
 			if err != nil {
 				return usageFault(cmd, err)
 			}
-			broker, err := flags.connect(p, exactErrors)
+			broker, err := flags.connect(p)
 			if err != nil {
 				return releaseFault(cmd.Context(), err)
 			}

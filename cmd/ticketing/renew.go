@@ -40,7 +40,7 @@ Exit codes:
 			if err != nil {
 				return usageFault(cmd, err)
 			}
-			broker, err := flags.connect(p, exactErrors)
+			broker, err := flags.connect(p)
 			if err != nil {
 				return renewFault(cmd.Context(), err)
 			}

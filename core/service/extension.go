@@ -137,7 +137,7 @@ func (s *Service) deliverAcquire(c *Session, a *Answer, t *terms, why Refusal) {
 	if why == RefusedDenied {
 		s.observeDenial(c, a.Key, "acquire")
 	}
-	if t.extended && why.Final() {
+	if (t.extended || c.extended) && why.Final() {
 		a.Outcome, a.Ext = Failed, s.rejection(c, a.Key, t.options, why)
 	} else {
 		s.addFields(a, t, why)

@@ -205,7 +205,23 @@ func (s *Service) denyTokenRequest(r *tokenRequest) {
 		return
 	}
 	s.observeDenial(r.session, r.key, op)
-	s.deliver(r.session, Answer{Outcome: NotCurrent, Key: r.key, Token: r.token})
+	a := Answer{Outcome: NotCurrent, Key: r.key, Token: r.token}
+	if r.session.extended {
+		a.Outcome, a.Ext = Failed, s.rejection(r.session, r.key, nil, RefusedDenied)
+	}
+	for s.unanswered(r) { // clients match plain answers by their order
+		s.wait(r.session)
+	}
+	if !r.session.ended && !r.session.toEnd {
+		s.deliver(r.session, a)
+	}
+}
+
+// unanswered reports whether the session has an earlier request with the same token, from before the rules changed.
+func (s *Service) unanswered(r *tokenRequest) bool {
+	same := func(other tokenRequest) bool { return other.session == r.session && other.token == r.token }
+	return !r.session.closed && !r.session.ended &&
+		(slices.ContainsFunc(s.tokenRequests, same) || s.inFlight && slices.ContainsFunc(s.proposals, func(p proposal) bool { return same(p.tokenRequest) }))
 }
 
 func (s *Service) observeDenial(c *Session, key, op string) {

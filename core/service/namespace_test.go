@@ -113,3 +113,21 @@ func TestAFloodLeavesAcquiresInFlightForOtherNamespaces(t *testing.T) {
 		other.wantBrief("A2")
 	})
 }
+
+// Otherwise the client would count the first renewal's lease from the time of the second.
+func TestADenialKeepsTheOrderOfPlainAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c := w.open()
+		w.s.Extend(c.session)
+		c.acquire(1, "k", 0, time.Minute)
+		w.commit()
+		c.renew("k", 1, time.Minute)
+		w.s.SetNamespaces([]Namespace{{Clients: []string{}}})
+		go w.s.Renew(c.session, "k", 1, time.Minute)
+		synctest.Wait()
+		w.commit()
+		c.acquire(2, "k", 0, time.Minute)
+		c.wantBrief("S0 A1 K0 F0:denied F2:denied")
+	})
+}

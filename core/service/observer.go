@@ -156,7 +156,7 @@ const (
 	RefusedInMemory    // a period needs a data directory
 )
 
-// Final reports whether a rule rejects the acquire, not the server's load. An extended one then gets Failed
+// Final reports whether a rule rejects the acquire, not the server's load. A client with the extension then gets Failed
 // instead of Busy, so that its client doesn't try again.
 func (r Refusal) Final() bool { return r >= RefusedDenied }
 

@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 use crate::{
     Error, ErrorKind,
     clock::Moment,
-    requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, Source, State},
+    requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, State},
     terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
@@ -129,7 +129,7 @@ impl Acquire {
                 frame.append(out);
                 self.attempt = frame.attempt;
             }
-            _ if server.rejects || self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
+            _ if self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
             _ => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
         }
         Ok(())
@@ -138,8 +138,7 @@ impl Acquire {
 
 impl Change {
     fn wants_extension(&self) -> bool {
-        self.source == Source::Caller
-            || self.action.has_outcome()
+        self.action.has_outcome()
             || self.action.needs_claim_level()
             || matches!(self.action, Action::Release { trace: Some(_), .. })
     }

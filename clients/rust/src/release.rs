@@ -12,7 +12,7 @@ use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
     broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_cooldown, check_key, check_lease, place},
     clock::Moment,
-    requests::{Action, Change, Changed, Source},
+    requests::{Action, Change, Changed},
     wire::extension::Outcome,
 };
 
@@ -46,20 +46,14 @@ impl TicketBroker {
     /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
     pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
         let release = Action::Release { token, cooldown, outcome: Outcome::Unreported, trace: self.trace() };
-        self.release_lock(&check_key(key)?, &release, Source::Caller, RELEASE_TIME).await
+        self.release_lock(&check_key(key)?, &release, RELEASE_TIME).await
     }
 
-    pub(crate) async fn release_lock(
-        &self,
-        key: &Arc<str>,
-        action: &Action,
-        source: Source,
-        within: Duration,
-    ) -> Result<(), Error> {
+    pub(crate) async fn release_lock(&self, key: &Arc<str>, action: &Action, within: Duration) -> Result<(), Error> {
         if let Action::Release { cooldown, .. } = action {
             check_cooldown("cooldown", *cooldown).map_err(|err| err.during("release", key, None, Duration::ZERO))?;
         }
-        self.change(key, action, source, Instant::now() + within).await.map(drop)
+        self.change(key, action, Instant::now() + within).await.map(drop)
     }
 
     /// Extends the lease of the lock `key` that was granted with `token`, also by another process. See
@@ -74,9 +68,7 @@ impl TicketBroker {
     /// If the future is dropped, the server may still renew the lease.
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
-        self.change(&key, &Action::Renew { token, lease }, Source::Caller, Instant::now() + RELEASE_TIME)
-            .await
-            .map(drop)
+        self.change(&key, &Action::Renew { token, lease }, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
     /// Renews a lock of this broker. Returns the moment from which the new lease counts.
@@ -86,7 +78,7 @@ impl TicketBroker {
         if lock.remaining().is_zero() {
             return Err(lost("the ticket no longer holds the lock"));
         }
-        let result = self.change(key, &Action::Renew { token, lease }, Source::Ticket, lock.end().timer).await;
+        let result = self.change(key, &Action::Renew { token, lease }, lock.end().timer).await;
         match &result {
             Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {
                 // A plain release must not overtake the cooldown or the cancel of a hold.
@@ -102,13 +94,7 @@ impl TicketBroker {
     }
 
     /// Sends a request, with retries until the deadline. Returns the moment before it was sent.
-    async fn change(
-        &self,
-        key: &Arc<str>,
-        action: &Action,
-        source: Source,
-        deadline: Instant,
-    ) -> Result<Moment, Error> {
+    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Moment, Error> {
         let broker = &*self.0;
         let (operation, places) = match action {
             Action::Release { .. } => ("release", &broker.releases),
@@ -127,16 +113,7 @@ impl TicketBroker {
                 let (answer, answered) = oneshot::channel();
                 let (key, answer) = (key.clone(), Some(answer));
                 let id = self.next_id()?;
-                session.change(Change {
-                    action: action.clone(),
-                    source,
-                    id,
-                    extended: false,
-                    key,
-                    answer,
-                    place,
-                    sent: None,
-                });
+                session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
                 match timeout_at(deadline, answered).await {
                     Ok(Ok(Changed::Done(sent))) => return Ok(sent),
                     Ok(Ok(Changed::NotCurrent)) => {
@@ -186,7 +163,7 @@ impl TicketBroker {
                 sleep(CLOSE_CANCEL_TIME).await;
             };
             let result = tokio::select! { biased;
-                result = broker.change(&key, &action, Source::Ticket, Instant::now() + within) => result,
+                result = broker.change(&key, &action, Instant::now() + within) => result,
                 () = closed, if matches!(&action, Action::Cancel(claim) if claim.terms.minimum.is_zero()) => return,
             };
             drop(place);

@@ -59,8 +59,6 @@ pub(crate) struct Server {
     /// The negotiation is over, so requests that want the extension can be written.
     pub known: bool,
     pub level: u64,
-    /// It has rejected a plain acquire. Only the answer to an extended one has the reason.
-    pub rejects: bool,
     /// What the last `S` said.
     serving: Option<bool>,
     /// What the last `L` said. A single server sends none.
@@ -218,18 +216,9 @@ pub(crate) struct Observe {
     pub place: OwnedSemaphorePermit,
 }
 
-/// Where the token of an action comes from.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Source {
-    Ticket,
-    /// The key may be in a namespace of others. A plain request would get `N` instead of the denial.
-    Caller,
-}
-
 /// An action on its way.
 pub(crate) struct Change {
     pub action: Action,
-    pub source: Source,
     pub id: u64,
     /// It was sent as an extended request, so its reply has the ID.
     pub extended: bool,
@@ -377,13 +366,6 @@ impl State {
                 self.acquires.entry(reply.owner).and_modify(|call| call.queued = true);
                 return Ok(());
             }
-            // It may be a denial, so the acquire is sent again in the extended form.
-            b'B' if reply.extended.is_none() && self.server.is_extended() && !call.withdrawn => {
-                self.server.rejects = true;
-                let call = self.acquires.remove(&reply.owner).expect("it was found");
-                events.push(Event::Answer(Answer::Acquired(call, Err(Failed::Unsent))));
-                return Ok(());
-            }
             // The key may be free behind a slow commit.
             b'T' if call.is_claimed() && call.withdrawn && !call.queued => {
                 Err(Error::new(ErrorKind::Timeout, "the server did not decide in time"))
@@ -412,10 +394,10 @@ impl State {
     }
 
     fn take_for_change(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
-        // Plain requests of one token are answered in the order in which they were sent.
+        // Plain requests of one token are answered in the order in which they were sent. Their `F` has no ID.
         let matches = |c: &Change| match reply.extended {
-            Some(_) => c.extended && c.id == reply.owner,
-            None => !c.extended && c.action.token() == reply.token && *c.key == *reply.text,
+            Some(_) if reply.owner != 0 => c.extended && c.id == reply.owner,
+            _ => !c.extended && c.action.token() == reply.token && *c.key == *reply.text,
         };
         let at = self.sent.iter().position(matches).ok_or_else(|| unexpected(reply))?;
         let outcome = match (reply.op, self.sent[at].action.is_renewal()) {

@@ -3,7 +3,7 @@ use std::{fmt, ops::Deref, time::Duration};
 use crate::{
     Error, Lock, TicketBroker, Token,
     broker::{LATER_TIME, RELEASE_TIME, check_lease},
-    requests::{Action, Grant, Source},
+    requests::{Action, Grant},
     wire::extension::Outcome,
 };
 
@@ -78,7 +78,7 @@ impl Ticket {
 
     pub(crate) async fn end_grant(mut self, within: Duration) -> Result<(), Error> {
         self.lock.finish();
-        let result = self.broker.release_lock(self.lock.shared_key(), &self.ending, Source::Ticket, within).await;
+        let result = self.broker.release_lock(self.lock.shared_key(), &self.ending, within).await;
         self.armed = false;
         self.broker.held().remove(&self.lock.token());
         result

@@ -199,8 +199,8 @@ impl Peer {
 
     /// Answers the next request with an `F`.
     pub async fn fail(&mut self, op: char, key: &str, code: &str) {
-        let id = self.next(op, key).await.fields().id;
-        self.frame(Frame { kind: b'F', id, code, message: "the advice", ..Frame::default() }).await;
+        let Asked { owner: id, token, .. } = self.next(op, key).await;
+        self.frame(Frame { kind: b'F', id, key, token, code, message: "the advice", ..Frame::default() }).await;
     }
 
     /// Lets time pass, and checks that the client asks nothing.

@@ -47,7 +47,6 @@ async fn a_waiter_names_its_newest_grants_of_the_same_servers() {
 async fn calls_without_a_claim_learn_of_a_denial() {
     let (broker, _node, mut peer) = open_at(2).await;
     let call = acquire(&broker, "k", 5);
-    peer.answer('A', "k", b'B').await;
     peer.fail('A', "k", "denied").await;
     let token = Token::new(7).unwrap();
     let (hold, ()) = tokio::join!(broker.hold(["k"]).run(async |_| ()), peer.fail('A', "k", "denied"));
