@@ -96,6 +96,9 @@ func releasePreviewed(ctx context.Context, c *call, of fields) error {
 			return err
 		}
 		if total += r.Released; r.Remaining == 0 {
+			if total == 0 {
+				return c.show(r, `no locks match any more: "ticketing locks usage" lists those that remain`)
+			}
 			return c.show(api.ReleasedAll{Released: total}, fmt.Sprintf("released locks: %d", total))
 		}
 		fmt.Fprintf(c.cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)

@@ -42,11 +42,17 @@ Locks include keys that are cooling down. All runs of a program on one host coun
 // printUsage prints a table of clients and one of prefixes. Names are complete, because commands take them.
 func printUsage(b *strings.Builder, unit string, s api.UsageSummary) {
 	list := func(title string, parts []api.UsagePart) {
-		if len(parts) > 0 {
-			fmt.Fprintf(b, "\n%7s  %s\n", unit, title)
+		if len(parts) == 0 {
+			return
 		}
+		fmt.Fprintf(b, "\n%7s  %s\n", unit, title)
+		rest := s.Total
 		for _, p := range parts {
 			fmt.Fprintf(b, "%7d  %s\n", p.Count, printable(p.Name))
+			rest -= p.Count
+		}
+		if rest > 0 {
+			fmt.Fprintf(b, "%7d  (others)\n", rest)
 		}
 	}
 	list("CLIENT", s.Clients)

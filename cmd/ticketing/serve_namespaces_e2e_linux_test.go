@@ -45,7 +45,7 @@ func TestTeamsShareACluster(t *testing.T) {
 	for _, n := range c.nodes {
 		c.start(n)
 	}
-	c.awaitStatus("healthy: ")
+	c.awaitStatus(verdicts[api.StateHealthy])
 	c.guessedTokenReleasesNothing()
 	c.floodRejectsOnlyItsOwnTeam()
 
@@ -54,7 +54,7 @@ func TestTeamsShareACluster(t *testing.T) {
 	c.mustOperate(old, "drain", "--in-turn")
 	c.stop(old)
 	c.start(old)
-	c.awaitStatus("healthy: ")
+	c.awaitStatus(verdicts[api.StateHealthy])
 	c.awaitStatus("49000 of 49000, FULL")
 	c.wantFailure("shop", "max_locks = 49000", "run", "shop/one-more", "--", "true")
 
@@ -199,7 +199,7 @@ func (c teams) reloadTheRules() {
 	c.awaitStatus("node " + c.others(leader)[0].id + " has other namespaces than the leader")
 	acquireToken(c.t, c.as("shop"), "common")
 	reload(open, c.others(leader)...)
-	c.awaitStatus("healthy: ")
+	c.awaitStatus(verdicts[api.StateHealthy])
 }
 
 // A server gets its first namespaces together with names for its tokens, while clients hold locks.

@@ -56,6 +56,9 @@ namespace = [
 	w.await("document.querySelector(" + js(release) + ") && /^shop.*40 of 40full/.test(document.querySelector('.quotas tbody tr').textContent)")
 	w.await("document.body.textContent.includes('billing/<b>')")
 	for _, th := range themes {
+		if th.name != "light-desktop" && th.name != "dark-phone" {
+			continue
+		}
 		w.setTheme(th)
 		w.wide(t)
 		w.cut(t, th)

@@ -57,7 +57,7 @@ function Quotas({ list }) {
 
 /** @param {{of: Namespace}} props */
 function Row({ of }) {
-  const access = (of.clients ? of.clients.join(', ') || 'no clients' : 'all clients') + (of.observers ? `; observers: ${of.observers.join(', ')}` : '');
+  const access = `clients: ${of.clients ? of.clients.join(', ') || 'none' : 'all'}` + (of.observers ? `; observers: ${of.observers.join(', ')}` : '');
   const failed = Object.entries({ 'over quota': of.locks.rejected + of.waiters.rejected, busy: of.busy, denied: of.denied });
   return html`<tr class="row"><td class="of-key"><${Prefix} of=${of.prefix}/><small class="muted" title=${access}>${access}</small>
       <div class="narrow early">${count(of.granted)} granted${failed.map(([name, n]) => n > 0 && `, ${count(n)} ${name}`)}</div></td>
@@ -94,5 +94,5 @@ function Largest({ what, by, of, onRelease }) {
     ${list.length > 0 && html`<table aria-label="${what} by ${by}"><tbody>${list.map((p) => html`<tr class="row" key=${p.name}>
       <td class="of-key">${clients ? html`<${Who} of=${{ client: p.name }}/>` : html`<${Prefix} of=${p.name}/>`}</td>
       <td class="wider"><${Bar} part=${p.count / of.total}/></td><td class="num">${count(p.count)}</td>
-      ${onRelease && html`<td><button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}" onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button></td>`}</tr>`)}</tbody></table>`}</section>`;
+      ${onRelease && html`<td class="actions"><button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}" onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button></td>`}</tr>`)}</tbody></table>`}</section>`;
 }
