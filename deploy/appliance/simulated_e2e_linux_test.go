@@ -87,7 +87,10 @@ func TestManageSimulated(t *testing.T) {
 	s.must("! as oncall appliance configure locks/nodes/a/appliance.iso", "admin")
 	s.must("! as ops appliance configure cluster.toml", "not the appliance.iso")
 	s.must("ticketing generate render cluster.toml --out foreign; ! as ops appliance configure foreign/nodes/a/appliance.iso", "another bundle", "Nothing was changed")
+	s.must(`edit '1i settings = {namespace = [{prefix = "", clients = ["app"]}, {prefix = "closed/", clients = []}]}'; configure
+		! locks/clients/app/acquire.sh closed/key -- true`, "applied: ticketing.toml\n", "denied")
 	s.rotateDuringJob(5 * time.Second)
+	s.must("cp first/cluster.toml locks/; edit ''; configure; locks/clients/app/acquire.sh closed/key -- true")
 	s.must(`grep "$(sha256sum < locks/nodes/a/appliance.iso | cut -c -64)" var/lib/ticketing/audit.jsonl`, "configure-appliance", `"ops"`, `"done"`)
 	s.must(`ticketing appliance configure locks/nodes/a/appliance.iso --config etc/ticketing/ticketing.toml`, "already has")
 	s.must(`edit 's/127.0.0.2/127.0.0.3/; 1i syslog_server = "tcp://127.0.0.4"\nsettings = {max_waiters = 9, log_level = "debug"}'; configure;`+services,
