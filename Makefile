@@ -15,8 +15,8 @@ BIN ?= bin/ticketing
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-run: build ## start a server that only this machine can reach
-	TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
+run: build ## start a server that only this machine can reach, with its data in .data
+	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
 
 cluster: build ## start a cluster of three nodes on this machine; ARGS=-fresh deletes its data first
 	CGO_ENABLED=0 go build -trimpath -o bin/devcluster ./cmd/devcluster

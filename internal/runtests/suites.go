@@ -115,7 +115,7 @@ func testFiles(tags string) ([]string, error) {
 }
 
 // ignored are directories with generated or downloaded files.
-var ignored = []string{".git", ".cluster", "build", "node_modules", "target", "testdata"}
+var ignored = []string{".git", ".cluster", ".data", "build", "node_modules", "target", "testdata"}
 
 // testedModules returns the other modules that have tests. Those without would only take time to compile.
 func testedModules() ([]string, error) {
