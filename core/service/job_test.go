@@ -112,3 +112,21 @@ func TestNoJobOrShareIsProposedBelowItsLevel(t *testing.T) {
 		c.wantBrief("A1 F2:level F3:level F4:level F5:level R0")
 	})
 }
+
+func TestAForcedReleaseThatComesTooLateLeavesTheCooldown(t *testing.T) {
+	for _, sameEntry := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSlowWorld(t, DefaultLimits(), nil)
+			c, released := w.open(), true
+			c.send(1, "k", wire.Fields{Options: wire.Options{Job: true}})
+			if w.commit(); sameEntry {
+				c.renew("k", 1, time.Second)
+			}
+			c.cool(1, time.Hour)
+			w.s.ForceRelease("k", 1, func(ok bool, _ error) { released = ok })
+			if w.commitAll(); released || w.s.Key("k").Cooldown != time.Hour {
+				t.Errorf("got %v, %+v", released, w.s.Key("k"))
+			}
+		})
+	}
+}

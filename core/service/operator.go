@@ -1,6 +1,9 @@
 package service
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // Errors of DropWaiter. In both cases, nothing has changed.
 var (
@@ -52,10 +55,17 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 		s.answerForced(done, false, ErrTooManyCommands)
 	default:
 		g, _ := s.proposer.Current(key, s.now)
-		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0 || s.job(key) != nil})
+		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0 || s.job(key) != nil, wasHeld: !g.Cooling})
 		s.proposeNext()
 		s.arm()
 	}
+}
+
+// releasedMeanwhile reports whether the holder's own release precedes a forced one that is being sealed.
+// The operator meant the grant then, not its cooldown.
+func (s *Service) releasedMeanwhile(r *tokenRequest) bool {
+	g, _ := s.proposer.Current(r.key, s.now)
+	return g.Cooling || slices.ContainsFunc(s.proposals, func(p proposal) bool { return p.token == r.token && p.key == r.key && p.renew == 0 && !p.revoke })
 }
 
 // answerForced calls done after the lock is released.

@@ -29,6 +29,7 @@ type tokenRequest struct {
 	ext     *tokenTerms       // of an extended request; otherwise nil
 	attempt uint32            // of an undelivered grant with a claim
 	revoke  bool              // the release voids a minimum, and ends a cooldown
+	wasHeld bool              // a forced release found no cooldown when it arrived
 }
 
 func (r *tokenRequest) kind() lock.Kind {
@@ -177,6 +178,9 @@ func (s *Service) sealTokenRequests() {
 	s.handovers = 0
 	n := min(len(s.tokenRequests), maxCommands-len(s.entry.Commands))
 	for _, r := range s.tokenRequests[:n] {
+		if r.revoke && r.wasHeld {
+			r.revoke = !s.releasedMeanwhile(&r)
+		}
 		s.proposals = append(s.proposals, proposal{tokenRequest: r})
 		s.entry.Commands = append(s.entry.Commands, s.commandOf(&r))
 		if q := s.queues[r.key]; q != nil && r.kind() == lock.KindRelease {
