@@ -24,6 +24,10 @@ func (c *checker) namespaces(planned []string) {
 			known[strings.TrimSuffix(t.name, NextTokenSuffix)] = true
 		}
 	}
+	unknown := c.warn // a revoked token must not stay valid because a rule still names it
+	if planned != nil {
+		unknown = c.fault
+	}
 	seen := map[string]bool{}
 	for i, n := range c.Namespaces {
 		at := namespaceAt(i)
@@ -31,8 +35,8 @@ func (c *checker) namespaces(planned []string) {
 			c.fault(at+".prefix", "duplicate prefix %q; merge the two namespaces", n.Prefix)
 		}
 		seen[n.Prefix] = !c.invalid[at+".prefix"]
-		c.tokenNames(at+".clients", n.Clients, known)
-		c.tokenNames(at+".observers", n.Observers, known)
+		c.tokenNames(at+".clients", n.Clients, known, unknown)
+		c.tokenNames(at+".observers", n.Observers, known, unknown)
 		for _, name := range n.Observers {
 			if known[name] && slices.Contains(n.Clients, name) {
 				c.fault(at+".observers", "%q is also among the clients, which may acquire, release and observe; remove it from one list", name)
@@ -56,7 +60,7 @@ func (c *checker) namespaces(planned []string) {
 }
 
 // tokenNames checks that each name is that of a client token.
-func (c *checker) tokenNames(key string, names []string, known map[string]bool) {
+func (c *checker) tokenNames(key string, names []string, known map[string]bool, unknown func(key, format string, args ...any)) {
 	for i, name := range names {
 		base := strings.TrimSuffix(name, NextTokenSuffix)
 		switch {
@@ -70,7 +74,7 @@ func (c *checker) tokenNames(key string, names []string, known map[string]bool) 
 			c.fault(key, "entry %d is a client token itself; use its name", i+1)
 			names[i] = "(hidden)" // support archives list invalid settings too
 		default:
-			c.fault(key, "no client token has the name %.80q; correct or remove the name, or add the token", name)
+			unknown(key, "no client token has the name %.80q, so it applies to nobody; correct or remove the name, or add the token", name)
 		}
 	}
 }

@@ -42,9 +42,6 @@ func TestMistakesInNamespacesAreErrors(t *testing.T) {
 		`§prefix="a/*"`:                                 `use "a/"`,
 		`§prefix="a/ "`:                                 "no key can start with",
 		`§prefix="a";clients=""`:                        "use a list",
-		`§prefix="a";clients=["Billing"]`:               `no client token has the name "Billing"`,
-		`§prefix="a";observers=["wbe"]`:                 `no client token has the name "wbe"`,
-		`§prefix="a";clients=["client_tokens_file:3"]`:  "no client token has the name",
 		`§prefix="a";clients=["web.new"]`:               `use "web"`,
 		`§prefix="a";clients=["the-secret-of-billing"]`: "entry 1 is a client token itself",
 		`§prefix="a";clients=["web"];observers=["web"]`: "also among the clients",
@@ -68,6 +65,9 @@ func TestNamespaceWarnings(t *testing.T) {
 	const rest = `§prefix="";max_locks=1;max_waiters=1;§prefix="a";`
 	for text, want := range map[string]string{
 		`§prefix="a";clients=["web"]`:                                "",
+		`§prefix="a";clients=["Billing"]`:                            `no client token has the name "Billing"`,
+		`§prefix="a";observers=["wbe"]`:                              `no client token has the name "wbe"`,
+		`§prefix="a";clients=["client_tokens_file:3"]`:               "no client token has the name",
 		`§prefix="a";clients=[]`:                                     "nobody can acquire",
 		`§prefix="a";clients=["web"];§prefix="ab"`:                   "not inherited",
 		`§prefix="a";observers=["web"];§prefix="ab"`:                 "not inherited",
