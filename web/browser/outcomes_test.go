@@ -1,0 +1,81 @@
+package browser
+
+import (
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// review checks the current page in light, dark and on a phone, and saves screenshots.
+func (b *tab) review(t *testing.T, name string) {
+	t.Helper()
+	axe := loadAxe(t)
+	for _, th := range themes[:3] {
+		b.setTheme(th)
+		b.wide(t)
+		b.cut(t, th)
+		save(t, filepath.Join(artefacts, name+"-"+th.name+".png"), b.screenshot())
+		b.accessible(t, axe, th)
+	}
+}
+
+func TestPastRunsAndSharedKeys(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	run := func(args ...string) *exec.Cmd {
+		cmd := exec.Command(program, append([]string{"run", "--addr", s.client}, args...)...)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			cmd.Process.Signal(syscall.SIGTERM)
+			cmd.Wait()
+		})
+		return cmd
+	}
+	acquire(t, connect(t, s.client), "backup", 3*time.Second) // its holder vanishes
+	for _, script := range []string{"true", "exit 3", "true"} {
+		run("backup", "--", "sh", "-c", script).Wait()
+	}
+	s.signal(syscall.SIGTERM)
+	<-s.ended
+	s.restart()
+	eventually(t, "the server is ready", s.ready)
+
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.to("/keys?q=back")
+	w.await("document.querySelector('[data-past=backup] .kind.ok')?.textContent === 'succeeded'")
+	w.review(t, "search")
+	w.click("[data-past=backup] a")
+	w.await("/1 failed2 succeeded.*1 lost/s.test(document.querySelector('.programs')?.textContent)")
+	w.await("document.querySelector('.legend').textContent.includes('failed or lost')")
+	w.awaitText("exit code 3")
+	w.review(t, "outcomes")
+	w.await("[...document.querySelectorAll('.card:has(> .empty)')].filter((c) => c.offsetHeight < 48).length === 2")
+
+	w.button("More")
+	w.await(`[...document.querySelectorAll('.rail a.page, .rail button')].every((e) => {
+		const r = e.getBoundingClientRect();
+		return e.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2));
+	})`)
+	save(t, filepath.Join(artefacts, "menu-light-phone.png"), w.screenshot())
+	w.button("Less")
+
+	w.to("/key?key=pool")
+	for _, c := range []struct{ flag, shows string }{
+		{"--shared", "Shared, without a limit"}, {"--slots=3", "Limit 3"}, {"--slots=1", "all holders must release first"}, {"--shared", "can’t overtake"},
+	} {
+		run("pool", c.flag, "--note", "<b>port 8080", "--", "sleep", "600")
+		w.awaitText(c.shows)
+	}
+	w.await("new Set([...document.querySelectorAll('.holds i')].map((i) => i.offsetTop)).size === 2")
+	w.awaitText("<b>port 8080")
+	w.review(t, "shared")
+	w.do(evaluate("document.querySelector('[data-holder]:last-child button').click()"))
+	w.fill(`dialog input[name="typed"]`, "pool")
+	w.fill(`dialog input[name="reason"]`, "a test")
+	w.button("Release lock")
+	w.awaitText("Shared, without a limit")
+}
