@@ -35,7 +35,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if err := allowTime(w, node.SnapshotTime); err != nil {
 		return err
 	}
-	body := http.MaxBytesReader(w, r.Body, node.MaxSnapshot)
+	body := http.MaxBytesReader(w, r.Body, node.MaxBackup)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
 	level := a.Node.State().Level

@@ -58,7 +58,7 @@ func changes(r *http.Request) bool { return r.Method != http.MethodGet && r.Meth
 // maxBody returns the limit for the body of a request in bytes.
 func (k kind) maxBody() int64 {
 	if k == snapshot {
-		return node.MaxSnapshot
+		return node.MaxBackup
 	}
 	return maxBody
 }

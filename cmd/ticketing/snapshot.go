@@ -102,7 +102,7 @@ func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
 
 // receive copies a snapshot from a server.
 func receive(to io.Writer, snapshot io.Reader) error {
-	n, err := io.Copy(to, io.LimitReader(snapshot, node.MaxSnapshot))
+	n, err := io.Copy(to, io.LimitReader(snapshot, node.MaxBackup))
 	if err != nil {
 		return fmt.Errorf("snapshot interrupted after %d bytes: %w", n, err)
 	}
@@ -285,7 +285,7 @@ type restoredJSON struct {
 // transfer.
 func readSnapshot(p *program, name string) ([]byte, error) {
 	if name == standardStream {
-		return io.ReadAll(io.LimitReader(p.stdin, node.MaxSnapshot))
+		return io.ReadAll(io.LimitReader(p.stdin, node.MaxBackup))
 	}
 	file, err := os.Open(name)
 	if err != nil {
@@ -299,8 +299,8 @@ func readSnapshot(p *program, name string) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, errors.New("not a regular file")
 	}
-	if info.Size() > node.MaxSnapshot {
-		return nil, fmt.Errorf("file too large: %d bytes, the limit is %d", info.Size(), node.MaxSnapshot)
+	if info.Size() > node.MaxBackup {
+		return nil, fmt.Errorf("file too large: %d bytes, the limit is %d", info.Size(), node.MaxBackup)
 	}
-	return io.ReadAll(io.LimitReader(file, node.MaxSnapshot))
+	return io.ReadAll(io.LimitReader(file, node.MaxBackup))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -32,7 +33,9 @@ const (
 	ChangeTime = 15 * time.Second
 	// SnapshotTime limits the transfer of a snapshot to or from a client.
 	SnapshotTime = 2 * time.Minute
-	// MaxSnapshot is the maximum size of a snapshot in bytes.
+	// MaxBackup is the maximum size of a snapshot in bytes.
+	MaxBackup = lock.MaxBackup
+	// MaxSnapshot is enough for a snapshot without job records.
 	MaxSnapshot = replica.MaxSnapshot
 )
 

@@ -17,9 +17,8 @@ const (
 	// the longest lease (docs/PROTOCOL.md, section 2), so that all grants that were lost
 	// have expired at its end.
 	GracePeriod = 250 * time.Second
-	// MaxSnapshot is the maximum size of a snapshot file in bytes. A full table (58,983 keys of
-	// 128 bytes, each with a holder of 64) needs about 15 MB.
-	MaxSnapshot = lock.MaxBackup
+	// MaxSnapshot is enough bytes for a snapshot without job records. The limit is lock.MaxBackup.
+	MaxSnapshot = 64 << 20
 )
 
 // SaveSnapshot writes a snapshot that contains everything acknowledged before the call. It

@@ -30,7 +30,7 @@ var quickSuites = []suite{
 }
 
 // longest are the slow suites that start first, the last one at once. So none runs alone at the end.
-var longest = []string{"client/fence/fencetest", "dashboards", "web/browser", "core/internal/lint", "cmd/ticketing"}
+var longest = []string{"internal/librarytest", "internal/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "core/internal/lint", "cmd/ticketing"}
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
