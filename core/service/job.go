@@ -66,14 +66,13 @@ func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
 		return Busy, RefusedInMemory
 	case (o.clock-s.wall()).Abs() > lock.MaxSkew || o.Start-s.wall() > lock.MaxSkew:
 		return Busy, RefusedClock
-	case !taken:
-		return admitted, 0
 	}
 	j := s.job(a.Key)
-	if status := j.Prevents(&o.Schedule); status != 0 {
+	// In flight, an acquire from another zone would make the tries of all other machines time out.
+	if status := j.Prevents(&o.Schedule); status == lock.OtherZone || taken && status != 0 {
 		return jobAnswer(status)
 	}
-	if !j.Knows(o.End) && len(s.awaited) < lock.MaxJobs {
+	if taken && !j.Knows(o.End) && len(s.awaited) < lock.MaxJobs {
 		s.awaited = append(s.awaited, lock.Command{Kind: lock.KindAwait, Key: a.Key, Wall: s.wall(), Options: &o.Options})
 	}
 	return admitted, 0

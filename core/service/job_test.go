@@ -130,3 +130,19 @@ func TestAForcedReleaseThatComesTooLateLeavesTheCooldown(t *testing.T) {
 		})
 	}
 }
+
+// A T would make the second machine skip a job that nobody runs.
+func TestAMachineInAnotherZoneTakesNobodysTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c, try, abroad := w.open(), everySecond(0), everySecond(0)
+		try.Wait, abroad.Zone = 0, "Asia/Tokyo"
+		c.send(1, "k", try)
+		w.commitAll()
+		c.report(1, wire.OutcomeFailed, 0)
+		c.send(2, "k", abroad)
+		c.send(3, "k", try)
+		w.commitAll()
+		c.wantBrief("A1 R0 F2:zone A3")
+	})
+}

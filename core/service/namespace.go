@@ -162,6 +162,9 @@ func (s *Service) countSpaces() {
 		if q.space.locks += q.reserved; !q.held {
 			q.space.locks++
 		}
+		if _, held := s.current(q.key, s.entry.Elapsed); s.inFlight && !held { // the table can be ahead of q.held
+			s.setHeld(q, false)
+		}
 		for w := range q.all() {
 			if w.inFlight {
 				q.space.acquiring++

@@ -29,8 +29,8 @@ func (s *Service) sealShared(q *queue) {
 	highest, fresh := uint32(lock.Unlimited), 0
 sealing:
 	for w := q.waiters.first(); w != nil && len(s.entry.Commands) < maxCommands && !s.regrouping(w); w = q.waiters.first() {
-		// The first grant of a key that is free, or that must become free for it, is already counted.
-		counted := fresh == 0 && (g.Holders == 0 || w.slots() == 1)
+		// The first grant of a key that is free, or that must become free for it, is already counted. A lost entry may still add holders.
+		counted := fresh == 0 && (g.Holders == 0 && !s.outcomeLost || w.slots() == 1)
 		fits, full := lock.Fits(holders, limit, w.slots()), s.lockRefusal(q)
 		switch {
 		case w.reclaims && s.attemptOf(&w.terms, q.key) != 0:
