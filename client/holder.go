@@ -38,7 +38,9 @@ type holder struct {
 	options  HoldOptions
 	lease    time.Duration
 	deadline time.Duration // end of the wait
-	voidable []*claim      // with a minimum or a record: the claims of the locks acquired so far
+	gaveBack bool          // it has started again, and the server may still have its earlier locks
+
+	voidable map[*Ticket]*claim // with a minimum or a record: the locks acquired so far that have a claim
 
 	terms     *wire.Options // nil for a plain lock
 	periodEnd time.Duration // 0 without a period
@@ -99,6 +101,7 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 		if ctx.Err() != nil || !errors.Is(err, ErrLost) {
 			return nil, err
 		}
+		h.gaveBack = true
 	}
 }
 
@@ -107,9 +110,11 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 func (h *holder) void(locks []*Ticket) {
 	h.b.mu.Lock()
 	defer h.b.unlock()
-	for i, k := range h.voidable {
-		h.b.endTicket(locks[i])
-		h.b.cancelClaim(locks[i].key, k)
+	for _, t := range locks {
+		if k := h.voidable[t]; k != nil {
+			h.b.endTicket(t)
+			h.b.cancelClaim(t.key, k)
+		}
 	}
 	h.voidable = nil
 }
@@ -160,8 +165,11 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		return nil, err
 	}
 	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
-	if k.minimum > 0 || h.options.isJob() {
-		h.voidable = append(h.voidable, k)
+	if k.sentOn != nil && (k.minimum > 0 || h.options.isJob()) {
+		if h.voidable == nil {
+			h.voidable = make(map[*Ticket]*claim)
+		}
+		h.voidable[t] = k
 	}
 	b.startRenewing(t, uint8(seconds(h.lease)), now)
 	return t, nil
@@ -172,7 +180,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 	b, pause, start := h.b, holdRetryFirst, h.b.clock.mono()
 	var last error
 	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
-	mayBeOwn := false          // a lost attempt without the claim may hold the lock
+	mayBeOwn := h.gaveBack     // a lost attempt without the claim may hold the lock
 	for {
 		began := b.clock.mono()
 		wait := min(h.deadline-began, wire.MaxLongWait)

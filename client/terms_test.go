@@ -225,3 +225,33 @@ func TestHoldNamesTheLocksOfItsCaller(t *testing.T) {
 		next("c", 3, 4, 5, 6)
 	})
 }
+
+func TestAnUnusedLockOfAJobIsReleasedOnAServerWithoutClaims(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		h := l.holdKeys(b, HoldOptions{Record: true, Try: true}, "a", "b")
+		p.send(grant(p.acquire("a"), 1))
+		p.send(answer(wire.OpTimeout, p.acquire("b")))
+		p.send(answer(wire.OpRelease, p.release("a", 1)))
+		h.wantError("held", "timeout")
+	})
+}
+
+// Leases stand still in an outage, so the server can still have a lock that the client counts as lost.
+func TestATryIsNotHeldByTheLockThatItGivesBack(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, n, p := l.openExtended(wire.JobLevel)
+		h := l.holdKeys(b, HoldOptions{Cooldown: time.Minute, Try: true, Lease: time.Second}, "a", "b")
+		p.send(extended(grant(p.acquire("a"), 1), wire.Fields{}))
+		p.acquire("b")
+		p.c.Close()
+		l.sleep(2 * time.Second)
+		p = n.extendedSession(wire.JobLevel)
+		r := p.next()
+		for r.Op != wire.OpAcquire { // the cancels are not committed yet
+			r = p.next()
+		}
+		p.send(extended(answer(wire.OpTimeout, r), wire.Fields{}))
+		h.wantError("timeout")
+	})
+}
