@@ -18,17 +18,18 @@ type Deadlock []Step
 
 // Step is a task that holds one key and waits for another.
 type Step struct {
-	Holder   lock.Holder
+	Holder   lock.Holder // of Holds. The waiter can be another process, as with a nested run.
 	Holds    string
 	Token    uint64 // of Holds
 	WaitsFor string
 	Waited   time.Duration
 }
 
-// edge is a step, and the token that it waits for.
+// edge is a step, and the grant that it waits for.
 type edge struct {
 	Step
-	to uint64
+	to      uint64
+	blocker lock.Holder
 }
 
 // Deadlocks finds cycles among the waiters that have named the grants that they hold. It reads all waiters.
@@ -36,12 +37,12 @@ func (s *Service) Deadlocks() (found []Deadlock) {
 	edges := s.waitEdges()
 	const finished = -1
 	depth := make(map[uint64]int) // the position in path plus 1
-	var path []Step
+	var path []edge
 	var visit func(token uint64)
 	visit = func(token uint64) {
 		depth[token] = len(path) + 1
 		for _, e := range edges[token] {
-			path = append(path, e.Step)
+			path = append(path, e)
 			if d := depth[e.to]; d == 0 {
 				visit(e.to)
 			} else if d != finished && len(found) < MaxDeadlocks {
@@ -76,18 +77,20 @@ func (s *Service) waitEdges() map[uint64][]edge {
 		for _, token := range w.options.holding.List() {
 			if pair := [2]uint64{token, g.Token}; !seen[pair] {
 				seen[pair] = true
-				edges[token] = append(edges[token], edge{Step{Holder: w.session.holder, Token: token, WaitsFor: g.Key, Waited: s.now - w.waitStart}, g.Token})
+				edges[token] = append(edges[token], edge{Step{Token: token, WaitsFor: g.Key, Waited: s.now - w.waitStart}, g.Token, g.Holder})
 			}
 		}
 	}
 	return edges
 }
 
-func deadlockOf(cycle []Step) Deadlock {
-	newest := slices.Index(cycle, slices.MaxFunc(cycle, func(a, b Step) int { return cmp.Compare(a.Token, b.Token) }))
-	d := slices.Concat(cycle[newest:], cycle[:newest])
-	for i := range d {
-		d[(i+1)%len(d)].Holds = d[i].WaitsFor
+func deadlockOf(cycle []edge) Deadlock {
+	newest := slices.Index(cycle, slices.MaxFunc(cycle, func(a, b edge) int { return cmp.Compare(a.Token, b.Token) }))
+	d, previous := make(Deadlock, len(cycle)), cycle[len(cycle)-1]
+	for i, e := range cycle {
+		d[i] = e.Step
+		d[i].Holds, d[i].Holder = previous.WaitsFor, previous.blocker
+		previous = e
 	}
-	return d
+	return slices.Concat(d[newest:], d[:newest])
 }

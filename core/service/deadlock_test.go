@@ -35,3 +35,22 @@ func TestOnlyACycleOfDeclaredGrantsIsADeadlock(t *testing.T) {
 		want()
 	})
 }
+
+func TestADeadlockNamesTheHoldersAndNotTheirChildren(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, DefaultLimits(), nil)
+		w.openAs("first").send(1, "a", tryOnce)
+		w.openAs("second").send(2, "b", tryOnce)
+		for i, key := range []string{"b", "a"} {
+			holding := wire.Tokens("").With(uint64(i + 1))
+			w.openAs("child").send(uint64(i+3), key, wire.Fields{Wait: time.Hour, Options: wire.Options{Holding: holding}})
+		}
+		var got []string
+		for _, s := range slices.Concat(w.s.Deadlocks()...) {
+			got = append(got, s.Holder.Name+" holds "+s.Holds)
+		}
+		if want := []string{"second holds b", "first holds a"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
