@@ -232,16 +232,21 @@ func (c *cluster) awaitLeader(ctx context.Context) error {
 
 // help prints how to use the cluster, and the commands of execute.
 func (c *cluster) help() {
+	var urls []string
+	for _, n := range c.spec.Nodes {
+		urls = append(urls, fmt.Sprintf("http://127.0.0.1:%d", n.ClientPort+2))
+	}
 	fmt.Fprintf(c.out, `
   In another terminal, in this directory:
 
     export TICKETING_ADDR=%[3]s
+    export TICKETING_URL=%[6]s
     export TICKETING_TOKEN_FILE=%[2]s/clients/app/token
     %[1]s acquire order-42 --lease 250s        prints the fencing token, TOKEN below
     %[1]s release order-42 TOKEN
     %[1]s bench --duration 10s
     %[1]s members list --config %[2]s/nodes/n1/ticketing.toml
-    sed 's/^/Authorization: Bearer /' $TICKETING_TOKEN_FILE | curl -H @- 127.0.0.1:%[5]d/v1/acquire --json '{"key": "order-43"}'
+    sed 's/^/Authorization: Bearer /' $TICKETING_TOKEN_FILE | curl -H @- %[5]s/v1/acquire --json '{"key": "order-43"}'
 
   The console: %[4]s/   Sign in with the token in %[2]s/admins/admin/admin-token
 
@@ -251,5 +256,5 @@ func (c *cluster) help() {
     add       start another node
     Ctrl-C    stop all nodes; their data stays (-fresh deletes it)
 
-`, c.program, c.dir, strings.Join(c.addrs(), ","), c.spec.Console(), c.spec.Nodes[0].ClientPort+2)
+`, c.program, c.dir, strings.Join(c.addrs(), ","), c.spec.Console(), urls[0], strings.Join(urls, ","))
 }

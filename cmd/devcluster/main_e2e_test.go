@@ -74,6 +74,7 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 			ended <- run(ctx, []string{"-dir", dir, "-program", program, "-port", strconv.Itoa(port)}, in, s)
 		}()
 		s.await(t, "export TICKETING_ADDR=")
+		s.await(t, "export TICKETING_URL=http://127.0.0.1:"+strconv.Itoa(port+2)+",")
 		return s, keyboard, func() {
 			cancel()
 			if err := <-ended; err != nil {
