@@ -136,7 +136,7 @@ var outcomes = []outcome{
 		advice{"Nothing was acquired.", "Check the key and the client token."},
 		advice{"Nothing was released.", "Check the key and the client token."}},
 	{client.ErrOverQuota, "over_quota", exitBusy, runUnavailable,
-		advice{"Nothing was acquired.", "Try again later. To see the locks: ticketing locks"},
+		advice{"Nothing was acquired.", "Try again later. To see who uses the quota: ticketing locks usage"},
 		advice{}},
 	{client.ErrCutOff, "cut_off", exitError, runUnavailable,
 		advice{"No server confirmed who holds the key.", "Try again."},

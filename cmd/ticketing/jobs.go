@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -86,6 +87,16 @@ If the job is running or unknown, the exit code is 7.`,
 		action: "reset-job",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
 		done:   `reset "{key}": it can run again in this period`,
+		caveat: func(ctx context.Context, c *call) string {
+			var k api.KeyDetails
+			if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
+				return ", unless its key is cooling down"
+			}
+			if k.Row.Cooldown == 0 {
+				return ""
+			}
+			return ", but only after its cooldown (" + rounded(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
+		},
 	})
 }
 

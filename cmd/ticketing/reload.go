@@ -26,13 +26,17 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 		Example: "  ticketing reload",
 		Args:    exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, _, err := loadWhole(config.Sources{File: flags.configFile(p), Env: p.lookupEnv})
+			file := flags.configFile(p)
+			cfg, _, err := loadWhole(config.Sources{File: file, Env: p.lookupEnv})
 			if err != nil {
 				return configFault(err, advice{"Nothing was reloaded.", "Correct the errors listed above."})
 			}
 			if err := signalReload(cmd.Context(), cfg.Admin.Listen); err != nil {
 				return &fault{exitError, fmt.Errorf("signal the server: %w", err),
 					advice{"Nothing was reloaded.", "Check that the server is running. To choose another one, use --config."}}
+			}
+			if file == "" {
+				return printText(p.stdout, "the server is reloading, but no configuration file was checked: see its log for the result, or use --config")
 			}
 			return printText(p.stdout, "the configuration is valid, and the server is reloading it")
 		},

@@ -18,6 +18,9 @@ func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
 	file := writeFile(t, "ticketing.toml", config)
 	eventually(t, "reload succeeds", func() bool { return ticketing(t, nil, "reload", "--config", file).code == exitOK })
 	s.log.await("configuration reloaded")
+	if r := ticketing(t, []string{"TICKETING_ADMIN_LISTEN=" + admin}, "reload"); r.code != exitOK || !strings.Contains(r.stdout, "no configuration file was checked") {
+		t.Errorf("without a file: %s", r)
+	}
 	s.cmd.Process.Kill()
 	s.wait()
 	if r := ticketing(t, nil, "reload", "--config", file); r.code != exitError {

@@ -73,6 +73,8 @@ type change struct {
 	namedOnly bool                                // send it only to the server that the flags name
 	// before runs first, unless it is nil. Its error prevents the action.
 	before func(ctx context.Context, c *call, reason string) error
+	// caveat, unless it is nil, returns text to append to done.
+	caveat func(ctx context.Context, c *call) string
 }
 
 // changeCommand completes a command that requests an action. See remoteCommand.
@@ -98,6 +100,9 @@ func changeCommand(p *program, cmd *cobra.Command, change change) *cobra.Command
 		for name, value := range of {
 			result[name] = value
 			text = strings.ReplaceAll(text, "{"+name+"}", printable(value))
+		}
+		if change.caveat != nil && !c.asJSON {
+			text += change.caveat(ctx, c)
 		}
 		return c.show(result, text)
 	})

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -230,7 +231,9 @@ func (r *runner) holdOptions() client.HoldOptions {
 	if r.flags.cooldown > maxLease {
 		o.Cooldown = r.flags.cooldown // no renewal can replace it, so Hold must refuse an old server
 	}
-	if o.Try || o.OncePer > 0 || r.flags.cooldown > 0 {
+	stderr, isFile := r.p.stderr.(*os.File)
+	interactive := isFile && isatty.IsTerminal(stderr.Fd())
+	if !interactive && (o.Try || o.OncePer > 0 || r.flags.cooldown > 0) {
 		return o // no messages: for scheduled jobs, a held lock is normal
 	}
 	began := time.Now()

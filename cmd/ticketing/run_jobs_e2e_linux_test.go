@@ -214,3 +214,23 @@ func checkPeriod(t *testing.T, end time.Time, record []jobs.Run, results []resul
 	}
 	return success != ""
 }
+
+func TestAScheduledJobExplainsItsWaitOnATerminal(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	acquireToken(t, s.env(), "k", "--lease", "250s")
+	onTerminal(t, s, "sh", "-c", "exec ticketing run k --wait 2m --cooldown 4m -- true").await(`still waiting for "k"`)
+}
+
+func TestJobsResetNamesACooldownThatContinues(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	for key, cooling := range map[string]bool{"cooldown": true, "overdue": false} {
+		if r := programResult(t, c.env(), "run", key, "--try", "--"+key, "1h", "--", "true"); r.code != exitOK {
+			t.Fatal(r)
+		}
+		if r := c.operate(c.leader(), "jobs", "reset", key); r.code != exitOK || strings.Contains(r.stdout, "end-cooldown") != cooling {
+			t.Errorf("%s: %v", key, r)
+		}
+	}
+}
