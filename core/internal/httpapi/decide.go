@@ -176,8 +176,8 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 func (s *Server) prepare(from client, c *call, r *request) {
 	r.Trace = traceOf(c.Trace)
 	if r.Claim != (wire.Claim{}) {
-		// Another client token can neither receive nor cancel the grant. A key has no spaces.
-		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key + " " + from.name))
+		// Another client can neither receive nor cancel the grant. A key has no spaces.
+		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key + " " + from.claimant()))
 		if r.Claim = wire.Claim(sum[:]); r.Stamp == (wire.Stamp{}) {
 			r.Stamp = s.places.get(r.Claim)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -228,4 +229,15 @@ func TestReleaseTakesEffectIfItsCallerDoesNotWaitForTheAnswer(t *testing.T) {
 			synctest.Wait()
 		}
 	})
+}
+
+func TestClaimSurvivesTheRotationOfItsToken(t *testing.T) {
+	for _, names := range [][]string{{"app", "app.new"}, {"client_tokens_file:1", "client_tokens_file:2"}} {
+		at(t, "a", func(t *testing.T, n *testNode) {
+			for _, name := range names {
+				n.api.SetTokens([]server.Token{{Name: name, Secret: []byte(name)}})
+				n.claim(1, longLease, "Authorization", "Bearer "+name).want(200, "token=1")
+			}
+		})
+	}
 }
