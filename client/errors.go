@@ -167,6 +167,13 @@ func serverError(reason string) error {
 	return fmt.Errorf("%w: the server closed the connection with error %q", kind, reason)
 }
 
+// DoneError comes with ErrDone. Use errors.As to get it.
+type DoneError struct {
+	Until time.Time // runs that start earlier are skipped
+}
+
+func (e DoneError) Error() string { return "the next one begins at " + e.Until.Format(time.RFC3339) }
+
 // callError is the error of one call, with the details for its text.
 type callError struct {
 	op     string // "acquire", "release", "renew"

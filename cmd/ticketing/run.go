@@ -121,14 +121,15 @@ Exit codes:
 			if flags.oncePer > 0 && flags.scheduledAt.IsZero() {
 				flags.scheduledAt = time.Now() // before anything that can be slow
 			}
+			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:]}
 			// Check this first, so that other clients don't wait for a misspelled command.
 			if _, err := job.LookPath(args[1]); err != nil {
+				r.recordNotStarted(cmd.Context())
 				return notStarted(err)
 			}
 			if len(args) > 2 && filepath.Base(args[1]) == "setsid" && !strings.HasPrefix(args[2], "-") {
 				fmt.Fprintln(p.stderr, `ticketing run: setsid exits at once, so its program runs without the lock: use "setsid -w", or "setsid -f" for a daemon`)
 			}
-			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:]}
 			err := r.run(inTrace(cmd.Context(), p))
 			if e, ok := errors.AsType[*exitCodeError](err); ok && e.warning == nil {
 				r.end.PassOnCtrlC()
@@ -199,6 +200,7 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	f := runFault(ctx, err)
 	if errors.Is(err, client.ErrDone) || f.exit == runHeld && r.flags.skipsIfHeld() {
+		r.warnOfLongerPeriod(err)
 		return nil // another machine runs the job, or has just finished it
 	}
 	return f

@@ -59,6 +59,16 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
+	env := append(c.env(), fmt.Sprintf("TZ=Etc/GMT%+d", now.UTC().Hour()-12)) // where it is noon
+	missing := programResult(t, env, "run", "daily", "--once-per", "day", "--minimum", "1h", "--", "/no/such/program")
+	if runs := c.recordedRuns("daily"); missing.code != runNotStarted || len(runs) != 1 || runs[0].Code != runNotStarted {
+		t.Errorf("a missing command: %v, %+v", missing, runs)
+	}
+	programResult(t, env, "run", "daily", "--once-per", "day", "--", "true")
+	if r := programResult(t, env, "run", "daily", "--once-per", "minute", "--", "false"); r.code != 0 || !strings.Contains(r.stderr, "a longer --once-per") {
+		t.Errorf("a shortened period: %v", r)
+	}
+
 	c.acquire("taken", 250*time.Second)
 	r := programResult(t, append(c.env(), "TZ=UTC"), "run", "taken", "--once-per", "2s", "--cooldown", "1m", "--", "true")
 	if r.code != runHeld && r.code != runUnavailable || !strings.Contains(r.stderr, "the period ended") {
