@@ -262,9 +262,10 @@ impl Hold {
             until = Some(until.map_or(end, |until| until.min(end)));
         }
         let acquire = async {
+            let mut gave_back = false;
             loop {
                 let mut kept = Vec::new();
-                let result = self.acquire_each(keys, &mut kept, &mut until, &reason).await;
+                let result = self.acquire_each(keys, &mut kept, &mut until, &reason, gave_back).await;
                 match result {
                     Ok(()) => return Ok(kept),
                     Err(err) => {
@@ -275,6 +276,7 @@ impl Hold {
                         if err.kind() != ErrorKind::Lost {
                             return Err(err);
                         }
+                        gave_back = true;
                     }
                 }
             }
@@ -304,10 +306,11 @@ impl Hold {
         kept: &mut Vec<Kept>,
         until: &mut Option<Instant>,
         reason: &Mutex<String>,
+        gave_back: bool,
     ) -> Result<(), Error> {
         for key in keys {
             let ticket = tokio::select! {
-                ticket = self.acquire(key, kept, until, reason) => ticket?,
+                ticket = self.acquire(key, kept, until, reason, gave_back) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
             };
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
@@ -323,6 +326,7 @@ impl Hold {
         kept: &[Kept],
         until: &mut Option<Instant>,
         reason: &Mutex<String>,
+        gave_back: bool,
     ) -> Result<Ticket, Error> {
         let claim = Arc::new(Claim::new(self.terms.clone(), &self.holding(kept))?);
         let _cancel = CancelOnDrop { broker: &self.broker, key, claim: &claim };
@@ -330,8 +334,8 @@ impl Hold {
         let (mut pause, mut crowded_pause) = (FIRST_PAUSE, FIRST_CROWDED_PAUSE);
         // With `try_once`: how long an attempt of ours may hold the lock.
         let mut behind = Duration::ZERO;
-        // An attempt without the claim and with an unknown result may hold the lock.
-        let mut may_be_own = false;
+        // An attempt without the claim and with an unknown result may hold the lock, or a grant that was given back.
+        let mut may_be_own = gave_back;
         let lease = check_lease(self.lease)?;
         let mut last: Option<Error> = None;
         loop {

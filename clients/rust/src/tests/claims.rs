@@ -189,3 +189,22 @@ async fn an_idle_broker_leaves_a_crowded_server() {
     reject_as_crowded(&mut peer).await;
     assert_eq!(peer.next('A', "k").await.fields().stamp, STAMP);
 }
+
+#[tokio::test(start_paused = true)]
+async fn try_once_is_not_held_by_the_lock_that_it_gives_back() {
+    let (broker, mut node, mut peer) = open_at(3).await;
+    let hold = start(broker.hold(["a", "b"]).lease(secs(1)).try_once());
+    let first = peer.next('A', "a").await;
+    peer.grant(&first, 1).await;
+    peer.next('A', "b").await;
+    drop(peer);
+    tokio::time::sleep(secs(2)).await;
+    let mut peer = node.session_at("\n", 3).await;
+    let mut asked = peer.read().await.unwrap();
+    while asked.op != b'A' {
+        asked = peer.read().await.unwrap(); // the release is not committed yet
+    }
+    peer.send(b'T', &asked, 0).await;
+    let err = hold.await.unwrap().unwrap_err();
+    assert!(err.is(ErrorKind::Timeout) && !err.is(ErrorKind::Held), "{err}");
+}
