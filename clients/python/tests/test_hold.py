@@ -273,6 +273,20 @@ def test_a_period_without_a_success_is_an_error(locks, key, other):
     fails(tl.PeriodOver, locks.hold(key, once_per=1, zone="UTC"))
 
 
+def test_a_job_without_a_server_gives_up_after_a_period(proxy, key, monkeypatch):
+    monkeypatch.setattr(_claim, "TRY_TIMEOUT", 0)
+    proxy.always["acquire"] = refuse(503, "no_leader")
+    fails(tl.Unavailable, proxy.locks.hold(key, once_per=1, zone="UTC"))
+
+
+def test_the_success_of_a_period_gets_more_time_than_a_release(proxy, key, monkeypatch):
+    monkeypatch.setattr(_claim, "RELEASE_WAIT", 0)
+    proxy.once["release"] = refuse(503, "no_leader")
+    with proxy.locks.hold(key, once_per="day", zone="UTC"):
+        pass
+    assert not proxy.locks.holders(key)
+
+
 def test_a_cooldown_needs_a_success_and_a_minimum_does_not(locks, key):
     for name in ("cooldown", "minimum"):
         with pytest.raises(ZeroDivisionError), locks.hold(key + name, **{name: 3600}):

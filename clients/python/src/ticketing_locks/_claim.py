@@ -25,6 +25,7 @@ MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 LATE_ANSWER = 5  # how long the caller waits for an answer after the wait
 RELEASE_WAIT = 5  # how long the caller waits for a release
+REPORT_WAIT = 30  # the same if it completes a period, which is lost if the process exits first
 CLEANUP_WAIT = 1  # the same if the result is already an error
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
 FIRST_WARNING, NEXT_WARNING = 2, 60
@@ -41,6 +42,7 @@ class Options:
     lease: float
     wait: float
     cooldown: float
+    period: float  # the nominal length, or infinity
     fields: dict[str, Any]  # more fields of the acquire
 
 
@@ -91,7 +93,9 @@ class Claim:
         return not self._running or self.lease.inherited()
 
     def finish_timeout(self) -> float:
-        return CLEANUP_WAIT if self._error or self.lease.loss() else RELEASE_WAIT
+        if self._error or self.lease.loss():
+            return CLEANUP_WAIT
+        return REPORT_WAIT if self._succeeded and "once_per" in self._options.fields else RELEASE_WAIT
 
     def finish(self, succeeded: bool = False) -> None:
         self.end(succeeded)
@@ -200,7 +204,7 @@ class Claim:
                 reached = [a for a in latest if a.code != "unreachable"]
                 if reached and all(a.code in REFUSALS for a in reached) and token == config.token():
                     raise Rejected(self.key, reached[-1].message, reached[-1].code)
-                if now() >= began + (wait or TRY_TIMEOUT):
+                if now() >= began + min(wait or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT)):
                     raise Unavailable(self.key, answer.message, answer.code)
             if now() >= warn_at and not lease.ended:
                 log.warning("lock %r: still trying: %s", self.key, answer.message)

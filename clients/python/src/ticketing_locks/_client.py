@@ -24,6 +24,7 @@ DEFAULT_LEASE = 15
 MAX_NAME = 128
 MAX_NOTE = 256
 MAX_SLOTS = 2**32 - 1
+PERIODS = {"minute": 60, "hour": 3600, "day": DAY, "week": 7 * DAY}
 
 
 @dataclass(frozen=True)
@@ -92,8 +93,10 @@ class Locks:
             minimum: Keep the key unavailable for this long after the grant, whatever happens.
         """
         fields: dict[str, Any] = {}
+        period = math.inf
         if once_per is not None:
-            fields.update(once_per=_period(once_per), zone=str(zone or local_zone()))
+            period = _period(once_per)
+            fields.update(once_per=millis(period), zone=str(zone or local_zone()))
             if scheduled_at is not None:
                 if scheduled_at.utcoffset() is None:
                     raise ValueError("scheduled_at needs a time zone")
@@ -120,7 +123,7 @@ class Locks:
             fields["note"] = note
 
         wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-        options = Options(checked_key(key), seconds("lease", lease, 1, 250), wait, cooldown, fields)
+        options = Options(checked_key(key), seconds("lease", lease, 1, 250), wait, cooldown, period, fields)
         return Hold(lambda: Claim(self._transport, options, self._name or _process_name(), self._trace()))
 
     def holders(self, key: str) -> list[Holder]:
@@ -144,12 +147,12 @@ class Locks:
         return header if header and re.fullmatch("[0-9a-f-]{55}", header) else None
 
 
-def _period(once_per: str | Duration) -> str:
+def _period(once_per: str | Duration) -> float:
     if isinstance(once_per, str):
-        if once_per in ("minute", "hour", "day", "week"):
-            return once_per
+        if once_per in PERIODS:
+            return PERIODS[once_per]
     elif DAY % (length := seconds("once_per", once_per, 1, DAY)) == 0:
-        return millis(length)
+        return length
     raise ValueError(
         f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or seconds that divide a day'
     )
