@@ -39,6 +39,7 @@ type DenialObserver interface{ Denied(*Denial) }
 type space struct {
 	rules  *Namespace // nil for the keys without one
 	parent *space     // has the next shorter prefix of this one's
+	outer  bool       // it is a parent
 
 	locks     int // rows of the table, queues of free keys, and queue.reserved
 	waiters   int // undecided acquires that have been parked
@@ -51,6 +52,7 @@ type spaces struct {
 	prefixes []string // sorted
 	list     []*space // in the same order
 	rest     *space
+	last     *space // the latest result that is not outer; may be nil
 	names    map[TokenSum]string
 	stale    bool // they were counted while an entry was in flight
 }
@@ -59,6 +61,17 @@ func (all *spaces) of(key string) *space {
 	if len(all.list) == 0 {
 		return all.rest
 	}
+	// A request needs its space twice, and those of one client come in batches.
+	if p := all.last; p == nil || !strings.HasPrefix(key, p.rules.Prefix) {
+		if p = all.search(key); p.outer {
+			return p
+		}
+		all.last = p
+	}
+	return all.last
+}
+
+func (all *spaces) search(key string) *space {
 	i, found := slices.BinarySearch(all.prefixes, key)
 	if found {
 		return all.list[i]
@@ -106,7 +119,8 @@ func (s *Service) SetNamespaces(rules []Namespace) { s.SetAccess(rules, nil) }
 func (s *Service) SetAccess(rules []Namespace, names map[TokenSum]string) {
 	all := spaces{rest: new(space), names: names}
 	for _, r := range slices.SortedFunc(slices.Values(rules), func(a, b Namespace) int { return strings.Compare(a.Prefix, b.Prefix) }) {
-		p := &space{rules: &r, parent: all.of(r.Prefix)}
+		p := &space{rules: &r, parent: all.search(r.Prefix)}
+		p.parent.outer = true
 		all.prefixes, all.list = append(all.prefixes, r.Prefix), append(all.list, p)
 	}
 	s.lock(nil)
@@ -148,7 +162,7 @@ func (s *Service) Namespaces() (list []NamespaceUse) {
 // countSpaces counts the use of all namespaces anew.
 func (s *Service) countSpaces() {
 	for _, p := range append([]*space{s.spaces.rest}, s.spaces.list...) {
-		*p = space{rules: p.rules, parent: p.parent}
+		*p = space{rules: p.rules, parent: p.parent, outer: p.outer}
 	}
 	if s.spaces.stale = s.inFlight; len(s.spaces.list) > 0 {
 		s.read(func(m *lock.Machine) {

@@ -31,6 +31,7 @@ func TestTheLongestPrefixDecides(t *testing.T) {
 			}
 		}
 		s.SetNamespaces(rules)
+		s.spaces.of(text.Draw(t, "earlier key"))
 		if r := s.spaces.of(key).rules; r != nil {
 			got = len(key) - len(strings.TrimPrefix(key, r.Prefix))
 		}
