@@ -2,7 +2,9 @@
 //
 //     TICKETING_URL=http://127.0.0.1:5227 node lock.mjs
 
-const { TICKETING_URL: url = 'http://127.0.0.1:5227', TICKETING_TOKEN: secret } = process.env;
+import { env } from 'node:process';
+
+const { TICKETING_URL: url = 'http://127.0.0.1:5227', TICKETING_TOKEN: secret } = env;
 const temporary = ['waiting', 'busy', 'no_leader', 'unknown', 'superseded'];
 const sleep = (/** @type {number} */ ms) => new Promise((done) => setTimeout(done, ms));
 
