@@ -24,21 +24,26 @@ type KeyList struct {
 }
 
 func (a *API) keys(w http.ResponseWriter, r *http.Request) error {
-	v := r.URL.Query()
-	q, err := table.ParseQuery(v)
-	if err != nil {
-		return badRequest(err.Error())
-	}
-	limit, err := limitOf(v.Get("limit"), pageRows, table.MaxRows)
+	q, limit, err := keyQuery(r)
 	if err != nil {
 		return err
 	}
-	p, err := a.Table.Page(q, v.Get("after"), limit)
+	p, err := a.Table.Page(q, r.URL.Query().Get("after"), limit)
 	if err != nil {
 		return badRequest(err.Error())
 	}
 	answer.JSON(w, KeyList{Rows: forms(p), Total: p.Total, Matched: p.Matched, Next: p.Next})
 	return nil
+}
+
+// keyQuery returns the filter and the number of rows that a request asks for.
+func keyQuery(r *http.Request) (q table.Query, limit int, err error) {
+	v := r.URL.Query()
+	if q, err = table.ParseQuery(v); err != nil {
+		return q, 0, badRequest(err.Error())
+	}
+	limit, err = limitOf(v.Get("limit"), pageRows, table.MaxRows)
+	return q, limit, err
 }
 
 func limitOf(text string, usual, most int) (int, error) {

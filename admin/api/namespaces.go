@@ -73,7 +73,7 @@ func (a *API) namespaces(w http.ResponseWriter, _ *http.Request) error {
 	return nil
 }
 
-// fullestNamespaces returns those that are closest to a quota. A full one is no problem of the server's health.
+// fullestNamespaces returns those that are closest to a quota. A full one doesn't degrade health.
 func (a *API) fullestNamespaces() []Namespace {
 	list := a.allNamespaces()
 	slices.SortStableFunc(list, func(x, y Namespace) int {

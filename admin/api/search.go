@@ -33,12 +33,7 @@ type programForm struct {
 
 // search finds keys and programs in the history, and keys among the job records.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
-	v := r.URL.Query()
-	q, err := table.ParseQuery(v)
-	if err != nil {
-		return badRequest(err.Error())
-	}
-	limit, err := limitOf(v.Get("limit"), pageRows, table.MaxRows)
+	q, limit, err := keyQuery(r)
 	if err != nil {
 		return err
 	}

@@ -167,7 +167,7 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 		newer := zipped(`{"history":[],"format":2}`)
 		s := startWith(t, newer)
 		if s.run("k", "web"); !bytes.Equal(s.content(), newer) || !strings.Contains(s.log.String(), "newer version") {
-			t.Errorf("the file has changed, or there is no warning: %s", &s.log)
+			t.Errorf("the file has changed, or the warning is missing: %s", &s.log)
 		}
 	})
 }

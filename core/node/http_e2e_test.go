@@ -42,7 +42,7 @@ func postJSON(n *node.Node, secure *tls.Config, operation, body string, headers 
 	return a
 }
 
-// postToLeader repeats a request while there is no leader.
+// postToLeader repeats a request until a leader answers.
 func postToLeader(n *node.Node, operation, body string) httpAnswer {
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if a := postJSON(n, nil, operation, body); a.Status != http.StatusServiceUnavailable || time.Now().After(end) {

@@ -104,7 +104,7 @@ func (p *space) waitersFull() bool {
 	return p.rules != nil && p.rules.MaxWaiters > 0 && p.waiters >= p.rules.MaxWaiters
 }
 
-// overShare protects a limit of the server for which there is no quota. Anybody can use the first half.
+// overShare protects a server limit that no quota covers. Anybody can use the first half.
 // Then each namespace has its share of another quarter.
 func (all *spaces) overShare(own, total, limit int) bool {
 	return len(all.list) > 0 && total >= limit/2 && own > limit/4/(len(all.list)+1)

@@ -152,7 +152,7 @@ const (
 	RefusedWaiterQuota // Namespace.MaxWaiters is reached
 	RefusedZone        // the job's record has another time zone
 	RefusedClock       // the client's clock is far from the server's
-	RefusedJobs        // there is no room for the job's record
+	RefusedJobs        // the table of job records is full
 	RefusedInMemory    // a period needs a data directory
 )
 

@@ -63,7 +63,7 @@ const (
 	CodeZone = "zone"
 	// CodeClock means that the client's clock is far from the server's, or the start in the future.
 	CodeClock = "clock"
-	// CodeJobsFull means that there is no room for the job's record.
+	// CodeJobsFull means that the table of job records is full.
 	CodeJobsFull = "jobs_full"
 	// CodeInMemory means that the server would forget a period's success when it restarts.
 	CodeInMemory = "in_memory"

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-// namespaceBuckets are few, and there are no native ones, because each namespace has two histograms.
+// namespaceBuckets are few, because each namespace has two histograms. Neither is a native one.
 var namespaceBuckets = [...]time.Duration{
 	time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second, 10 * time.Second, time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour,
 }

@@ -152,7 +152,7 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 			e.await(ctx, 0) // the next poll replaces this waiter, or receives its grant
 		})
 	case a.Outcome == 0 && r.op == wire.OpAcquire && !claimed:
-		// Nobody can learn of its grant. That of a caller's claim must stay: this request may be a duplicate.
+		// Cancel the generated claim, which no caller can repeat. Never cancel a caller's own: this may be a duplicate.
 		s.background(func() {
 			ctx, cancel := context.WithTimeout(s.running, answerTime)
 			defer cancel()

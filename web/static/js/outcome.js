@@ -16,7 +16,7 @@ const outcomes = {
 const rules = {
   denied: 'Its client token is not allowed in this namespace.', lock_quota: 'The namespace has reached its quota of locks.',
   waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.', clock: 'Its clock is far from the server’s.',
-  jobs_full: 'There is no room for another job record.', in_memory: 'Running once per period needs a server with a data directory.',
+  jobs_full: 'The table of job records is full.', in_memory: 'Running once per period needs a server with a data directory.',
 };
 
 /**
