@@ -36,7 +36,7 @@ key = "server.key"
 
 ## Text files
 
-The server, the commands and both libraries read files in UTF-8 or UTF-16. A byte order mark, CRLF, blank lines and spaces
+The server, the commands and the Go and Rust libraries read files in UTF-8 or UTF-16. A byte order mark, CRLF, blank lines and spaces
 around a line change nothing. [Limits](limits.md) has the largest sizes.
 
 These forms are taken literally. A warning or the error names them:
