@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -17,15 +16,6 @@ type client struct {
 	sum    [sha256.Size]byte
 	valid  context.Context // ends when the token is revoked, or the server stops
 	revoke context.CancelFunc
-}
-
-// claimant returns whom the token's claims belong to. That must outlast a rotation, or a repeated claim would
-// find the key held by its own grant. A token without a name is named by its position, which can change too.
-func (c client) claimant() string {
-	if strings.Contains(c.name, ":") {
-		return ""
-	}
-	return strings.TrimSuffix(c.name, config.NextTokenSuffix)
 }
 
 // digest identifies a secret. The time that its look-up takes says nothing about other secrets.

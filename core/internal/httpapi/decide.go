@@ -134,7 +134,7 @@ func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Ho
 func (s *Server) decide(ctx context.Context, from client, c *call, r request) reply {
 	start, claimed := time.Now(), r.Claim != wire.Claim{}
 	who := lock.Holder{Name: from.name, Addr: clip(c.Addr, lock.MaxHolderAddr)}
-	s.prepare(from, c, &r)
+	s.prepare(c, &r)
 	ctx, cancel := context.WithTimeout(ctx, r.open()+answerTime)
 	defer cancel()
 	e := s.submit(ctx, from.sum, who, &r, c.Crowded)
@@ -173,11 +173,11 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 }
 
 // prepare adds to a request what its body doesn't say.
-func (s *Server) prepare(from client, c *call, r *request) {
+func (s *Server) prepare(c *call, r *request) {
 	r.Trace = traceOf(c.Trace)
 	if r.Claim != (wire.Claim{}) {
-		// Another client can neither receive nor cancel the grant. A key has no spaces.
-		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key + " " + from.claimant()))
+		// A claim is bound to its key, not to a client token: that can be replaced or renamed before a repeat.
+		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key))
 		if r.Claim = wire.Claim(sum[:]); r.Stamp == (wire.Stamp{}) {
 			r.Stamp = s.places.get(r.Claim)
 		}

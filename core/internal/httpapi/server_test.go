@@ -35,12 +35,13 @@ func TestValidityCountsFromTheRequestAndNeverOutlastsTheLease(t *testing.T) {
 	})
 }
 
-func TestClaimBelongsToItsClientToken(t *testing.T) {
+func TestClaimGivesNoRightsInAnotherClientsNamespace(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
 		cancel := fmt.Sprintf(`{"key": "k", "claim": %q}`, claimText(1))
+		n.service.SetNamespaces([]service.Namespace{{Prefix: "k", Clients: []string{"app"}}})
 		n.claim(1, longLease).want(200, "token=1")
-		n.claim(1, longLease, asWeb...).want(409, "code=held")
-		n.post("cancel", cancel, asWeb...).want(200, "released=false")
+		n.claim(1, longLease, asWeb...).want(403, "code=denied")
+		n.post("cancel", cancel, asWeb...).want(403, "code=denied")
 		n.nodes["c"].claim(1, longLease).want(200, "token=1")
 		n.post("cancel", cancel).want(200, "released=true")
 		n.claim(1, longLease).want(410, "code=superseded")
@@ -231,13 +232,12 @@ func TestReleaseTakesEffectIfItsCallerDoesNotWaitForTheAnswer(t *testing.T) {
 	})
 }
 
-func TestClaimSurvivesTheRotationOfItsToken(t *testing.T) {
-	for _, names := range [][]string{{"app", "app.new"}, {"client_tokens_file:1", "client_tokens_file:2"}} {
-		at(t, "a", func(t *testing.T, n *testNode) {
-			for _, name := range names {
-				n.api.SetTokens([]server.Token{{Name: name, Secret: []byte(name)}})
-				n.claim(1, longLease, "Authorization", "Bearer "+name).want(200, "token=1")
-			}
-		})
-	}
+// Otherwise its own grant would make the key look held, and the caller would skip its job.
+func TestClaimSurvivesAnyChangeOfItsClientToken(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		for _, name := range []string{"app", "app.new", "billing", "client_tokens_file:1", "client_tokens_file:2"} {
+			n.api.SetTokens([]server.Token{{Name: name, Secret: []byte(name)}})
+			n.claim(1, longLease, "Authorization", "Bearer "+name).want(200, "token=1")
+		}
+	})
 }
