@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // handshake authenticates the client (docs/PROTOCOL.md, section 1). It returns the input
@@ -76,7 +77,7 @@ func (c *conn) handshakeTLS() error {
 		return err
 	}
 	if certs := t.ConnectionState().PeerCertificates; len(certs) > 0 {
-		subject := truncate(certs[0].Subject.String(), maxSubject)
+		subject := input.Truncate(certs[0].Subject.String(), maxSubject)
 		c.mu.Lock()
 		c.subject = subject
 		c.mu.Unlock()

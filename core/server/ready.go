@@ -2,12 +2,11 @@ package server
 
 import (
 	"net"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // awaitReady blocks until the ready frame is queued. A cluster node delays it until it
@@ -48,18 +47,5 @@ func (c *conn) watch() bool {
 // holder returns the holder of the connection's grants until the client identifies itself.
 // tokenName may be empty.
 func holder(tokenName string, remote net.Addr) lock.Holder {
-	return lock.Holder{Name: truncate(tokenName, lock.MaxHolderName), Addr: truncate(remote.String(), lock.MaxHolderAddr)}
-}
-
-// truncate returns text as valid UTF-8 of at most limit bytes.
-func truncate(text string, limit int) string {
-	text = strings.ToValidUTF8(text, "?")
-	if len(text) <= limit {
-		return text
-	}
-	end := limit
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end]
+	return lock.Holder{Name: input.Truncate(tokenName, lock.MaxHolderName), Addr: input.Truncate(remote.String(), lock.MaxHolderAddr)}
 }

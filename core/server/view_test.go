@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Connections are sorted by ID. An ID is never used twice.
@@ -80,10 +81,10 @@ func TestClientCertificateSubjectIsListed(t *testing.T) {
 
 // The result is always valid UTF-8.
 func TestSubjectIsTruncated(t *testing.T) {
-	if got := truncate(strings.Repeat("é", 500)+"\xff", maxSubject); got != strings.Repeat("é", maxSubject/2) {
+	if got := input.Truncate(strings.Repeat("é", 500)+"\xff", maxSubject); got != strings.Repeat("é", maxSubject/2) {
 		t.Errorf("long subject: got %q", got)
 	}
-	if got := truncate("a\xffb", maxSubject); got != "a?b" {
+	if got := input.Truncate("a\xffb", maxSubject); got != "a?b" {
 		t.Errorf("invalid UTF-8: got %q, want %q", got, "a?b")
 	}
 }

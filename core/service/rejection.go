@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // rejection returns the code and the message for a Final refusal. Only those of a job need o.
@@ -40,6 +41,6 @@ func (s *Service) rejection(c *Session, key string, o *options, why Refusal) *wi
 	case RefusedInMemory:
 		x.Message = "this server keeps its locks in memory, so a restart would repeat the job: start it with --data-dir"
 	}
-	x.Message = strings.ToValidUTF8(x.Message[:min(len(x.Message), wire.MaxMessage)], "")
+	x.Message = input.Truncate(x.Message, wire.MaxMessage)
 	return x
 }

@@ -80,3 +80,11 @@ func LineHint(text []byte, number int) string {
 	}
 	return ""
 }
+
+// Truncate returns valid UTF-8 of at most limit bytes. Invalid bytes become "?".
+func Truncate(text string, limit int) string {
+	if text = strings.ToValidUTF8(text, "?"); len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit], "")
+}

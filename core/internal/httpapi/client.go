@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // client is a client token.
@@ -52,7 +53,7 @@ func (s *Server) SetTokens(tokens []server.Token) {
 		if !kept {
 			c.valid, c.revoke = context.WithCancel(s.running)
 		}
-		c.name, c.sum = clip(t.Name, lock.MaxHolderName), sha256.Sum256(t.Secret)
+		c.name, c.sum = input.Truncate(t.Name, lock.MaxHolderName), sha256.Sum256(t.Secret)
 		s.clients[id] = c
 	}
 	for id, c := range old {
@@ -87,9 +88,4 @@ func (s *Server) interruptible(ctx context.Context, from client, r *request, ans
 		return unauthorized.reply()
 	}
 	return a
-}
-
-// clip returns valid UTF-8 of at most limit bytes.
-func clip(text string, limit int) string {
-	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
 }

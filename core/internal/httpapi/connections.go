@@ -15,6 +15,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const (
@@ -127,7 +128,7 @@ func (cs *connections) begin(req *http.Request, token, name string) {
 	defer cs.mu.Unlock()
 	cs.unlist(c)
 	if !c.view.Open && req.TLS != nil && len(req.TLS.PeerCertificates) > 0 {
-		c.view.Subject = clip(req.TLS.PeerCertificates[0].Subject.String(), maxSubject)
+		c.view.Subject = input.Truncate(req.TLS.PeerCertificates[0].Subject.String(), maxSubject)
 	}
 	c.view.Open, c.view.Client, c.view.Name = true, token, cmp.Or(name, c.view.Name)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const (
@@ -133,7 +134,7 @@ func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Ho
 // decide answers a call with this node's service.
 func (s *Server) decide(ctx context.Context, from client, c *call, r request) reply {
 	start, claimed := time.Now(), r.Claim != wire.Claim{}
-	who := lock.Holder{Name: from.name, Addr: clip(c.Addr, lock.MaxHolderAddr)}
+	who := lock.Holder{Name: from.name, Addr: input.Truncate(c.Addr, lock.MaxHolderAddr)}
 	s.prepare(c, &r)
 	ctx, cancel := context.WithTimeout(ctx, r.open()+answerTime)
 	defer cancel()
