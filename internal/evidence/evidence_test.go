@@ -68,3 +68,11 @@ func TestOnlyAFinishedTestIsEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestBugThatHangsASimulationCountsAsMissed(t *testing.T) {
+	const out = "=== RUN   TestSimulations/7\n=== RUN   TestSimulations/8\npanic: test timed out"
+	got, err := randomResult(out, simulations.verdict(out, errors.New("exit status 2")))
+	if want := "missed: run 2 did not end in time"; got != want || err != nil {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+}

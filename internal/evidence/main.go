@@ -34,7 +34,7 @@ var parts = []part{
 	{"damage", "DAMAGES", 1000, suite{"core/replica", "TestRandomDamage", 50}.campaign},
 	{"processes", "FAULTS", 30, suite{"cmd/ticketing", "TestLocksStayCorrectUnderRandomFaults", 0}.campaign},
 	{"postgres", "PAUSES", 10, suite{"client/fence/fencetest", "TestPausedHoldersLoseMoneyOnlyWithoutTheFence", 0}.campaign},
-	{"planted", "PLANTED_RUNS", 100, plantAll},
+	{"planted", "PLANTED_RUNS", 20, plantAll},
 }
 
 var simulations = suite{"core/coretest", "TestSimulations", 100}

@@ -91,22 +91,36 @@ func (b bug) hunt(c *campaign, runs uint64) (row string, err error) {
 	}
 	program := filepath.Join(c.work, b.name+".test")
 	defer os.Remove(program)
-	catches := func(s suite, timeout time.Duration) (caught bool, out string, err error) {
-		if err := s.build(c, program, flag); err != nil {
-			return false, "", err
-		}
-		if out, err = s.run(c, program, timeout, fmt.Sprint("SEED=", c.seed), fmt.Sprint("RUNS=", runs), "HISTORIES="); errors.Is(err, errFailed) {
-			return true, out, nil
-		}
-		return false, out, err
+	if err := simulations.build(c, program, flag); err != nil {
+		return "", err
 	}
-	random, directed := "missed", "caught by "
-	caught, out, errRandom := catches(simulations, campaignTimeout)
-	if caught {
-		random = fmt.Sprintf("caught in run %d: `%s`", strings.Count(out, "=== RUN   "+simulations.test+"/"), finding(out))
+	run := func(s suite, timeout time.Duration) (string, error) {
+		out, err := s.run(c, program, timeout, fmt.Sprint("SEED=", c.seed), fmt.Sprint("RUNS=", runs), "HISTORIES=")
+		if err != nil && !errors.Is(err, errFailed) {
+			err = cmp.Or(os.WriteFile(filepath.Join(c.output, b.name+"-"+s.test+".log"), []byte(out), 0o644), err)
+		}
+		return out, err
 	}
-	if caught, _, err = catches(b.directed, directedTimeout); !caught {
-		directed, err = "**missed** by ", cmp.Or(err, errors.New("its directed test passes"))
+	random, errRandom := randomResult(run(simulations, directedTimeout+time.Duration(runs)*runTimeout))
+	if b.directed.dir != simulations.dir {
+		if err := b.directed.build(c, program, flag); err != nil {
+			return "", err
+		}
+	}
+	directed := "caught by "
+	if _, errDirected := run(b.directed, directedTimeout); !errors.Is(errDirected, errFailed) {
+		directed, err = "**missed** by ", cmp.Or(errDirected, errors.New("its directed test passes"))
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s |\n", b.name, b.what, random, directed+b.directed.test), errors.Join(errRandom, err)
+}
+
+// randomResult says whether simulations have caught a bug. One that makes them hang counts as missed.
+func randomResult(out string, err error) (string, error) {
+	switch run := strings.Count(out, "=== RUN   "+simulations.test+"/"); {
+	case errors.Is(err, errFailed):
+		return fmt.Sprintf("caught in run %d: `%s`", run, finding(out)), nil
+	case errors.Is(err, errTimeout):
+		return fmt.Sprintf("missed: run %d %v", run, errTimeout), nil
+	}
+	return "missed", err
 }

@@ -17,11 +17,16 @@ import (
 	"time"
 )
 
-// Limits for one process of a test. A planted bug can make a directed test hang.
+// Limits for one process of a test. A planted bug can make any test hang.
 const (
 	campaignTimeout = 20 * time.Minute
 	directedTimeout = time.Minute
+	// runTimeout is added to directedTimeout for each simulation with a planted bug.
+	runTimeout = 2 * time.Second
 )
+
+// processesPerCore is above 1, because tests also wait: for fsync, and in the leader's naps between entries.
+const processesPerCore = 2
 
 // suite is a Go test. It reports its figures in lines such as "count: 3 kills".
 type suite struct {
@@ -31,8 +36,11 @@ type suite struct {
 	batch uint64
 }
 
-// errFailed means that a test has run and failed. A skipped test or a timeout is another error.
-var errFailed = errors.New("failed")
+var (
+	// errFailed means that a test has run and failed. A skipped test or a timeout is another error.
+	errFailed  = errors.New("failed")
+	errTimeout = errors.New("did not end in time")
+)
 
 // campaign runs the test in the size of a part.
 func (s suite) campaign(c *campaign, p part) (string, error) {
@@ -55,7 +63,7 @@ func (s suite) campaign(c *campaign, p part) (string, error) {
 }
 
 func (s suite) build(c *campaign, program, flag string) error {
-	if out, err := c.command(s.dir, nil, "go", "test", "-vet=off", "-c", "-o", program, flag); err != nil {
+	if out, err := c.command(s.dir, nil, "go", "test", "-vet=off", "-ldflags=-s -w", "-c", "-o", program, flag); err != nil {
 		return fmt.Errorf("compile %s: %w\n%s", s.dir, err, out)
 	}
 	return nil
@@ -73,7 +81,7 @@ func (s suite) run(c *campaign, program string, timeout time.Duration, env ...st
 func (s suite) verdict(out string, exit error) error {
 	switch {
 	case strings.Contains(out, "panic: test timed out"):
-		return fmt.Errorf("%s did not end in time", s.test)
+		return fmt.Errorf("%s %w", s.test, errTimeout)
 	case exit != nil && (strings.Contains(out, "--- FAIL: "+s.test) || strings.Contains(out, "\npanic: ")):
 		return fmt.Errorf("%s %w", s.test, errFailed)
 	case exit == nil && !strings.Contains(out, "--- PASS: "+s.test+" "):
@@ -93,10 +101,10 @@ func (c *campaign) command(dir string, env []string, name string, args ...string
 // inParallel calls do for 0 to n-1, on all cores.
 func inParallel(n int, do func(i int) error) error {
 	var wg sync.WaitGroup
-	errs, cores := make([]error, n), make(chan struct{}, runtime.GOMAXPROCS(0))
+	errs, slots := make([]error, n), make(chan struct{}, processesPerCore*runtime.GOMAXPROCS(0))
 	for i := range n {
-		cores <- struct{}{}
-		wg.Go(func() { errs[i] = do(i); <-cores })
+		slots <- struct{}{}
+		wg.Go(func() { errs[i] = do(i); <-slots })
 	}
 	wg.Wait()
 	return errors.Join(errs...)
