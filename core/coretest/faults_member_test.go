@@ -182,3 +182,33 @@ func TestHalfRemovedLeaderFinishesItsRemoval(t *testing.T) {
 		}
 	})
 }
+
+// Damage destroys a committed removal on all other nodes, and looks like a torn write because an older version
+// stored it. Only the removed node can hand that entry back, but it must not remain the leader.
+func TestRemovedNodeDoesNotStayTheLeader(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+		c.Run(3 * time.Second)
+		removed, a, b := roles(c)
+		if err := removed.Replica().RemoveMember(within(t, settleTime), removed.Name); err != nil {
+			t.Fatal(err)
+		}
+		removal := removed.Replica().Status().Commit
+		for _, n := range []*Node{a, b} {
+			n.Crash()
+			d := n.Disk
+			d.mu.Lock()
+			d.damaged, d.torn = d.deleteRange(removal, d.last), true
+			d.mu.Unlock()
+		}
+		c.Run(time.Second)
+		c.Heal()
+		if c.AwaitOther(removed, healTimeout) == nil {
+			t.Fatalf("no member serves, and the removed node has the role %s", removed.Replica().Status().Role)
+		}
+		if st := c.Leader().Replica().Status(); st.GracePeriod == 0 {
+			t.Errorf("no grace period after the loss of entries: %+v", st)
+		}
+		removed.destroy()
+		checkAgrees(t, c)
+	})
+}

@@ -14,10 +14,10 @@ const (
 	serveCheck = time.Second
 )
 
-var errNotServing = fmt.Errorf("%w: this node was elected, but did not serve within %v", raftfix.ErrRestart, serveTimeout)
+var errNotServing = fmt.Errorf("%w: this node was elected, but did not serve as a voter within %v", raftfix.ErrRestart, serveTimeout)
 
 // giveWay ends the generation of a leader that doesn't serve, whatever the cause. Its heartbeats would keep
-// the other nodes from electing one that does.
+// the other nodes from electing one that does. A removed leader gives way too: see raftfix.Raft.Campaign.
 func (g *generation) giveWay() {
 	if g.r.opts.Single {
 		return
@@ -35,7 +35,7 @@ func (g *generation) giveWay() {
 			term, idle = now, 0
 		}
 		idle += serveCheck
-		if leads, _ := g.leadership.get(); g.progress.Swap(false) || !leads || g.r.serving.Load() {
+		if leads, _ := g.leadership.get(); g.progress.Swap(false) || !leads || g.r.serving.Load() && g.votes(g.r.opts.NodeID) {
 			idle = 0
 		}
 	}
