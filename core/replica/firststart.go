@@ -67,7 +67,8 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if r.hadState() {
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)
 	}
-	reminded := time.Now().Add(askGrace - askReminder)
+	began := time.Now()
+	reminded := began.Add(askGrace - askReminder)
 	for {
 		answers := r.askAll(others(r.opts.Members, r.opts.NodeID))
 		for _, a := range answers {
@@ -93,7 +94,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			return r.recordState()
 		case step == stepJoin:
 			r.log.Info("waiting to be added to the cluster (ticketing members add)")
-			return nil
+			return g.outwaitDiscarded(began)
 		}
 		if time.Since(reminded) >= askReminder {
 			reminded = time.Now()

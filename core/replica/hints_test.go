@@ -73,6 +73,31 @@ func TestClusterAfterDiscardedLocksWaitsForOldMembers(t *testing.T) {
 	})
 }
 
+// The former clients of a node must not reach the cluster through it while one of them may hold a lock.
+func TestNodeWithDiscardedLocksJoinsOnlyAfterTheirLeases(t *testing.T) {
+	dir := withGranted(t, "b", []byte("0\n"))
+	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		used := m.start(t, meshMember("b"), leader.opts.Members, below(dir))
+		unused := m.start(t, meshMember("c"), leader.opts.Members, below(dir))
+		noError(t, leader.AddMember(t.Context(), used.Self()))
+		noError(t, leader.AddMember(t.Context(), unused.Self()))
+		time.Sleep(GracePeriod - time.Second)
+		if st := used.Status(); st.Ready || st.Leader != (Member{}) || !strings.HasPrefix(st.Reason, errDiscarded.Error()) {
+			t.Errorf("before the end of the longest lease: got %+v", st)
+		}
+		if leader.PromoteMember(t.Context(), "b") == nil {
+			t.Error("the waiting node became a voter")
+		}
+		noError(t, leader.PromoteMember(t.Context(), "c"))
+		if grace := leader.Status().GracePeriod; grace != 0 {
+			t.Errorf("the running cluster grants nothing for %v", grace)
+		}
+		time.Sleep(30 * time.Second)
+		noError(t, leader.PromoteMember(t.Context(), "b"))
+	})
+}
+
 func TestLevelFileRisesBeforeAnythingIsApplied(t *testing.T) {
 	for _, c := range []struct {
 		command lock.Command

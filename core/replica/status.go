@@ -84,7 +84,9 @@ func (r *Replica) Status() Status {
 	})
 	if g == nil {
 		st.Reason = errNotStarted.Error()
-		if waiting != nil {
+		if errors.Is(waiting, errDiscarded) {
+			st.Reason = waiting.Error()
+		} else if waiting != nil {
 			st.Reason = "cluster not started yet: " + waiting.Error()
 		}
 		if waiting != nil && st.Survivor != nil {
