@@ -30,7 +30,8 @@ type MemberState struct {
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
 
-	Namespaces string // from its last status
+	Namespaces   string // from its last status
+	ReloadFailed bool   // from its last status
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -80,7 +81,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 		return st
 	}
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
-	st.Namespaces = s.status.Namespaces
+	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}

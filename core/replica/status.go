@@ -55,6 +55,7 @@ type Status struct {
 	Diverged      bool        `json:"diverged,omitempty"`      // it is out of service because of its state
 	Configuration string      `json:"configuration,omitempty"` // digest of raft's newest one, while raft runs
 	Namespaces    string      `json:"namespaces,omitempty"`    // digest of their rules; set by core/node
+	ReloadFailed  bool        `json:"reload_failed,omitempty"` // set by core/node
 	Survivor      *Survivor   `json:"survivor,omitempty"`
 	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
 	Tail          Tail        `json:"tail,omitempty"`
