@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/testenv"
 )
 
 // pythonPackage is the client of another project. It uses the same handshake and, except for one header, the
@@ -23,14 +23,7 @@ const pythonPackage = "ticketing==0.3.0"
 type python string
 
 func TestAnIndependentClientIsServed(t *testing.T) {
-	env := t.TempDir()
-	if out, err := exec.Command(need.Tool(t, "python3"), "-m", "venv", env).CombinedOutput(); err != nil {
-		need.Missing(t, "python3-venv: %v\n%s", err, out)
-	}
-	p := python(filepath.Join(env, "bin", "python"))
-	if out, err := p.run(t, "-m", "pip", "install", "--quiet", pythonPackage); err != nil {
-		need.Missing(t, "the network, to install %s with pip: %v\n%s", pythonPackage, err, out)
-	}
+	p := python(filepath.Join(testenv.Venv(t, pythonPackage), "python"))
 	t.Run("in memory", p.testInMemory)
 	t.Run("tokens and TLS", p.testTokensAndTLS)
 	t.Run("durable", p.testDurable)

@@ -4,7 +4,6 @@ package compat
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
 	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/testenv"
 )
 
 // apidiffAt is the version of apidiff. It is installed separately, so that go.mod doesn't depend on it.
@@ -58,12 +57,7 @@ func sample(t *testing.T, source string) string {
 // Of the first release, only package client was meant for use: see testdata/98929e1/client.go.
 func TestGoPackagesStayCompatible(t *testing.T) {
 	t.Parallel()
-	apidiff := filepath.Join(t.TempDir(), "apidiff")
-	install := exec.CommandContext(t.Context(), "go", "install", apidiffAt)
-	install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(apidiff))
-	if out, err := install.CombinedOutput(); err != nil {
-		need.Missing(t, "apidiff: %v\n%s", err, out)
-	}
+	apidiff := testenv.GoTool(t, apidiffAt)
 	for _, release := range releases[1:] {
 		for _, line := range breaks(t, apidiff, released.Source(t, release), root) {
 			t.Errorf("since %s: %s", release, line)

@@ -15,7 +15,11 @@ func Maven(t testing.TB, env []string, args ...string) string {
 	target := t.TempDir()
 	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "maven.lock"), need.Tool(t, "mvn"), "--batch-mode", "--quiet", "-Dticketing.target=" + target}
 	env = append([]string{"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"}, env...) // for short runs
-	Run(t, filepath.Join(Root(t), "clients/java"), env, append(command, args...)...)
+	// By default, Maven remembers a failed download, and waits half an hour for a silent server.
+	command = append(command, "--update-snapshots", "-Daether.connector.requestTimeout=120000")
+	if err := download(t, "Could not transfer", filepath.Join(Root(t), "clients/java"), env, append(command, args...)...); err != nil {
+		t.Fatal(err)
+	}
 	return target
 }
 

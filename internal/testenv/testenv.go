@@ -1,4 +1,4 @@
-// Package testenv gives end-to-end tests outside cmd/ticketing the program and Python packages. Both are
+// Package testenv builds and downloads what end-to-end tests need. The program and Python packages are
 // kept in the directory build, so suites and later runs share them.
 package testenv
 
@@ -17,13 +17,25 @@ import (
 	"github.com/ticketing-io/ticketing/internal/need"
 )
 
-// commandTimeout allows for downloads and a busy machine.
-const commandTimeout = 15 * time.Minute
+const (
+	commandTimeout   = 15 * time.Minute // allows for downloads and a busy machine
+	downloadAttempts = 3
+	downloadPause    = 10 * time.Second
+)
 
 // Run runs a command in dir with additional variables, and returns its standard output. If the command
 // fails, so does the test.
 func Run(t testing.TB, dir string, env []string, command ...string) string {
 	t.Helper()
+	out, err := try(t, dir, env, command)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// try runs a command. Its error has all output.
+func try(t testing.TB, dir string, env, command []string) (string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), commandTimeout)
 	defer cancel()
 	var log bytes.Buffer
@@ -32,9 +44,34 @@ func Run(t testing.TB, dir string, env []string, command ...string) string {
 	cmd.Env = append(cmd.Environ(), env...)
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", strings.Join(command, " "), err, out, &log)
+		err = fmt.Errorf("%s: %w\n%s%s", strings.Join(command, " "), err, out, &log)
 	}
-	return string(out)
+	return string(out), err
+}
+
+// download runs a command that needs the network. It repeats the command after a failure whose output contains
+// symptom, which may be empty if the command runs no tests.
+func download(t testing.TB, symptom, dir string, env []string, command ...string) error {
+	for attempt := 1; ; attempt++ {
+		_, err := try(t, dir, env, command)
+		if err == nil || attempt == downloadAttempts || !strings.Contains(err.Error(), symptom) {
+			return err
+		}
+		t.Logf("attempt %d: %v", attempt, err)
+		<-time.After(downloadPause)
+	}
+}
+
+// GoTool installs a program, such as "example.com/cmd/tool@v1.0.0", and returns its path. So go.mod doesn't
+// depend on it.
+func GoTool(t testing.TB, versioned string) string {
+	t.Helper()
+	bin := t.TempDir()
+	if err := download(t, "", "", []string{"GOBIN=" + bin}, "go", "install", versioned); err != nil {
+		need.Missing(t, "the network: %v", err)
+	}
+	name, _, _ := strings.Cut(filepath.Base(versioned), "@")
+	return filepath.Join(bin, name)
 }
 
 // Root returns the directory of the main module.
@@ -62,7 +99,7 @@ func Program(t testing.TB) string {
 }
 
 // Venv returns the directory bin of a Python environment with these requirements, such as "ruff==0.14.0".
-// Tests must not change the environment.
+// constraints.txt has the versions of their dependencies. Tests must not change the environment.
 func Venv(t testing.TB, requirements ...string) string {
 	t.Helper()
 	python := need.Tool(t, "python3")
@@ -70,9 +107,17 @@ func Venv(t testing.TB, requirements ...string) string {
 	if err != nil {
 		need.Missing(t, "python3-venv: %v", err)
 	}
-	dir := filepath.Join(cache(t), fmt.Sprintf("venv-%.6x", sha256.Sum256(fmt.Append(version, requirements))))
+	constraints := filepath.Join(Root(t), "internal/testenv/constraints.txt")
+	pinned, err := os.ReadFile(constraints)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(cache(t), fmt.Sprintf("venv-%.6x", sha256.Sum256(fmt.Append(version, requirements, pinned))))
 	const script = `[ -e "$0/complete" ] || {
 		python3 -m venv --clear "$0" && "$0/bin/pip" install --quiet --no-compile "$@" && touch "$0/complete"; }`
-	Run(t, "", nil, append([]string{need.Tool(t, "flock"), dir + ".lock", "sh", "-c", script, dir}, requirements...)...)
+	command := []string{need.Tool(t, "flock"), dir + ".lock", "sh", "-c", script, dir, "--constraint", constraints}
+	if err := download(t, "", "", nil, append(command, requirements...)...); err != nil {
+		t.Fatal(err)
+	}
 	return filepath.Join(dir, "bin")
 }
