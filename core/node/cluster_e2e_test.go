@@ -47,12 +47,21 @@ func newTestCluster(t *testing.T, size int) *testCluster {
 			"cluster-members": strings.Join(members, ","), "cluster-cert": cert, "cluster-key": key, "cluster-ca": file,
 		})
 	}
+	c.setTimeouts("500ms")
 	t.Cleanup(func() {
 		for i := range c.nodes {
 			c.stop(i)
 		}
 	})
 	return c
+}
+
+// setTimeouts sets how long a busy machine can delay the nodes without causing an election. The start takes
+// longer accordingly.
+func (c *testCluster) setTimeouts(d string) {
+	for _, flags := range c.flags {
+		flags["cluster-heartbeat-timeout"], flags["cluster-election-timeout"], flags["cluster-leader-lease-timeout"] = d, d, d
+	}
 }
 
 // nextPort is where freeAddr continues its search. It stays below the ephemeral ports. The

@@ -6,15 +6,17 @@ import (
 	"time"
 )
 
-const (
+// Only tests change these.
+var (
 	// releasesIdle is how long no lock must be released before Drain stops waiting for
 	// releases. It is about a round trip to another data center.
 	releasesIdle = 50 * time.Millisecond
 	// maxReleasesWait limits that wait, because the node rejects acquires meanwhile.
 	maxReleasesWait = 500 * time.Millisecond
-	// releasesPoll is how often Drain checks for releases.
-	releasesPoll = 5 * time.Millisecond
 )
+
+// releasesPoll is how often Drain checks for releases.
+const releasesPoll = 5 * time.Millisecond
 
 // ErrDraining means that the node is draining. Only a restart makes it serve again.
 var ErrDraining = errors.New("node is draining: restart it to serve again")

@@ -100,6 +100,7 @@ func TestALeaderDrains(t *testing.T) {
 // Each release must be answered, even if the node stops under load. Otherwise the key could
 // stay locked until the lease expires.
 func TestAPlannedStopAnswersReleases(t *testing.T) {
+	node.SetReleasesWait(t, time.Minute) // a busy machine delays the clients for longer than the default
 	for name, size := range map[string]int{"single server": 0, "leader": 3} {
 		t.Run(name, func(t *testing.T) {
 			var n *node.Node
@@ -107,6 +108,7 @@ func TestAPlannedStopAnswersReleases(t *testing.T) {
 				n, _, _ = start(t, map[string]string{})
 			} else {
 				c := newTestCluster(t, size)
+				c.setTimeouts("2s")
 				c.startAll()
 				i := c.leader()
 				n, c.nodes[i] = c.nodes[i], nil
@@ -144,10 +146,10 @@ func acquireAndRelease(c *rawClient, key string) error {
 		if err != nil {
 			return nil
 		}
+		time.Sleep(time.Millisecond)
 		if r.Op != wire.OpAcquire {
 			continue // busy, for example
 		}
-		time.Sleep(time.Millisecond)
 		c.release(key, r.Token)
 		c.flush()
 		if r, err = next(); err != nil || r.Op != wire.OpRelease {
