@@ -2,6 +2,13 @@ module github.com/ticketing-io/ticketing
 
 go 1.26.0
 
+// Other tools write here while tests run, and "./..." fails if a directory disappears during its search.
+ignore (
+	./build
+	./clients/rust/target
+	node_modules
+)
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/cespare/xxhash/v2 v2.3.0

@@ -19,15 +19,11 @@ func TestGoExampleCompiles(t *testing.T) {
 			continue // same code as another case
 		}
 		b := render(t, c.make(), Options{})
-		dir := filepath.Join("testdata", "example-"+c.name)
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		file := filepath.Join(t.TempDir(), "main.go")
+		if err := os.WriteFile(file, b.File("clients/web/acquire.go"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { os.RemoveAll(dir) })
-		if err := os.WriteFile(filepath.Join(dir, "main.go"), b.File("clients/web/acquire.go"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if out, err := run(t, dir, nil, "go", "vet", "."); err != nil {
+		if out, err := run(t, ".", nil, "go", "vet", file); err != nil {
 			t.Errorf("%s: %v\n%s", c.name, err, out)
 		}
 	}

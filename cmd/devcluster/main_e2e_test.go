@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -58,12 +57,8 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", program, "../ticketing").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).Port
-	l.Close()
+	// The nodes use many ports above this one. Outgoing connections and other suites use none in this range.
+	port := 18000 + 100*(os.Getpid()%20)
 	dir := filepath.Join(t.TempDir(), "cluster")
 	start := func() (s *screen, keyboard io.Writer, stop func()) {
 		in, keyboard := io.Pipe()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ func startOf(t *testing.T, unixTime string) time.Time {
 // renewal, or at the release, and reports that the lock was lost.
 func TestRunReportsALockThatTheServerForgot(t *testing.T) {
 	t.Parallel()
-	for lease, message := range map[string]string{"3s": "the server no longer has it", "250s": "was lost before the command finished"} {
+	for lease, message := range map[string]string{"15s": "the server no longer has it", "250s": "was lost before the command finished"} {
 		t.Run(lease, func(t *testing.T) {
 			t.Parallel()
 			s := startServer(t)
@@ -56,14 +57,19 @@ func TestRunReportsALockThatTheServerForgot(t *testing.T) {
 			r.stdout.await("ready")
 			s.signal(unix.SIGKILL)
 			s.wait()
-			startServer(t, "--listen", s.addr)
+			s = startServer(t, "--listen", s.addr, "--admin-listen", "127.0.0.1:0")
 			if lease == "250s" {
+				// A release on the old connection would have an unknown result.
+				eventually(t, "a new connection", func() bool {
+					_, scrape := get(t, s.adminAddr(), "/metrics")
+					return !strings.Contains(scrape, "\nticketing_connections_accepted_total 0\n")
+				})
 				if err := os.WriteFile(gate, nil, 0o600); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if code := r.wait(); code != runLost {
-				t.Errorf("exit code %d, want %d", code, runLost)
+				t.Errorf("exit code %d, want %d\n%s", code, runLost, r.stderr)
 			}
 			r.stderr.await(message)
 		})

@@ -42,7 +42,7 @@ func run(m *testing.M) int {
 		return 1
 	}
 	options = append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.WindowSize(1440, 900),
-		chromedp.Flag("force-color-profile", "srgb"))
+		chromedp.Flag("force-color-profile", "srgb"), chromedp.WSURLReadTimeout(timeout))
 	if os.Getuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}
