@@ -54,6 +54,8 @@ test-all: ## run the quick and the slow tests, including lint
 # files, and the pure ones, have no concurrent code.
 test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
 
+# By default, each process sleeps for a second before it exits.
+race: export GORACE ?= atexit_sleep_ms=50
 race: ## run the tests with the race detector
 	go test -race -vet=off -timeout 30m -cpu 1 -parallel 4 $$($(test-imports) | sed -n '/internal.compat /d; s| .*testing/synctest.*||p')
 	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')

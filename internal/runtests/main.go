@@ -40,17 +40,22 @@ func run(out io.Writer, args []string) error {
 	return r.summarize(slow)
 }
 
-// runAll runs suites, a limited number at once.
+// runAll runs suites, a limited number at once. lintSuite does not count.
 func (r *report) runAll(suites []suite, limit int) {
 	var wg sync.WaitGroup
 	running := make(chan struct{}, limit)
 	for _, s := range suites {
-		running <- struct{}{}
+		counts := s.name != lintSuite
+		if counts {
+			running <- struct{}{}
+		}
 		wg.Go(func() {
 			if err := r.runSuite(s); err != nil {
 				r.fail(fmt.Sprintf("%s: %v", s.name, err))
 			}
-			<-running
+			if counts {
+				<-running
+			}
 		})
 	}
 	wg.Wait()

@@ -29,8 +29,12 @@ var quickSuites = []suite{
 	{rustDir, rustDir, []string{"cargo", "test", "--locked"}},
 }
 
+// lintSuite only computes. It runs beside the other slow suites at the lowest priority, so it gets the time in
+// which they wait, and doesn't delay their leases and elections.
+const lintSuite = "core/internal/lint"
+
 // longest are the slow suites that start first, the last one at once. So none runs alone at the end.
-var longest = []string{"internal/librarytest", "internal/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "core/internal/lint", "cmd/ticketing"}
+var longest = []string{"internal/librarytest", "internal/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "cmd/ticketing", lintSuite}
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
@@ -63,7 +67,11 @@ func slowSuites() (suites []suite, err error) {
 		return nil, err
 	}
 	for _, dir := range slices.Sorted(maps.Keys(tests)) {
-		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$", ".")})
+		command := goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$")
+		if dir == lintSuite {
+			command = append(command, "-exec=nice -n 19")
+		}
+		suites = append(suites, suite{dir, dir, append(command, ".")})
 	}
 	modules, err := testedModules()
 	for _, dir := range modules {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/testenv"
 )
 
 // staticcheckAt is the version of staticcheck. It is installed separately, so that go.mod doesn't
@@ -24,11 +25,8 @@ const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 // tags are the build tags of all test suites.
 const tags = "e2e,dist,appliance"
 
-// toolTime limits one run of a tool, including its download and build.
-const toolTime = 15 * time.Minute
-
-// installAttempts is how often an install is tried, because downloads can fail.
-const installAttempts = 3
+// toolTime limits one run of a tool, which may get only the time that other suites leave.
+const toolTime = 25 * time.Minute
 
 // unchecked are modules that vet and staticcheck skip. This one is only a few lines long, but
 // checking it would compile all of etcd.
@@ -67,24 +65,10 @@ func vet(t *testing.T, folder string) []finding {
 // staticcheck installs staticcheck and returns a function that runs it in a directory.
 func staticcheck(t *testing.T) func(folder string) []finding {
 	t.Helper()
-	bin := t.TempDir()
-	ctx, cancel := context.WithTimeout(t.Context(), toolTime)
-	defer cancel()
-	var out []byte
-	var err error
-	for range installAttempts {
-		install := exec.CommandContext(ctx, "go", "install", staticcheckAt)
-		install.Env = append(os.Environ(), "GOBIN="+bin)
-		if out, err = install.CombinedOutput(); err == nil {
-			break
-		}
-	}
-	if err != nil {
-		need.Missing(t, "the network, to install staticcheck: %v\n%s", err, out)
-	}
+	program := testenv.GoTool(t, staticcheckAt)
 	return func(folder string) []finding {
 		t.Helper()
-		return run(t, folder, filepath.Join(bin, "staticcheck"), "-tags", tags, "./...")
+		return run(t, folder, program, "-tags", tags, "./...")
 	}
 }
 
@@ -115,8 +99,8 @@ func sample(t *testing.T, source string) (folder string) {
 	return folder
 }
 
+// It is not parallel, so that staticcheck finds the dependencies compiled.
 func TestVetFindsNothing(t *testing.T) {
-	t.Parallel()
 	for _, folder := range checked(t) {
 		report(t, vet(t, folder))
 	}
