@@ -57,8 +57,8 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	})
 }
 
-// admitPeriod is the part of admit for an acquire with a period. If the key is taken, the record can spare
-// it the wait. Whether it may run is decided only with its grant.
+// admitPeriod is the part of admit for an acquire with a period. The record can refuse it at once.
+// Whether it may run is decided only with its grant.
 func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
 	o := a.options
 	switch {
@@ -68,8 +68,10 @@ func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
 		return Busy, RefusedClock
 	}
 	j := s.job(a.Key)
-	// In flight, an acquire from another zone would make the tries of all other machines time out.
-	if status := j.Prevents(&o.Schedule); status == lock.OtherZone || taken && status != 0 {
+	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
+	// Only a new Overdue needs an entry.
+	status := j.Prevents(&o.Schedule)
+	if status == lock.OtherZone || status != 0 && (taken || o.Overdue == 0 || o.Overdue == j.Overdue) {
 		return jobAnswer(status)
 	}
 	if taken && !j.Knows(o.End) && len(s.awaited) < lock.MaxJobs {

@@ -146,3 +146,26 @@ func TestAMachineInAnotherZoneTakesNobodysTurn(t *testing.T) {
 		c.wantBrief("A1 R0 F2:zone A3")
 	})
 }
+
+// The first case would skip a job that nobody runs, and the second report an error for one that is done.
+func TestALateMachineTakesNobodysTurnAndNeedsNoQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c, late, next := w.open(), everySecond(0), everySecond(time.Second)
+		next.Wait = 0
+		c.send(1, "k", late)
+		w.commitAll()
+		c.report(1, wire.OutcomeSucceeded, 0)
+		c.send(2, "k", late)
+		c.send(3, "k", next)
+		w.commitAll()
+		c.wantBrief("A1 R0 D2 A3")
+
+		c.report(2, wire.OutcomeSucceeded, 0)
+		w.s.SetNamespaces([]Namespace{{MaxLocks: 1}})
+		c.send(4, "other", wire.Fields{})
+		w.commitAll()
+		c.send(5, "k", next)
+		c.wantBrief("R0 A4 D5")
+	})
+}
