@@ -246,6 +246,7 @@ func TestErrorsSayWhatConnectedServerDidNotSend(t *testing.T) {
 	silent := func(*peer) {}
 	plain := func(p *peer) { p.challengeAny() }
 	hangsUp := func(p *peer) { p.c.Close() }
+	timesOut := func(p *peer) { time.AfterFunc(9*time.Second, func() { p.c.Close() }) }
 	tests := []struct {
 		name   string
 		tls    TLSMode
@@ -253,6 +254,7 @@ func TestErrorsSayWhatConnectedServerDidNotSend(t *testing.T) {
 		want   []string
 	}{
 		{"a TLS server, dialed without TLS", TLSOff, silent, []string{"no challenge received", "the server may require TLS"}},
+		{"an HTTP server", TLSOff, timesOut, []string{"no challenge received", "an HTTP port"}},
 		{"a server that closes the connection", TLSOff, hangsUp, []string{"closed the connection before its challenge", "it may require TLS"}},
 		{"a plain server, dialed with TLS", TLSInsecureSkipVerify, plain, []string{"TLS", "the server does not use TLS, but the client does"}},
 		{"a silent server, dialed with TLS", TLSInsecureSkipVerify, silent, []string{"no answer to the TLS handshake"}},

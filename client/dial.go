@@ -22,6 +22,8 @@ const (
 	// readyTimeout limits the wait for the ready frame. A cluster node sends it only when it
 	// knows its leader.
 	readyTimeout = time.Minute
+	// refusalTime is how soon a full server closes a connection. A later close is the peer's timeout.
+	refusalTime = 4 * time.Second
 	// readBuffer is the size of a read in bytes. It holds more than a thousand small replies.
 	readBuffer = 32 << 10
 )
@@ -39,11 +41,14 @@ func dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
 	return d.DialContext(ctx, network, addr)
 }
 
+// otherPort explains a silent peer: an HTTP server waits for the client to speak first.
+const otherPort = "this may be an HTTP port instead of the lock port (5225 by default)"
+
 // Texts for errors during the handshake, by the last completed step.
 const (
 	awaitingTLS       = "connected, but no answer to the TLS handshake; the server may not use TLS"
-	awaitingChallenge = "connected, but no challenge received; the server may require TLS, or it is not a Ticketing server"
-	awaitingInTLS     = "connected with TLS, but no challenge received; it may not be a Ticketing server"
+	awaitingChallenge = "connected, but no challenge received; the server may require TLS, or " + otherPort
+	awaitingInTLS     = "connected with TLS, but no challenge received; " + otherPort
 	awaitingReady     = "connected, but the server is not ready; a cluster node waits until it knows the leader"
 )
 
@@ -140,7 +145,7 @@ func (s *session) readChallenge() (wire.Nonce, error) {
 		awaited = awaitingInTLS
 	}
 	s.setAwaited(awaited)
-	n := 0
+	n, began := 0, s.b.clock.mono()
 	for {
 		read, err := s.conn.Read(s.buf[n:])
 		n += read
@@ -155,7 +160,7 @@ func (s *session) readChallenge() (wire.Nonce, error) {
 				return nonce, fmt.Errorf("%w: %w", ErrProtocol, err)
 			}
 			return nonce, nil
-		case errors.Is(err, os.ErrDeadlineExceeded):
+		case errors.Is(err, os.ErrDeadlineExceeded), err != nil && s.b.clock.mono()-began >= refusalTime:
 			return wire.Nonce{}, fmt.Errorf("%s: %w", awaited, err)
 		case errors.Is(err, io.EOF):
 			return wire.Nonce{}, fmt.Errorf("the server closed the connection before its challenge; its connection limit may be reached, or it may require TLS: %w", err)

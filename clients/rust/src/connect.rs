@@ -47,19 +47,19 @@ pub(crate) enum Ready {
 
 pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
     let mut input = Vec::new();
-    let (mut stream, hint) =
-        within(HANDSHAKE_TIME, "no answer to the handshake; one side may use TLS and the other not", async {
-            let mut stream = dial(config, addr, at_risk).await?;
-            let line = read_line(&mut stream, &mut input).await?;
-            let token = (config.token)().map_err(|err| not_connected("read client token", &err))?;
-            let Some(answer) = wire::answer_challenge(&line, &token) else {
-                return Err(Error::new(ErrorKind::Protocol, "this is not a Ticketing server"));
-            };
-            stream.write_all(answer.as_bytes()).await.map_err(|err| not_connected("handshake", &err))?;
-            stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
-            Ok((stream, token_hint(&String::from_utf8_lossy(&token))))
-        })
-        .await?;
+    let silent = "no answer to the handshake; one side may use TLS and the other not, or this may be an HTTP port";
+    let (mut stream, hint) = within(HANDSHAKE_TIME, silent, async {
+        let mut stream = dial(config, addr, at_risk).await?;
+        let line = read_line(&mut stream, &mut input).await?;
+        let token = (config.token)().map_err(|err| not_connected("read client token", &err))?;
+        let Some(answer) = wire::answer_challenge(&line, &token) else {
+            return Err(Error::new(ErrorKind::Protocol, "this is not a Ticketing server"));
+        };
+        stream.write_all(answer.as_bytes()).await.map_err(|err| not_connected("handshake", &err))?;
+        stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
+        Ok((stream, token_hint(&String::from_utf8_lossy(&token))))
+    })
+    .await?;
     let waiting = "the server is not ready; a cluster node waits until it knows the leader";
     let ready = within(READY_TIME, waiting, read_ready(&mut stream, &mut input)).await.map_err(|err| match hint {
         Some(hint) if err.is(ErrorKind::AuthenticationFailed) => {
@@ -173,7 +173,7 @@ async fn read_ready(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result
 async fn read_more(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result<(), Error> {
     match stream.read_buf(input).await {
         Ok(0) => {
-            let why = "the server closed the connection during the handshake; its connection limit may be reached, or it may require TLS";
+            let why = "the server closed the connection during the handshake; its connection limit may be reached, it may require TLS, or this may be an HTTP port";
             Err(Error::new(ErrorKind::NotConnected, why))
         }
         Ok(_) => Ok(()),
