@@ -12,6 +12,10 @@ import (
 // most this long for its locks.
 const DefaultHoldLease = 15 * time.Second
 
+// WaitingForKey is the reason that HoldOptions.Waiting gets in a normal wait. Any other means that no
+// server takes the acquire.
+const WaitingForKey = "another client holds the lock, or the key is cooling down"
+
 // HoldOptions configure Hold. With the zero value, Hold waits for the locks until the
 // context ends.
 type HoldOptions struct {

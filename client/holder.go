@@ -299,7 +299,7 @@ func (h *holder) waitingReason() string {
 	case reason != "":
 		return reason
 	}
-	return "another client holds the lock, or the key is cooling down"
+	return WaitingForKey
 }
 
 // reportWaiting calls HoldOptions.Waiting from time to time until stop is called.

@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -54,6 +53,7 @@ To run a scheduled job on only one of several machines, use the same line on eac
 
 One machine runs the job. The others wait, and one takes over if the job fails or its machine
 dies. After a success, they print nothing and exit with 0. If the period ends first, they fail.
+If no server takes the request, run warns, and fails after 15 minutes unless --wait is given.
 Periods follow the local calendar, so all machines need the same time zone. The job can run
 again if its machine dies between its work and its report, or after a restore. run reports how
 COMMAND ended, but never its arguments or output: see "ticketing jobs".
@@ -118,6 +118,7 @@ Exit codes:
 			if err := flags.check(); err != nil {
 				return usageFault(cmd, err)
 			}
+			flags.waitGiven = cmd.Flags().Changed("wait")
 			if flags.oncePer > 0 && flags.scheduledAt.IsZero() {
 				flags.scheduledAt = time.Now() // before anything that can be slow
 			}
@@ -186,24 +187,19 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	begun := false
 	var result error
-	err = broker.Hold(ctx, []string{r.key}, r.holdOptions(), func(_ context.Context, locks []*client.Ticket) error {
+	err = r.hold(ctx, func(lock *client.Ticket) error {
 		stop()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		begun = true
-		result = r.runUnder(locks[0])
+		result = r.runUnder(lock)
 		return nil
 	})
 	if begun {
 		return result
 	}
-	f := runFault(ctx, err)
-	if errors.Is(err, client.ErrDone) || f.exit == runHeld && r.flags.skipsIfHeld() {
-		r.warnOfLongerPeriod(err)
-		return nil // another machine runs the job, or has just finished it
-	}
-	return f
+	return err
 }
 
 // refuseNested returns an error if this process belongs to the job that holds the lock. A renewal shows
@@ -232,16 +228,6 @@ func (r *runner) holdOptions() client.HoldOptions {
 	}
 	if r.flags.cooldown > maxLease {
 		o.Cooldown = r.flags.cooldown // no renewal can replace it, so Hold must refuse an old server
-	}
-	stderr, isFile := r.p.stderr.(*os.File)
-	interactive := isFile && isatty.IsTerminal(stderr.Fd())
-	if !interactive && (o.Try || o.OncePer > 0 || r.flags.cooldown > 0) {
-		return o // no messages: for scheduled jobs, a held lock is normal
-	}
-	began := time.Now()
-	o.Waiting = func(reason string) {
-		waited := time.Since(began).Round(time.Second)
-		fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, waited, printable(reason))
 	}
 	return o
 }

@@ -33,6 +33,7 @@ type runFlags struct {
 	client       clientFlags
 	lease        time.Duration
 	wait         time.Duration // 0 means one attempt
+	waitGiven    bool
 	try          bool
 	cooldown     time.Duration
 	minimum      time.Duration

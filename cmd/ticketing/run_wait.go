@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/mattn/go-isatty"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// outageLimit is how long a job with a period and without --wait tries while no server takes its acquire.
+// Cron sends its mail only at the exit, and the end of the period can be a week away.
+const outageLimit = 15 * time.Minute
+
+// hold calls work under the lock, and explains a long wait. It returns nil for a skipped job too.
+func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) error {
+	waiting, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	o := r.holdOptions()
+	periodic := o.OncePer > 0 && !o.Try
+	stderr, isFile := r.p.stderr.(*os.File)
+	// For scheduled jobs, a held lock is normal.
+	verbose := isFile && isatty.IsTerminal(stderr.Fd()) || !o.Try && o.OncePer == 0 && r.flags.cooldown == 0
+	began := time.Now()
+	outageBegan, warned := began, false // zero while the acquire is in a queue
+	var outage *fault
+	o.Waiting = func(reason string) {
+		warn := false
+		switch {
+		case !periodic:
+		case reason == client.WaitingForKey:
+			outageBegan, warned = time.Time{}, false
+		case outageBegan.IsZero(): // perhaps only a change of leader
+			outageBegan = time.Now()
+		case time.Since(outageBegan) >= outageLimit && !r.flags.waitGiven:
+			outage = &fault{runUnavailable, fmt.Errorf("no server took the request for %q for %s: %s", r.key, outageLimit, reason),
+				advice{"The command was not started, and perhaps no other machine runs it.", "Check the servers and --addr. To keep trying until the period ends, use --wait forever."}}
+			giveUp()
+		default:
+			warn, warned = !warned, true
+		}
+		if verbose || warn {
+			fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), printable(reason))
+		}
+	}
+	err := r.broker.Hold(waiting, []string{r.key}, o, func(_ context.Context, locks []*client.Ticket) error { return work(locks[0]) })
+	if err == nil {
+		return nil
+	}
+	f := runFault(ctx, err)
+	switch {
+	case errors.Is(err, client.ErrDone), f.exit == runHeld && r.flags.skipsIfHeld():
+		r.warnOfLongerPeriod(err)
+		return nil // another machine runs the job, or has just finished it
+	case outage != nil:
+		return outage
+	}
+	return f
+}

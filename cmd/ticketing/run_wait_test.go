@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/period"
+)
+
+func TestAJobWithoutAServerWarnsOnceAndGivesUp(t *testing.T) {
+	t.Setenv("TZ", "") // an unknown zone would be an error
+	for wait, want := range map[time.Duration]time.Duration{waitForever: outageLimit, time.Hour: time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			broker, err := client.New(client.Config{Addrs: []string{defaultAddr}, Dial: func(context.Context, string, string) (net.Conn, error) {
+				return nil, errors.New("connection refused")
+			}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer broker.Close()
+			var stderr strings.Builder
+			r := &runner{p: &program{stderr: &stderr}, key: "k", broker: broker, flags: runFlags{oncePer: period.Week, wait: wait, waitGiven: wait != waitForever}}
+			began := time.Now() // a Friday or Saturday
+			f, _ := errors.AsType[*fault](r.hold(t.Context(), nil))
+			if took := time.Since(began); f == nil || f.exit != runUnavailable || !strings.Contains(f.Error(), "refused") || took.Round(time.Minute) != want {
+				t.Errorf("after %v: %v", took, f)
+			}
+			if text := stderr.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "after 5s: not connected") {
+				t.Errorf("stderr: %q", text)
+			}
+		})
+	}
+}
