@@ -101,8 +101,9 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 		scheme = "https"
 	}
 	base := scheme + "://" + addr
+	first := c.access.Link(base) // before the log, or it could invalidate a link that a script has asked for
 	i.Logger.Info("serving console, metrics and health checks", "console", base+"/", "metrics", base+"/metrics")
-	return c, c.access.Link(base), nil
+	return c, first, nil
 }
 
 // openAudit opens the audit log. If that fails, the console is read-only, and each action tries to
