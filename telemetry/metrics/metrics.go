@@ -1,6 +1,9 @@
 package metrics
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -117,7 +120,7 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) {
 func (m *Metrics) Handler() http.Handler {
 	scrape := promhttp.HandlerFor(prometheus.GathererFunc(m.gatherWithOldNames), promhttp.HandlerOpts{
 		Registry:            m.registry,
-		ErrorLog:            slog.NewLogLogger(m.log.Handler(), slog.LevelError),
+		ErrorLog:            scrapeLog{m.log},
 		ErrorHandling:       promhttp.ContinueOnError, // return the other metrics
 		EnableOpenMetrics:   true,
 		MaxRequestsInFlight: scrapesMax,
@@ -130,4 +133,17 @@ func (m *Metrics) Handler() http.Handler {
 		}
 		scrape.ServeHTTP(w, r)
 	})
+}
+
+// scrapeLog logs the errors of scrapes.
+type scrapeLog struct{ log *slog.Logger }
+
+// Println ignores that a request has ended, which promhttp reports once for each remaining metric.
+func (l scrapeLog) Println(parts ...any) {
+	for _, part := range parts {
+		if err, _ := part.(error); errors.Is(err, context.Canceled) || errors.Is(err, http.ErrHandlerTimeout) {
+			return
+		}
+	}
+	l.log.Error(strings.TrimSpace(fmt.Sprintln(parts...)))
 }
