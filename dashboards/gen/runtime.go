@@ -12,6 +12,7 @@ func runtime() board {
 		section{"", process()},
 		section{"Do the processes have enough CPU, memory and file descriptors?", resources()},
 		section{"Do clients connect, and why do connections close?", connections()},
+		section{"Does the HTTP API answer, and has it enough connections?", httpAPI()},
 		section{"Do traces and scrapes get through?", telemetry()},
 	)
 }
