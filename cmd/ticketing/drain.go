@@ -21,7 +21,8 @@ Only the node that the flags name is drained. The other nodes of a cluster conti
 With --in-turn, the command first waits until all other members are healthy and no other node
 restarts. If this takes too long, the node stays in service. Restart it right after the command
 succeeds: then only one node at a time is down, even if all nodes run the command at the same time.
-A server that keeps its locks in memory is not drained then, because a restart would lose them.`,
+A server that keeps its locks in memory is not drained then, because a restart would lose them.
+One of only two voters waits for a third, because the other cannot grant locks alone.`,
 		Example: `  ticketing drain --reason "kernel update"
   ticketing drain --in-turn && systemctl restart ticketing`,
 		Args: exactArgs(),

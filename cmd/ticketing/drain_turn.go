@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -81,13 +82,18 @@ func takeTurn(ctx context.Context, c *call, id, reason string) error {
 	return othersHealthy(ctx, c, id)
 }
 
-// othersHealthy returns an error that names a member which is not healthy, from the leader's point of view.
+// othersHealthy returns an error unless the leader sees that the other members are healthy and can do without
+// this one. A cluster of one voter restarts like a single server.
 func othersHealthy(ctx context.Context, c *call, id string) error {
 	var cluster api.Cluster
 	if err := c.Get(ctx, "/cluster", nil, &cluster); err != nil {
 		return err
 	}
+	var voters []string
 	for _, m := range cluster.Members {
+		if m.Votes() {
+			voters = append(voters, m.ID)
+		}
 		switch {
 		case m.ID == id:
 		case m.Health != api.Healthy:
@@ -96,6 +102,9 @@ func othersHealthy(ctx context.Context, c *call, id string) error {
 		case m.Reason != "":
 			return fmt.Errorf("member %s is not ready: %s", m.ID, m.Reason)
 		}
+	}
+	if len(voters) == 2 && slices.Contains(voters, id) {
+		return errors.New("the cluster needs both of its voters: add or promote a third, or accept an outage and drain without --in-turn")
 	}
 	return nil
 }
