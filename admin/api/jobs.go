@@ -51,13 +51,24 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	if !validKey(key) {
 		return badRequest(messageInvalidKey)
 	}
-	if records, ok := a.Locks.(jobRecords); ok {
-		if j := records.Job(key); j != nil {
-			answer.JSON(w, jobs.Describe(j, time.Now()))
-			return nil
-		}
+	record := a.jobOf(key)
+	if record == nil {
+		return noJob(key)
 	}
-	return noJob(key)
+	j := jobs.Describe(record, time.Now())
+	if left := a.Locks.Key(key).Cooldown; left > 0 {
+		j.CooldownUntil = j.Now.Add(left).Truncate(time.Millisecond)
+	}
+	answer.JSON(w, j)
+	return nil
+}
+
+// jobOf returns the record of a key, or nil.
+func (a *API) jobOf(key string) *lock.Job {
+	if records, ok := a.Locks.(jobRecords); ok {
+		return records.Job(key)
+	}
+	return nil
 }
 
 func noJob(key string) error {

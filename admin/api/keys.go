@@ -143,9 +143,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
 		f.Holders = append(f.Holders, table.FormOf(&g))
 	}
-	if l, ok := a.Locks.(interface{ Job(string) *lock.Job }); ok {
-		f.Job = l.Job(key) != nil
-	}
+	f.Job = a.jobOf(key) != nil
 	if k.Held {
 		f.Holder = a.holder(k.Holder)
 	}

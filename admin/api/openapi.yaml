@@ -942,6 +942,10 @@ components:
       properties:
         state: {type: string, enum: [healthy, degraded, unavailable]}
         problems: {type: array, items: {type: object, additionalProperties: false, required: [message, hint], properties: {message: {type: string}, hint: {type: string}}}}
+        warnings:
+          description: "failed reloads, and a failed post to the webhook. They don't change the state"
+          type: array
+          items: {type: object, additionalProperties: false, required: [message, hint], properties: {message: {type: string}, hint: {type: string}}}
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
@@ -965,6 +969,7 @@ components:
         zone: {type: string}
         done_until: {type: string, format: date-time, description: "runs that start earlier are skipped"}
         overdue_ms: {type: integer}
+        cooldown_until: {type: string, format: date-time, description: "only in GET /job, while the key cools down"}
         overdue_at: {type: string, format: date-time}
         created: {type: string, format: date-time}
         last_run: {$ref: "#/components/schemas/JobRun", description: "it may still be running"}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/table"
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // Search is the answer to GET /search.
@@ -70,10 +69,8 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 	for _, use := range a.Memory.History.Keys() {
 		add(use.Key, use.At, false)
 	}
-	if l, ok := a.Locks.(interface{ Jobs() []*lock.Job }); ok {
-		for _, j := range l.Jobs() {
-			add(j.Key, j.Used.Microseconds(), true)
-		}
+	for _, j := range a.allJobs() {
+		add(j.Key, j.Used.Microseconds(), true)
 	}
 	rank := func(k *pastKeyForm) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
 	list := slices.AppendSeq([]pastKeyForm{}, maps.Values(found))

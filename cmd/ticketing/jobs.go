@@ -22,8 +22,8 @@ func newJobs(p *program) *cobra.Command {
 		Long: `List the jobs, overdue and failing ones first. A job is a key that runs with --once-per, --cooldown
 or --overdue. HOST and DURATION are those of its last run.
 
-With KEY, show the job's recent runs, and why a period had no success. For a key that is named like
-a subcommand, write: ticketing jobs -- KEY`,
+With KEY, show the job's recent runs, and why a period had no success. For a key that is named "list"
+or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
   ticketing jobs --state failing --json
   ticketing jobs nightly-report`,
@@ -33,7 +33,7 @@ a subcommand, write: ticketing jobs -- KEY`,
 	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or overdue")
 	cmd.AddCommand(newJobsReset(p), newJobsForget(p))
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
-		if len(c.args) == 0 {
+		if len(c.args) == 0 || c.args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
 			list, err := listJobs(ctx, c.remote, url.Values{"q": {match}, "state": {state}})
 			if err != nil {
 				return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -23,6 +24,7 @@ func TestJobsOutput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	list.Rows[1].CooldownUntil = jobs.Time(5 * day)
 	golden(t, "console/job", jobDetailsText(&list.Rows[1], time.UTC))
 	withCluster(t, func(t *testing.T, f *fakeCluster) {
 		a, one, two := f.node("a"), list, list
@@ -30,6 +32,10 @@ func TestJobsOutput(t *testing.T) {
 		a.answers["/jobs?limit=200&q=&sort=key&state="] = one
 		a.answers["/jobs?after=more&limit=200&q=&sort=key&state="] = two
 		golden(t, "console/jobs", f.run("jobs", "--node", "a.example:5226").String())
+		golden(t, "console/jobs", f.run("jobs", "list", "--node", "a.example:5226").String())
+		if f.run("jobs", "--node", "a.example:5226", "--", "list"); !slices.Contains(a.calls(), "/job?key=list") {
+			t.Errorf("a job that is named list: got %q", a.calls())
+		}
 	})
 }
 

@@ -96,6 +96,9 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 	if j.DoneUntil.After(j.Now) {
 		fmt.Fprintf(t, "skipped until\t%s\n", at(j.DoneUntil))
 	}
+	if !j.CooldownUntil.IsZero() {
+		fmt.Fprintf(t, "cooldown until\t%s\n", at(j.CooldownUntil))
+	}
 	if j.Overdue > 0 {
 		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), jobs.Brief(millis(j.Overdue)))
 	}

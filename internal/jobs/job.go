@@ -26,6 +26,9 @@ type Job struct {
 	LastFailure *Run      `json:"last_failure,omitempty"`
 	Runs        []Run     `json:"runs"` // oldest first
 	Now         time.Time `json:"now"`  // by the server's clock
+
+	// CooldownUntil is not in the record, so Describe doesn't set it.
+	CooldownUntil time.Time `json:"cooldown_until,omitzero"`
 }
 
 // Describe returns a record as the API shows it.

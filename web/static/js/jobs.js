@@ -6,7 +6,7 @@ import { href } from './state.js';
 /** @typedef {{outcome: string, text: string, token?: string, client?: string, host?: string, start: string, end?: string, duration_ms: number, period_end?: string}} Run */
 /**
  * @typedef {{key: string, state: string, text: string, period_ms?: number, zone?: string, done_until?: string, overdue_ms?: number, overdue_at?: string,
- *   last_run?: Run, last_success?: Run, last_failure?: Run, runs: Run[], now: string}} Job
+ *   last_run?: Run, last_success?: Run, last_failure?: Run, runs: Run[], cooldown_until?: string, now: string}} Job
  */
 
 /** The states, the most urgent first, with their colours. @type {Record<string, string>} */

@@ -39,6 +39,7 @@ function Facts({ of: j }) {
     <dl class="facts"><dt>Last success</dt><dd>${ended(j.last_success)}</dd><dt>Last failure</dt><dd>${ended(j.last_failure)}</dd>
       ${j.period_ms && html`<dt>Period</dt><dd>${schedule(j)}, in ${keyText(j.zone ?? 'the zone of its next run')}</dd>`}
       ${Date.parse(j.done_until ?? '') > Date.parse(j.now) && html`<dt>Next run</dt><dd>skipped until ${at(j, j.done_until)}</dd>`}
+      ${j.cooldown_until && html`<dt>Cooldown</dt><dd>no run starts before ${at(j, j.cooldown_until)} (${duration(Date.parse(j.cooldown_until) - Date.parse(j.now))} left)</dd>`}
       <dt>Overdue</dt><dd>${j.overdue_ms ? `from ${at(j, j.overdue_at)}, after ${setting(j.overdue_ms)} without a success` : html`not watched: run it with <code>--overdue</code> to learn when it stops running`}</dd></dl></section>`;
 }
 
