@@ -21,6 +21,8 @@ type Health struct {
 	Problems []Notice `json:"problems"`
 	// Deadlocks are the details of the last Problems.
 	Deadlocks []Deadlock `json:"deadlocks,omitempty"`
+	// Warnings don't change the State, because scripts that restart nodes wait until that is healthy.
+	Warnings []Notice `json:"warnings,omitempty"`
 }
 
 // Notice describes a problem and what to do about it.
@@ -51,7 +53,42 @@ func (a *API) health(s *Stats, members []Member) Health {
 			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))
 	}
 	a.addDeadlocks(&h)
+	a.addFailedReloads(&h)
 	return h
+}
+
+// addFailedReloads adds a warning for each node that has rejected its last configuration.
+func (a *API) addFailedReloads(h *Health) {
+	warn := func(who string) {
+		h.Warnings = append(h.Warnings, Notice{
+			"the last reload of " + who + " failed: its previous tokens, certificates and rules stay in effect",
+			"Correct the errors in the log of " + who + ", and reload it again. Until then, a restart can fail.",
+		})
+	}
+	st := a.Node.State()
+	switch {
+	case st.ReloadFailed && st.Clustered:
+		warn("node " + st.ID)
+	case st.ReloadFailed:
+		warn("the server")
+	}
+	for _, m := range a.Node.Members() {
+		if m.ReloadFailed && m.ID != st.ID {
+			warn("node " + m.ID)
+		}
+	}
+}
+
+// addFailedWebhook adds a warning if the last post has failed. It is not part of Health, which the webhook posts.
+func (a *API) addFailedWebhook(h *Health) {
+	if a.WebhookError == nil {
+		return
+	}
+	if err := a.WebhookError(); err != nil {
+		h.Warnings = append(h.Warnings, Notice{
+			"the last post to the webhook failed: " + err.Error(), "Repair the receiver, or correct the URL on all nodes and reload them.",
+		})
+	}
 }
 
 // healthOf derives the health from the state of this node and the members.

@@ -120,6 +120,7 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	f := Overview{Stats: a.Stats(), Members: members, Contended: forms(p), LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
 	st := a.Node.State()
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
+	a.addFailedWebhook(&f.Health)
 	if all := a.allJobs(); len(all) > 0 {
 		f.Jobs = jobs.Count(all, time.Now())
 	}

@@ -3,8 +3,10 @@
 package main
 
 import (
+	"os"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -25,5 +27,28 @@ func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
 	s.wait()
 	if r := ticketing(t, nil, "reload", "--config", file); r.code != exitError {
 		t.Errorf("without a server: %s", r)
+	}
+}
+
+// The leader warns about its own failed reload and those of its followers, until each has reloaded.
+func TestStatusWarnsOfFailedReloads(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "ticketing.toml", "")
+	c := startCluster(t, 3, 0, "--config", file)
+	for _, step := range []struct {
+		config           string
+		warnings, strict int
+	}{{"typo = 1", 3, exitDegraded}, {"", 0, exitOK}} {
+		if err := os.WriteFile(file, []byte(step.config), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range c.nodes {
+			n.cmd.Process.Signal(syscall.SIGHUP)
+		}
+		eventually(t, "status has the result of each reload", func() bool {
+			r := c.operate(c.nodes[0], "status")
+			return r.code == exitOK && strings.Count(r.stdout, "WARNING: the last reload of node") == step.warnings &&
+				c.operate(c.nodes[0], "status", "--strict").code == step.strict
+		})
 	}
 }

@@ -195,6 +195,7 @@ func reload(log *slog.Logger, server *instance.Instance, sources config.Sources)
 		logWarnings(log, warnings)
 		err = server.Reload(cfg)
 	}
+	server.SetReloadFailed(err != nil)
 	var faults config.Faults
 	switch {
 	case errors.As(err, &faults):

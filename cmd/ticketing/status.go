@@ -36,7 +36,8 @@ The first line begins with:
   UNAVAILABLE  no locks are granted
 
 The exit code is about the server, so that an application can't stop a script that restarts nodes.
-With --strict, it is also 8 for a deadlock, and for a job that is overdue, failing or missed.
+With --strict, it is also 8 for a deadlock, for a job that is overdue, failing or missed, and for a
+WARNING: a failed reload, or a failed post to the webhook.
 
 RENEWALS is how often the holder has renewed its lock. A lock that is renewed can be held for
 months: it expires only if the holder stops renewing it.
@@ -50,7 +51,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		Args: exactArgs(),
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
-	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for deadlocks, and for overdue, failing or missed jobs")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and overdue, failing or missed jobs")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if alive {
 			return showAlive(ctx, c)
@@ -66,7 +67,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		switch {
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
-		case o.Health.State == api.StateHealthy && strict && o.Jobs.Bad() > 0:
+		case o.Health.State == api.StateHealthy && strict && o.Jobs.Bad()+len(o.Health.Warnings) > 0:
 			return healthExit(api.StateDegraded)
 		}
 		return healthExit(o.Health.State)
@@ -156,6 +157,9 @@ func statusText(o *api.Overview) string {
 	fmt.Fprintln(&b, verdict)
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, printable(problem.Message), printable(problem.Hint))
+	}
+	for _, w := range o.Health.Warnings {
+		fmt.Fprintf(&b, "\nWARNING: %s\n   %s\n", printable(w.Message), printable(w.Hint))
 	}
 	if u := o.Upgrade; u != nil {
 		fmt.Fprintf(&b, "\n%s\n%s\n", printable(u.Message), printable(u.Hint))

@@ -59,21 +59,23 @@ type State struct {
 	GracePeriod time.Duration
 	// Level is the replicated feature level; 0 if the locks are only in memory.
 	Level uint32
+	// ReloadFailed means that the node has rejected its last configuration.
+	ReloadFailed bool
 }
 
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
-	serving := !n.Draining()
+	serving, failed := !n.Draining(), n.reloadFailed.Load()
 	if n.cluster == nil {
-		return State{Role: Single, Serving: serving}
+		return State{Role: Single, Serving: serving, ReloadFailed: failed}
 	}
 	st := n.cluster.replica.Status()
 	if n.cluster.single {
-		return State{Role: Single, Durable: true, Serving: serving && st.Ready, GracePeriod: st.GracePeriod, Level: st.Level}
+		return State{Role: Single, Durable: true, Serving: serving && st.Ready, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
 	}
 	role := st.Role
 	return State{
-		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term,
+		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader && st.Ready, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
 	}
 }

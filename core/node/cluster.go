@@ -43,7 +43,8 @@ type cluster struct {
 	drain     chan struct{} // closed when the node drains
 	drainLoop chan struct{} // closed when transferWhileDraining has returned
 
-	namespaces func() string // returns the digest of the rules in force
+	namespaces   func() string // returns the digest of the rules in force
+	reloadFailed func() bool
 }
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
@@ -108,10 +109,10 @@ func replicaOptions(cfg config.Config, c *cluster, log *slog.Logger, fail func(e
 	return o
 }
 
-// status returns the replica's status, and adds the node's namespaces and whether it is draining.
+// status returns the replica's status, with what only the node knows.
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
-	st.Namespaces = c.namespaces()
+	st.Namespaces, st.ReloadFailed = c.namespaces(), c.reloadFailed()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
 	}

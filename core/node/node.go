@@ -55,8 +55,9 @@ type Node struct {
 	http         *httpapi.Server
 	httpListener net.Listener // nil if the HTTP API is off
 
-	reloading  sync.Mutex
-	namespaces atomic.Value // see namespaceDigest
+	reloading    sync.Mutex
+	reloadFailed atomic.Bool
+	namespaces   atomic.Value // see namespaceDigest
 
 	mu       sync.Mutex
 	listener net.Listener // nil until the client port is open
@@ -132,7 +133,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 		return err
 	}
 	limits.Keys = wire.MaxKeysCluster
-	n.cluster, c.namespaces = c, n.namespaceDigest
+	n.cluster, c.namespaces, c.reloadFailed = c, n.namespaceDigest, n.reloadFailed.Load
 	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Clustered: true})
 	return nil
 }
@@ -250,6 +251,10 @@ func (n *Node) Opened() bool { return n.cluster == nil || n.cluster.replica.Open
 
 // errNotListening is returned shortly before serveWhenReady opens the client port.
 var errNotListening = errors.New("the client port is not open yet")
+
+// SetReloadFailed records whether the last reload has failed, for State and the other members. Most
+// failures occur before Reload, when the files are read.
+func (n *Node) SetReloadFailed(failed bool) { n.reloadFailed.Store(failed) }
 
 // Reload applies new client tokens, namespaces, certificates and the log level. It closes only the
 // sessions whose client token was removed. Other changed settings need a restart, so it

@@ -11,8 +11,8 @@ export function Notices() {
   const health = overview.value?.data.health;
   if (stale.value && !serverProblem.value) return html`<${Lost}/>`;
   const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value}/>`;
-  if (!health || health.state === 'healthy') return trouble;
-  const deadlocks = health.deadlocks ?? [], problems = health.problems.slice(0, health.problems.length - deadlocks.length);
+  if (!health || (health.state === 'healthy' && !health.warnings)) return trouble;
+  const deadlocks = health.deadlocks ?? [], problems = health.problems.slice(0, health.problems.length - deadlocks.length).concat(health.warnings ?? []);
   return html`${problems.length > 0 && html`<${Problems} of=${{ ...health, problems }}/>`}${deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks}/>`}
     ${serverProblem.value?.code === 'no_feed' && trouble}`;
 }

@@ -158,6 +158,9 @@ func (i *Instance) Reload(cfg config.Config) error {
 	return nil
 }
 
+// SetReloadFailed records the result of a reload for the health.
+func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed) }
+
 // loaded stores a configuration that took effect, and its certificates.
 func (i *Instance) loaded(cfg config.Config) {
 	list := telemetry.Certificates(cfg)

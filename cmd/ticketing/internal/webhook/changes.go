@@ -3,6 +3,7 @@ package webhook
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,7 +42,7 @@ type reported struct {
 
 func (c *changes) ofHealth(m *message, h api.Health, leads bool, now time.Time) {
 	identity, lines := []string{h.State}, []string{"health: " + h.State}
-	for _, p := range h.Problems {
+	for _, p := range slices.Concat(h.Problems, h.Warnings) {
 		identity = append(identity, p.Hint) // a message can have figures that change all the time
 		lines = append(lines, p.Message+". "+p.Hint)
 	}

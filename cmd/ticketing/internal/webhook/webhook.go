@@ -47,7 +47,18 @@ type Config struct {
 }
 
 // Counts are the numbers of messages since the start.
-type Counts struct{ Delivered, Dropped atomic.Uint64 }
+type Counts struct {
+	Delivered, Dropped atomic.Uint64
+	last               atomic.Pointer[error]
+}
+
+// LastError returns the error of this leader's last post to the current URL. It doesn't contain the URL.
+func (c *Counts) LastError() error {
+	if err := c.last.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // sender delivers the messages of one leadership to one URL.
 type sender struct {
@@ -78,6 +89,7 @@ func Run(ctx context.Context, c Config) {
 		// A leader without a successor continues, because no other node would report the outage.
 		if s != nil && (to != s.url || !leads && st.Leader.ID != "" && st.Leader.ID != st.ID) {
 			s = nil
+			c.Counts.last.Store(nil)
 		}
 		if s == nil && leads && to != "" {
 			s = &sender{Config: c, url: to}
@@ -112,6 +124,7 @@ func (s *sender) step(ctx context.Context, leads bool, now time.Time) {
 
 func (s *sender) attempt(ctx context.Context) {
 	err := s.post(ctx)
+	s.Counts.last.Store(&err)
 	switch s.attempts++; {
 	case err == nil:
 		s.Counts.Delivered.Add(1)

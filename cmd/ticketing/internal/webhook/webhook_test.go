@@ -181,10 +181,23 @@ func TestRetriesEndAndKeepTheURLSecret(t *testing.T) {
 			if got[0].ID != got[1].ID || w.counts.Dropped.Load() != 1 || !strings.Contains(w.log, "dropped") || strings.Contains(w.log, "secret") {
 				w.t.Errorf("got %+v, and the log:\n%s", got, w.log)
 			}
+			if err := w.counts.LastError(); err == nil || strings.Contains(err.Error(), "secret") {
+				w.t.Errorf("got the last error %v", err)
+			}
 			w.status = http.StatusNoContent
 			w.run("b", lock.Failed)
 			w.want(time.Minute, "could not be delivered: 1")
 			w.want(3*resyncPause, `job "a": failed`)
+			if err := w.counts.LastError(); err != nil {
+				w.t.Errorf("after a delivery: %v", err)
+			}
 		})
 	}
+}
+
+func TestAWarningIsPostedOnce(t *testing.T) {
+	withLeader(t, func(w *world) {
+		w.health.Warnings = []api.Notice{{Message: "a reload failed", Hint: "Correct it."}}
+		w.want(time.Hour, "a reload failed. Correct it.")
+	})
 }
