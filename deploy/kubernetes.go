@@ -41,7 +41,7 @@ func (m *maker) podFiles(i int) (files []podFile) {
 		return nil
 	}
 	id := m.s.Nodes[i].ID
-	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs}
+	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs, webhookFile}
 	for _, name := range names {
 		// The operator may add the certificate later.
 		if m.out.File(nodeDir(id)+"/"+name) != nil || m.s.ownCertificates() && (name == serverCert || name == serverKey) {

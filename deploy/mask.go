@@ -15,6 +15,7 @@ import (
 var (
 	tokenText = regexp.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
 	longText  = regexp.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
+	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`) // a file in cloud-init.yaml
 	keyBody   = regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
 )
 
@@ -23,10 +24,11 @@ func (f *File) Masked() string {
 	if !f.Secret() && !secretName(f.Path) {
 		return string(f.Data)
 	}
-	if path.Ext(originalBase(f.Path)) == ".iso" {
+	if base := originalBase(f.Path); path.Ext(base) == ".iso" || base == webhookFile {
 		return "(not shown)\n"
 	}
 	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")
+	text = embedded.ReplaceAllString(text, "${1}(not shown)")
 	if slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token"}, originalBase(f.Path)) {
 		text = withoutOwnTokens(text)
 	}

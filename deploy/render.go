@@ -64,7 +64,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	}
 	m.noteRemoved()
 	for _, step := range []func() error{
-		m.authorities, m.tokens, m.credentials, m.nodes, m.clients, m.admins, m.otherTargets, m.documents, m.spec,
+		m.authorities, m.tokens, m.credentials, m.webhook, m.nodes, m.clients, m.admins, m.otherTargets, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {
 			return nil, err

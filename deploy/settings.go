@@ -171,6 +171,9 @@ func (c *checker) settings() {
 			} else if name == httpSetting {
 				fault(name, "set http = true at the top of %s instead, which also opens the port", SpecFile)
 				delete(set, name)
+			} else if name == webhookSetting && c.s.has(TargetAppliance) {
+				fault(name, "an appliance has only the files of its bundle: remove the setting, and write the URL into the bundle's file %s", webhookFile)
+				delete(set, name)
 			} else if secret[name] {
 				fault(name, "%s has no secrets: name the clients there, and their tokens are generated", SpecFile)
 				delete(set, name)

@@ -158,7 +158,7 @@ func (v *verifier) modes() {
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
 	base := originalBase(name)
-	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml"}, base)
+	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml", webhookFile}, base)
 }
 
 // nodes loads each node's configuration like the server does.
@@ -169,9 +169,7 @@ func (v *verifier) nodes() {
 		file := nodeDir(n.ID) + "/ticketing.toml"
 		c, warnings, err := config.Load(config.Sources{File: filepath.Join(v.dir, filepath.FromSlash(file)), Elsewhere: true})
 		v.reportConfig(file, warnings, err)
-		if c.Webhook.URLFile != "" {
-			v.note(file, "webhook.url_file is not part of the bundle: the node needs that file to start")
-		}
+		v.webhook(n.ID, c.Webhook.URLFile)
 		if err != nil {
 			continue
 		}

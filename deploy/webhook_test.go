@@ -1,11 +1,16 @@
 package deploy
 
 import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
 
-func TestTheWebhookFileIsOnlyOnTheNodes(t *testing.T) {
+func TestTheWebhookFileCanBeOnlyOnTheNodes(t *testing.T) {
 	s := goldenCases[0].make()
 	s.Settings = map[string]any{"webhook": map[string]any{"url_file": "/nonexistent/webhook-url"}}
 	b := render(t, s, Options{})
@@ -18,5 +23,75 @@ func TestTheWebhookFileIsOnlyOnTheNodes(t *testing.T) {
 	s.Settings = map[string]any{"webhook": map[string]any{"url_file": "https://chat.example/s3cret"}}
 	if _, err := s.Check(); err == nil || strings.Contains(err.Error(), "s3cret") {
 		t.Errorf("a URL instead of a file: got %v", err)
+	}
+}
+
+const secretURL = "https://x.example/s3cret\n"
+
+func TestTheWebhookFileReachesTheNodesAndStaysSecret(t *testing.T) {
+	encoded := base64.StdEncoding.EncodeToString([]byte(secretURL))
+	for _, c := range []struct{ target, carrier, want string }{
+		{TargetSystemd, "nodes/b/cloud-init.yaml", encoded},
+		{TargetAppliance, "nodes/b/" + volumeFile, secretURL},
+		{TargetCompose, "nodes/b/" + webhookFile, secretURL},
+		{TargetKubernetes, "kubernetes.yaml", "orders-1/" + webhookFile},
+	} {
+		s := specOf("abc", c.target)
+		b := render(t, s, Options{})
+		b.put(webhookFile, modeOpen, []byte(secretURL))
+		b = render(t, s, Options{Keep: b})
+		if !strings.Contains(string(b.File(c.carrier)), c.want) {
+			t.Errorf("%s lacks the file", c.carrier)
+		}
+		for _, f := range b.Files {
+			if text := f.Masked(); strings.Contains(text, "s3cret") || strings.Contains(text, encoded) {
+				t.Errorf("%s shows the URL", f.Path)
+			}
+		}
+	}
+}
+
+func TestTheWebhookFileTurnsTheWebhookOnAndOff(t *testing.T) {
+	const edited = "nodes/a/ticketing.toml"
+	s := specOf("abc", TargetSystemd)
+	b := render(t, s, Options{})
+	rerender := func(on bool) {
+		t.Helper()
+		b = render(t, s, Options{Keep: b})
+		for _, name := range []string{edited, "nodes/b/ticketing.toml"} {
+			if strings.Contains(string(b.File(name)), webhookFile) != on {
+				t.Errorf("want the webhook: %t, got:\n%s", on, b.File(name))
+			}
+		}
+	}
+	b.put(edited, modeOpen, append([]byte("max_waiters = 9\n"), b.File(edited)...))
+	b.put(webhookFile, modeSecret, []byte("s3cret"))
+	if _, err := Render(s, Options{Keep: b}); err == nil || strings.Contains(err.Error(), "s3cret") {
+		t.Errorf("an invalid URL: got %v", err)
+	}
+	b.put(webhookFile, modeSecret, []byte(secretURL))
+	if r := verify(t, writeBundle(t, b), testTime); len(r.Faults) != len(s.Nodes) {
+		t.Errorf("before the nodes have the file: got %v", r.Faults)
+	}
+	rerender(true)
+	dir, root := writeBundle(t, b), t.TempDir()
+	if r := verify(t, dir, testTime); r.Faults != nil {
+		t.Error(r.Faults)
+	}
+	out, err := run(t, filepath.Join(dir, "nodes/b"), []string{"DESTDIR=" + root}, "sh", "./install.sh")
+	if info, _ := os.Stat(filepath.Join(root, "etc/ticketing", webhookFile)); err != nil || info == nil || info.Mode() != 0o640 {
+		t.Errorf("installed %v: %v\n%s", info, err, out)
+	}
+	b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Path == webhookFile })
+	if rerender(false); !strings.Contains(fmt.Sprint(b.Notes), "stop posting") {
+		t.Errorf("got the notes %v", b.Notes)
+	}
+}
+
+func TestAnApplianceRejectsAWebhookFileThatItWouldLack(t *testing.T) {
+	s := specOf("a", TargetAppliance)
+	s.Settings = map[string]any{"webhook": map[string]any{"url_file": "/etc/url"}}
+	if _, err := s.Check(); err == nil || !strings.Contains(err.Error(), webhookFile) {
+		t.Errorf("got %v", err)
 	}
 }

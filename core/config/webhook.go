@@ -35,11 +35,16 @@ func (c *checker) webhookURL(read bool) string {
 	if !ok {
 		return ""
 	}
-	text := strings.TrimSpace(string(data))
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Contains(text, " ") {
+	if !ValidWebhookURL(string(data)) {
 		c.fault(key, "invalid URL in file %q; write one line that starts with https:// or http://", name)
 		return ""
 	}
-	return text
+	return strings.TrimSpace(string(data))
+}
+
+// ValidWebhookURL reports whether a text is valid as the content of webhook.url_file.
+func ValidWebhookURL(text string) bool {
+	text = strings.TrimSpace(text)
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != "" && !strings.Contains(text, " ")
 }

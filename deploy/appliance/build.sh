@@ -21,7 +21,7 @@ trap 'rm -rf "$BUILD"' EXIT
 boot=256 slot=256 data=1024
 
 packages=(
-  systemd systemd-sysv systemd-resolved systemd-timesyncd systemd-boot udev dbus nftables rsyslog
+  systemd systemd-sysv systemd-resolved systemd-timesyncd systemd-boot udev dbus nftables rsyslog ca-certificates
   linux-image-amd64 initramfs-tools zstd kmod e2fsprogs fdisk
 )
 

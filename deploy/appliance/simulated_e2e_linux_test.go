@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -89,6 +90,7 @@ func TestManageSimulated(t *testing.T) {
 	s.must("ticketing generate render cluster.toml --out foreign; ! as ops appliance configure foreign/nodes/a/appliance.iso", "another bundle", "Nothing was changed")
 	s.must(`edit '1i settings = {namespace = [{prefix = "", clients = ["app"]}, {prefix = "closed/", clients = []}]}'; configure
 		! locks/clients/app/acquire.sh closed/key -- true`, "applied: ticketing.toml\n", "denied")
+	s.postsToWebhook()
 	s.rotateDuringJob(5 * time.Second)
 	s.must("cp first/cluster.toml locks/; edit ''; configure; locks/clients/app/acquire.sh closed/key -- true")
 	s.must(`grep "$(sha256sum < locks/nodes/a/appliance.iso | cut -c -64)" var/lib/ticketing/audit.jsonl`, "configure-appliance", `"ops"`, `"done"`)
@@ -118,7 +120,7 @@ func TestManageSimulated(t *testing.T) {
 	s.must("edit 's/debug/warn/'; ticketing generate rotate-token locks app; ticketing generate rotate-token locks app --finish")
 	s.attach("locks")
 	s.boot()
-	s.must("for file in tokens ticketing.toml; do cmp locks/nodes/a/$file etc/ticketing/$file; done")
+	s.must("for file in tokens ticketing.toml webhook-url; do cmp locks/nodes/a/$file etc/ticketing/$file; done")
 
 	s.must("! as ops appliance download copy", "no backups yet")
 	s.must("as ops snapshot save var/lib/ticketing-backup/monday.snapshot; as ops appliance backups", "\nmonday ")
@@ -127,6 +129,14 @@ func TestManageSimulated(t *testing.T) {
 	s.must(unpackSupport+"cat support/kernel.txt support/log.txt", "_TRANSPORT=kernel", "--unit=systemd-timesyncd")
 	s.rejectsUnfinishedUpdate()
 	s.must("head -c 20M /dev/zero > zeros; ! as ops appliance update zeros", "invalid update")
+}
+
+// postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.
+func (s *simulated) postsToWebhook() {
+	receiver := httptest.NewServer(http.NotFoundHandler())
+	s.t.Cleanup(receiver.Close)
+	s.must("echo "+receiver.URL+" > locks/webhook-url; edit ''; configure", "applied: ticketing.toml, webhook-url\n")
+	s.await("as ops status | grep 'WARNING: .*webhook.*HTTP status 404'")
 }
 
 // rejectsUnfinishedUpdate sends only the start of a large file of zeros.
