@@ -107,6 +107,8 @@ type Config struct {
 	Update func(io.Reader) error
 	// Namespaces returns the namespaces, sorted by prefix. It may be nil.
 	Namespaces func() []Namespace
+	// ConfigFile is the absolute path of the file that a reload reads, or "".
+	ConfigFile string
 	// WebhookError returns the error of the last post. It may be nil.
 	WebhookError func() error
 	// Appliance is nil on other machines.

@@ -91,6 +91,7 @@ func (a *API) addOthers(ctx context.Context, f *auditForm, limit int) {
 func (a *API) config(w http.ResponseWriter, _ *http.Request) error {
 	answer.JSON(w, struct {
 		Settings []Setting `json:"settings"`
-	}{a.Settings()})
+		File     string    `json:"file"`
+	}{a.Settings(), a.ConfigFile})
 	return nil
 }

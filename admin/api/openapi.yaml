@@ -1052,7 +1052,7 @@ components:
       type: object
       additionalProperties: false
       required: [settings]
-      properties: {settings: {type: array, items: {$ref: "#/components/schemas/Setting"}}}
+      properties: {settings: {type: array, items: {$ref: "#/components/schemas/Setting"}}, file: {type: string, description: "the file that a reload reads; empty without one"}}
     Fault:
       type: object
       additionalProperties: false

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"time"
@@ -34,6 +35,9 @@ or like a subcommand, write: ticketing jobs -- KEY`,
 	cmd.AddCommand(newJobsReset(p), newJobsForget(p))
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if len(c.args) == 0 || c.args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
+			if state != "" && !slices.Contains(jobs.States, jobs.State(state)) {
+				return usageFault(cmd, fmt.Errorf("invalid --state %q: use one of %s", state, jobs.States))
+			}
 			list, err := listJobs(ctx, c.remote, url.Values{"q": {match}, "state": {state}})
 			if err != nil {
 				return err

@@ -33,6 +33,9 @@ func TestJobsOutput(t *testing.T) {
 		a.answers["/jobs?after=more&limit=200&q=&sort=key&state="] = two
 		golden(t, "console/jobs", f.run("jobs", "--node", "a.example:5226").String())
 		golden(t, "console/jobs", f.run("jobs", "list", "--node", "a.example:5226").String())
+		if r := f.run("jobs", "--state", "failed", "--node", "a.example:5226"); r.code != exitUsage {
+			t.Errorf("an unknown state: got %v", r)
+		}
 		if f.run("jobs", "--node", "a.example:5226", "--", "list"); !slices.Contains(a.calls(), "/job?key=list") {
 			t.Errorf("a job that is named list: got %q", a.calls())
 		}

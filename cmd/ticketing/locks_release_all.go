@@ -97,7 +97,7 @@ func releasePreviewed(ctx context.Context, c *call, of fields) error {
 		}
 		if total += r.Released; r.Remaining == 0 {
 			if total == 0 {
-				return c.show(r, `no locks match any more: "ticketing locks usage" lists those that remain`)
+				return c.show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
 			}
 			return c.show(api.ReleasedAll{Released: total}, fmt.Sprintf("released locks: %d", total))
 		}

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -31,26 +33,42 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 			if err != nil {
 				return configFault(err, advice{"Nothing was reloaded.", "Correct the errors listed above."})
 			}
-			if err := signalReload(cmd.Context(), cfg.Admin.Listen); err != nil {
+			_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // it is valid
+			if used, other := usesOtherFile(cmd.Context(), port, file); other && flags.config != "" {
+				return &fault{exitError, fmt.Errorf("the server does not use %s: it was started with %s", file, cmp.Or(used, "no configuration file")),
+					advice{"Nothing was reloaded.", "To use this file, restart the server with --config."}}
+			} else if other {
+				file = ""
+			}
+			if err := signalReload(cmd.Context(), port); err != nil {
 				return &fault{exitError, fmt.Errorf("signal the server: %w", err),
 					advice{"Nothing was reloaded.", "Check that the server is running. To choose another one, use --config."}}
 			}
 			if file == "" {
 				return printText(p.stdout, "the server is reloading, but no configuration file was checked: see its log for the result, or use --config")
 			}
-			return printText(p.stdout, "the configuration is valid, and the server is reloading it")
+			return printText(p.stdout, "the configuration is valid, and the server is reloading it; its log names any changes that need a restart")
 		},
 	}
 	textVar(cmd.Flags(), &flags.config, "config", "FILE", "configuration file of the server (default "+installedConfig+")")
 	return cmd
 }
 
-// signalReload sends SIGHUP to the server with an admin address. Its local socket identifies the process.
-func signalReload(ctx context.Context, admin string) error {
-	_, port, err := net.SplitHostPort(admin)
-	if err != nil {
-		return err
+// usesOtherFile asks the server with an admin port which file it reloads. Released versions don't tell.
+func usesOtherFile(ctx context.Context, port, file string) (used string, other bool) {
+	dial := func(ctx context.Context) (net.Conn, error) { return access.DialLocal(ctx, port) }
+	c := adminclient.Client{Once: true, Servers: []adminclient.Endpoint{adminclient.NewEndpoint("the server", "http://127.0.0.1:"+port, dial)}}
+	var running struct{ File *string }
+	if c.Get(ctx, "/config", local, &running) != nil || running.File == nil {
+		return "", false
 	}
+	ours, _ := os.Stat(file)
+	theirs, _ := os.Stat(*running.File)
+	return *running.File, !os.SameFile(ours, theirs)
+}
+
+// signalReload sends SIGHUP to the server with an admin port. Its local socket identifies the process.
+func signalReload(ctx context.Context, port string) error {
 	ctx, cancel := context.WithTimeout(ctx, adminclient.RequestTimeout)
 	defer cancel()
 	c, err := access.DialLocal(ctx, port)

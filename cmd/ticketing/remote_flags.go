@@ -157,6 +157,9 @@ func loadConfig(p *program, file string) (config.Config, error) {
 func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
 	addr := net.JoinHostPort("127.0.0.1", port)
 	r := &remote{check: "Check that the server is running. To choose another one, use --config, --admin or --node."}
+	if p.getenv("TICKETING_ADDR") != "" {
+		r.check += " TICKETING_ADDR is only for locks: this command reads TICKETING_ADMIN."
+	}
 	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
 		c, err := access.DialLocal(ctx, port)
 		if err == nil || !errors.Is(err, fs.ErrNotExist) && r.Header == nil {

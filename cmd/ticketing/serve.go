@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -128,8 +129,12 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 		}
 		return nil, errors.New("the server is still starting")
 	})
+	file := sources.File
+	if abs, err := filepath.Abs(file); err == nil && file != "" {
+		file = abs
+	}
 	server, err := instance.Start(ctx, instance.Config{
-		Node: cfg, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
+		Node: cfg, File: file, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
 		Appliance: machine, Env: sources.Env, Stdout: stdout, Logger: log, Level: &level,
 	})
 	if err != nil {

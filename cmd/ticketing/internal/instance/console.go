@@ -132,7 +132,7 @@ func (c *console) build(i *Instance) {
 		Refused: func() map[string]uint64 { return refusedOf(i.telemetry.Counts()) },
 		Audit:   c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance, Namespaces: i.namespaces,
-		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, WebhookError: i.notifier.counts.LastError,
+		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, WebhookError: i.notifier.counts.LastError, ConfigFile: i.File,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}

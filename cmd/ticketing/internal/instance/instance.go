@@ -33,6 +33,7 @@ const (
 // Config configures an Instance.
 type Config struct {
 	Node      config.Config
+	File      string // absolute path of the configuration file, or ""
 	Version   string
 	Revision  string
 	Generator api.Generator         // renders bundles for the console
