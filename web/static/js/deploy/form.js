@@ -52,7 +52,7 @@ export function ClusterCard({ spec, faults, set }) {
     <${Field} label="Name" at="name" value=${spec.name} faults=${faults} onChange=${(/** @type {string} */ name) => set({ name })} hint="part of the names of certificates and services"/>
     <fieldset><legend>Nodes</legend><div class="segment">${[1, 3, 5].map((n) => html`<button type="button" aria-pressed=${spec.node.length === n} onClick=${() => set(withNodes(spec, n))}>${n}</button>`)}</div>
       <small class="muted">${spec.node.length === 1 ? 'no service while the node is down' : `can lose ${Math.floor((spec.node.length - 1) / 2)} of ${spec.node.length}`}</small></fieldset>
-    <div class="whole"><${Choice} label="How the nodes run" name="target" value=${spec.target ?? ''} options=${targets} onChange=${(/** @type {string} */ target) => set({ target })}/>
+    <div class="whole"><${Choice} label="How the nodes run" name="target" value=${spec.target ?? ''} options=${targets} onChange=${(/** @type {string} */ target) => set({ target, time_servers: undefined, syslog_server: undefined })}/>
       <${Wrong} of="target" faults=${faults}/></div>
     <div class="whole"><${Check} name="http" label="HTTP API for locks" hint="for Python, Java and other languages" checked=${spec.http ?? false} onChange=${(/** @type {boolean} */ on) => set({ http: on || undefined })}/>
       <${Wrong} of="http" faults=${faults}/></div>
@@ -155,6 +155,8 @@ export function RestCard({ spec, faults, set }) {
     <${Field} label="OTLP collector for traces" at="otlp_endpoint" value=${spec.otlp_endpoint} placeholder="http://collector:4318" faults=${faults} onChange=${(/** @type {string} */ otlp_endpoint) => set({ otlp_endpoint })}/>
     ${contained && html`<${Field} label="Image" at="image" value=${spec.image} placeholder="the released one of this version" faults=${faults} onChange=${(/** @type {string} */ image) => set({ image })}/>`}
     ${spec.target === 'kubernetes' && html`<${Field} label="Kubernetes namespace" at="namespace" value=${spec.namespace} placeholder=${spec.name} faults=${faults} onChange=${(/** @type {string} */ namespace) => set({ namespace })}/>`}
+    ${spec.target === 'appliance' && html`<${ListField} label="Time servers" at="time_servers" value=${spec.time_servers ?? []} placeholder="from DHCP, or else Debian’s" faults=${faults} onChange=${(/** @type {string[]} */ time_servers) => set({ time_servers })}/>
+      <${Field} label="Syslog server" at="syslog_server" value=${spec.syslog_server} placeholder="tcp://logs.example.com:514" faults=${faults} onChange=${(/** @type {string} */ syslog_server) => set({ syslog_server })}/>`}
     <${Check} name="metrics" label="Prometheus metrics" hint="with a separate credential" checked=${spec.metrics ?? true} onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })}/>
   </div></section>`;
 }

@@ -3,6 +3,7 @@
 /**
  * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number, admin_port?: number, http_port?: number, data_dir?: string, settings?: Record<string, any>}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean, http?: boolean,
+ *   time_servers?: string[], syslog_server?: string,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: {name: string, role: string}[]}} Spec
  * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules
@@ -103,6 +104,7 @@ export function decode(text) {
     if (got.settings?.namespace?.some((/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray))) return null;
     return {
       ...got, target: String(got.target ?? ''), client_tls: { mode: 'generated', ...got.client_tls },
+      ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
       node: (got.node ?? []).map((/** @type {any} */ n) => ({ ...n, id: String(n.id ?? ''), hosts: strings(n.hosts), ...(n.sans && { sans: strings(n.sans) }) })),
       client: (got.client ?? []).map((/** @type {any} */ c) => ({ name: String(c.name ?? '') })),
       admin: (got.admin ?? []).map((/** @type {any} */ a) => ({ name: String(a.name ?? ''), role: String(a.role ?? 'viewer') })),

@@ -1,0 +1,40 @@
+package browser
+
+import (
+	"context"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "ticketing.toml")
+	save(t, file, nil)
+	s, tokens := startSingle(t, "--config", file)
+	err := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]}).Hold(t.Context(), []string{"digest"}, client.HoldOptions{Cooldown: time.Hour, Overdue: client.Day},
+		func(context.Context, []*client.Ticket) error { return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	save(t, file, []byte("typo = 1"))
+	if err := s.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.to("/job?key=digest")
+	w.awaitText("no run starts before")
+	w.awaitText("last reload of the server failed")
+	save(t, filepath.Join(artefacts, "job-cooldown.png"), w.screenshot())
+
+	w.to("/deploy")
+	w.await(`document.querySelector('[name=target]')`)
+	w.do(evaluate(`Object.assign(document.querySelector('[name=target]'), {value: 'appliance'}).dispatchEvent(new Event('change'))`))
+	for _, field := range []string{"[name=time_servers]", "[name=syslog_server]"} {
+		w.fill(field, "not/valid")
+		w.await("document.querySelector(" + js(field) + ").getAttribute('aria-invalid') === 'true'")
+	}
+}
