@@ -28,6 +28,7 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 	w.to("/job?key=digest")
 	w.awaitText("no run starts before")
 	w.awaitText("last reload of the server failed")
+	w.awaitText("needs attention")
 	save(t, filepath.Join(artefacts, "job-cooldown.png"), w.screenshot())
 
 	w.to("/deploy")

@@ -35,6 +35,10 @@ var allPages = []consolePage{
 // with the content security policy and has no serious accessibility problems.
 func TestAllPagesInAllThemes(t *testing.T) {
 	c := startCluster(t)
+	if *update { // for the picture of the overview
+		leads, _ := c.leader()
+		restoreJobs(t, leads, c.tokens["admin"], exampleJobs[1:])
+	}
 	load(t, c.clients()...)
 	leads, _ := c.leader()
 	b, other := connectAs(t, "reports", c.clients()...), connectAs(t, "billing", c.clients()...)

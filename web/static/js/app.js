@@ -90,7 +90,8 @@ const states = { healthy: ['ok', 'healthy'], degraded: ['warn', 'needs attention
 
 function Strip() {
   const node = thisNode.value;
-  const state = overview.value && states[overview.value.data.health.state];
+  const found = overview.value?.data.health;
+  const state = found && states[found.warnings && found.state === 'healthy' ? 'degraded' : found.state];
   let health = html`<${Badge}>connecting</${Badge}>`;
   if (serverProblem.value?.code === 'no_leader') health = html`<${Badge} kind="bad">no leader</${Badge}>`;
   else if (stale.value) health = html`<${Badge} kind="bad">${lastUpdate.value ? `stale since ${clock(lastUpdate.value)}` : 'disconnected'}</${Badge}>`;
