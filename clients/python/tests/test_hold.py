@@ -235,6 +235,39 @@ def test_a_child_neither_uses_nor_releases_the_parents_lock(proxy, key):
     assert all(body["name"] == parent["name"] for body in proxy.sent("release") if body["key"] == key)
 
 
+def test_a_daemon_keeps_the_files_that_reuse_the_parents_descriptors(server, key):
+    code = """if True:
+        import os, sys, ticketing_locks
+        locks = ticketing_locks.Locks()
+        locks.holders(sys.argv[1])
+        if os.fork():
+            os.wait()
+        else:
+            os.closerange(3, 20)
+            files = [os.open(os.devnull, os.O_RDONLY) for _ in range(3, 20)]
+            locks.holders(sys.argv[1])
+            print(all(os.path.samestat(os.fstat(file), os.stat(os.devnull)) for file in files))"""
+    assert run_python(server, code, key) == "True\n"
+
+
+def test_a_waiter_that_survives_a_fork_like_a_greenlet_sends_nothing(proxy, key, monkeypatch):
+    def fork(send):
+        monkeypatch.setattr(os, "getpid", lambda: 0)
+        return refuse(409, "waiting")(send)
+
+    proxy.once["acquire"] = fork
+    fails(tl.Unavailable, proxy.locks.hold(key), "parent process")
+    eventually(lambda: not any(key in thread.name for thread in threading.enumerate()))
+    assert len(proxy.requests) == 1
+
+
+@pytest.mark.parametrize(("job", "code", "warns"), [(True, 0, True), (True, 1, False), (False, 0, False)])
+def test_a_job_does_not_fail_in_silence_by_exiting(locks, key, caplog, job, code, warns):
+    with pytest.raises(SystemExit), locks.hold(key, job=job):
+        sys.exit(code)
+    assert ("counts as failed" in caplog.text) == warns
+
+
 def test_nested_holds(proxy, key):
     with proxy.locks.hold(key) as outer, ExitStack() as stack:
         fails(tl.Nested, tl.Locks(proxy.address).hold(key))

@@ -105,6 +105,11 @@ class Claim:
         self.end(succeeded)
         await self.lease.wait_async(self.finished, self.finish_timeout())
 
+    def warn_of_exit(self) -> None:
+        """Report a sys.exit(0). It is not a success, because signal handlers use it to break work off."""
+        if "job" in self._options.fields and not self.lease.inherited():
+            log.warning("lock %r: the job counts as failed and may run again: exit after the block", self.key)
+
     def check_result(self) -> None:
         if self.lease.inherited():
             return
@@ -131,7 +136,8 @@ class Claim:
             self.lease.lose(str(error))
             self.lease.notify()
         try:
-            self.lease.wait(lambda: self.lease.ended)  # even a lost lock is released only after the work
+            # Even a lost lock is released only after the work.
+            self.lease.wait(lambda: self.lease.ended or self.lease.inherited())
             if self.lock and self._accepted:
                 self._release = self._deliver("release", self._release_fields(self.lock))
             elif self._may_hold:
@@ -168,7 +174,7 @@ class Claim:
         senders: set[str] = set()  # the client tokens of attempts that may have been granted
         latest: list[Answer] = []  # the last failures, one for each address
         failures, warn_at = 0, now() + FIRST_WARNING
-        while not lease.ended:
+        while not lease.over():
             left = min(max(0, began + wait - now()), MAX_WAIT)
             poll = POLL if "stamp" in body else FIRST_POLL
             body.update(wait=millis(left), poll=millis(poll), waited=millis(min(now() - began, MAX_WAIT)))
@@ -210,7 +216,7 @@ class Claim:
                 log.warning("lock %r: still trying: %s", self.key, answer.message)
                 warn_at = now() + NEXT_WARNING
             lease.wait(lambda: lease.ended, self.transport.pause(failures, 1))
-        raise Unavailable(self.key, "the wait was cancelled")
+        raise Unavailable(self.key, lease.loss() or "the wait was cancelled")
 
     def _renew(self, lock: Lock) -> None:
         lease, failures = self.lease, 0
@@ -245,6 +251,8 @@ class Claim:
     def _deliver(self, op: str, fields: dict[str, str]) -> Answer:
         deadline, unanswered = now() + RELEASE_RETRIES, 0
         for failures in itertools.count(1):
+            if self.lease.inherited():  # under gevent, this thread survives a fork
+                return Answer("unknown", self.lease.loss())
             timeout = min(2 + unanswered, ANSWER_TIMEOUT)
             answer = self.transport.post(op, self._common | fields, timeout, trace=self._trace)
             if answer.code not in TEMPORARY or now() >= deadline:

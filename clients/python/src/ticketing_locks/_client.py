@@ -154,7 +154,7 @@ def _period(once_per: str | Duration) -> float:
     elif DAY % (length := seconds("once_per", once_per, 1, DAY)) == 0:
         return length
     raise ValueError(
-        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or seconds that divide a day'
+        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or a timedelta that divides a day'
     )
 
 

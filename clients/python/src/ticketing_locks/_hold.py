@@ -80,6 +80,8 @@ class Hold:
     def _report(self, error: BaseException | None) -> None:
         if error is None or (isinstance(error, Exception) and not isinstance(error, LockLost)):
             self._claim.check_result()
+        elif isinstance(error, SystemExit) and not error.code:
+            self._claim.warn_of_exit()
 
     def __enter__(self) -> Lock:
         holding, claim = self._prepare(), self._claim

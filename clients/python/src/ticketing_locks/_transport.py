@@ -32,6 +32,22 @@ TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 # The field that proves a success. A proxy's page can have status 200 too.
 PROOF = {"acquire": "token", "renew": "valid_ms", "release": "released", "cancel": "released", "holders": "count"}
 
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def _close_inherited() -> None:
+    """Close a child's copies at once.
+
+    Later, a daemon may have reused their descriptors. Greenlets survive a fork, and would read the parent's answers.
+    """
+    for sock in list(_sockets):
+        with suppress(OSError):
+            os.close(sock.detach())  # sock.close() would wait for a response that is being read
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited)
+
 
 @dataclass
 class Answer:
@@ -101,7 +117,8 @@ class Transport:
         except ssl.SSLCertVerificationError as error:
             answer = Answer("certificate", f"{error.verify_message}: check the host name and TICKETING_CA")
         except OSError as error:
-            answer = Answer("unknown" if connection else "unreachable", str(error))
+            unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
+            answer = Answer("unknown", str(error)) if connection else unreachable
         except HTTPException as error:
             answer = Answer("unknown", f"{type(error).__name__}: check that this is the address of http.listen")
         finally:
@@ -127,6 +144,7 @@ class Transport:
             else HTTPConnection(url.netloc, timeout=timeout)
         )
         connection.connect()
+        _sockets.add(connection.sock)
         return connection
 
 
