@@ -112,16 +112,19 @@ func TestRunHidesTheClientTokenFromTheCommand(t *testing.T) {
 // If a signal interrupts a waiting command, the error names the signal.
 func TestErrorNamesTheSignal(t *testing.T) {
 	t.Parallel()
-	s := startServer(t)
-	acquireToken(t, s.env(), "k", "--lease", "250s")
 	for _, command := range [][]string{{"run", "k", "--wait", "100s", "--", "true"}, {"acquire", "k", "--wait", "100s"}} {
+		s := startServer(t, "--admin-listen", "127.0.0.1:0")
+		acquireToken(t, s.env(), "k", "--lease", "250s")
 		cmd := programCommand(s.env(), command...)
 		var stderr bytes.Buffer
 		cmd.Stderr = &stderr
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(500 * time.Millisecond)
+		eventually(t, "the waiter", func() bool {
+			_, scrape := get(t, s.adminAddr(), "/metrics")
+			return strings.Contains(scrape, "\nticketing_waiters 1\n")
+		})
 		cmd.Process.Signal(syscall.SIGTERM)
 		cmd.Process.Signal(syscall.SIGTERM) // timeout(1) signals twice
 		if code := waitExit(t, cmd); code == 143 && command[0] == "acquire" && stderr.Len() == 0 {

@@ -36,7 +36,7 @@ func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 func TestRenewedLockHasNoCountdown(t *testing.T) {
 	s, tokens := startSingle(t)
 	name := "web-3.a-very-long-name-of-a-host.eu-central-1.compute.example.com /opt/jobs/bin/<b>scheduler</b>\u202e[4121]"
-	elect(t, connectWith(t, client.Config{Addrs: []string{s.client}, Name: name}), "scheduler", 3*time.Second)
+	elect(t, connectWith(t, client.Config{Addrs: []string{s.client}, Name: name}), "scheduler", 9*time.Second)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
@@ -49,7 +49,7 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 	w.to("/keys")
 	w.await("window.seen.size > 0 && " + row)
 	w.to("/key?key=scheduler")
-	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^[3-9] times$/.test(d.nextElementSibling.textContent))")
+	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
 	w.awaitText("held since")
 	w.awaitText(`<b>scheduler</b>\u{202e}[4121]`)
 	w.wide(t)

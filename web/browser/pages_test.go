@@ -115,12 +115,12 @@ func handOver(t *testing.T, leads *server, viewer string, from, to *client.Broke
 	return got
 }
 
-// wide checks that the page is not wider than the window.
+// wide checks that the page is not wider than the window. It waits, because charts resize after the window.
 func (b *tab) wide(t testing.TB) {
 	t.Helper()
-	if over := eval[int](b, "document.documentElement.scrollWidth - document.documentElement.clientWidth"); over > 0 {
-		t.Errorf("the page is %d pixels wider than the window", over)
-	}
+	eventually(t, "the page is not wider than the window", func() bool {
+		return eval[bool](b, "document.documentElement.scrollWidth <= document.documentElement.clientWidth")
+	})
 }
 
 // cut checks that tables and buttons are not cut off, and that buttons are large enough for touch

@@ -15,7 +15,7 @@ func (b *tab) inspect(name, axe string) {
 	b.t.Helper()
 	for _, th := range []theme{themes[2], themes[5], themes[0]} {
 		b.setTheme(th)
-		b.await("document.documentElement.scrollWidth <= document.documentElement.clientWidth") // charts resize later
+		b.wide(b.t)
 		b.cut(b.t, th)
 		save(b.t, filepath.Join(artefacts, name+"-"+th.name+".png"), b.screenshot())
 		b.accessible(b.t, axe, th)
