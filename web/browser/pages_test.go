@@ -75,7 +75,8 @@ func TestAllPagesInAllThemes(t *testing.T) {
 	if !*update {
 		return
 	}
-	w.setTheme(themes[0])
+	// The height includes the legends of the charts.
+	w.setTheme(theme{width: 1440, height: 964})
 	for name, path := range map[string]string{"overview": "/", "key": "/key?key=monthly-report", "deploy": "/deploy"} { // now that the charts have data
 		w.to("/none")
 		w.to(path)

@@ -49,7 +49,7 @@ function ListField({ value, onChange, ...rest }) {
 /** @param {Props} props */
 export function ClusterCard({ spec, faults, set }) {
   return html`<section class="card"><header><h2>Cluster</h2></header><div class="form">
-    <${Field} label="Name" at="name" value=${spec.name} faults=${faults} onChange=${(/** @type {string} */ name) => set({ name })} hint="part of the names of certificates and services"/>
+    <${Field} label="Name" at="name" value=${spec.name} faults=${faults} onChange=${(/** @type {string} */ name) => set({ name })} hint="names certificates and services"/>
     <fieldset><legend>Nodes</legend><div class="segment">${[1, 3, 5].map((n) => html`<button type="button" aria-pressed=${spec.node.length === n} onClick=${() => set(withNodes(spec, n))}>${n}</button>`)}</div>
       <small class="muted">${spec.node.length === 1 ? 'no service while the node is down' : `can lose ${Math.floor((spec.node.length - 1) / 2)} of ${spec.node.length}`}</small></fieldset>
     <div class="whole"><${Choice} label="How the nodes run" name="target" value=${spec.target ?? ''} options=${targets} onChange=${(/** @type {string} */ target) => set({ target, time_servers: undefined, syslog_server: undefined })}/>

@@ -98,7 +98,7 @@ function Charts({ of, span, onSpan }) {
   const newest = useMemo(() => Date.now() - (of.data?.age_ms ?? 0), [of.data]);
   return html`<div class="toolbar" style=${{ marginTop: '24px' }}><h2>History</h2>
       <div class="segment" role="group" aria-label="Time range">${[['15m', '15 minutes'], ['24h', '24 hours']].map(([id, text]) => html`<button type="button" aria-pressed=${span === id ? 'true' : 'false'} onClick=${() => onSpan(id)}>${text}</button>`)}</div>
-      <span class="count">Gaps are unknown. For longer periods, use Grafana</span></div>
+      <span class="count">A gap means no data. For longer periods, use Grafana</span></div>
     <${Answer} of=${of}>${(/** @type {any} */ d) => {
       const common = { step: d.step_ms, newest, points: d.points, leaders: d.leaders };
       const s = d.series;
