@@ -25,7 +25,7 @@ func (s *Service) rejection(c *Session, key string, o *options, why Refusal) *wi
 		if j := s.job(key); j != nil {
 			stored = j.Zone
 		}
-		x.Message = fmt.Sprintf(`this machine's time zone is %s, but the job's is %s: set TZ to that, or run "ticketing jobs reset" to change the job's`, strings.TrimSpace(o.Zone), strings.TrimSpace(stored))
+		x.Message = fmt.Sprintf(`this machine's time zone is %s, but the job's is %s: set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`, strings.TrimSpace(o.Zone), strings.TrimSpace(stored))
 	case RefusedClock:
 		what, off := "this machine's clock", o.clock-s.wall()
 		if off.Abs() <= lock.MaxSkew {

@@ -5,6 +5,7 @@
 import { env } from 'node:process';
 
 const { TICKETING_URL: url = 'http://127.0.0.1:5227', TICKETING_TOKEN: secret } = env;
+if (!/^https?:/.test(url)) throw new Error('TICKETING_URL must start with http:// or https://');
 const temporary = ['waiting', 'busy', 'no_leader', 'unknown', 'superseded'];
 const sleep = (/** @type {number} */ ms) => new Promise((done) => setTimeout(done, ms));
 
@@ -21,7 +22,8 @@ async function post(operation, body, timeout) {
     const answer = await response.json();
     return { code: response.status === 200 ? 'ok' : 'unknown', ...answer, end: sent + (answer.valid_ms ?? 0) };
   } catch (error) {
-    return { code: 'unknown', message: String(error), end: sent };
+    const reason = (error instanceof Error && error.cause) || error;
+    return { code: 'unknown', message: `no answer from the server: ${reason}`, end: sent };
   }
 }
 
