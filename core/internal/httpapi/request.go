@@ -86,18 +86,12 @@ func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
 
 // decode is stricter than json.Unmarshal, which accepts names in another case, repeated names and null.
 func (o operation) decode(body []byte, d *draft) error {
-	dec := json.NewDecoder(bytes.NewReader(body))
-	if first, _ := dec.Token(); first != json.Delim('{') || !json.Valid(body) || !utf8.Valid(body) {
+	if !json.Valid(body) || !utf8.Valid(body) || bytes.TrimSpace(body)[0] != '{' {
 		return errors.New(`the body must be one JSON object in UTF-8, such as {"key": "order-42"}`)
 	}
 	seen := make([]string, 0, 8)
-	var raw json.RawMessage
-	for dec.More() {
-		t, err := dec.Token()
-		name, _ := t.(string)
-		switch err = errors.Join(err, dec.Decode(&raw)); {
-		case err != nil:
-			return err
+	for name, raw := range value(body).fields {
+		switch {
 		case !slices.Contains(o.required, name) && !slices.Contains(o.optional, name):
 			return fmt.Errorf("unknown field %.40q: use %s", name, strings.Join(slices.Concat(o.required, o.optional), ", "))
 		case slices.Contains(seen, name):
@@ -105,7 +99,7 @@ func (o operation) decode(body []byte, d *draft) error {
 		case string(raw) == "null":
 			return fmt.Errorf("invalid %s: null; set a value, or leave the field out", name)
 		}
-		if err := d.set(name, value(raw)); err != nil {
+		if err := d.set(name, raw); err != nil {
 			return fmt.Errorf("invalid %s: %w", name, err)
 		}
 		seen = append(seen, name)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"maps"
 	"os"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -91,6 +93,28 @@ func FuzzParse(f *testing.F) {
 			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
 				t.Errorf("%s accepted %+v", name, r)
 			}
+		}
+	})
+}
+
+func FuzzFieldsAgreeWithPackageJSON(f *testing.F) {
+	f.Add(daily)
+	f.Add(" { } ")
+	f.Add(` {"k\u0065y" : "a\\", "key":"\",:}{" ,"":[1,{"a":[],"b":"]"}],"x":{"y":null} }` + "\r\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		dec := json.NewDecoder(strings.NewReader(text))
+		if first, _ := dec.Token(); first != json.Delim('{') || !json.Valid([]byte(text)) || !utf8.ValidString(text) {
+			return
+		}
+		for name, v := range value(text).fields {
+			var want json.RawMessage
+			wantName, _ := dec.Token()
+			if err := dec.Decode(&want); err != nil || name != wantName || string(v) != string(want) {
+				t.Fatalf("got %q: %s, want %q: %s (%v)", name, v, wantName, want, err)
+			}
+		}
+		if dec.More() {
+			t.Error("a field is missing")
 		}
 	})
 }

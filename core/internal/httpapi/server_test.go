@@ -184,6 +184,19 @@ func TestWaitersAndStrangersCannotLockOutAHolder(t *testing.T) {
 	})
 }
 
+func TestForwardedWaitsDoNotBlockARelease(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.claim(1, longLease).want(200)
+		up := n.api.uplinkTo(n.Leader())
+		for range streamWorkers + 1 {
+			up.send(&call{ID: up.lastID.Add(1), Operation: "acquire", Body: []byte(`{"key": "k", "wait": "1h"}`), Client: digest(testTokens[0].Secret)})
+		}
+		n.wantWaiters(streamWorkers + 1)
+		n.release(1)
+		n.wantWaiters(streamWorkers)
+	})
+}
+
 func TestDrainedNodeEndsWaitsButTakesReleases(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
 		n.claim(1, longLease)

@@ -22,6 +22,9 @@ const (
 	maxForwarded = 2 * wire.MaxConnections
 	// sendQueue is how many messages wait for a stream before their senders do.
 	sendQueue = 256
+	// streamWorkers is how many goroutines a leader keeps for the calls of a stream. While all are busy, a call
+	// gets a new one, which must first grow its stack.
+	streamWorkers = 32
 	// lastAnswerTime is how long the leader has to answer an interrupted call.
 	lastAnswerTime = time.Second
 	// leaderLook is how often a stream checks its leader. A deposed one then has the same time for its
@@ -182,6 +185,8 @@ func (s *Server) serveNode(conn net.Conn) {
 	queue := make(chan *reply, sendQueue)
 	s.background(func() { end(transmit(stream, conn, queue)) })
 	var calls unanswered[context.CancelFunc]
+	idle := s.startWorkers()
+	defer close(idle)
 	for dec := gob.NewDecoder(conn); ; {
 		c := new(call)
 		if dec.Decode(c) != nil {
@@ -197,7 +202,7 @@ func (s *Server) serveNode(conn net.Conn) {
 		if calls.add(c.ID, interrupt) > maxForwarded {
 			return
 		}
-		s.background(func() {
+		work := func() {
 			defer interrupt()
 			defer calls.take(c.ID)
 			a := s.answerNode(ctx, c)
@@ -206,8 +211,26 @@ func (s *Server) serveNode(conn net.Conn) {
 			case queue <- &a:
 			case <-stream.Done():
 			}
+		}
+		select {
+		case idle <- work:
+		default:
+			s.background(work)
+		}
+	}
+}
+
+// startWorkers returns the channel on which idle workers wait. They end when it is closed.
+func (s *Server) startWorkers() chan<- func() {
+	idle := make(chan func())
+	for range streamWorkers {
+		s.background(func() {
+			for work := range idle {
+				work()
+			}
 		})
 	}
+	return idle
 }
 
 // answerNode answers a forwarded call. It never forwards it again. As on the lock port, the leader's own client

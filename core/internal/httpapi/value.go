@@ -31,6 +31,33 @@ var outcomes = []string{"succeeded", "failed", "signalled", "timed_out", "cut_sh
 // value is the valid JSON of one field. The errors of its methods say what to send instead.
 type value []byte
 
+// fields iterates over an object, repeated names included. A json.Decoder would slow each request.
+func (v value) fields(yield func(string, value) bool) {
+	depth, start, colon, quoted := 0, 0, 0, false
+	for i := 0; i < len(v); i++ {
+		switch c := v[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case depth == 1 && c == ':':
+			colon = i
+		case depth == 1 && (c == ',' || c == '}'):
+			if colon == 0 || !yield(value(bytes.TrimSpace(v[start:colon])).string(), bytes.TrimSpace(v[colon+1:i])) {
+				return
+			}
+			start = i + 1
+		case c == '{' || c == '[':
+			if depth++; depth == 1 {
+				start = i + 1
+			}
+		case c == '}' || c == ']':
+			depth--
+		}
+	}
+}
+
 // string returns "" for other types.
 func (v value) string() string {
 	if v[0] == '"' && bytes.IndexByte(v, '\\') < 0 {
