@@ -1,0 +1,113 @@
+// Package schedule finds the ticks of a crontab schedule in a time zone, as Debian's cron does. It reads no clock.
+// DESIGN.md has the rules.
+package schedule
+
+import (
+	"fmt"
+	"time"
+
+	cron "github.com/netresearch/go-cron"
+)
+
+const (
+	day = 24 * time.Hour
+
+	// maxCalendarGap is a year of 53 weeks, which can lie between two first Sundays of January.
+	maxCalendarGap = 53 * 7 * day
+
+	// MaxGap is the longest time between two ticks. It allows for a change of the local time.
+	MaxGap = maxCalendarGap + day
+
+	// MaxEarly is how long before a tick a start can belong to it. A tenth of the gap is a second limit.
+	MaxEarly = time.Minute
+)
+
+// Schedule is a parsed schedule in its zone. It never changes, so goroutines can share it.
+type Schedule struct {
+	text string
+	zone *time.Location
+
+	// calendar matches readings of a clock. It works in UTC, and knows nothing of the zone.
+	calendar *cron.SpecSchedule
+
+	// eitherDay is set if neither day field starts with a star. One of the two then suffices.
+	eitherDay bool
+
+	// fixedTime is set if neither the minute nor the hour starts with a star. Such a job runs once
+	// when a change of the local time skips or repeats its time. Other jobs follow the clock.
+	fixedTime bool
+}
+
+// String returns the schedule as it was written, with one space between its fields.
+func (s *Schedule) String() string { return s.text }
+
+// Zone returns the schedule's zone. All names of UTC give time.UTC.
+func (s *Schedule) Zone() *time.Location { return s.zone }
+
+// Period is the time from a tick to the next one.
+type Period struct {
+	Tick, Next time.Time
+}
+
+// PeriodAt returns the period that contains t. It fails if the ticks around t are more than MaxGap apart.
+func (s *Schedule) PeriodAt(t time.Time) (Period, error) {
+	p := Period{Tick: s.Latest(t), Next: s.Next(t)}
+	found := !p.Tick.IsZero() && !p.Next.IsZero()
+	if !found || p.Next.Sub(p.Tick) > MaxGap {
+		const format = "schedule %q has no tick for more than a year around %s in %s: check the date, and choose a time that daylight saving doesn't skip"
+		return Period{}, fmt.Errorf(format, s.text, t.In(s.zone).Format(time.DateOnly), s.zone)
+	}
+	return p, nil
+}
+
+// PeriodOfStart returns the period that a start at t belongs to. That is the coming one if the start is
+// early by at most MaxEarly and at most a tenth of the gap before that tick.
+func (s *Schedule) PeriodOfStart(t time.Time) (Period, error) {
+	p, err := s.PeriodAt(t)
+	if err != nil {
+		return Period{}, err
+	}
+	allowed := min(MaxEarly, p.Next.Sub(p.Tick)/10)
+	if p.Next.Sub(t) <= allowed {
+		return s.PeriodAt(p.Next)
+	}
+	return p, nil
+}
+
+// Same reports whether two schedules differ only in spelling, as "@daily" in Asia/Calcutta and
+// "0 0 * * *" in Asia/Kolkata do. It compares the zones for the year after t.
+func (s *Schedule) Same(other *Schedule, t time.Time) bool {
+	if s.sets() != other.sets() {
+		return false
+	}
+	if s.fixedTime != other.fixedTime && !sameOffsets(s.zone, fixedAt(s.zone, t), t) {
+		return false
+	}
+	return sameOffsets(s.zone, other.zone, t)
+}
+
+// sets are the values that a schedule's fields match, one bit for each.
+type sets struct {
+	minutes, hours, days, months, weekdays uint64
+	eitherDay                              bool // only if both days and weekdays are restricted
+}
+
+func (s *Schedule) sets() sets {
+	c := s.calendar
+	v := sets{
+		minutes: c.Minute & minute.all(), hours: c.Hour & hour.all(), months: c.Month & month.all(),
+		days: c.Dom & dayOfMonth.all(), weekdays: c.Dow & allWeekdays,
+	}
+	switch {
+	case !s.eitherDay:
+	case v.days == dayOfMonth.all() || v.weekdays == allWeekdays:
+		v.days, v.weekdays = dayOfMonth.all(), allWeekdays
+	case v.days == 0:
+		v.days = dayOfMonth.all()
+	case v.weekdays == 0:
+		v.weekdays = allWeekdays
+	default:
+		v.eitherDay = true
+	}
+	return v
+}
