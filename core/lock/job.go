@@ -25,6 +25,13 @@ type Schedule struct {
 	End     time.Duration // of the period that contains Start
 	Zone    string        // name and offsets, such as "Europe/Berlin +01:00/+02:00"
 	Overdue time.Duration // longest expected time between two successes; 0 changes nothing
+
+	// These need ScheduleLevel.
+	Plan      Plan          // zero without a cron schedule; with one, Period and Zone are zero, and End is that of the tick's period
+	Earliest  time.Duration // with a Plan: the earliest start that belongs to its tick
+	Chosen    bool          // the caller has chosen Start, so it is never early
+	Again     bool          // run although the period is done
+	NoOverdue bool          // remove the record's Overdue
 }
 
 // Ending is how a run ended. The numbers are stored, and those up to CutShort are the outcomes of the wire.
@@ -49,9 +56,11 @@ const (
 	Revoked
 	// Missed: a client waited for the key, but no run started in its period.
 	Missed
+	// Interrupted: its work was told to stop before it ended. It needs ScheduleLevel.
+	Interrupted
 )
 
-var endingNames = [...]string{"", "succeeded", "failed", "signalled", "timed_out", "cut_short", "finished", "lost", "revoked", "missed"}
+var endingNames = [...]string{"", "succeeded", "failed", "signalled", "timed_out", "cut_short", "finished", "lost", "revoked", "missed", "interrupted"}
 
 // String returns the ending's name in the API and in metrics, or "" for none.
 func (e Ending) String() string { return endingNames[e] }
@@ -62,7 +71,7 @@ func (e Ending) Success() bool { return e == Succeeded || e == CutShort }
 // Report is an ending with its detail.
 type Report struct {
 	Ending Ending
-	Code   uint32 // Failed: the exit code, if there is one; Signalled: the signal
+	Code   uint32 // Failed: the exit code, if there is one; Signalled, Interrupted: the signal
 }
 
 // Run is one grant of a job's key, or a missed period. The zero Run means none.
@@ -72,6 +81,13 @@ type Run struct {
 	Holder     string        // Holder.Name, or the address without one; if Missed, who was in the way
 	Start, End time.Duration // the leader's Unix time; if Missed, the first request and the end of the period
 	PeriodEnd  time.Duration // 0 without a period
+
+	// These are zero below ScheduleLevel, and all but Again without a period.
+	For    time.Duration // its tick, or without a Plan, its start by the client's clock
+	Period time.Duration // nominal length; 0 with a Plan
+	PlanID uint64        // 0 without a Plan
+	Chosen bool          // see Schedule
+	Again  bool          // see Schedule
 }
 
 // Job is the record of a key's runs. Readers and snapshots share it with the machine, so it never
@@ -91,6 +107,22 @@ type Job struct {
 	// Runs are the last ones that have ended, by their start. A Missed one is entered when a client starts to
 	// wait, and removed if a run starts after all. So it only counts once its End has passed.
 	Runs []Run
+
+	// These are zero below ScheduleLevel.
+
+	// Plan is the job's cron schedule, or zero. With one, Period, Zone and PeriodEnd only concern the acquires that have none.
+	Plan Plan
+	// Replaced are the earlier schedules, the latest first.
+	Replaced []Plan
+	// Unasked is the first tick of the latest series of ticks for which no client asked. It is set when a client
+	// asks for a later tick, so it shows what was late between two looks at the record.
+	Unasked time.Duration
+	// Outage is the latest time without a serving node that overlapped the time to ask for Plan.Next, as that was then.
+	Outage Outage
+
+	done     Run           // see Done
+	finished time.Duration // the end of the last Finished run
+	reported bool          // a run has reported an outcome
 }
 
 // Prevents returns Skipped or OtherZone if the record prevents a run, and otherwise 0. j may be nil.

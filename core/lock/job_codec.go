@@ -9,7 +9,7 @@ func appendSchedule(b []byte, s *Schedule) []byte {
 }
 
 func (d *decoder) schedule() Schedule {
-	return Schedule{d.time(maxLease), d.time(maxTime), d.time(maxTime), d.bounded(MaxZone), d.time(maxLease)}
+	return Schedule{Period: d.time(maxLease), Start: d.time(maxTime), End: d.time(maxTime), Zone: d.bounded(MaxZone), Overdue: d.time(maxLease)}
 }
 
 func appendReport(b []byte, r Report) []byte { return appendUint32(append(b, byte(r.Ending)), r.Code) }
@@ -28,7 +28,10 @@ func appendRun(b []byte, r *Run) []byte {
 }
 
 func (d *decoder) run() Run {
-	return Run{d.report(0, Missed), d.uint64(), d.bounded(MaxHolderName), d.time(maxTime), d.time(maxTime), d.time(maxTime)}
+	return Run{
+		Report: d.report(0, Missed), Token: d.uint64(), Holder: d.bounded(MaxHolderName),
+		Start: d.time(maxTime), End: d.time(maxTime), PeriodEnd: d.time(maxTime),
+	}
 }
 
 func appendJob(b []byte, j *Job) []byte {

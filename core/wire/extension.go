@@ -43,6 +43,8 @@ const (
 	JobLevel = 4
 	// ShareLevel is the feature level that slots and notes need.
 	ShareLevel = 5
+	// ScheduleLevel is the feature level that Schedule, Again, NoOverdue and OutcomeInterrupted need.
+	ScheduleLevel = 6
 )
 
 // Codes of OpFailed.
@@ -62,7 +64,10 @@ const (
 	// CodeZone means that the job's record has another time zone.
 	CodeZone = "zone"
 	// CodeClock means that the client's clock is far from the server's, or the start in the future.
+	// It also means that a wrong clock has left a time in the job's record that is still in the future.
 	CodeClock = "clock"
+	// CodeSchedule means that the server can't read the schedule, or doesn't know its zone.
+	CodeSchedule = "schedule"
 	// CodeJobsFull means that the table of job records is full.
 	CodeJobsFull = "jobs_full"
 	// CodeInMemory means that the server would forget a period's success when it restarts.
@@ -99,6 +104,7 @@ type Fields struct {
 	Waited   time.Duration // acquire: since its first attempt
 	Trace    Trace         // acquire, release
 	Options
+	JobInfo
 
 	// Code and Message are the reason of OpFailed and OpBusy. In a decoded request, a Code means that
 	// the request is invalid, and must be answered with OpFailed.

@@ -24,11 +24,23 @@ type extensionVector struct {
 		Period, Overdue                                         time.Duration
 		PeriodEnd                                               uint64 `json:"period_end"`
 		Start, Clock, Slots, Version, Job, Outcome, Exit, Count uint64
+
+		Schedule                                   string
+		Again, Scheduled, Tick, Expected, Conflict uint64
+		LateAfter                                  time.Duration `json:"late_after"`
+		NoOverdue                                  uint64        `json:"no_overdue"`
+		SucceededAt                                uint64        `json:"succeeded_at"`
+		SucceededBy                                string        `json:"succeeded_by"`
+		SucceededFor                               uint64        `json:"succeeded_for"`
+		OtherPeriod                                time.Duration `json:"other_period"`
+		OtherSchedule                              string        `json:"other_schedule"`
+		OtherZone                                  string        `json:"other_zone"`
+		OtherHolder                                string        `json:"other_holder"`
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"testdata/extension.json", "testdata/options.json"} {
+	for _, name := range []string{"testdata/extension.json", "testdata/options.json", "testdata/schedule.json"} {
 		var more []extensionVector
 		data, err := os.ReadFile(name)
 		if err == nil {
@@ -54,7 +66,12 @@ func (v *extensionVector) body() body {
 	b.Options = Options{
 		Period: f.Period * ms, Start: f.Start, PeriodEnd: f.PeriodEnd, Zone: f.Zone, Clock: f.Clock, Overdue: f.Overdue * ms,
 		Job: f.Job == 1, Outcome: f.Outcome, Exit: f.Exit, Slots: f.Slots, Note: f.Note, Version: f.Version, Count: f.Count,
-		Holders: EncodeHolders(Holders(holders).List()),
+		Holders:  EncodeHolders(Holders(holders).List()),
+		Schedule: f.Schedule, LateAfter: f.LateAfter * ms, Again: f.Again == 1, Scheduled: f.Scheduled == 1, NoOverdue: f.NoOverdue == 1,
+	}
+	b.JobInfo = JobInfo{
+		Tick: f.Tick, SucceededAt: f.SucceededAt, SucceededBy: f.SucceededBy, SucceededFor: f.SucceededFor, Expected: f.Expected == 1,
+		OtherPeriod: f.OtherPeriod * ms, OtherSchedule: f.OtherSchedule, OtherZone: f.OtherZone, OtherHolder: f.OtherHolder, Conflict: f.Conflict == 1,
 	}
 	for _, token := range Tokens(holding).List() {
 		b.Holding = b.Holding.With(token)

@@ -54,6 +54,9 @@ var fields = [...]field{
 	{16, "slots", "A", Unlimited},
 	{17, "note", "A", MaxNote},
 	{18, "version", "O", math.MaxUint64},
+	{19, "schedule", "A", MaxSchedule},
+	{20, "late_after", "A", uint64(MaxLateAfter)},
+	{21, "again", "A", 1},
 	{128, "waited", "A", uint64(MaxLongWait)},
 	{129, "trace", "AR", 0},
 	{130, "level", "", math.MaxUint32},
@@ -61,21 +64,120 @@ var fields = [...]field{
 	{132, "code", "", MaxMessage},
 	{133, "message", "", MaxMessage},
 	{134, "job", "A", 1},
-	{135, "outcome", "R", OutcomeCutShort},
+	{135, "outcome", "R", OutcomeInterrupted},
 	{136, "exit", "R", math.MaxUint32},
 	{137, "holding", "A", 8 * MaxHolding},
 	{138, "count", "", math.MaxUint32},
 	{139, "holders", "", MaxReplyBody},
+	{140, "scheduled", "A", 1},
+	{141, "no_overdue", "A", 1},
+	{142, "tick", "", math.MaxInt64},
+	{143, "succeeded_at", "", math.MaxInt64},
+	{144, "succeeded_by", "", MaxKey},
+	{145, "succeeded_for", "", math.MaxInt64},
+	{146, "expected", "", 1},
+	{147, "other_period", "", uint64(MaxPeriod)},
+	{148, "other_schedule", "", MaxSchedule},
+	{149, "other_zone", "", MaxZone},
+	{150, "other_holder", "", MaxKey},
+	{151, "conflict", "", 1},
 }
 
-// values returns pointers to the values, in the order of fields.
-func (b *body) values() [len(fields)]any {
-	return [...]any{
-		&b.key, &b.token, &b.Lease, &b.Wait, (*[16]byte)(&b.Claim), &b.Attempt, (*[16]byte)(&b.Stamp), &b.Minimum, &b.Cooldown,
-		&b.Period, &b.Start, &b.PeriodEnd, &b.Zone, &b.Clock, &b.Overdue, &b.Slots, &b.Note, &b.Version,
-		&b.Waited, &b.Trace, &b.Level, &b.Serving, &b.Code, &b.Message,
-		&b.Job, &b.Outcome, &b.Exit, &b.Holding, &b.Count, &b.Holders,
+// value returns a pointer to the value with a tag of fields.
+func (b *body) value(tag byte) any {
+	switch tag {
+	case 1:
+		return &b.key
+	case 2:
+		return &b.token
+	case 3:
+		return &b.Lease
+	case 4:
+		return &b.Wait
+	case 5:
+		return (*[16]byte)(&b.Claim)
+	case 6:
+		return &b.Attempt
+	case 7:
+		return (*[16]byte)(&b.Stamp)
+	case 8:
+		return &b.Minimum
+	case 9:
+		return &b.Cooldown
+	case 10:
+		return &b.Period
+	case 11:
+		return &b.Start
+	case 12:
+		return &b.PeriodEnd
+	case 13:
+		return &b.Zone
+	case 14:
+		return &b.Clock
+	case 15:
+		return &b.Overdue
+	case 16:
+		return &b.Slots
+	case 17:
+		return &b.Note
+	case 18:
+		return &b.Version
+	case 19:
+		return &b.Schedule
+	case 20:
+		return &b.LateAfter
+	case 21:
+		return &b.Again
+	case 128:
+		return &b.Waited
+	case 129:
+		return &b.Trace
+	case 130:
+		return &b.Level
+	case 131:
+		return &b.Serving
+	case 132:
+		return &b.Code
+	case 133:
+		return &b.Message
+	case 134:
+		return &b.Job
+	case 135:
+		return &b.Outcome
+	case 136:
+		return &b.Exit
+	case 137:
+		return &b.Holding
+	case 138:
+		return &b.Count
+	case 139:
+		return &b.Holders
+	case 140:
+		return &b.Scheduled
+	case 141:
+		return &b.NoOverdue
+	case 142:
+		return &b.Tick
+	case 143:
+		return &b.SucceededAt
+	case 144:
+		return &b.SucceededBy
+	case 145:
+		return &b.SucceededFor
+	case 146:
+		return &b.Expected
+	case 147:
+		return &b.OtherPeriod
+	case 148:
+		return &b.OtherSchedule
+	case 149:
+		return &b.OtherZone
+	case 150:
+		return &b.OtherHolder
+	case 151:
+		return &b.Conflict
 	}
+	panic("wire: a field has no value")
 }
 
 // parse decodes a frame without its newline. If a field is wrong, it returns the code and the message
@@ -86,7 +188,7 @@ func (b *body) parse(frame []byte, request bool) (code, message string) {
 	if request && strings.IndexByte(fields[0].requests, byte(b.op)) < 0 {
 		return CodeUnsupported, fmt.Sprintf("unknown kind of request 0x%02x: upgrade the server", byte(b.op))
 	}
-	values, i, last := b.values(), 0, byte(0)
+	i, last := 0, byte(0)
 	for data = data[bodyHeader:]; len(data) > 0; {
 		if len(data) < fieldHeader || len(data) < fieldHeader+int(binary.BigEndian.Uint16(data[1:])) || data[0] <= last {
 			return CodeInvalid, "fields must be complete, and their tags must rise"
@@ -98,7 +200,7 @@ func (b *body) parse(frame []byte, request bool) (code, message string) {
 		}
 		switch f := &fields[i]; {
 		case f.tag == tag && (!request || strings.IndexByte(f.requests, byte(b.op)) >= 0):
-			if !f.decode(value, values[i]) {
+			if !f.decode(value, b.value(tag)) {
 				return CodeInvalid, "invalid " + f.name + ": wrong length, or out of range"
 			}
 		case request && tag < firstAdvisory:
@@ -159,14 +261,32 @@ func (b *body) missing() string {
 	case b.op == OpObserve && b.Wait > MaxObserveWait:
 		return "a wait of at most 60 s"
 	case b.op != OpAcquire:
-	case !claimed && (b.Period != 0 || b.Overdue != 0 || b.Slots > 1 || b.Note != ""):
+	case !claimed && (b.needsRecord() || b.Slots > 1 || b.Note != ""):
 		return "a claim"
-	case b.Slots > 1 && (b.Minimum != 0 || b.Period != 0 || b.Overdue != 0):
-		return "an exclusive lock, because it has a minimum, a period or overdue"
-	case b.Period == 0 && (b.Start|b.PeriodEnd|b.Clock != 0 || b.Zone != ""):
-		return "a period"
+	case b.Slots > 1 && (b.Minimum != 0 || b.needsRecord()):
+		return "an exclusive lock, because it has a minimum, a period, a schedule or overdue"
+	case b.Overdue != 0 && b.NoOverdue:
+		return "either overdue or no_overdue"
+	case b.Schedule != "":
+		return b.missingForSchedule()
+	case b.LateAfter != 0:
+		return "a schedule"
+	case b.Period == 0 && (b.Start|b.PeriodEnd|b.Clock != 0 || b.Zone != "" || b.Again):
+		return "a period or a schedule"
 	case b.Period != 0 && (b.Zone == "" || b.Clock == 0 || b.Start >= b.PeriodEnd || b.PeriodEnd-b.Start > uint64((b.Period+maxShift).Milliseconds())):
 		return "a zone, a clock, and a start inside its period"
+	}
+	return ""
+}
+
+func (b *body) needsRecord() bool { return b.Period != 0 || b.Schedule != "" || b.Overdue != 0 }
+
+func (b *body) missingForSchedule() string {
+	switch {
+	case b.Period != 0 || b.PeriodEnd != 0:
+		return "either a period or a schedule"
+	case b.Zone == "" || b.Clock == 0 || b.Start == 0:
+		return "a zone, a clock and a start"
 	}
 	return ""
 }

@@ -14,6 +14,12 @@ const (
 	MaxOverdue = 400 * 24 * time.Hour
 	// MaxZone is the longest Zone in bytes.
 	MaxZone = 96
+	// MaxSchedule is the longest Schedule in bytes.
+	MaxSchedule = 256
+	// DefaultLateAfter is the LateAfter of a request without one.
+	DefaultLateAfter = 5 * time.Minute
+	// MaxLateAfter is the longest LateAfter.
+	MaxLateAfter = 365 * 24 * time.Hour
 	// Unlimited is the Slots of a shared lock.
 	Unlimited = math.MaxUint32
 	// MaxNote is the longest Note in bytes.
@@ -40,20 +46,27 @@ const (
 	OutcomeSignalled
 	OutcomeTimedOut
 	OutcomeCutShort
+	OutcomeInterrupted // below ScheduleLevel, send OutcomeSignalled
 )
 
 // Options are the fields for jobs, shared locks and observers. Times are Unix milliseconds.
 type Options struct {
 	Period    time.Duration // acquire: the job succeeds once per period of this nominal length
-	Start     uint64        // with Period: when the run was started or scheduled
-	PeriodEnd uint64        // with Period: the end of the period that contains Start; OpDone: the stored one
-	Zone      string        // with Period: name and offsets, such as "Europe/Berlin +01:00/+02:00"
-	Clock     uint64        // with Period: the client's time at this attempt
+	Start     uint64        // with Period or Schedule: when the run was started or scheduled
+	PeriodEnd uint64        // with Period: the end of the period that contains Start; replies: see JobInfo
+	Zone      string        // with Period: name and offsets, such as "Europe/Berlin +01:00/+02:00"; with Schedule: the name is enough
+	Clock     uint64        // with Period or Schedule: the client's time at this attempt
 	Overdue   time.Duration // acquire: the job should succeed at least this often
 	Job       bool          // acquire with a claim: keep a record if that is possible
 	Outcome   uint64        // release
 	Exit      uint64        // release: the exit code or the signal
 	Holding   Tokens        // acquire: the grants that the caller keeps while it waits
+
+	Schedule  string        // acquire: the job succeeds once per tick of this cron expression
+	LateAfter time.Duration // with Schedule: how soon after a tick a machine should ask
+	Scheduled bool          // with Period or Schedule: the caller has chosen Start, so it is never early
+	Again     bool          // with Period or Schedule: run although the period is done
+	NoOverdue bool          // acquire: remove the record's Overdue
 
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
 	Note  string // acquire: for observers
@@ -61,6 +74,31 @@ type Options struct {
 	Version uint64  // observe: the state that the client knows; its reply: the current one
 	Count   uint64  // reply to observe: the number of holders
 	Holders Holders // reply to observe: the oldest of them
+}
+
+// JobInfo is what OpAcquire, OpQueued, OpTimeout and OpDone tell a run with a period or a schedule. Times
+// are Unix milliseconds. Servers before version 0.3.0 send none of it.
+//
+// With a schedule, these replies also have Options.PeriodEnd: the end of the tick's period. With a period,
+// only OpDone has it: the end that the record stores.
+type JobInfo struct {
+	Tick uint64 // with a schedule: the tick to which the start belongs
+
+	// Only OpDone has these. They describe the success that belongs to the latest tick or start.
+	SucceededAt  uint64 // when it ended, by the leader's clock
+	SucceededBy  string // its holder
+	SucceededFor uint64 // its tick, or its start if it had no schedule
+	// Expected means that the success had the same period or schedule, and belongs to the same period. With a
+	// schedule, the start is also within LateAfter of its tick. Only such a skip may be silent.
+	Expected bool
+
+	// These are set if the record had another period or schedule than the request.
+	OtherPeriod   time.Duration
+	OtherSchedule string
+	OtherZone     string // of OtherSchedule
+	OtherHolder   string // the last client that asked with OtherSchedule
+	// Conflict means that machines disagree: a replaced schedule or zone has come back.
+	Conflict bool
 }
 
 // Tokens is an encoded list of tokens.
