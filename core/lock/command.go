@@ -71,8 +71,17 @@ const (
 	KindForget Kind = 17
 	// KindShare is KindClaim with slots or a note. An exclusive one can also be the run of a job.
 	KindShare Kind = 18
+	// KindRun is KindShare for the run of a job whose Schedule needs ScheduleLevel.
+	KindRun Kind = 19
+	// KindAsk is KindAwait for such a Schedule.
+	KindAsk Kind = 20
+	// KindInterrupt is KindFinish for the ending Interrupted.
+	KindInterrupt Kind = 21
+	// KindClear is KindReset, and also erases the times that are in the future. If the record's Plan has
+	// one, that of the command replaces it.
+	KindClear Kind = 22
 
-	lastKind = KindShare
+	lastKind = KindClear
 )
 
 // Command is one operation of an entry.
@@ -91,8 +100,8 @@ type Command struct {
 	Cooldown time.Duration // KindCool; KindClaim: the minimum
 	Wall     time.Duration // KindClaim, KindCool, KindOverdue: the leader's Unix time
 
-	Options *Options // KindStart, KindAwait, KindShare
-	Report  Report   // KindFinish: an ending up to CutShort
+	Options *Options // KindStart, KindAwait, KindShare, KindRun, KindAsk, KindClear
+	Report  Report   // KindFinish: an ending up to CutShort; KindInterrupt: Interrupted
 
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
@@ -106,7 +115,7 @@ type Options struct {
 }
 
 func (c *Command) share() Share {
-	if c.Kind != KindShare {
+	if c.Kind != KindShare && c.Kind != KindRun {
 		return Share{}
 	}
 	return c.Options.Share

@@ -42,6 +42,17 @@ import (
 // Format 5 adds:
 //
 //	share    as claim, then slots (4), note, job (1), and the schedule of a job
+//
+// Format 6 adds:
+//
+//	run        as claim, then slots (4), note, the schedule, and its ticks: plan, tick (8), earliest (8), chosen (1),
+//	           again (1), no overdue (1)
+//	ask        as await, then the ticks
+//	interrupt  as cool, then code (4)
+//	clear      key, wall (8), plan
+//
+// A plan is its ID (8), and unless that is 0: text, zone, late after (8), holder, since (8), tick (8), next (8),
+// late at (8), rival (1).
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -70,7 +81,7 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 func appendCommand(dst []byte, c *Command) []byte {
 	dst = append(dst, byte(c.Kind))
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
 		dst = appendKey(dst, c.Key)
 		dst = appendUint64(dst, c.Owner)
 		dst = appendLease(dst, c.Lease)
@@ -78,6 +89,10 @@ func appendCommand(dst []byte, c *Command) []byte {
 			return dst
 		}
 		dst = appendWall(appendLease(appendClaim(dst, c.Claim, c.Attempt), c.Cooldown), c.Wall)
+		if c.Kind == KindRun {
+			dst = appendShare(dst, c.Options.Share)
+			return appendTicks(appendSchedule(dst, &c.Options.Schedule), &c.Options.Schedule)
+		}
 		if c.Kind == KindShare {
 			dst = appendBool(appendShare(dst, c.Options.Share), c.Options.Job)
 		}
@@ -87,6 +102,15 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return dst
 	case KindAwait:
 		return appendSchedule(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Schedule)
+	case KindAsk:
+		dst = appendWall(appendKey(dst, c.Key), c.Wall)
+		return appendTicks(appendSchedule(dst, &c.Options.Schedule), &c.Options.Schedule)
+	case KindInterrupt:
+		dst = appendUint64(appendKey(dst, c.Key), c.Token)
+		dst = appendWall(appendLease(dst, c.Cooldown), c.Wall)
+		return appendUint32(dst, c.Report.Code)
+	case KindClear:
+		return appendPlan(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Plan)
 	case KindReset, KindForget:
 		return appendKey(dst, c.Key)
 	case KindRevoke:
@@ -152,7 +176,7 @@ func DecodeEntry(src []byte, e *Entry) error {
 func (d *decoder) command(c *Command) error {
 	*c = Command{Kind: Kind(d.byte())}
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
 		c.Key, c.Owner, c.Lease, c.Holder = d.key(), d.uint64(), d.time(maxLease), d.holder()
 		if c.Kind != KindGrant {
 			c.Claim, c.Attempt, c.Cooldown, c.Wall = d.claim(), d.uint32(), d.time(maxLease), d.time(maxTime)
@@ -161,12 +185,25 @@ func (d *decoder) command(c *Command) error {
 			c.Options = &Options{Job: true}
 		} else if c.Kind == KindShare {
 			c.Options = &Options{Share: d.share(), Job: d.bool()}
+		} else if c.Kind == KindRun {
+			c.Options = &Options{Share: d.share(), Job: true}
 		}
 		if c.Options != nil && c.Options.Job {
 			c.Options.Schedule = d.schedule()
 		}
-	case KindAwait:
+		if c.Kind == KindRun {
+			d.ticks(&c.Options.Schedule)
+		}
+	case KindAwait, KindAsk:
 		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Job: true, Schedule: d.schedule()}
+		if c.Kind == KindAsk {
+			d.ticks(&c.Options.Schedule)
+		}
+	case KindInterrupt:
+		c.Key, c.Token, c.Cooldown, c.Wall = d.key(), d.uint64(), d.time(maxLease), d.time(maxTime)
+		c.Report = Report{Interrupted, d.uint32()}
+	case KindClear:
+		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Schedule: Schedule{Plan: d.plan()}}
 	case KindReset, KindForget:
 		c.Key = d.key()
 	case KindRevoke:

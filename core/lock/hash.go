@@ -1,6 +1,10 @@
 package lock
 
-import "github.com/cespare/xxhash/v2"
+import (
+	"bytes"
+
+	"github.com/cespare/xxhash/v2"
+)
 
 // hasher keeps the sum of the hashes of all grants and jobs. A sum doesn't depend on the order, and a grant
 // can be taken out again.
@@ -25,6 +29,13 @@ func (h *hasher) ofJob(j *Job) uint64 {
 		return 0
 	}
 	h.buf = appendJob(h.buf[:0], j)
+
+	// A record that ScheduleLevel has not changed keeps its hash, so raising the level needs no new sum.
+	older := len(h.buf)
+	h.buf = appendJobTicks(h.buf, j)
+	if len(bytes.TrimLeft(h.buf[older:], "\x00")) == 0 {
+		h.buf = h.buf[:older]
+	}
 	return xxhash.Sum64(h.buf)
 }
 
@@ -56,7 +67,7 @@ func (m *Machine) Hash() uint64 {
 			h.sum += h.ofJob(j)
 		}
 	}
-	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members}
+	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, wallOffset: m.jobs.wallOffset}
 	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.sum)
 	return xxhash.Sum64(h.buf)
 }

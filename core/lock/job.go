@@ -28,10 +28,31 @@ type Schedule struct {
 
 	// These need ScheduleLevel.
 	Plan      Plan          // zero without a cron schedule; with one, Period and Zone are zero, and End is that of the tick's period
-	Earliest  time.Duration // with a Plan: the earliest start that belongs to its tick
+	Tick      time.Duration // with a Plan: the tick to which Start belongs
+	Earliest  time.Duration // with a Plan: the earliest start that belongs to Tick
 	Chosen    bool          // the caller has chosen Start, so it is never early
 	Again     bool          // run although the period is done
 	NoOverdue bool          // remove the record's Overdue
+}
+
+// NeedsScheduleLevel reports whether only KindRun and KindAsk can carry the schedule.
+func (s *Schedule) NeedsScheduleLevel() bool {
+	return s.Plan.ID != 0 || s.Chosen || s.Again || s.NoOverdue
+}
+
+// HasPeriod reports whether the job succeeds once per period or tick.
+func (s *Schedule) HasPeriod() bool { return s.Period != 0 || s.Plan.ID != 0 }
+
+// needsRecord reports whether the job must not run without a record.
+func (s *Schedule) needsRecord() bool { return s.HasPeriod() || s.Overdue != 0 }
+
+// period returns a run that has only what says to which period it belongs.
+func (s *Schedule) period() Run {
+	r := Run{PeriodEnd: s.End, For: s.Start, Period: s.Period, PlanID: s.Plan.ID, Chosen: s.Chosen, Again: s.Again}
+	if s.Plan.ID != 0 {
+		r.For = s.Tick
+	}
+	return r
 }
 
 // Ending is how a run ended. The numbers are stored, and those up to CutShort are the outcomes of the wire.
@@ -90,6 +111,14 @@ type Run struct {
 	Again  bool          // see Schedule
 }
 
+// samePeriod reports whether two runs belong to the same period. Two schedules can share a tick, but not its end.
+func (r *Run) samePeriod(other *Run) bool {
+	if r.PlanID != 0 && other.PlanID != 0 {
+		return r.For == other.For
+	}
+	return r.PeriodEnd == other.PeriodEnd
+}
+
 // Job is the record of a key's runs. Readers and snapshots share it with the machine, so it never
 // changes, and is replaced instead. Its times are Unix times.
 type Job struct {
@@ -128,18 +157,79 @@ type Job struct {
 // Prevents returns Skipped or OtherZone if the record prevents a run, and otherwise 0. j may be nil.
 func (j *Job) Prevents(s *Schedule) Status {
 	switch {
-	case j == nil || s.Period == 0:
-	case j.Zone != "" && !sameZone(j.Zone, s.Zone):
+	case j == nil || !s.HasPeriod():
+	case s.Plan.ID == 0 && j.Zone != "" && !sameZone(j.Zone, s.Zone):
 		return OtherZone
-	case s.Start < j.PeriodEnd:
+	case !s.Again && j.isDone(new(s.period()), s.Earliest):
 		return Skipped
 	}
 	return 0
 }
 
+// isDone reports whether the period of a run has a success. earliest is the first start that belongs to its tick.
+//
+// A tick never looks at the record's end: after a monthly success, that would skip a month of daily ticks.
+func (j *Job) isDone(r *Run, earliest time.Duration) bool {
+	if r.PlanID == 0 {
+		return r.For < j.PeriodEnd
+	}
+	done := j.Done()
+	canBeEarly := done.PlanID == 0 && !done.Chosen
+	if canBeEarly {
+		return done.Token != 0 && done.For >= earliest
+	}
+	return done.For >= r.For
+}
+
+// Expects reports whether the author of a skipped run certainly wants the skip: the same job has succeeded for the
+// same period, and the start is no surprise.
+func (j *Job) Expects(s *Schedule) bool {
+	done := j.Done()
+	if s.Plan.ID == 0 {
+		return done.Period == s.Period && done.PeriodEnd == s.End
+	}
+	return done.PlanID == s.Plan.ID && done.For == s.Tick && s.Start-s.Tick <= s.Plan.LateAfter
+}
+
 // Knows reports whether the period with this end has a run, or is entered as missed. j may be nil.
 func (j *Job) Knows(periodEnd time.Duration) bool {
-	return j != nil && (j.Running.PeriodEnd == periodEnd || slices.ContainsFunc(j.Runs, func(r Run) bool { return r.PeriodEnd == periodEnd }))
+	return j.knows(&Run{PeriodEnd: periodEnd})
+}
+
+func (j *Job) knows(period *Run) bool {
+	same := func(r Run) bool { return r.samePeriod(period) }
+	return j != nil && (same(j.Running) || slices.ContainsFunc(j.Runs, same))
+}
+
+// WouldMiss reports whether KindAwait enters the period of a run that waits as missed. j may be nil.
+func (j *Job) WouldMiss(s *Schedule) bool {
+	return s.HasPeriod() && !s.Again && j.Prevents(s) == 0 && !j.knows(new(s.period()))
+}
+
+// WouldAdopt reports whether a request changes how the job is watched. That must reach the record even if
+// nothing runs. j may be nil.
+func (j *Job) WouldAdopt(s *Schedule) bool {
+	switch {
+	case j == nil:
+		return s.needsRecord()
+	case s.Overdue != 0 && s.Overdue != j.Overdue, s.NoOverdue && j.Overdue != 0:
+		return true
+	case s.Plan.ID == 0:
+		return false
+	case !s.Plan.Same(&j.Plan):
+		return !s.Again
+	}
+	return s.Plan.Tick > j.Plan.Tick || s.Plan.Tick == j.Plan.Tick && s.Plan.LateAfter != j.Plan.LateAfter
+}
+
+// Adopted returns a copy of the record with the settings of a request. j may be nil.
+func (j *Job) Adopted(s *Schedule) *Job {
+	next := new(Job)
+	if j != nil {
+		*next = *j
+	}
+	next.adopt(s)
+	return next
 }
 
 // run returns the run with this token, if it has ended. j may be nil.
@@ -162,12 +252,17 @@ func sameZone(a, b string) bool {
 	return a == b || nameA != "" && nameA == nameB || offsetsA != "" && offsetsA == offsetsB
 }
 
-// adopt takes over the settings of a request.
+// adopt takes over the settings of a request. A repeat is typed by hand, often in another zone, so it replaces
+// no period and no schedule.
 func (j *Job) adopt(s *Schedule) {
-	if s.Period != 0 {
+	mayReplace := !s.Again || j.Period == 0 && j.Plan.ID == 0
+	if s.Period != 0 && mayReplace {
 		j.Period, j.Zone = s.Period, s.Zone
 	}
-	if s.Overdue != 0 {
+	if s.Plan.ID != 0 && (mayReplace || s.Plan.Same(&j.Plan)) {
+		j.adoptPlan(s.Plan)
+	}
+	if s.Overdue != 0 || s.NoOverdue {
 		j.Overdue = s.Overdue
 	}
 }

@@ -1,7 +1,11 @@
 package lock
 
-// maxJobRecord is the size of the largest job in a snapshot in bytes.
-const maxJobRecord = 1 + MaxKey + 2 + MaxZone + 5*8 + 1 + (3+MaxRuns)*(1+4+8+2+MaxHolderName+3*8)
+// The sizes of the largest run, plan and job in a snapshot in bytes.
+const (
+	maxRunRecord  = 1 + 4 + 8 + 2 + MaxHolderName + 3*8 + 3*8 + 2
+	maxPlanRecord = 6*8 + 2 + MaxPlanText + 2 + MaxZone + 2 + MaxHolderName + 1
+	maxJobRecord  = 1 + MaxKey + 2 + MaxZone + 9*8 + 3 + (4+MaxRuns)*maxRunRecord + (1+MaxReplaced)*maxPlanRecord
+)
 
 func appendSchedule(b []byte, s *Schedule) []byte {
 	b = appendWall(appendWall(appendLease(b, s.Period), s.Start), s.End)
@@ -27,9 +31,9 @@ func appendRun(b []byte, r *Run) []byte {
 	return appendWall(appendWall(appendWall(b, r.Start), r.End), r.PeriodEnd)
 }
 
-func (d *decoder) run() Run {
+func (d *decoder) run(highest Ending) Run {
 	return Run{
-		Report: d.report(0, Missed), Token: d.uint64(), Holder: d.bounded(MaxHolderName),
+		Report: d.report(0, highest), Token: d.uint64(), Holder: d.bounded(MaxHolderName),
 		Start: d.time(maxTime), End: d.time(maxTime), PeriodEnd: d.time(maxTime),
 	}
 }
@@ -45,17 +49,24 @@ func appendJob(b []byte, j *Job) []byte {
 	return b
 }
 
-func (d *decoder) job() *Job {
+func (d *decoder) job(level uint32) *Job {
+	highest := Missed
+	if level >= ScheduleLevel {
+		highest = Interrupted
+	}
 	j := &Job{
 		Key: d.key(), Period: d.time(maxLease), Zone: d.bounded(MaxZone),
 		PeriodEnd: d.time(maxTime), Overdue: d.time(maxLease), Created: d.time(maxTime), Used: d.time(maxTime),
-		Running: d.run(), LastSuccess: d.run(), LastFailure: d.run(),
+		Running: d.run(highest), LastSuccess: d.run(highest), LastFailure: d.run(highest),
 	}
 	for range d.byte() {
-		j.Runs = append(j.Runs, d.run())
+		j.Runs = append(j.Runs, d.run(highest))
 	}
 	if len(j.Runs) > MaxRuns {
 		d.fail()
+	}
+	if level >= ScheduleLevel {
+		d.jobTicks(j)
 	}
 	return j
 }

@@ -20,14 +20,21 @@ func (j *Job) Done() Run {
 	if j.done.Token != 0 || j.PeriodEnd == 0 {
 		return j.done
 	}
-	// Below ScheduleLevel, a run has only the leader's time of its grant, which can be after its period.
 	for _, r := range slices.Concat([]Run{j.LastSuccess}, j.Runs) {
 		if r.Ending.Success() && r.PeriodEnd == j.PeriodEnd {
-			r.For = min(r.Start, r.PeriodEnd-time.Millisecond)
-			return r
+			return j.withPeriod(r)
 		}
 	}
 	return Run{}
+}
+
+// withPeriod completes a run with a period that began below ScheduleLevel. It has only the time of its
+// grant, which is after the period if the caller chose an earlier start.
+func (j *Job) withPeriod(r Run) Run {
+	if r.For == 0 {
+		r.For, r.Period, r.Chosen = min(r.Start, r.PeriodEnd-time.Millisecond), j.Period, r.Start >= r.PeriodEnd
+	}
+	return r
 }
 
 // Failing reports whether no success has followed the last failure. A run without an outcome cures nothing.
@@ -67,7 +74,7 @@ func (j *Job) Impossible(now time.Duration) time.Duration {
 		return latest
 	}
 	longest := maxNominalPeriod
-	if j.Plan.ID != 0 {
+	if j.Plan.ID != 0 || done.PlanID != 0 {
 		longest = MaxTickPeriod
 	}
 	if j.PeriodEnd > now+maxAhead+longest {

@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 5
+const Level = 6
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -16,6 +16,9 @@ const (
 	JobLevel = 4
 	// ShareLevel adds KindShare.
 	ShareLevel = 5
+	// ScheduleLevel adds KindRun, KindAsk, KindInterrupt and KindClear. From it on, job records know to which start
+	// a success belongs, and those that matter are the last to make room.
+	ScheduleLevel = 6
 )
 
 // features says for operators what each level adds.
@@ -24,6 +27,7 @@ var features = [Level + 1]string{
 	ClaimLevel:    "waiters that keep their place, and exact cooldowns",
 	JobLevel:      "job records, and jobs that run once per period",
 	ShareLevel:    "semaphores, shared locks and notes",
+	ScheduleLevel: "jobs with a schedule, repeated and interrupted runs",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -38,6 +42,8 @@ func Features(from, to uint32) []string {
 // Level returns the feature level that a command of this kind needs.
 func (k Kind) Level() uint32 {
 	switch {
+	case k >= KindRun:
+		return ScheduleLevel
 	case k >= KindShare:
 		return ShareLevel
 	case k >= KindStart:

@@ -79,6 +79,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)
 		m.staged, out.Now = nil, m.clock.now
+		m.noteOutage(e.First)
 	}
 }
 
@@ -132,9 +133,9 @@ func (m *Machine) findCurrent(first *grant, token uint64, claim Claim, out *Outc
 func (m *Machine) apply(c *Command, out *Outcome) Result {
 	m.level = max(m.level, c.Kind.Level())
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
 		return m.grant(c, out)
-	case KindRelease, KindCool, KindFinish:
+	case KindRelease, KindCool, KindFinish, KindInterrupt:
 		return m.release(c)
 	case KindRenew:
 		return m.renew(c)
@@ -143,9 +144,9 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 	case KindOverdue:
 		m.endOverdue(c.Wall, out)
 		return Result{Status: Done}
-	case KindAwait:
+	case KindAwait, KindAsk:
 		return Result{Status: m.await(c)}
-	case KindReset, KindForget:
+	case KindReset, KindForget, KindClear:
 		return Result{Status: m.reset(c)}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
@@ -214,7 +215,7 @@ func (m *Machine) release(c *Command) Result {
 
 // repeated reports whether the report or the cooldown of a release is already in effect.
 func (m *Machine) repeated(c *Command) bool {
-	if run, known := m.Job(c.Key).run(c.Token); known && c.Kind == KindFinish {
+	if run, known := m.Job(c.Key).run(c.Token); known && (c.Kind == KindFinish || c.Kind == KindInterrupt) {
 		return run.Report == c.Report
 	}
 	g := m.grants[c.Key]

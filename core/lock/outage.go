@@ -1,9 +1,48 @@
 package lock
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Outage is a time in which no node served, in Unix time. From can be up to Beat too early.
 type Outage struct{ From, To time.Duration }
 
-// Beat is the longest time between two entries while a job has a Plan. So a longer gap was an outage.
-const Beat = 30 * time.Second
+const (
+	// Beat is the longest time between two entries while a job has a Plan. So a longer gap was an outage.
+	Beat = 30 * time.Second
+	// minOutage leaves room for an election, and for a difference between two leaders' clocks.
+	minOutage = Beat + 15*time.Second
+)
+
+// noteWall remembers how the machine's time maps to the leader's Unix time.
+func (m *Machine) noteWall(wall time.Duration) {
+	if m.level >= ScheduleLevel {
+		m.jobs.wallOffset = wall - m.clock.now
+	}
+}
+
+// noteOutage runs after the first entry of an epoch, which began at first in Unix microseconds. If the entry
+// before it was long ago, it marks the jobs for which no client could ask meanwhile. A grace period prolongs the
+// outage, because it rejects all runs.
+func (m *Machine) noteOutage(first uint64) {
+	now := time.Duration(min(first, uint64(maxTime/time.Microsecond))) * time.Microsecond
+	lastEntry := m.clock.now + m.jobs.wallOffset
+	graceLeft := max(m.clock.graceEnd-m.clock.now, 0)
+	outage := Outage{From: min(max(lastEntry, 0), maxTime), To: min(now+graceLeft, maxTime)}
+	m.noteWall(now)
+	if m.jobs.planned == 0 || outage.To-outage.From < minOutage {
+		return
+	}
+
+	affected := slices.DeleteFunc(m.Jobs(), func(j *Job) bool {
+		return j.Plan.ID == 0 || outage.To < j.Plan.Next || outage.From > j.Plan.LateAt
+	})
+	slices.SortFunc(affected, func(a, b *Job) int { return cmp.Compare(a.Key, b.Key) }) // the order of changes is state
+	for _, old := range affected {
+		j := new(*old)
+		j.Outage = outage
+		m.putJob(j)
+	}
+}

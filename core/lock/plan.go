@@ -1,6 +1,9 @@
 package lock
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// MaxPlanText is the longest Plan.Text in bytes.
@@ -9,6 +12,9 @@ const (
 	MaxReplaced = 3
 	// MaxTickPeriod is the longest period of a tick. A weekday of a certain month can come back after 53 weeks.
 	MaxTickPeriod = 372 * 24 * time.Hour
+
+	// maxEarly is how long before its tick a start can be.
+	maxEarly = time.Minute
 )
 
 // Plan is a cron schedule, with the instants that the leader has computed from it. The machine never
@@ -32,6 +38,54 @@ type Plan struct {
 // Same reports whether two plans have the same schedule and zone. A zone's offsets can change, and with them the ID.
 func (p *Plan) Same(other *Plan) bool {
 	return p.ID == other.ID || p.Text == other.Text && p.Zone == other.Zone
+}
+
+// adoptPlan notes that a client has asked with p.
+func (j *Job) adoptPlan(p Plan) {
+	switch {
+	case j.Plan.ID == 0:
+		j.Plan = p
+	case p.Same(&j.Plan):
+		doneWithoutPlan := j.Done().For >= j.Plan.Next-maxEarly
+		if p.Tick > j.Plan.Next && !doneWithoutPlan {
+			j.Unasked = j.Plan.Next
+		}
+		j.Plan = j.Plan.askedAgain(p)
+	default:
+		j.replacePlan(p)
+	}
+}
+
+// askedAgain returns the plan after a further request with the same schedule. One for an earlier tick changes nothing.
+func (p *Plan) askedAgain(request Plan) Plan {
+	if request.Tick < p.Tick {
+		return *p
+	}
+	request.Since, request.Rival = p.Since, p.Rival
+	return request
+}
+
+// replacePlan notes a request with another schedule than the record's.
+//
+// A request that arrived before the record's schedule has only waited for the key. It says nothing about
+// what its machine's crontab has now, so it neither replaces a schedule nor starts a conflict.
+func (j *Job) replacePlan(p Plan) {
+	arrived := p.Since
+	others := slices.Clone(j.Replaced)
+	known := slices.IndexFunc(others, func(old Plan) bool { return old.Same(&p) })
+	if known >= 0 {
+		p = others[known].askedAgain(p)
+		others = slices.Delete(others, known, known+1)
+	}
+
+	replaced := p
+	if arrived >= j.Plan.Since {
+		replaced = j.Plan
+		replaced.Rival = known >= 0
+		p.Since, p.Rival = arrived, false
+		j.Plan = p
+	}
+	j.Replaced = slices.Insert(others[:min(len(others), MaxReplaced-1)], 0, replaced)
 }
 
 // Rival returns the schedule that is in conflict with Plan at a Unix time, or nil. A conflict ends by itself

@@ -35,6 +35,7 @@ func read(from io.Reader) (*Machine, error) {
 	}
 	m := New()
 	m.clock, m.tokens, m.level = head.clock, head.tokens, head.level
+	m.jobs.wallOffset = head.wallOffset
 	if err := r.members(m, head.members, head.removed); err != nil {
 		return nil, err
 	}
@@ -58,6 +59,7 @@ type head struct {
 	level                    uint32
 	members, removed, grants int
 	jobs                     uint32
+	wallOffset               time.Duration
 }
 
 func (h *head) valid() bool {
@@ -113,6 +115,9 @@ func (r *snapshotReader) head() (h head, err error) {
 		h.members, h.removed, h.grants = int(d.uint16()), int(d.uint16()), int(d.uint32())
 		if h.level >= JobLevel {
 			h.jobs = d.uint32()
+		}
+		if h.level >= ScheduleLevel {
+			h.wallOffset = time.Duration(d.uint64())
 		}
 		if uint32(h.version) != h.level || !h.valid() {
 			d.fail()
@@ -190,7 +195,7 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 func (r *snapshotReader) jobs(m *Machine, count uint32) error {
 	for range count {
 		err := r.record("job", func(d *decoder) {
-			j := d.job()
+			j := d.job(m.level)
 			if d.bad || m.Job(j.Key) != nil || j.Running.Token != 0 && m.find(m.grants[j.Key], j.Running.Token, Claim{}) == nil {
 				d.fail()
 				return

@@ -8,6 +8,7 @@ import (
 	"hash"
 	"io"
 	"slices"
+	"time"
 )
 
 // A snapshot starts with snapshotMagic and its format (1), which equals its level. Then follow:
@@ -31,6 +32,10 @@ import (
 // holder, start (8), end (8), period's end (8).
 //
 // From format 5 on, terms continue with slots (4) and note.
+//
+// From format 6 on, the Unix time minus the machine's time (8) follows the number of jobs. Each job continues with the
+// success that is done; for that and each of its runs: for (8), period (8), plan ID (8), chosen (1), again (1); its plan
+// as in entries, the number of replaced plans (1), those plans, unasked (8), finished (8), outage (16), reported (1).
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -49,6 +54,8 @@ type Snapshot struct {
 	members members
 	grants  []*grant  // shared with the machine
 	jobs    []*jobRow // the same
+
+	wallOffset time.Duration
 }
 
 // Snapshot returns a copy of the state. It is fast, because WriteTo does the sorting and
@@ -58,6 +65,8 @@ func (m *Machine) Snapshot() *Snapshot {
 		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(),
 		grants: slices.AppendSeq(make([]*grant, 0, m.Len()), m.leases.All()),
 		jobs:   slices.Collect(m.jobs.spare.All()),
+
+		wallOffset: m.jobs.wallOffset,
 	}
 }
 
@@ -96,6 +105,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 	slices.SortFunc(s.jobs, func(a, b *jobRow) int { return cmp.Compare(a.Order(), b.Order()) })
 	for _, row := range s.jobs {
 		w.buf = appendJob(w.buf, row.job)
+		if s.level >= ScheduleLevel {
+			w.buf = appendJobTicks(w.buf, row.job)
+		}
 		w.flushChunk()
 	}
 	w.flush()
@@ -120,6 +132,9 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.members.removed)))
 	if b = appendUint32(b, uint32(len(s.grants))); s.level >= JobLevel {
 		b = appendUint32(b, uint32(len(s.jobs)))
+	}
+	if s.level >= ScheduleLevel {
+		b = appendUint64(b, uint64(s.wallOffset))
 	}
 	return b
 }

@@ -139,6 +139,8 @@ type Summary struct {
 	OnlyCooling bool
 	// Grace means that the grace period is not over.
 	Grace bool
+	// Planned means that a job has a Plan, so entries must be at most Beat apart.
+	Planned bool
 }
 
 // Summary takes constant time.
@@ -146,6 +148,7 @@ func (m *Machine) Summary() Summary {
 	s := Summary{Level: m.level, Era: addTokens(m.tokens.last, m.clock.epoch), Cooling: m.cooldowns.ends.Len()}
 	s.WallEnd, _ = m.cooldowns.ends.Next()
 	s.Grace = m.clock.graceEnd != 0
+	s.Planned = m.jobs.planned > 0
 	s.OnlyCooling = s.Cooling > 0 && s.Cooling == m.Len() && !s.Grace
 	return s
 }

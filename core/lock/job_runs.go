@@ -1,0 +1,175 @@
+package lock
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// checkJob returns why an acquire's job must not run, or 0.
+func (m *Machine) checkJob(c *Command) Status {
+	if !c.isJob() {
+		return 0
+	}
+	j, s := m.Job(c.Key), &c.Options.Schedule
+	if s.needsRecord() && !m.hasRoomForJob(c) {
+		return JobsFull
+	}
+	status := j.Prevents(s)
+	if status == Skipped && j.WouldAdopt(s) { // the watch starts now, not with the next run
+		m.putJob(m.useJob(c))
+	}
+	return status
+}
+
+// periodOf returns a run that has only the period of a command, as far as the level stores it.
+func (m *Machine) periodOf(c *Command) Run {
+	if m.level < ScheduleLevel {
+		return Run{PeriodEnd: c.Options.End}
+	}
+	return c.Options.period()
+}
+
+func (m *Machine) startRun(c *Command, token uint64) {
+	if !c.isJob() || !m.hasRoomForJob(c) {
+		return
+	}
+	j, run := m.useJob(c), m.periodOf(c)
+	run.Token, run.Holder, run.Start = token, cmp.Or(c.Holder.Name, c.Holder.Addr), c.Wall
+	j.Running = run
+	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
+	m.putJob(j)
+}
+
+// missed returns the entry that says that no run of a period has started.
+func missed(period Run, asked time.Duration) Run {
+	period.Report, period.Token, period.Holder = Report{Ending: Missed}, 0, ""
+	period.Start, period.End = asked, period.PeriodEnd
+	return period
+}
+
+// endRun records the end of a grant, if it is the run of a job. Without an ending, the run never
+// began. wall may be 0.
+func (m *Machine) endRun(g *grant, report Report, wall time.Duration) {
+	old := m.Job(g.key)
+	if old == nil || old.Running.Token != g.token() {
+		return
+	}
+	j, run := new(*old), old.Running
+	j.Running = Run{}
+	run.Report, run.End = report, max(wall, run.Start+min(m.clock.now-g.since, maxTime-run.Start))
+	if m.level >= ScheduleLevel {
+		j.noteEnd(run)
+	}
+	switch {
+	case report.Ending == 0:
+		run = missed(run, run.Start)
+	case report.Ending.Success():
+		j.LastSuccess = run
+		m.complete(j, run)
+	case report.Ending != Finished:
+		j.LastFailure = run
+	}
+	if run.Ending != Missed || !run.Again && !j.knows(&run) {
+		j.addRun(run)
+	}
+	m.putJob(j)
+}
+
+// noteEnd keeps the facts that later runs would displace from Runs.
+func (j *Job) noteEnd(run Run) {
+	j.done = j.Done()
+	j.reported = j.HasReported() || run.Ending.reported()
+	if run.Ending == Finished {
+		j.finished = run.End
+	}
+}
+
+// complete makes the period of a successful run done. The repeat of a period that was done changes nothing.
+func (m *Machine) complete(j *Job, run Run) {
+	isRepeat := run.Again && j.isDone(&run, run.For)
+	if run.PeriodEnd == 0 || isRepeat {
+		return
+	}
+	j.PeriodEnd = max(j.PeriodEnd, run.PeriodEnd)
+	if m.level < ScheduleLevel {
+		return
+	}
+	run = j.withPeriod(run)
+	if run.For >= j.done.For {
+		j.done = run
+	}
+
+	// A waiter with another schedule is skipped now, so its period will not be missed.
+	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool {
+		waits := r.Ending == Missed && r.End > run.End
+		return waits && r.For != 0 && j.isDone(&r, r.For)
+	})
+}
+
+// await notes a run that has found its key taken. It enters its period as missed.
+func (m *Machine) await(c *Command) Status {
+	old, s := m.Job(c.Key), &c.Options.Schedule
+	misses := old.WouldMiss(s)
+	adopts := m.level >= ScheduleLevel && old.WouldAdopt(s) && old.Prevents(s) != OtherZone
+	if !misses && !adopts || !m.hasRoomForJob(c) {
+		return Refused
+	}
+	j := m.useJob(c)
+	if misses {
+		run := missed(m.periodOf(c), c.Wall)
+		if g := m.grants[c.Key]; g != nil {
+			run.Holder = cmp.Or(g.holder.Name, g.holder.Addr)
+		}
+		j.addRun(run)
+	}
+	m.putJob(j)
+	return Done
+}
+
+// reset applies KindReset, KindClear and KindForget.
+func (m *Machine) reset(c *Command) Status {
+	switch old := m.Job(c.Key); {
+	case old == nil:
+		return NotCurrent
+	case old.Running.Token != 0:
+		return Held
+	case c.Kind == KindForget:
+		m.removeJob(c.Key)
+	default:
+		j := new(*old)
+		j.PeriodEnd, j.Zone, j.done, j.Replaced = 0, "", Run{}, nil
+		if c.Kind == KindClear {
+			j.eraseFuture(c.Wall, &c.Options.Plan)
+		}
+		m.putJob(j)
+	}
+	return Done
+}
+
+// eraseFuture removes what a clock that was ahead has stored. current is the job's plan as of now.
+func (j *Job) eraseFuture(now time.Duration, current *Plan) {
+	limit := now + maxAhead
+	inFuture := func(r Run) bool { return r.Start > limit || r.Ending != Missed && r.End > limit }
+	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), inFuture)
+	if inFuture(j.LastSuccess) {
+		j.LastSuccess = j.lastRun(Ending.Success)
+	}
+	if inFuture(j.LastFailure) {
+		j.LastFailure = j.lastRun(func(e Ending) bool { return !e.Success() && e != Finished && e != Missed })
+	}
+	if max(j.Plan.Tick, j.Plan.Since) > limit {
+		j.Plan, j.Unasked, j.Outage = *current, 0, Outage{}
+	}
+	j.Created, j.Used, j.finished = min(j.Created, now), min(j.Used, now), min(j.finished, now)
+}
+
+// lastRun returns the last of Runs with such an ending. It may be zero.
+func (j *Job) lastRun(matches func(Ending) bool) Run {
+	for _, r := range slices.Backward(j.Runs) {
+		if matches(r.Ending) {
+			return r
+		}
+	}
+	return Run{}
+}
