@@ -139,6 +139,8 @@ components:
       description: A new random UUID for each acquire, and the same in its repeats. Two callers with the same claim both get the lock.
     Lease: {type: string, format: ticketing-duration, default: 30s, description: 1ms to 250s.}
     Validity: {type: integer, format: int64, minimum: 1, description: The lock is yours until this many milliseconds after you sent this request.}
+    Tick: {type: string, format: date-time, description: "With schedule: the tick to which the run belongs."}
+    Warning: {type: string, description: The job's record has another period or schedule. Show it to the job's author.}
     Acquire:
       type: object
       additionalProperties: false
@@ -157,11 +159,15 @@ components:
         note: {type: string, maxLength: 256, description: For observers.}
         minimum: {type: string, format: ticketing-duration, description: "The key stays unavailable this long after the grant, up to 7d."}
         job: {type: boolean, description: Show the key on the Jobs page.}
-        overdue: {type: string, format: ticketing-duration, description: "Report the job if it has no success for this long, up to 400d."}
+        overdue: {type: string, format: ticketing-duration, description: "Report the job if it has no success for this long, up to 400d. 0s removes the limit."}
+        schedule: {type: string, maxLength: 256, description: "Five crontab fields, or a name such as @daily. Not with once_per."}
+        late_after: {type: string, format: ticketing-duration, description: "Report the job if nobody asks this soon after a tick; 5m if missing. Needs schedule."}
         once_per: {type: string, description: "minute, hour, day, week, or a duration that divides a day."}
-        zone: {type: string, description: "The calendar of the periods, such as Europe/Berlin. Required with once_per."}
-        scheduled_at: {type: string, format: date-time, description: Selects the period. Required with once_per and claim.}
-        clock: {type: string, format: date-time, description: Your time now. Needs once_per.}
+        zone: {type: string, description: "The calendar of the periods, such as Europe/Berlin. Required with schedule and once_per."}
+        scheduled_at: {type: string, format: date-time, description: "When the run was due; it selects the period. Not with started_at."}
+        started_at: {type: string, format: date-time, description: "When the run started; it selects the period. With claim, this or scheduled_at is required."}
+        again: {type: boolean, description: Run although the period is done.}
+        clock: {type: string, format: date-time, description: Your time now. Needs schedule or once_per.}
         holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: The locks that you hold while you wait.}
     Renew:
       type: object
@@ -180,7 +186,7 @@ components:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
         cooldown: {type: string, format: ticketing-duration, description: "The key stays unavailable this long, up to 7d."}
-        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short], description: Only succeeded and cut_short complete a period.}
+        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted], description: Only succeeded and cut_short complete a period.}
         exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: The exit code or signal. Needs outcome.}
         name: {$ref: "#/components/schemas/Name"}
     Cancel:
@@ -208,6 +214,8 @@ components:
         valid_ms: {$ref: "#/components/schemas/Validity"}
         exclusive: {type: boolean, description: Only the token of an exclusive lock can fence.}
         durable: {type: boolean, description: Tokens increase across restarts of the server.}
+        tick: {$ref: "#/components/schemas/Tick"}
+        warning: {$ref: "#/components/schemas/Warning"}
     Renewed:
       type: object
       required: [valid_ms]
@@ -241,10 +249,22 @@ components:
           type: string
           description: >-
             held, waiting, done, period_over, not_current, superseded, busy, over_quota, no_leader, unknown, invalid,
-            unauthorized, denied, browser, zone, clock, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
+            unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
             method, too_large or media_type. Later versions can add codes.
         message: {type: string}
         reason: {type: string, description: "With busy: the limit."}
         stamp: {$ref: "#/components/schemas/Stamp"}
         cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
         period_end: {type: string, format: date-time, description: With done and period_over.}
+        tick: {$ref: "#/components/schemas/Tick"}
+        warning: {$ref: "#/components/schemas/Warning"}
+        success: {$ref: "#/components/schemas/Success"}
+    Success:
+      type: object
+      description: "With done: the success that belongs to the latest tick or start."
+      required: [at, by, for, expected]
+      properties:
+        at: {type: string, format: date-time, description: When it ended.}
+        by: {type: string, description: Its holder.}
+        for: {type: string, format: date-time, description: "Its tick, or its start."}
+        expected: {type: boolean, description: The same job has succeeded for the same period. Only such a skip may be silent.}

@@ -119,6 +119,9 @@ func (r *Run) samePeriod(other *Run) bool {
 	return r.PeriodEnd == other.PeriodEnd
 }
 
+// earliest estimates the first start that belongs to a run's tick. Only a request knows the gap before that tick.
+func (r *Run) earliest() time.Duration { return r.For - min(maxEarly, (r.PeriodEnd-r.For)/10) }
+
 // Job is the record of a key's runs. Readers and snapshots share it with the machine, so it never
 // changes, and is replaced instead. Its times are Unix times.
 type Job struct {

@@ -87,7 +87,7 @@ func (j *Job) noteEnd(run Run) {
 
 // complete makes the period of a successful run done. The repeat of a period that was done changes nothing.
 func (m *Machine) complete(j *Job, run Run) {
-	isRepeat := run.Again && j.isDone(&run, run.For)
+	isRepeat := run.Again && j.isDone(&run, run.earliest())
 	if run.PeriodEnd == 0 || isRepeat {
 		return
 	}
@@ -103,7 +103,7 @@ func (m *Machine) complete(j *Job, run Run) {
 	// A waiter with another schedule is skipped now, so its period will not be missed.
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool {
 		waits := r.Ending == Missed && r.End > run.End
-		return waits && r.For != 0 && j.isDone(&r, r.For)
+		return waits && r.For != 0 && j.isDone(&r, r.earliest())
 	})
 }
 

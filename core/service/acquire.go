@@ -47,6 +47,9 @@ func (s *Service) Acquire(c *Session, request Acquire) {
 		s.observeRedirected(a)
 		return
 	}
+	if a.options != nil && a.options.Job {
+		s.prepareRun(a)
+	}
 	switch a.space = s.spaces.of(a.Key); {
 	case !a.space.mayLock(c):
 		s.answerArrival(a, Busy, RefusedDenied, 0)

@@ -56,7 +56,7 @@ func (s *Service) needsEntryNow() bool {
 
 // nextEntry returns when an entry is due even without commands: when the next lease, cooldown, grace
 // period, Regroup or observer's wait ends, and in a cluster at most one Tick after the last entry. It returns false if
-// none of them runs.
+// none of them runs, and no job has a schedule.
 func (s *Service) nextEntry() (at time.Duration, ok bool) {
 	at, ok = s.proposer.NextDeadline()
 	if s.clustered && !s.summary.OnlyCooling { // cooldowns have their wall-clock end instead
@@ -64,6 +64,9 @@ func (s *Service) nextEntry() (at time.Duration, ok bool) {
 	}
 	if s.summary.Cooling > 0 {
 		at = min(at, s.overdueAt(s.summary.WallEnd))
+	}
+	if s.summary.Planned && (!ok || s.sealedAt+lock.Beat < at) {
+		at, ok = s.sealedAt+lock.Beat, true
 	}
 	if end, watched := s.watchEnds.Next(); watched && (!ok || end < at) {
 		at, ok = end, true

@@ -41,12 +41,13 @@ type options struct {
 	holding   wire.Tokens
 	stateless bool
 	arrivedAt time.Duration // of a stateless attempt
+	run       *jobRun       // nil without a period or a schedule
 }
 
 func optionsOf(a *Acquire) *options {
 	x := &a.Ext.Options
 	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless}
-	o.Schedule = lock.Schedule{Period: x.Period, Start: unix(x.Start), End: unix(x.PeriodEnd), Zone: x.Zone, Overdue: x.Overdue}
+	o.setSchedule(x)
 	if o.Note = x.Note; x.Slots > 1 {
 		o.Slots = uint32(x.Slots)
 	} else {
@@ -72,7 +73,7 @@ func termsOf(a *Acquire) (t terms) {
 
 func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
 
-func (t *terms) hasPeriod() bool { return t.options != nil && t.options.Period != 0 }
+func (t *terms) hasPeriod() bool { return t.options != nil && t.options.run != nil }
 
 func (t *terms) stateless() bool { return t.options != nil && t.options.stateless }
 
@@ -89,6 +90,8 @@ func (t *terms) slots() uint32 { return max(1, t.share().Slots) }
 func (s *Service) kindOf(t *terms) lock.Kind {
 	switch o := t.options; {
 	case o == nil:
+	case o.Job && o.NeedsScheduleLevel():
+		return lock.KindRun
 	case o.Share != lock.Share{}:
 		return lock.KindShare
 	case o.Schedule != lock.Schedule{}, o.Job && s.summary.Level >= lock.JobLevel:
@@ -116,7 +119,7 @@ func (s *Service) Extend(c *Session) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: lock.Report{Ending: lock.Ending(x.Outcome), Code: uint32(x.Exit)}}
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x)}
 	s.submit(tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
 }
 
@@ -156,21 +159,20 @@ func (s *Service) addFields(a *Answer, t *terms, why Refusal) {
 		if a.Attempt = t.attempt; t.stateless() {
 			a.Ext = &wire.Fields{Waited: s.entry.Elapsed - t.options.arrivedAt}
 		}
-	case Skipped:
-		if j := s.job(a.Key); j != nil {
-			a.Ext = &wire.Fields{Options: wire.Options{PeriodEnd: uint64(j.PeriodEnd.Milliseconds())}}
-		}
 	case Failed:
 		a.Ext = superseded
+		return
 	case Busy:
 		if a.Ext = (&wire.Fields{Code: why.String()}); t.claimed() {
 			a.Ext.Stamp = s.stampOf(t.stamp)
 		}
+		return
 	case TimedOut:
 		if g, _ := s.current(a.Key, s.now); g.Cooling {
 			a.Ext = &wire.Fields{Cooldown: s.cooldownLeft(&g)}
 		}
 	}
+	s.addJobInfo(a, t)
 }
 
 // hasLevel reports whether the feature level allows a kind of command. If not, it fails the request.

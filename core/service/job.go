@@ -2,8 +2,10 @@ package service
 
 import (
 	"errors"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Errors of ResetJob. In both cases, nothing has changed.
@@ -35,16 +37,26 @@ func (s *Service) job(key string) (j *lock.Job) {
 	return j
 }
 
-// ResetJob lets a job run again in its period, and in another zone. With forget, it removes the whole record.
+// ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and from lock.ScheduleLevel
+// on, it erases the times that are in the future. With forget, it removes the whole record.
 // It calls done like ProposeCommand, which can also get ErrNoJob or ErrJobRunning.
 func (s *Service) ResetJob(key string, forget bool, done func(error)) {
-	if s.Job(key) == nil { // otherwise the feature level allows the command
+	var j *lock.Job
+	var level uint32
+	s.mu.Lock()
+	s.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
+	s.mu.Unlock()
+	if j == nil { // otherwise the feature level allows the command
 		done(ErrNoJob)
 		return
 	}
 	cmd := lock.Command{Kind: lock.KindReset, Key: key}
 	if forget {
 		cmd.Kind = lock.KindForget
+	} else if level >= lock.ScheduleLevel {
+		now := time.Now()
+		cmd.Kind, cmd.Wall = lock.KindClear, unixOf(now)
+		cmd.Options = &lock.Options{Schedule: lock.Schedule{Plan: restarted(j.Plan, now)}}
 	}
 	s.ProposeCommand(cmd, func(r lock.Result, err error) {
 		switch r.Status {
@@ -57,27 +69,79 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	})
 }
 
-// admitPeriod is the part of admit for an acquire with a period. The record can refuse it at once.
+// admitPeriod is the part of admit for an acquire with a period or a schedule. The record can refuse it at once.
 // Whether it may run is decided only with its grant.
 func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
-	o := a.options
+	o, j := a.options, s.job(a.Key)
 	switch {
+	case o.run.invalid != nil:
+		return Busy, RefusedSchedule
 	case s.immediate && !s.durable:
 		return Busy, RefusedInMemory
-	case (o.clock-s.wall()).Abs() > lock.MaxSkew || o.Start-s.wall() > lock.MaxSkew:
+	case s.clockIsOff(o), s.impossibleTime(j) != 0:
 		return Busy, RefusedClock
 	}
-	j := s.job(a.Key)
-	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
-	// Only a new Overdue needs an entry.
 	status := j.Prevents(&o.Schedule)
-	if status == lock.OtherZone || status != 0 && (taken || o.Overdue == 0 || o.Overdue == j.Overdue) {
+	if status == lock.OtherZone {
 		return jobAnswer(status)
 	}
-	if taken && !j.Knows(o.End) && len(s.awaited) < lock.MaxJobs {
-		s.awaited = append(s.awaited, lock.Command{Kind: lock.KindAwait, Key: a.Key, Wall: s.wall(), Options: &o.Options})
+	if taken {
+		s.noteWaiter(a, j)
+	}
+	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
+	// So it gets an entry only if it changes how the job is watched.
+	if status == lock.Skipped && (taken || !j.WouldAdopt(&o.Schedule)) {
+		return jobAnswer(status)
 	}
 	return admitted, 0
+}
+
+func (s *Service) clockIsOff(o *options) bool {
+	return (o.clock-s.wall()).Abs() > lock.MaxSkew || o.Start-s.wall() > lock.MaxSkew
+}
+
+// impossibleTime returns a time in the future that would decide about a job's runs, or 0. j may be nil.
+// A record without an end and a schedule skips nothing, and the next success corrects it.
+func (s *Service) impossibleTime(j *lock.Job) time.Duration {
+	if j == nil || j.PeriodEnd == 0 && j.Plan.ID == 0 {
+		return 0
+	}
+	return j.Impossible(s.wall())
+}
+
+// noteWaiter tells the record about a run that has found its key taken, unless it knows all that. j may be nil.
+func (s *Service) noteWaiter(a *arrival, j *lock.Job) {
+	o := a.options
+	adopts := s.summary.Level >= lock.ScheduleLevel && j.WouldAdopt(&o.Schedule)
+	isNews := adopts || j.WouldMiss(&o.Schedule)
+	if !isNews || len(s.awaited) >= lock.MaxJobs {
+		return
+	}
+	cmd := lock.Command{Kind: lock.KindAwait, Key: a.Key, Wall: s.wall(), Options: &o.Options}
+	if o.NeedsScheduleLevel() {
+		cmd.Kind = lock.KindAsk
+	}
+	s.awaited = append(s.awaited, cmd)
+}
+
+func reportOf(x *wire.Fields) lock.Report {
+	report := lock.Report{Ending: lock.Ending(x.Outcome), Code: uint32(x.Exit)}
+	if x.Outcome == wire.OutcomeInterrupted {
+		report.Ending = lock.Interrupted
+	}
+	return report
+}
+
+// finishWith returns the command for a report, and the report that the feature level can store.
+func (s *Service) finishWith(report lock.Report) (lock.Kind, lock.Report) {
+	switch {
+	case report.Ending != lock.Interrupted:
+	case s.summary.Level >= lock.ScheduleLevel:
+		return lock.KindInterrupt, report
+	default:
+		report.Ending = lock.Signalled
+	}
+	return lock.KindFinish, report
 }
 
 func jobAnswer(status lock.Status) (Outcome, Refusal) {

@@ -151,9 +151,10 @@ const (
 	RefusedLockQuota   // Namespace.MaxLocks is reached
 	RefusedWaiterQuota // Namespace.MaxWaiters is reached
 	RefusedZone        // the job's record has another time zone
-	RefusedClock       // the client's clock is far from the server's
+	RefusedClock       // the client's clock is far from the server's, or the job's record is from the future
 	RefusedJobs        // the table of job records is full
 	RefusedInMemory    // a period needs a data directory
+	RefusedSchedule    // the schedule or its zone is invalid
 )
 
 // Final reports whether a rule rejects the acquire, not the server's load. A client with the extension then gets Failed
@@ -165,6 +166,7 @@ var refusalNames = [...]string{
 	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: "dropped",
 	RefusedCrowded: wire.CodeCrowded, RefusedDenied: wire.CodeDenied, RefusedLockQuota: "lock_quota", RefusedWaiterQuota: "waiter_quota",
 	RefusedZone: wire.CodeZone, RefusedClock: wire.CodeClock, RefusedJobs: wire.CodeJobsFull, RefusedInMemory: wire.CodeInMemory,
+	RefusedSchedule: wire.CodeSchedule,
 }
 
 // Refusals returns all reasons.

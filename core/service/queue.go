@@ -204,7 +204,9 @@ func (s *Service) setParked(w *waiter) {
 	s.addArrival(w)
 	s.waits.Add(w, w.waitEnd, uint64(w.waitStart))
 	if w.claimed() {
-		s.deliver(w.session, Answer{Outcome: Queued, Key: w.queue.key, Owner: w.owner, Ext: &wire.Fields{Stamp: w.stamp}})
+		a := Answer{Outcome: Queued, Key: w.queue.key, Owner: w.owner, Ext: &wire.Fields{Stamp: w.stamp}}
+		s.addJobInfo(&a, &w.terms)
+		s.deliver(w.session, a)
 	}
 }
 

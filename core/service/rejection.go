@@ -27,15 +27,9 @@ func (s *Service) rejection(c *Session, key string, o *options, why Refusal) *wi
 		}
 		x.Message = fmt.Sprintf(`this machine's time zone is %s, but the job's is %s: set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`, strings.TrimSpace(o.Zone), strings.TrimSpace(stored))
 	case RefusedClock:
-		what, off := "this machine's clock", o.clock-s.wall()
-		if off.Abs() <= lock.MaxSkew {
-			what, off = "the scheduled start", o.Start-s.wall()
-		}
-		side := "ahead of"
-		if off < 0 {
-			side = "behind"
-		}
-		x.Message = fmt.Sprintf("%s is %v %s the server's clock, so the job could run in the wrong period: correct the one that is wrong", what, off.Abs().Round(time.Second), side)
+		x.Message = s.clockMessage(key, o)
+	case RefusedSchedule:
+		x.Message = o.run.invalid.Error()
 	case RefusedJobs:
 		x.Message = fmt.Sprintf(`all %d job records are in use: remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
 	case RefusedInMemory:
@@ -43,4 +37,21 @@ func (s *Service) rejection(c *Session, key string, o *options, why Refusal) *wi
 	}
 	x.Message = input.Truncate(x.Message, wire.MaxMessage)
 	return x
+}
+
+// clockMessage says which clock is wrong, or was.
+func (s *Service) clockMessage(key string, o *options) string {
+	if !s.clockIsOff(o) {
+		stored := time.Unix(0, int64(s.impossibleTime(s.job(key)))).UTC().Format(time.RFC3339)
+		return fmt.Sprintf(`the job's record has a time in the future, %s, so runs would be skipped until then: check the server's clock; if it is right, run "ticketing jobs reset"`, stored)
+	}
+	what, off := "this machine's clock", o.clock-s.wall()
+	if off.Abs() <= lock.MaxSkew {
+		what, off = "the scheduled start", o.Start-s.wall()
+	}
+	side := "ahead of"
+	if off < 0 {
+		side = "behind"
+	}
+	return fmt.Sprintf("%s is %v %s the server's clock, so the job could run in the wrong period: correct the one that is wrong", what, off.Abs().Round(time.Second), side)
 }

@@ -49,7 +49,7 @@ func (s *Service) commandOf(r *tokenRequest) lock.Command {
 	if r.ext != nil {
 		cmd.Claim, cmd.Cooldown, cmd.Wall = r.ext.claim, r.ext.cooldown, s.wall()
 		if r.ext.report.Ending != 0 && s.summary.Level >= lock.JobLevel {
-			cmd.Kind, cmd.Report = lock.KindFinish, r.ext.report
+			cmd.Kind, cmd.Report = s.finishWith(r.ext.report)
 		}
 	}
 	return cmd

@@ -135,6 +135,9 @@ func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Ho
 func (s *Server) decide(ctx context.Context, from client, c *call, r request) reply {
 	start, claimed := time.Now(), r.Claim != wire.Claim{}
 	who := lock.Holder{Name: from.name, Addr: input.Truncate(c.Addr, lock.MaxHolderAddr)}
+	if r.inComingPeriod != nil && r.isEarly(s.Service.Job(r.key)) {
+		r = *r.inComingPeriod
+	}
 	s.prepare(c, &r)
 	ctx, cancel := context.WithTimeout(ctx, r.open()+answerTime)
 	defer cancel()
@@ -192,7 +195,7 @@ func (s *Server) prepare(c *call, r *request) {
 		r.poll = max(r.poll-c.Delay, time.Millisecond)
 	}
 	r.Wait, r.Waited = max(r.Wait-c.Delay, 0), r.Waited+c.Delay
-	if r.Period != 0 {
+	if r.Clock != 0 {
 		r.Clock += uint64(c.Delay.Milliseconds())
 	}
 }

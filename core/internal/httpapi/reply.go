@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -68,12 +69,43 @@ type reply struct {
 
 // problem is the body of an error.
 type problem struct {
-	Code      string    `json:"code"`
-	Message   string    `json:"message"`
-	Reason    string    `json:"reason,omitempty"`
-	Stamp     string    `json:"stamp,omitempty"`
-	Cooldown  int64     `json:"cooldown_ms,omitempty"`
-	PeriodEnd time.Time `json:"period_end,omitzero"`
+	Code      string       `json:"code"`
+	Message   string       `json:"message"`
+	Reason    string       `json:"reason,omitempty"`
+	Stamp     string       `json:"stamp,omitempty"`
+	Cooldown  int64        `json:"cooldown_ms,omitempty"`
+	PeriodEnd time.Time    `json:"period_end,omitzero"`
+	Success   *lastSuccess `json:"success,omitempty"`
+	jobInfo
+}
+
+// lastSuccess is the reason for a skip.
+type lastSuccess struct {
+	At       time.Time `json:"at"`
+	By       string    `json:"by"`
+	For      time.Time `json:"for"`
+	Expected bool      `json:"expected"`
+}
+
+// jobInfo is what a run with once_per or schedule learns.
+type jobInfo struct {
+	Tick    time.Time `json:"tick,omitzero"`
+	Warning string    `json:"warning,omitempty"`
+}
+
+func jobInfoOf(r *request, x *wire.Fields) (info jobInfo) {
+	if x.Tick != 0 {
+		info.Tick = utc(x.Tick)
+	}
+	switch {
+	case x.Conflict:
+		info.Warning = fmt.Sprintf("%s asks with the schedule %q in %s, so the ticks of both run: give all machines the same schedule and zone, or each job its own key", x.OtherHolder, x.OtherSchedule, x.OtherZone)
+	case r.Period != 0 && x.OtherSchedule != "":
+		info.Warning = fmt.Sprintf("the job has the schedule %q in %s: send that instead of once_per", x.OtherSchedule, x.OtherZone)
+	case x.OtherPeriod != 0:
+		info.Warning = fmt.Sprintf("the job has run with a period of %v: give each job its own key, or use schedule", x.OtherPeriod)
+	}
+	return info
 }
 
 var (
@@ -115,6 +147,7 @@ type grant struct {
 	Valid     int64  `json:"valid_ms"`
 	Exclusive bool   `json:"exclusive"`
 	Durable   bool   `json:"durable"`
+	jobInfo
 }
 
 type renewal struct {
@@ -143,7 +176,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 	switch a.Outcome {
 	case service.Granted:
 		waited := c.Delay + a.Ext.Waited
-		return grant{r.key, a.Token, (waited - waited/driftShare + r.Lease).Milliseconds(), r.Slots <= 1, s.Durable}
+		return grant{r.key, a.Token, (waited - waited/driftShare + r.Lease).Milliseconds(), r.Slots <= 1, s.Durable, jobInfoOf(r, a.Ext)}
 	case service.Renewed:
 		return renewal{r.Lease.Milliseconds()}
 	case service.Released:
@@ -160,9 +193,15 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		}
 		return h
 	case service.Skipped:
-		return problem{Code: codeDone, Message: "the job has already succeeded in this period: skip this run", PeriodEnd: utc(cmp.Or(a.Ext.PeriodEnd, r.PeriodEnd))}
+		return skip(r, a.Ext)
 	case service.TimedOut:
-		return timeout(r, a.Ext.Cooldown, took)
+		if a.Ext.Tick != 0 { // the service has ended the wait with the period
+			r.PeriodEnd = a.Ext.PeriodEnd
+			r.endWaitAt(r.PeriodEnd)
+		}
+		p := timeout(r, a.Ext.Cooldown, took)
+		p.jobInfo = jobInfoOf(r, a.Ext)
+		return p
 	case service.Busy:
 		if a.Ext.Code == service.RefusedDraining.String() || a.Ext.Code == service.RefusedNotProposed.String() {
 			return draining
@@ -175,6 +214,15 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		return problem{Code: a.Ext.Code, Message: a.Ext.Message}
 	}
 	return unknown
+}
+
+func skip(r *request, x *wire.Fields) problem {
+	p := problem{Code: codeDone, Message: "the job has already succeeded in this period: skip this run", jobInfo: jobInfoOf(r, x)}
+	p.PeriodEnd = utc(cmp.Or(x.PeriodEnd, r.PeriodEnd))
+	if x.SucceededAt != 0 {
+		p.Success = &lastSuccess{utc(x.SucceededAt), x.SucceededBy, utc(x.SucceededFor), x.Expected}
+	}
+	return p
 }
 
 func timeout(r *request, cooldown, took time.Duration) problem {

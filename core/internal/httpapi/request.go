@@ -31,7 +31,8 @@ type operation struct {
 // operations are named by what follows /v1/ in their path.
 var operations = map[string]operation{
 	"acquire": {wire.OpAcquire, []string{"key"}, strings.Fields(
-		"lease wait claim poll stamp waited name slots shared note minimum job overdue once_per zone scheduled_at clock holding")},
+		"lease wait claim poll stamp waited name slots shared note minimum job overdue once_per zone scheduled_at clock holding " +
+			"schedule late_after again started_at")},
 	"renew":   {wire.OpRenew, []string{"key", "token"}, []string{"lease", "name"}},
 	"release": {wire.OpRelease, []string{"key", "token"}, []string{"cooldown", "outcome", "exit", "name"}},
 	"cancel":  {wire.OpCancel, []string{"key", "claim"}, []string{"name"}},
@@ -47,6 +48,8 @@ type request struct {
 	poll time.Duration
 	// untilPeriodEnd means that the end of the period ends the wait.
 	untilPeriodEnd bool
+	// inComingPeriod is the same request for the next period, if the caller may be early for that. Otherwise it is nil.
+	inComingPeriod *request
 }
 
 // open returns how long the request can stay unanswered on a working server.
@@ -55,9 +58,9 @@ func (r *request) open() time.Duration { return min(r.Wait, cmp.Or(r.poll, r.Wai
 // draft has the fields that only make sense together with others.
 type draft struct {
 	request
-	shared           bool
-	oncePer, zone    string
-	scheduled, clock time.Time
+	shared                    bool
+	oncePer, zone             string
+	scheduled, started, clock time.Time
 }
 
 // parse reads a body that arrived at the given time. Its errors never contain a claim.
@@ -122,6 +125,14 @@ func (d *draft) set(name string, v value) (err error) {
 		d.Note, err = v.text(0, wire.MaxNote, "")
 	case "once_per":
 		d.oncePer, err = v.text(1, maxWord, "")
+	case "schedule":
+		d.Schedule, err = v.text(1, wire.MaxSchedule, "")
+	case "late_after":
+		d.LateAfter, err = v.duration(time.Millisecond, wire.MaxLateAfter)
+	case "again":
+		d.Again, err = v.boolean()
+	case "started_at":
+		d.started, err = v.time()
 	case "zone":
 		d.zone, err = v.text(1, maxWord, "")
 	case "token":
@@ -142,6 +153,7 @@ func (d *draft) set(name string, v value) (err error) {
 		d.Cooldown, err = v.duration(0, wire.MaxCooldown)
 	case "overdue":
 		d.Overdue, err = v.duration(0, wire.MaxOverdue)
+		d.NoOverdue = d.Overdue == 0
 	case "claim":
 		d.Claim, err = v.claim()
 	case "stamp":
@@ -174,19 +186,10 @@ func (d *draft) completeAcquire(arrived time.Time) error {
 		return errors.New("poll and stamp need a claim")
 	case d.poll == 0 && d.Wait > maxOpenWait:
 		return errors.New("a wait of more than 1 hour needs a claim and poll")
-	case d.oncePer == "" && (d.zone != "" || !d.scheduled.IsZero() || !d.clock.IsZero()):
-		return errors.New("zone, scheduled_at and clock need once_per")
-	case d.oncePer != "" && d.zone == "":
-		return errors.New(`once_per needs the zone of your scheduler, such as "Europe/Berlin" or "UTC"`)
-	case d.oncePer != "" && claimed && d.scheduled.IsZero():
-		return errors.New("once_per with a claim needs scheduled_at, so that a repeated request stays in its period")
 	case d.shared:
 		d.Slots = wire.Unlimited
 	}
-	if d.oncePer == "" {
-		return nil
-	}
-	return d.setPeriod(cmp.Or(d.clock, arrived))
+	return d.completeJob(arrived)
 }
 
 // traceOf reads a traceparent header. As W3C Trace Context demands, it ignores an invalid one.

@@ -68,7 +68,7 @@ func TestRepeatedPollStaysInItsPeriod(t *testing.T) {
 	for _, now := range []time.Time{noon, end.Add(-time.Second), end.Add(time.Second)} {
 		want := wire.Options{
 			Period: 24 * time.Hour, Start: uint64(noon.UnixMilli()), PeriodEnd: uint64(end.UnixMilli()), Zone: "Europe/Berlin +01:00/+02:00",
-			Clock: uint64(now.UnixMilli()), Overdue: 26 * time.Hour, Job: true, Holding: wire.Tokens("").With(1<<64 - 1),
+			Clock: uint64(now.UnixMilli()), Overdue: 26 * time.Hour, Job: true, Scheduled: true, Holding: wire.Tokens("").With(1<<64 - 1),
 		}
 		r, err := operations["acquire"].parse([]byte(daily), now)
 		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(r, 0, r.Wait).Code != codePeriodOver {

@@ -26,7 +26,7 @@ const (
 )
 
 // outcomes are in the order of their numbers, from wire.OutcomeSucceeded.
-var outcomes = []string{"succeeded", "failed", "signalled", "timed_out", "cut_short"}
+var outcomes = []string{"succeeded", "failed", "signalled", "timed_out", "cut_short", "interrupted"}
 
 // value is the valid JSON of one field. The errors of its methods say what to send instead.
 type value []byte

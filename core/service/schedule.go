@@ -1,0 +1,177 @@
+package service
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/schedule"
+)
+
+// The leader turns a cron schedule into instants before it proposes anything. So nodes with different
+// parsers or time zone databases still apply an entry alike.
+
+// jobRun is what the service knows about an acquire with a period or a schedule, beside its command.
+type jobRun struct {
+	invalid error // why its schedule can't be used
+
+	// fromNow is its Plan for the latest tick by the client's clock. A schedule that is new to the record is watched
+	// from there, so the repeat of an old day doesn't make the days after it late.
+	fromNow lock.Plan
+
+	info wire.JobInfo // how it differs from the record, as that was when it arrived
+}
+
+// setSchedule translates what a request says about its job. It needs no lock, because parsing is slow.
+func (o *options) setSchedule(x *wire.Options) {
+	o.Schedule = lock.Schedule{Overdue: x.Overdue, NoOverdue: x.NoOverdue}
+	if x.Period == 0 && x.Schedule == "" {
+		return
+	}
+	o.run = new(jobRun)
+	o.Start, o.Chosen, o.Again = unix(x.Start), x.Scheduled, x.Again
+	if x.Schedule == "" {
+		o.Period, o.End, o.Zone = x.Period, unix(x.PeriodEnd), x.Zone
+		return
+	}
+	o.run.invalid = o.setTick(x)
+}
+
+func (o *options) setTick(x *wire.Options) error {
+	zone, _, _ := strings.Cut(x.Zone, " ")
+	ticks, err := schedule.Parse(x.Schedule, zone)
+	if err != nil {
+		return err
+	}
+	periodOf := ticks.PeriodOfStart
+	if x.Scheduled {
+		periodOf = ticks.PeriodAt
+	}
+	period, err := periodOf(time.UnixMilli(int64(x.Start)))
+	if err != nil {
+		return err
+	}
+	clock := time.UnixMilli(int64(x.Clock))
+	latest := period
+	if !clock.Before(period.Next) {
+		latest, err = ticks.PeriodAt(clock)
+		if err != nil {
+			return err
+		}
+	}
+
+	plan := lock.Plan{ID: ticks.ID(clock), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: cmp.Or(x.LateAfter, wire.DefaultLateAfter)}
+	o.Plan, o.run.fromNow = askedFor(plan, ticks, period), askedFor(plan, ticks, latest)
+	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))
+	return nil
+}
+
+// askedFor returns a plan with the instants that follow from a request for a period.
+func askedFor(p lock.Plan, ticks *schedule.Schedule, period schedule.Period) lock.Plan {
+	p.Tick, p.Next = unixOf(period.Tick), unixOf(period.Next)
+	p.LateAt = p.Next + p.LateAfter
+	afterNext := ticks.Next(period.Next)
+	if !afterNext.IsZero() {
+		p.LateAt = min(p.LateAt, unixOf(afterNext))
+	}
+	return p
+}
+
+// restarted returns a record's plan as if a client had first asked with it now. It is zero if the record has
+// none, or if this node can't read it.
+func restarted(p lock.Plan, now time.Time) lock.Plan {
+	ticks, err := schedule.Parse(p.Text, p.Zone)
+	if err != nil {
+		return lock.Plan{}
+	}
+	period, err := ticks.PeriodAt(now)
+	if err != nil {
+		return lock.Plan{}
+	}
+	p.Since = unixOf(now)
+	return askedFor(p, ticks, period)
+}
+
+func unixOf(t time.Time) time.Duration { return time.Duration(t.UnixNano()) }
+
+func milliseconds(unix time.Duration) uint64 { return uint64(max(unix, 0).Milliseconds()) }
+
+// prepareRun completes the options of a job's run with what only the serving leader knows.
+func (s *Service) prepareRun(a *arrival) {
+	o := a.options
+	if s.summary.Level < lock.ScheduleLevel { // these two are advisory
+		o.Chosen, o.NoOverdue = false, false
+	}
+	if o.run == nil {
+		return
+	}
+	j := s.job(a.Key)
+	if o.Plan.ID != 0 {
+		if j == nil || !o.Plan.Same(&j.Plan) {
+			o.Plan = o.run.fromNow
+		}
+		o.Plan.Holder = cmp.Or(a.session.holder.Name, a.session.holder.Addr)
+		o.Plan.Since = s.wall() - a.waited()
+		if !o.Again {
+			a.Wait = min(a.Wait, max(o.End-o.clock, 0))
+		}
+	}
+	if j != nil {
+		o.run.info = differences(j, &o.Schedule, s.wall())
+	}
+}
+
+// differences says how a request differs from the record, before that adopts it.
+func differences(j *lock.Job, request *lock.Schedule, now time.Duration) (info wire.JobInfo) {
+	if request.Period != 0 && request.Period != j.Period && j.Plan.ID == 0 {
+		info.OtherPeriod = j.Period
+	}
+	other := &j.Plan
+	if request.Plan.ID != 0 {
+		rival := j.Adopted(request).Rival(now)
+		info.Conflict = rival != nil
+		if info.Conflict && other.Same(&request.Plan) {
+			other = rival
+		}
+	}
+	if other.ID != 0 && !other.Same(&request.Plan) {
+		info.OtherSchedule, info.OtherZone, info.OtherHolder = other.Text, other.Zone, other.Holder
+	}
+	return info
+}
+
+// addJobInfo adds what a run learns to an answer (docs/PROTOCOL.md, section 6).
+func (s *Service) addJobInfo(a *Answer, t *terms) {
+	if !t.hasPeriod() {
+		return
+	}
+	o := t.options
+	x := new(*a.Ext) // other answers may share it
+	x.JobInfo = o.run.info
+	if o.Plan.ID != 0 {
+		x.Tick, x.PeriodEnd = milliseconds(o.Tick), milliseconds(o.End)
+	}
+	if a.Outcome == Skipped {
+		s.explainSkip(x, a.Key, &o.Schedule)
+	}
+	a.Ext = x
+}
+
+func (s *Service) explainSkip(x *wire.Fields, key string, request *lock.Schedule) {
+	j := s.job(key)
+	if j == nil { // an operator has removed it in the same entry
+		return
+	}
+	done := j.Done()
+	x.SucceededAt, x.SucceededBy, x.SucceededFor = milliseconds(done.End), done.Holder, milliseconds(done.For)
+	x.Expected = j.Expects(request)
+	if request.Period == 0 {
+		return
+	}
+	x.PeriodEnd = milliseconds(j.PeriodEnd)
+	if done.Period != 0 && done.Period != request.Period {
+		x.OtherPeriod = done.Period
+	}
+}
