@@ -96,6 +96,8 @@ func (o *Operation) String() string {
 		}
 		if o.options.Period != 0 {
 			what += fmt.Sprintf(" start=%d end=%d", o.options.Start, o.options.PeriodEnd)
+		} else if o.options.Schedule != "" {
+			what += fmt.Sprintf(" start=%d schedule=%q again=%t", o.options.Start, o.options.Schedule, o.options.Again)
 		}
 		if o.canceled.seq != 0 {
 			what += fmt.Sprintf(" canceled=%v", o.canceled.at)

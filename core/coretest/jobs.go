@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -26,9 +27,54 @@ func randomRun(random *rand.Rand) wire.Options {
 	return oncePer(jobPeriod, time.Now().Add(upTo(random, jobPeriod)-jobPeriod/2))
 }
 
+// gaps are the schedules of the workload, with the time between their ticks.
+var gaps = map[string]time.Duration{"* * * * *": time.Minute, "*/2 * * * *": 2 * time.Minute}
+
+// randomTick returns the options of a run with a schedule. A simulation lasts only a minute, so the starts
+// move through all the time that the leader accepts.
+func randomTick(random *rand.Rand) wire.Options {
+	now := time.Now()
+	ahead := 6*now.Sub(now.Truncate(72*time.Second)) - 3*time.Minute - upTo(random, time.Minute)
+	return wire.Options{
+		Schedule: pick(random, []string{"* * * * *", "*/2 * * * *"}), Zone: "UTC",
+		Start: uint64(now.Add(ahead).UnixMilli()), Clock: uint64(now.UnixMilli()),
+		Scheduled: random.IntN(2) == 0, Again: random.IntN(8) == 0,
+	}
+}
+
+// tickOf returns the Unix time of a run's tick, or 0. It doesn't use the parser, which is under test.
+func tickOf(o *wire.Options) time.Duration {
+	if o.Schedule == "" {
+		return 0
+	}
+	start, gap := time.Duration(o.Start)*time.Millisecond, gaps[o.Schedule]
+	if !o.Scheduled {
+		start += gap / 10
+	}
+	return start.Truncate(gap)
+}
+
+// waitWithinTick returns 0 for a wait that the server would end with its period. The checks expect whole waits.
+func waitWithinTick(o *wire.Options, wait time.Duration) time.Duration {
+	left := tickOf(o) + gaps[o.Schedule] - time.Duration(o.Clock)*time.Millisecond
+	if o.Schedule != "" && !o.Again && left < wait {
+		return 0
+	}
+	return wait
+}
+
+// doneUntil returns the time before which a success makes all starts or ticks done. tick is 0 without a
+// schedule. No job of the workload has both.
+func doneUntil(periodEnd, tick time.Duration) time.Duration {
+	if tick != 0 {
+		return tick + time.Millisecond
+	}
+	return periodEnd
+}
+
 // randomOutcome returns what a release reports, or 0.
 func randomOutcome(random *rand.Rand) uint64 {
-	return pick(random, []uint64{wire.OutcomeSucceeded, wire.OutcomeSucceeded, wire.OutcomeCutShort, wire.OutcomeFailed, 0})
+	return pick(random, []uint64{wire.OutcomeSucceeded, wire.OutcomeSucceeded, wire.OutcomeCutShort, wire.OutcomeFailed, wire.OutcomeInterrupted, 0})
 }
 
 func isSuccess(outcome uint64) bool {
@@ -39,18 +85,19 @@ func isSuccess(outcome uint64) bool {
 // entries may be lost, no run may follow such a report that was acknowledged.
 func checkPeriods(operations []Operation, lossy bool) error {
 	reports := map[string][]*Operation{}
-	ends := map[uint64]uint64{} // of the periods, by token
+	ends := map[uint64]time.Duration{} // the doneUntil of runs, by token
 	for i := range operations {
 		if o := &operations[i]; o.Outcome == Granted {
-			ends[o.Token] = o.options.PeriodEnd
+			ends[o.Token] = doneUntil(time.Duration(o.options.PeriodEnd)*time.Millisecond, tickOf(&o.options))
 		} else if isSuccess(o.options.Outcome) && o.Outcome != NotCurrent {
 			reports[o.Key] = append(reports[o.Key], o)
 		}
 	}
 	for i := range operations {
 		o, reported := &operations[i], false
+		start := cmp.Or(tickOf(&o.options), time.Duration(o.options.Start)*time.Millisecond)
 		for _, r := range reports[o.Key] {
-			if o.options.Period == 0 || o.options.Start >= ends[r.Token] {
+			if start == 0 || o.options.Again || start >= ends[r.Token] {
 				continue
 			}
 			if o.Outcome == Granted && r.Outcome == Released && o.Token > r.Token && !lossy {
@@ -67,7 +114,9 @@ func checkPeriods(operations []Operation, lossy bool) error {
 
 // checkRun checks that an entry skips exactly the runs whose period has a success.
 func (l *Ledger) checkRun(index uint64, c *lock.Command, skipped bool) {
-	if done := c.Options != nil && c.Options.Period != 0 && c.Options.Start < l.succeeded[c.Key]; done != skipped {
+	o := optionsOf(c)
+	done := o.HasPeriod() && !o.Again && cmp.Or(o.Tick, o.Start) < l.succeeded[c.Key]
+	if done != skipped {
 		l.violation("entry %d decides a run of %s: its period has a success: %t, skipped: %t", index, c.Key, done, skipped)
 	}
 }

@@ -36,7 +36,7 @@ type Grant struct {
 	revoked bool // canceled, or released because it was undelivered
 
 	share     lock.Share
-	periodEnd time.Duration // of a job's run
+	doneUntil time.Duration // of a job's run: what its success makes done
 
 	notBefore   time.Duration // earliest end of the lease, with its renewals
 	notAfter    time.Duration // latest end of the lease, without the gaps
@@ -77,7 +77,7 @@ type Ledger struct {
 
 	tokens          map[uint64]*Grant        // all grants by token
 	cools           map[string]bool          // keys whose last grant had a minimum or a cooldown
-	succeeded       map[string]time.Duration // the last end of a period with a success, by key
+	succeeded       map[string]time.Duration // the latest doneUntil of a success, by key
 	quota           int
 	outcomes        map[position]*lock.Outcome
 	mayLose, forked bool // see loss.go
@@ -357,7 +357,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		t.revoked = c.Kind == lock.KindRevoke
 		l.cools[c.Key] = !t.revoked && (l.cools[c.Key] || c.Cooldown > 0)
 		if isSuccess(uint64(c.Report.Ending)) {
-			l.succeeded[t.Key] = max(l.succeeded[t.Key], t.periodEnd)
+			l.succeeded[t.Key] = max(l.succeeded[t.Key], t.doneUntil)
 		}
 		l.end(t, at, true)
 	case lock.Renewed:
@@ -387,7 +387,7 @@ func (l *Ledger) begin(index uint64, c *lock.Command, token uint64, at, proposed
 	}
 	t := &Grant{
 		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt,
-		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps, share: optionsOf(c).Share, periodEnd: optionsOf(c).End,
+		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps, share: optionsOf(c).Share, doneUntil: doneUntil(optionsOf(c).End, optionsOf(c).Tick),
 	}
 	if twice := l.owners[t.Owner]; twice != nil {
 		l.violation("entry %d grants %s to owner %d, who already got token %d", index, t.Key, t.Owner, twice.Token)
@@ -456,8 +456,14 @@ func (l *Ledger) adopt(m *lock.Machine) {
 	}
 	for _, j := range m.Jobs() {
 		l.succeeded[j.Key] = j.PeriodEnd
+		if j.Plan.ID != 0 {
+			l.succeeded[j.Key] = j.Done().For + time.Millisecond
+		}
 		if t := l.current(j.Key, j.Running.Token); t != nil {
-			t.periodEnd = j.Running.PeriodEnd
+			t.doneUntil = j.Running.PeriodEnd
+			if j.Running.PlanID != 0 {
+				t.doneUntil = j.Running.For + time.Millisecond
+			}
 		}
 	}
 }

@@ -55,6 +55,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	}
 	if s.Options = seed%3 == 2; s.Options {
 		s.Keys, s.quota = 4, []int{0, 0, 5, 4, 3}[seed%5]
+		s.Ticks = seed%4 == 1
 	}
 	return s
 }

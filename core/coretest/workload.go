@@ -19,6 +19,7 @@ type Workload struct {
 	MaxPause time.Duration // between two acquires
 	Claims   bool          // also use claims, minimums and cooldowns
 	Options  bool          // with Claims: also use slots, periods and observers
+	Ticks    bool          // with Options: the job has two schedules instead of a period
 }
 
 // With Workload.Options, the keys before jobKey have mixed slots and an observer each.
@@ -31,6 +32,8 @@ func (w Workload) options(random *rand.Rand, key int) wire.Options {
 	switch {
 	case !w.Options || key > jobKey || random.IntN(8) == 0:
 		return wire.Options{}
+	case key == jobKey && w.Ticks:
+		return randomTick(random)
 	case key == jobKey:
 		return randomRun(random)
 	}
@@ -63,7 +66,7 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			}
 		}
 		lease := max(time.Second, seconds(w.MaxLease))
-		o := acquire(timeout, key, seconds(w.MaxWait), lease)
+		o := acquire(timeout, key, waitWithinTick(&options, seconds(w.MaxWait)), lease)
 		cancel()
 		switch {
 		case o == nil || o.Outcome != Granted:
@@ -81,7 +84,7 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			case w.Claims && random.IntN(6) == 0:
 				release.cooldown = upTo(random, maxCooldown)
 			}
-			if options.Period != 0 && release.Token == o.Token {
+			if options.Start != 0 && release.Token == o.Token {
 				release.options.Outcome = randomOutcome(random)
 			}
 			c.do(ctx, release)

@@ -215,6 +215,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Add(AppendEntry(nil, &claimEntry))
 	f.Add(AppendEntry(nil, &jobEntry))
 	f.Add(AppendEntry(nil, &shareEntry))
+	f.Add(AppendEntry(nil, &planEntry))
 	var e Entry
 	f.Fuzz(func(t *testing.T, src []byte) {
 		err := DecodeEntry(src, &e)

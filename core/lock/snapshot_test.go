@@ -285,7 +285,9 @@ func FuzzRead(f *testing.F) {
 	newest := New()
 	newest.Apply(&jobEntry, &Outcome{})
 	statuses(newest, sharing("s", 2), sharing("s", 3))
-	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New(), newest} {
+	planned := New()
+	planned.Apply(&planEntry, &Outcome{})
+	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New(), newest, planned} {
 		b := encoded(f, m)
 		f.Add(b[:len(b)-sha256.Size])
 	}

@@ -103,7 +103,7 @@ var asWeb = []string{"Authorization", "Bearer web-secret"}
 func at(t *testing.T, id string, test func(*testing.T, *testNode)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, nodes: map[string]*testNode{}}
-		w.service = service.New(local.New(1), service.Config{Limits: service.DefaultLimits(), Observer: w})
+		w.service = service.New(local.New(1), service.Config{Limits: service.DefaultLimits(), Observer: w, Durable: true})
 		t.Cleanup(w.service.Close)
 		w.leader.Store("a")
 		for _, id := range []string{"a", "b", "c"} {

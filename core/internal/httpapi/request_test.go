@@ -48,6 +48,10 @@ var mistakes = map[string]string{
 	`{"key": "k", "once_per": "day"}`:                               "needs the zone",
 	`{"key": "k", "once_per": "7h", "zone": "UTC"}`:                 "invalid period",
 	`{"key": "k", "once_per": "day", "zone": "Local"}`:              "unknown zone",
+	`{"key": "k", "once_per": "day", "schedule": "@daily"}`:         "exclude each other",
+	`{"key": "k", "schedule": "@daily"}`:                            "needs the zone",
+	`{"key": "k", "late_after": "1m"}`:                              "needs schedule",
+	`{"key": "k", "again": true}`:                                   "need once_per or schedule",
 
 	`{"key": "k", "once_per": "day", "zone": "UTC", "claim": "0123456789abcdef0123456789abcdef"}`: "needs scheduled_at",
 }
