@@ -42,16 +42,16 @@ func Features(from, to uint32) []string {
 // Level returns the feature level that a command of this kind needs.
 func (k Kind) Level() uint32 {
 	switch {
-	case k >= KindRun:
-		return ScheduleLevel
-	case k >= KindShare:
-		return ShareLevel
-	case k >= KindStart:
-		return JobLevel
-	case k >= KindClaim:
-		return ClaimLevel
-	case k >= KindRecover:
+	case k < KindRecover:
+		return firstLevel
+	case k < KindClaim:
 		return RecoveryLevel
+	case k < KindStart:
+		return ClaimLevel
+	case k < KindShare:
+		return JobLevel
+	case k < KindRun:
+		return ShareLevel
 	}
-	return firstLevel
+	return ScheduleLevel
 }

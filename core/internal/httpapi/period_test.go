@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -14,6 +15,7 @@ func (n *testNode) run(fields string, status int, want ...string) map[string]any
 	if status == 200 {
 		n.post("release", fmt.Sprintf(`{"key": "k", "token": %q, "outcome": "succeeded"}`, body["token"])).want(200)
 	}
+	synctest.Wait()
 	return body
 }
 
