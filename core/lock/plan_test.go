@@ -302,6 +302,14 @@ func TestAnOutageMarksTheJobsThatWereDue(t *testing.T) {
 	if hourly, daily := m.Job("hourly").Outage, m.Job("daily").Outage; hourly != want || daily != (Outage{}) {
 		t.Errorf("got %v and %v", hourly, daily)
 	}
+
+	wantRun(t, m, ticking("hourly", time.Hour, day+3*time.Hour), Succeeded)
+	elect(0, 900*day) // by a wrong clock
+	elect(0, day+4*time.Hour)
+	wantRun(t, m, ticking("hourly", time.Hour, day+4*time.Hour), Succeeded)
+	if got := m.Job("hourly").Outage; got.To > 2*day {
+		t.Errorf("got %v", got)
+	}
 }
 
 var planEntry = Entry{First: 1, Commands: []Command{

@@ -89,6 +89,8 @@ func (s *Service) admit(a *arrival, q *queue, held, taken, own bool) (Outcome, R
 		return gone, 0
 	case s.draining:
 		return Busy, RefusedDraining
+	case a.hasPeriod() && a.options.run.invalid != nil: // also for a resend, which could be granted anew without a tick
+		return Busy, RefusedSchedule
 	case own && a.attempt == 1:
 		return Failed, 0
 	case own:

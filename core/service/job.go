@@ -74,8 +74,6 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
 	o, j := a.options, s.job(a.Key)
 	switch {
-	case o.run.invalid != nil:
-		return Busy, RefusedSchedule
 	case s.immediate && !s.durable:
 		return Busy, RefusedInMemory
 	case s.clockIsOff(o), s.impossibleTime(j) != 0:
