@@ -20,7 +20,8 @@ import (
 // The commits that count as released.
 const (
 	First  = "98929e1"
-	Second = "35354a9"
+	Second = "35354a9" // 0.1.0
+	Third  = "9031919" // 0.2.0
 )
 
 // Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
