@@ -21,10 +21,12 @@ const (
 	maxClients = config.MaxTokens / 2
 	maxAdmins  = 64
 	maxHosts   = 16 // of one node
-	maxName    = 40 // of the cluster's name in bytes, with room for a node's ID in a DNS label
-	maxPath    = 255
-	maxLabel   = 63 // of a DNS label, in bytes
-	maxQuoted  = 80 // of a value that a fault quotes, in bytes
+	// maxSettings is several times the number of settings that exist.
+	maxSettings = 256
+	maxName     = 40 // of the cluster's name in bytes, with room for a node's ID in a DNS label
+	maxPath     = 255
+	maxLabel    = 63 // of a DNS label, in bytes
+	maxQuoted   = 80 // of a value that a fault quotes, in bytes
 )
 
 // Fault is an error in a Spec.
@@ -58,8 +60,11 @@ func (f Faults) Error() string {
 type Note = Fault
 
 // Check validates a Spec. It returns all errors as Faults, and notes about valid but questionable
-// values.
+// values. If the Spec has too many of something, it reports only that.
 func (s Spec) Check() (notes []Note, err error) {
+	if faults := s.checkCounts(); faults != nil {
+		return nil, faults
+	}
 	c := checker{s: s.withDefaults()}
 	c.all()
 	if c.faults != nil {
@@ -171,8 +176,6 @@ func (c *checker) count() {
 	switch n := len(c.s.Nodes); {
 	case n == 0:
 		c.fault("node", "no nodes: define 1, 3 or 5")
-	case n > maxNodes:
-		c.fault("node", "too many nodes: %d (at most %d, because each node makes every lock slower)", n, maxNodes)
 	case n == 1:
 		c.note("node", "the service is down while this node is down: three nodes tolerate the loss of one")
 	case n%2 == 0:
@@ -190,12 +193,6 @@ func (c *checker) users() {
 	s := &c.s
 	if len(s.Clients) == 0 {
 		c.fault("client", "no clients: name at least one program that takes locks")
-	}
-	if len(s.Clients) > maxClients {
-		c.fault("client", "too many clients: %d (at most %d)", len(s.Clients), maxClients)
-	}
-	if len(s.Admins) > maxAdmins {
-		c.fault("admin", "too many console users: %d (at most %d)", len(s.Admins), maxAdmins)
 	}
 	seen := map[string]bool{}
 	for i, one := range s.Clients {

@@ -22,9 +22,6 @@ func (c *checker) node(i int) {
 	if len(n.Hosts) == 0 {
 		c.fault(at("hosts"), "no host: set the name or address at which clients and other nodes reach this node")
 	}
-	if len(n.Hosts) > maxHosts || len(n.SANs) > maxHosts {
-		c.fault(at("hosts"), "too many names (at most %d)", maxHosts)
-	}
 	for j, host := range n.Hosts {
 		c.host(at(fmt.Sprintf("hosts[%d]", j)), host)
 	}

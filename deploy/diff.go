@@ -94,8 +94,12 @@ func certLines(before string, data []byte) (lines []string) {
 func lineDiff(before, after string) (lines []string) {
 	a, b := strings.Split(before, "\n"), strings.Split(after, "\n")
 	only := func(sign string, list, other []string) {
+		inOther := map[string]bool{}
+		for _, line := range other {
+			inOther[line] = true
+		}
 		for _, line := range list {
-			if !slices.Contains(other, line) {
+			if !inOther[line] {
 				lines = append(lines, sign+line)
 			}
 		}

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -12,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // savedSuffix marks the copy of an edited file that Render replaced or removed. The manifest doesn't
@@ -92,7 +95,13 @@ func (m *maker) putConfig(name string, i int) error {
 	}
 	f := m.editOf(path.Join(nodeDir(from), path.Base(name)))
 	var table map[string]any
-	if f == nil || toml.Unmarshal(f.Data, &table) != nil {
+	if f != nil {
+		err = bounded.Settings.TOML(f.Data, &table)
+	}
+	if _, ok := errors.AsType[*bounded.Error](err); ok {
+		return fmt.Errorf("%s: %w; correct the file, or delete it to generate it again", f.Path, err)
+	}
+	if f == nil || err != nil {
 		m.out.put(name, modeOpen, generated)
 		return nil
 	}
@@ -134,7 +143,7 @@ func applyChanges(set, before, after map[string]any) {
 func sameValue(a, b any) bool {
 	var both struct{ A, B any }
 	text, err := toml.Marshal(struct{ A, B any }{a, b})
-	return err == nil && toml.Unmarshal(text, &both) == nil && reflect.DeepEqual(both.A, both.B)
+	return err == nil && bounded.Settings.TOML(text, &both) == nil && reflect.DeepEqual(both.A, both.B)
 }
 
 // saveEdits adds a copy of each edited file that the new bundle replaces or removes.

@@ -13,8 +13,9 @@ import (
 
 // Limits of Load.
 const (
-	maxFiles    = 4096
-	maxFileSize = 4 << 20 // bytes; the largest is a dashboard
+	maxFiles      = 4096
+	maxFileSize   = 4 << 20   // bytes; the largest is a dashboard
+	maxBundleSize = 256 << 20 // bytes of all files
 )
 
 // Write changes a directory atomically. It first writes all new files to unfinishedDir and renames that to
@@ -156,6 +157,8 @@ func Load(dir string) (*Bundle, error) {
 	}
 	b := &Bundle{}
 	var links []string
+	var size int64
+	var files []File // without their content, until their total size is known
 	err = filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -177,18 +180,25 @@ func Load(dir string) (*Bundle, error) {
 		if err != nil {
 			return err
 		}
-		if len(b.Files) == maxFiles || info.Size() > maxFileSize {
+		if len(files) == maxFiles || info.Size() > maxFileSize {
 			return fmt.Errorf("%s %w: it has too many files, or too large ones; the limit is %d files of %d bytes each", dir, ErrNotABundle, maxFiles, maxFileSize)
 		}
-		data, err := os.ReadFile(name)
-		if err != nil {
-			return err
+		size += info.Size()
+		if size > maxBundleSize {
+			return fmt.Errorf("%s %w: its files are too large; the limit is %d bytes for all of them", dir, ErrNotABundle, maxBundleSize)
 		}
-		b.put(rel, info.Mode().Perm(), data)
+		files = append(files, File{Path: rel, Mode: info.Mode().Perm()})
 		return nil
 	})
 	if err != nil {
 		return nil, err
+	}
+	for _, f := range files {
+		data, err := os.ReadFile(filepath.Join(dir, filepath.FromSlash(f.Path)))
+		if err != nil {
+			return nil, err
+		}
+		b.put(f.Path, f.Mode, data)
 	}
 	if len(b.Files) > 0 && b.File(manifestFile) == nil {
 		return nil, fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)

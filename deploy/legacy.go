@@ -1,13 +1,11 @@
 package deploy
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/pelletier/go-toml/v2"
-
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
@@ -184,12 +182,12 @@ func (m *manifest) UnmarshalJSON(data []byte) error {
 		Cluster string         `json:"cluster"`
 		Files   []manifestItem `json:"files"`
 	}
-	if json.Unmarshal(data, &old) == nil && old.Cluster != "" {
+	if bounded.Records.JSON(data, &old) == nil && old.Cluster != "" {
 		*m = manifest{Format: old.Format, Cluster: Spec{Name: old.Cluster}, Files: old.Files, old: true}
 		return nil
 	}
 	type fields manifest // without this method
-	return json.Unmarshal(data, (*fields)(m))
+	return bounded.Records.JSON(data, (*fields)(m))
 }
 
 // completeOldManifest finds the nodes, clients and users of an old manifest, which only lists files.
@@ -211,7 +209,7 @@ func (m *maker) completeOldManifest() {
 			s.Nodes = append(s.Nodes, Node{ID: parts[1]})
 			// A user whose token was handed out may have no directory.
 			var file credentialFile
-			if f := m.keep.lookup(item.Path); f != nil && itemOf(f).SHA256 == item.SHA256 && toml.Unmarshal(f.Data, &file) == nil {
+			if f := m.keep.lookup(item.Path); f != nil && itemOf(f).SHA256 == item.SHA256 && bounded.Settings.TOML(f.Data, &file) == nil {
 				for _, c := range file.Credentials {
 					s.Admins = append(s.Admins, Admin{c.Name, c.Role})
 				}

@@ -18,6 +18,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // Choices for certificates that only commit 98929e1 documented.
@@ -103,9 +105,10 @@ func MakeRequest(dir string) (string, error) {
 	}
 	defer root.Close()
 	var r request
-	data, err := root.ReadFile(requestFile)
+	file, err := root.Open(requestFile)
 	if err == nil {
-		err = json.Unmarshal(data, &r)
+		defer file.Close()
+		err = bounded.Settings.ReadJSON(file, MaxSpec, &r)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s is not the directory of a node with the mode %s: %w", dir, tlsRequest, err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -113,7 +114,7 @@ func sameItems(a, b []manifestItem) bool {
 
 func parseManifest(data []byte) (m manifest, err error) {
 	if data, err = input.Decode(data); err == nil {
-		err = json.Unmarshal(data, &m)
+		err = bounded.Records.JSON(data, &m)
 	}
 	if err != nil {
 		return m, fmt.Errorf("%s: %w", manifestFile, err)
@@ -121,7 +122,29 @@ func parseManifest(data []byte) (m manifest, err error) {
 	if m.Format < 1 || m.Format > manifestFormat {
 		return m, fmt.Errorf("unsupported format in %s: %d instead of %d: use the version of ticketing that made the bundle", manifestFile, m.Format, manifestFormat)
 	}
+	if err := m.checkCounts(); err != nil {
+		return manifest{}, fmt.Errorf("%s: %w", manifestFile, err)
+	}
 	return m, nil
+}
+
+// checkCounts returns a *bounded.Error if the manifest lists more than a bundle can have, and another
+// error if it lists a file twice.
+func (m *manifest) checkCounts() error {
+	if len(m.Files) > maxFiles {
+		return &bounded.Error{Text: fmt.Sprintf("too many files: the limit is %d", maxFiles)}
+	}
+	listed := map[string]bool{}
+	for _, item := range m.Files {
+		if listed[item.Path] { // each entry costs a hash of the file
+			return fmt.Errorf("duplicate file %.80q", item.Path)
+		}
+		listed[item.Path] = true
+	}
+	if faults := m.Cluster.checkCounts(); faults != nil {
+		return &bounded.Error{Text: faults[0].String()}
+	}
+	return nil
 }
 
 // manifestFiles returns the paths in a manifest, or nil if it is invalid.

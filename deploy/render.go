@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // Options configures Render.
@@ -54,8 +56,10 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		o.Now = time.Now()
 	}
 	m := &maker{s: s, keep: o.Keep, out: &Bundle{Notes: notes, before: o.Keep.File(manifestFile)}, now: o.Now.UTC().Truncate(time.Second), change: o.change, known: map[string]bool{}, edited: map[string]string{}}
-	// A missing or damaged manifest is replaced, but not that of a newer program.
-	if m.before, err = parseManifest(o.Keep.File(manifestFile)); m.before.Format > manifestFormat {
+	// A missing or damaged manifest is replaced, but not that of a newer program, or one past the limits.
+	m.before, err = parseManifest(o.Keep.File(manifestFile))
+	_, pastLimits := errors.AsType[*bounded.Error](err)
+	if m.before.Format > manifestFormat || pastLimits {
 		return nil, err
 	}
 	m.completeOldManifest()

@@ -2,10 +2,8 @@ package deploy
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -16,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
@@ -23,7 +22,7 @@ import (
 // SpecFile is the name of the file that contains a Spec.
 const SpecFile = "cluster.toml"
 
-// MaxSpec is the maximum size of cluster.toml in bytes. It suffices for all nodes and 256 clients.
+// MaxSpec is the maximum size of cluster.toml in bytes. It suffices for all nodes, clients and users.
 const MaxSpec = 64 << 10
 
 // Spec describes a cluster. It is the content of cluster.toml and contains no secrets.
@@ -160,22 +159,24 @@ func ParseSpec(data []byte) (Spec, error) {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
 	var top map[string]any
-	if toml.Unmarshal(data, &top) == nil {
+	if bounded.Settings.TOML(data, &top) == nil {
 		if _, ok := top[namespaceSetting].([]any); ok {
 			return Spec{}, Faults{{namespaceSetting, "in this file, namespace is that of Kubernetes: write [[settings.namespace]] instead of [[namespace]]"}}
 		}
 	}
-	err = toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields().Decode(&s)
-	if strict, ok := errors.AsType[*toml.StrictMissingError](err); ok {
+	unknown, err := bounded.Settings.StrictTOML(data, &s)
+	if len(unknown) > 0 {
 		var faults Faults
-		for _, e := range strict.Errors {
-			row, _ := e.Position()
-			faults = append(faults, Fault{line(row), "unknown key " + strconv.Quote(strings.Join(e.Key(), "."))})
+		for _, key := range unknown {
+			faults = append(faults, Fault{line(key.Line), "unknown key " + strconv.Quote(key.Name)})
 		}
 		// Report the other errors too.
 		_, err := s.current().Check()
 		rest, _ := errors.AsType[Faults](err)
 		return Spec{}, append(faults, rest...)
+	}
+	if limit, ok := errors.AsType[*bounded.Error](err); ok {
+		return Spec{}, Faults{{line(limit.Line), limit.Text}}
 	}
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		row, _ := decode.Position()
@@ -193,13 +194,8 @@ func line(row int) string { return "line " + strconv.Itoa(row) }
 // Faults.
 func ParseSpecJSON(data []byte) (Spec, error) {
 	var s anySpec
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&s); err != nil {
+	if err := bounded.Settings.StrictJSON(data, &s); err != nil {
 		return Spec{}, Faults{{"", "invalid JSON: " + strings.TrimPrefix(err.Error(), "json: ")}}
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return Spec{}, Faults{{"", "invalid JSON: unexpected data after the object"}}
 	}
 	return s.current().withDefaults(), nil
 }

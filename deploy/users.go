@@ -14,6 +14,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -43,7 +44,7 @@ func (m *maker) credentials() error {
 	existing := map[string]credential{}
 	for _, id := range m.keep.below("nodes") {
 		var file credentialFile
-		if err := toml.Unmarshal(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
+		if err := bounded.Settings.TOML(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
 			return fmt.Errorf("%s/admin-credentials: %w", nodeDir(id), err)
 		}
 		for _, c := range file.Credentials {

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -253,7 +252,7 @@ func (v *verifier) secrets() {
 		}
 	}
 	var file credentialFile
-	if err := toml.Unmarshal(credentials, &file); err != nil {
+	if err := bounded.Settings.TOML(credentials, &file); err != nil {
 		v.fault(nodeDir(first)+"/admin-credentials", "%v", err)
 	}
 	hashes := map[string]bool{}

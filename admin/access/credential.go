@@ -1,7 +1,6 @@
 package access
 
 import (
-	"bytes"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -101,17 +101,16 @@ func Parse(data []byte) ([]Credential, error) {
 		return nil, err
 	}
 	var file fileForm
-	d := toml.NewDecoder(bytes.NewReader(data)).DisallowUnknownFields()
-	if err := d.Decode(&file); err != nil {
-		if strict, ok := errors.AsType[*toml.StrictMissingError](err); ok && len(strict.Errors) > 0 {
-			row, _ := strict.Errors[0].Position()
-			return nil, fmt.Errorf("line %d: unknown key; valid keys are name, role, hash and expires", row)
-		}
-		if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
-			row, _ := decode.Position()
-			return nil, fmt.Errorf("line %d: %w%s", row, err, input.LineHint(data, row))
-		}
+	unknown, err := bounded.Settings.StrictTOML(data, &file)
+	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
+		row, _ := decode.Position()
+		return nil, fmt.Errorf("line %d: %w%s", row, err, input.LineHint(data, row))
+	}
+	if err != nil {
 		return nil, err
+	}
+	if len(unknown) > 0 {
+		return nil, fmt.Errorf("line %d: unknown key; valid keys are name, role, hash and expires", unknown[0].Line)
 	}
 	if n := len(file.Credentials); n > maxCredentials {
 		return nil, fmt.Errorf("too many credentials: %d, the limit is %d", n, maxCredentials)

@@ -3,13 +3,13 @@ package access
 import (
 	"crypto/rand"
 	"crypto/subtle"
-	"encoding/json"
 	"io"
 	"net/http"
 	"net/url"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // maxSignIn is the limit for the body of a sign-in request in bytes.
@@ -59,9 +59,11 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 	var form struct {
 		Token string `json:"token"`
 	}
-	d := json.NewDecoder(io.LimitReader(r.Body, maxSignIn))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&form); err != nil || len(form.Token) > maxToken {
+	data, err := io.ReadAll(io.LimitReader(r.Body, maxSignIn))
+	if err == nil {
+		err = bounded.Settings.StrictJSON(data, &form)
+	}
+	if err != nil || len(form.Token) > maxToken {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusBadRequest, Code: answer.BadRequest,
 			Message: "invalid sign-in request", Hint: `Send {"token":"…"}.`,

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // Limits of an action.
@@ -75,8 +76,8 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 		return nil, badRequest("cannot read the request body")
 	}
 	var given map[string]json.RawMessage
-	if err := json.Unmarshal(data, &given); err != nil {
-		return nil, badRequest("request body must be a JSON object")
+	if err := bounded.Settings.JSON(data, &given); err != nil {
+		return nil, badBody(err, "request body must be a JSON object")
 	}
 	for name := range given {
 		if name != "reason" && !slices.Contains(fields, name) {
@@ -84,7 +85,7 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 		}
 	}
 	var a action
-	if err := json.Unmarshal(data, &a); err != nil {
+	if err := bounded.Settings.JSON(data, &a); err != nil {
 		return nil, badRequest("all fields must be strings")
 	}
 	for name, value := range a.target() {
@@ -93,6 +94,15 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 		}
 	}
 	return &a, checkReason(a.Reason)
+}
+
+// badBody returns the problem of a body that could not be decoded: the limit that it exceeds, or else
+// the given message.
+func badBody(err error, message string) error {
+	if limit, ok := errors.AsType[*bounded.Error](err); ok {
+		return badRequest("invalid request body: " + limit.Text)
+	}
+	return badRequest(message)
 }
 
 func checkReason(reason string) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // maxSpec is the limit for the body of a deploy request in bytes.
@@ -63,8 +64,8 @@ func readSpec(w http.ResponseWriter, r *http.Request) (body specRequest, err err
 	if err != nil {
 		return body, badRequest("cannot read the request body")
 	}
-	if err := json.Unmarshal(data, &body); err != nil || body.Spec == nil {
-		return body, badRequest("request body must be a JSON object with the field spec")
+	if err := bounded.Settings.JSON(data, &body); err != nil || body.Spec == nil {
+		return body, badBody(err, "request body must be a JSON object with the field spec")
 	}
 	return body, nil
 }
@@ -99,7 +100,7 @@ func (d *Deploy) bundle(w http.ResponseWriter, r *http.Request) error {
 	var named struct {
 		Name string `json:"name"`
 	}
-	if json.Unmarshal(body.Spec, &named) != nil || len(named.Name) > maxReason {
+	if bounded.Settings.JSON(body.Spec, &named) != nil || len(named.Name) > maxReason {
 		return badRequest("spec.name is invalid")
 	}
 	err = d.Record(r, named.Name, body.Reason, func() (err error) {

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/http"
 	"strconv"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // TimelineEvent is a past event. It has the same kinds as live events.
@@ -165,7 +165,7 @@ func (a *API) history(w http.ResponseWriter, r *http.Request) error {
 func (a *API) memory(w http.ResponseWriter, r *http.Request) error {
 	var after share.Cursor
 	if text := r.URL.Query().Get("after"); text != "" {
-		if err := json.Unmarshal([]byte(text), &after); err != nil {
+		if err := bounded.Settings.JSON([]byte(text), &after); err != nil {
 			return badRequest("after must be the cursor of the previous part")
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // The outcomes of an action. The entry with Requested is written before the action starts, so no
@@ -60,7 +61,7 @@ func (l *Line) seal() ([]byte, error) {
 		return nil, err
 	}
 	var written Line
-	if err := json.Unmarshal(plain, &written); err != nil {
+	if err := bounded.Records.JSON(plain, &written); err != nil {
 		return nil, err
 	}
 	*l = written
@@ -100,13 +101,11 @@ func marshal(v any) ([]byte, error) {
 // again, because the escaped characters depend on the versions of the program and of Unicode.
 func parse(data []byte) (Line, error) {
 	var l Line
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&l); err != nil {
+	if err := bounded.Records.StrictJSON(data, &l); err != nil {
 		return Line{}, fmt.Errorf("invalid entry: %w", err)
 	}
 	start, ok := bytes.CutSuffix(bytes.TrimSuffix(data, []byte("\n")), []byte(`"hash":"`+l.Hash+`"}`))
-	if !ok || !json.Valid(data) {
+	if !ok {
 		return Line{}, errors.New("entry was modified: unexpected format")
 	}
 	if sum(slices.Concat(start, []byte(`"hash":""}`+"\n"))) != l.Hash {

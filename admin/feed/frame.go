@@ -1,7 +1,6 @@
 package feed
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -9,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // Protocol is the WebSocket subprotocol.
@@ -107,7 +107,7 @@ const maxOffset = wire.MaxKeysSingle
 // parse decodes and checks a frame from a console.
 func parse(data []byte) (request, subscription, error) {
 	var r request
-	if err := json.Unmarshal(data, &r); err != nil {
+	if err := bounded.Settings.JSON(data, &r); err != nil {
 		return r, subscription{}, fmt.Errorf("invalid frame: %w", err)
 	}
 	if r.Type != "subscribe" && r.Type != "resume" {

@@ -2,7 +2,6 @@ package forward
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"net/url"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // maxAnswer is the limit for the answer to Ask in bytes.
@@ -46,7 +46,7 @@ func (f *Forwarder) Ask(ctx context.Context, to replica.Member, path string, que
 	if res.StatusCode != http.StatusOK {
 		return errors.New("status " + res.Status)
 	}
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(into); err != nil {
+	if err := bounded.Records.ReadJSON(res.Body, maxAnswer, into); err != nil {
 		return fmt.Errorf("invalid response: %w", err)
 	}
 	_, err = io.Copy(io.Discard, res.Body) // so that the stream can be reused

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // A history file is a series of gzip members. Each has one record as a line of JSON, and its own checksum.
@@ -78,5 +80,5 @@ func readRecord(zip *gzip.Reader, from *bytes.Reader, r *record) error {
 	if len(line) == recordMax {
 		return bytes.ErrTooLarge
 	}
-	return json.Unmarshal(line, r)
+	return bounded.Records.JSON(line, r)
 }

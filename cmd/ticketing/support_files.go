@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 const (
@@ -235,7 +236,7 @@ func (s *supportSource) hideKeys(v any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(s.filter.Apply(data), v)
+	return bounded.Records.JSON(s.filter.Apply(data), v)
 }
 
 // traces writes the slowest traces with all their spans.

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // The pause before watch reconnects doubles after each failure, within these limits.
@@ -137,7 +137,7 @@ func printEvents(w io.Writer, stream io.Reader, asJSON bool) error {
 	lines.Buffer(nil, maxEventLine)
 	for lines.Scan() {
 		var e eventJSON
-		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
+		if err := bounded.Records.JSON(lines.Bytes(), &e); err != nil {
 			return fmt.Errorf("invalid event: %w", err)
 		}
 		if e.Kind == "heartbeat" {

@@ -11,13 +11,14 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // loadFile sets configuration keys from a TOML document.
 func (c *checker) loadFile(file string, data []byte) {
 	var document map[string]any
-	if err := toml.Unmarshal(data, &document); err != nil {
+	if err := bounded.Settings.TOML(data, &document); err != nil {
 		c.syntaxError(file, data, err)
 		return
 	}
@@ -74,6 +75,11 @@ func (c *checker) validKeys(prefix string) string {
 var quoted = regexp.MustCompile(` *"[^"]*"`)
 
 func (c *checker) syntaxError(file string, data []byte, err error) {
+	if e, ok := errors.AsType[*bounded.Error](err); ok {
+		c.sources[""] = source{file, e.Line}
+		c.fault("", "%s; no valid configuration needs more, so check that this is the right file", e.Text)
+		return
+	}
 	line := 0
 	if e, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ = e.Position()
@@ -85,6 +91,10 @@ func (c *checker) syntaxError(file string, data []byte, err error) {
 // keyLine matches a section header, or a key and its equals sign.
 var keyLine = regexp.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
 
+// maxKeyLine is how many bytes of a line keyLine sees. A string of several lines can contain what looks
+// like a huge header, which would be copied for each line after it.
+const maxKeyLine = 128
+
 // keyLines returns the line of each key that starts a line. The TOML library returns positions only
 // for its own errors.
 func keyLines(data []byte) map[string]int {
@@ -92,7 +102,10 @@ func keyLines(data []byte) map[string]int {
 	section, n, namespaces := "", 0, 0
 	for line := range bytes.Lines(data) {
 		n++
-		match := keyLine.FindSubmatch(line)
+		if len(lines) > 2*bounded.Settings.Keys { // most of them are text in a string
+			break
+		}
+		match := keyLine.FindSubmatch(line[:min(len(line), maxKeyLine)])
 		if match == nil {
 			continue
 		}

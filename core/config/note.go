@@ -26,7 +26,7 @@ func (n Note) String() string {
 	return strings.Join(parts, ": ")
 }
 
-// Faults is the error for an invalid configuration. It has every fault, ordered by line.
+// Faults is the error for an invalid configuration. It has up to 1,000 faults, ordered by line.
 type Faults []Note
 
 // Error returns one line for each fault.
@@ -41,12 +41,17 @@ func (w Warnings) String() string { return lines(w) }
 // maxNotes limits the output for a file that is not a configuration at all.
 const maxNotes = 100
 
+// maxCollected limits the faults in memory, and the warnings. Further ones are dropped.
+const maxCollected = 1000
+
 func lines(notes []Note) string {
 	var texts []string
 	for _, n := range notes[:min(len(notes), maxNotes)] {
 		texts = append(texts, n.String())
 	}
-	if more := len(notes) - maxNotes; more > 0 {
+	if more := len(notes) - maxNotes; len(notes) >= maxCollected {
+		texts = append(texts, fmt.Sprintf("and at least %d more", more))
+	} else if more > 0 {
 		texts = append(texts, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(texts, "\n")

@@ -50,14 +50,19 @@ const tokensFileKey = "client_tokens_file"
 
 // parseTokens adds the tokens of client_tokens_file. Blank lines and lines that start with # are ignored.
 func (c *checker) parseTokens(data []byte) {
-	line, found := 0, false
+	line, found := 0, 0
 	for text := range bytes.Lines(data) {
 		line++
 		fields := bytes.Fields([]byte(input.Trim(string(text))))
 		if len(fields) == 0 || fields[0][0] == '#' {
 			continue
 		}
-		found = true
+		found++
+		if found > maxList {
+			c.fault(tokensFileKey, "line %d: too many client tokens; the maximum is %d", line, MaxTokens)
+			c.ClientTokens = nil
+			return
+		}
 		token, err := parseTokenLine(fields)
 		if bytes.IndexByte(text, 0) >= 0 {
 			err = errors.New("NUL bytes, as when PowerShell appends UTF-16 to a file; save the file as UTF-8")
@@ -71,7 +76,7 @@ func (c *checker) parseTokens(data []byte) {
 		}
 		c.ClientTokens = append(c.ClientTokens, token)
 	}
-	if !found {
+	if found == 0 {
 		c.fault(tokensFileKey, "no client tokens in file %q; add one, or remove this setting to allow clients without a token", c.ClientTokensFile)
 	}
 }

@@ -55,13 +55,15 @@ type checker struct {
 }
 
 func (c *checker) fault(key, format string, args ...any) {
-	if !c.invalid[key] {
+	if !c.invalid[key] && len(c.faults) < maxCollected {
 		c.faults = append(c.faults, c.note(key, format, args...))
 	}
 }
 
 func (c *checker) warn(key, format string, args ...any) {
-	c.warnings = append(c.warnings, c.note(key, format, args...))
+	if len(c.warnings) < maxCollected {
+		c.warnings = append(c.warnings, c.note(key, format, args...))
+	}
 }
 
 func (c *checker) note(key, format string, args ...any) Note {

@@ -54,6 +54,10 @@ func parse(field, value any) error {
 	return nil
 }
 
+// maxList limits the entries of every list, because some checks compare them with each other. It is far
+// above MaxTokens, so that a namespace can still name clients that were removed.
+const maxList = 1024
+
 // parseList sets a list from a list of the file, or from text with commas. Its error has
 // all invalid entries.
 func parseList[T any](field *[]T, value any) error {
@@ -63,12 +67,18 @@ func parseList[T any](field *[]T, value any) error {
 		items = value
 	case string:
 		for item := range strings.SplitSeq(value, ",") {
+			if len(items) > maxList {
+				break
+			}
 			if item = strings.TrimSpace(item); item != "" {
 				items = append(items, item)
 			}
 		}
 	default:
 		return errors.New("invalid type: use a list")
+	}
+	if len(items) > maxList {
+		return fmt.Errorf("too many entries: no list can have more than %d", maxList)
 	}
 	list := make([]T, len(items))
 	var invalid []string

@@ -2,13 +2,14 @@ package volume
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"net/netip"
 	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // ServicesFile has the Services of a node. It is missing if there are none.
@@ -31,7 +32,7 @@ func ParseServices(data []byte) (timeServers []string, syslog Syslog, err error)
 		return nil, syslog, nil
 	}
 	var s Services
-	if err := json.Unmarshal(data, &s); err != nil {
+	if err := bounded.Settings.JSON(data, &s); err != nil {
 		return nil, syslog, fmt.Errorf("%s: %w", ServicesFile, err)
 	}
 	if s.Format != ServicesFormat {

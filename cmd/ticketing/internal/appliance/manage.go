@@ -2,7 +2,6 @@ package appliance
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/volume"
 )
 
 // Paths on the appliance.
@@ -73,6 +74,9 @@ func (m *manager) Configure(ctx context.Context, image []byte) (api.Configured, 
 	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: append([]string{}, restart...)}, nil
 }
 
+// maxOutcome limits the answer of Configure, in bytes. An error can quote the volume, with escapes.
+const maxOutcome = 8 * volume.MaxSize
+
 // send passes a volume to Configure.
 func send(conn *net.UnixConn, image []byte) (o outcome, err error) {
 	if err := conn.SetDeadline(time.Now().Add(api.ConfigureTime)); err != nil {
@@ -80,7 +84,7 @@ func send(conn *net.UnixConn, image []byte) (o outcome, err error) {
 	}
 	_, err = conn.Write(image)
 	if err = errors.Join(err, conn.CloseWrite()); err == nil {
-		err = json.NewDecoder(conn).Decode(&o)
+		err = bounded.Records.ReadJSON(conn, maxOutcome, &o)
 	}
 	return o, err
 }

@@ -1,0 +1,28 @@
+package history
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+)
+
+// Each entry of two bytes would become an Event.
+func TestRecordsPastTheLimitsAreRefused(t *testing.T) {
+	long := boundedtest.Case{Name: "a long list", Text: "[" + strings.Repeat("0,", 500_000) + "0]", Error: boundedtest.ManyEntries}
+	for _, c := range append(boundedtest.JSON(recordMax), long) {
+		var packed bytes.Buffer
+		zip := gzip.NewWriter(&packed)
+		_, err := zip.Write([]byte(`{"format":1,"history":{"events":` + c.Text + "}}"))
+		if err := errors.Join(err, zip.Close()); err != nil {
+			t.Fatal(err)
+		}
+		c.Text = packed.String()
+		boundedtest.Refused(t, c, 16<<20, func(data []byte) error {
+			return readRecord(new(gzip.Reader), bytes.NewReader(data), new(record))
+		})
+	}
+}
