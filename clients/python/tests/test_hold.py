@@ -88,7 +88,14 @@ def test_surplus_waiters_wait_without_a_connection(proxy, key, other, monkeypatc
 @pytest.mark.parametrize("op", ["acquire", "release"])
 @pytest.mark.parametrize(
     "fault",
-    [swallow, refuse(429, "busy"), refuse(503, "no_leader"), lambda _: (502, b"<html>"), lambda _: (200, b"{}")],
+    [
+        swallow,
+        refuse(429, "busy"),
+        refuse(503, "no_leader"),
+        lambda _: (502, b"<html>"),
+        lambda _: (200, b"{}"),
+        lambda _: (200, b"[" * 500_000),  # too deep for the JSON parser
+    ],
 )
 def test_a_failed_request_is_repeated(proxy, locks, key, op, fault):
     proxy.once[op] = fault

@@ -149,7 +149,7 @@ class Transport:
 
 
 def _parse(op: str, status: int, data: bytes, sent: float) -> Answer:
-    with suppress(ValueError, LookupError, TypeError, AttributeError):
+    with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
         body = json.loads(data)
         if status == 200 and body[PROOF[op]] is not None:
             return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
