@@ -121,7 +121,8 @@ func (s *Service) answerArrival(a *arrival, outcome Outcome, why Refusal, token 
 // addTerms turns a grant into a claim if the acquire has one.
 func (s *Service) addTerms(grant *lock.Command, t *terms) {
 	if t.claimed() {
-		grant.Kind, grant.Claim, grant.Attempt, grant.Cooldown, grant.Wall = s.kindOf(t), t.claim, t.attempt, t.minimum, s.wall()
+		grant.Kind, grant.Claim, grant.Attempt = s.kindOf(t), t.claim, t.attempt
+		s.setCooldown(grant, t.minimum)
 		if grant.Kind != lock.KindClaim {
 			grant.Options = &t.options.Options
 		}

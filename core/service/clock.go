@@ -11,14 +11,15 @@ const wallJump = time.Millisecond
 // monotonic clock stops then, but leases must not, because holders on other machines keep counting.
 type clock struct {
 	start      time.Time
+	wallClock  func() time.Time     // nil for time.Now
 	suspended  func() time.Duration // returns the time suspended since boot
 	before     time.Duration        // suspended before the start
 	slept      time.Duration        // suspended since the start
 	wallOffset time.Duration        // how far the wall clock was ahead when slept was updated
 }
 
-func newClock(suspended func() time.Duration) clock {
-	return clock{start: time.Now(), suspended: suspended, before: suspended()}
+func newClock(suspended func() time.Duration, wallClock func() time.Time) clock {
+	return clock{start: time.Now(), wallClock: wallClock, suspended: suspended, before: suspended()}
 }
 
 // now is called with the service's lock held. Calling suspended is slow, because it makes system
@@ -28,6 +29,9 @@ func newClock(suspended func() time.Duration) clock {
 func (c *clock) now() time.Duration {
 	t := time.Now()
 	awake := t.Sub(c.start)
+	if c.wallClock != nil {
+		t = c.wallClock()
+	}
 	wall := time.Duration(t.UnixNano()-c.start.UnixNano()) - awake
 	if (wall - c.wallOffset).Abs() >= wallJump {
 		c.wallOffset = wall

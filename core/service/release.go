@@ -47,7 +47,8 @@ func (r *tokenRequest) kind() lock.Kind {
 func (s *Service) commandOf(r *tokenRequest) lock.Command {
 	cmd := lock.Command{Kind: r.kind(), Key: r.key, Token: r.token, Lease: r.renew, Attempt: r.attempt}
 	if r.ext != nil {
-		cmd.Claim, cmd.Cooldown, cmd.Wall = r.ext.claim, r.ext.cooldown, s.wall()
+		cmd.Claim = r.ext.claim
+		s.setCooldown(&cmd, r.ext.cooldown)
 		if r.ext.report.Ending != 0 && s.summary.Level >= lock.JobLevel {
 			cmd.Kind, cmd.Report = lock.KindFinish, r.ext.report
 		}

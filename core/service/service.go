@@ -76,6 +76,7 @@ type Service struct {
 
 	mu       sync.Mutex // guards the fields below
 	clock    clock
+	steady   steadyClock
 	now      time.Duration     // the time of the current call; set by lock
 	queues   map[string]*queue // by key; only keys with an undecided acquire
 	unheld   int               // queues whose key has no grant
@@ -168,6 +169,8 @@ type Config struct {
 	Clustered bool
 	// Durable allows jobs with a period without Clustered, for a server that never restarts.
 	Durable bool
+	// WallClock returns the time of day, for a simulation of clock steps. nil means time.Now.
+	WallClock func() time.Time
 }
 
 // New starts a service. Close stops it.
@@ -182,7 +185,7 @@ func newService(p Proposer, c Config) *Service {
 		limits: c.Limits, proposer: p, observer: c.Observer, clustered: c.Clustered, immediate: !c.Clustered, durable: c.Durable,
 		maxGrants:    maxRound,
 		servingState: serving,
-		clock:        newClock(bootclock.Suspended),
+		clock:        newClock(bootclock.Suspended, c.WallClock),
 		queues:       make(map[string]*queue),
 		cancelable:   make(map[cancelID]cancelGroup),
 		claims:       make(map[lock.Claim]*waiter),
@@ -198,6 +201,8 @@ func newService(p Proposer, c Config) *Service {
 		s.servingState = following
 		s.maxGrants = maxCommands
 	}
+	s.now = s.clock.now()
+	s.steady.set(s.wallOffset(), s.now)
 	s.summarizer, _ = p.(Summarizer)
 	s.summarize()
 	s.era = s.summary.Era

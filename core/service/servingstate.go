@@ -172,6 +172,7 @@ func (s *Service) startServing(addr string) {
 	if s.summarize(); starts {
 		s.sealedAt = s.now // the first entry of the epoch has replicated the time
 		s.era, s.regroupEnd = s.summary.Era, s.now+Regroup
+		s.steady.set(s.wallOffset(), s.now)
 		s.countSpaces()
 	}
 	s.marks.missed = true
