@@ -131,7 +131,12 @@ func (l *Ledger) checkNoGrant(o *Operation) {
 }
 
 // checkCooldowns checks that no key is granted during a cooldown or a minimum that a client knows of.
-func checkCooldowns(operations []Operation, grants []Grant) error {
+// If clocks differ, a new leader may end one early. Then only grants of the same epoch count.
+func checkCooldowns(operations []Operation, grants []Grant, clocksDiffer bool) error {
+	epochs := make(map[uint64]int) // by token
+	for _, g := range grants {
+		epochs[g.Token] = g.epoch
+	}
 	for i := range operations {
 		o := &operations[i]
 		var until time.Duration
@@ -144,7 +149,9 @@ func checkCooldowns(operations []Operation, grants []Grant) error {
 			continue
 		}
 		for _, g := range grants {
-			if g.Key == o.Key && g.Token > o.Token && g.Begun < until {
+			early := g.Key == o.Key && g.Token > o.Token && g.Begun < until
+			excused := clocksDiffer && g.epoch != epochs[o.Token]
+			if early && !excused {
 				return fmt.Errorf("token %d was granted at %v, but the key cools down until %v: %v", g.Token, g.Begun, until, o)
 			}
 		}

@@ -30,6 +30,7 @@ type Grant struct {
 	Ended    time.Duration // when a node first applied its end; 0 if it has not ended
 	Released bool          // it was released and did not expire
 
+	epoch   int        // Ledger.epochs at its start
 	claim   lock.Claim // zero after a recovery
 	attempt uint32
 	doubted bool // a renewal was rejected during a grace period
@@ -386,7 +387,7 @@ func (l *Ledger) begin(index uint64, c *lock.Command, token uint64, at, proposed
 		proposedAfter = max(proposedAfter, sent)
 	}
 	t := &Grant{
-		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt,
+		Key: strings.Clone(c.Key), Token: token, Owner: c.Owner, Lease: c.Lease, Begun: at, epoch: l.epochs, claim: c.Claim, attempt: c.Attempt,
 		notBefore: proposedAfter + c.Lease, notAfter: at + c.Lease, gaps: l.gaps, share: optionsOf(c).Share, periodEnd: optionsOf(c).End,
 	}
 	if twice := l.owners[t.Owner]; twice != nil {

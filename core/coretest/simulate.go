@@ -19,6 +19,8 @@ type Simulation struct {
 	Workload
 	Schedule
 	Length time.Duration // how long faults are injected, in fake time
+
+	clockSteps bool // the wall clocks of the nodes step meanwhile
 }
 
 const (
@@ -53,6 +55,7 @@ func DefaultSimulation(seed uint64) Simulation {
 		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
 		Length:   time.Minute,
 	}
+	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
 		s.Keys, s.quota = 4, []int{0, 0, 5, 4, 3}[seed%5]
 	}
@@ -123,7 +126,7 @@ func (s Simulation) Run() (r Result) {
 	operations := c.History.Operations()
 	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()
 	if !r.Lossy {
-		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants()), r.Err)
+		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants(), s.clockSteps), r.Err)
 	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
 		checkPeriods(operations, r.Lossy), c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
@@ -156,6 +159,10 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 	var schedules, operating sync.WaitGroup
 	for _, random := range []*rand.Rand{split(), split()} {
 		schedules.Go(func() { s.Schedule.run(ctx, c, random, log) })
+	}
+	if s.clockSteps {
+		steps := split()
+		schedules.Go(func() { c.stepClocks(ctx, steps) })
 	}
 	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}})
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
