@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -22,9 +24,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/released"
 )
 
-func forReleases(t *testing.T, test func(t *testing.T, commit string)) {
-	for _, commit := range []string{released.First, released.Second} {
-		t.Run(commit, func(t *testing.T) { test(t, commit) })
+func forRecordings(t *testing.T, test func(t *testing.T, rec released.Recording)) {
+	for _, rec := range released.Recordings {
+		t.Run(rec.Name, func(t *testing.T) { test(t, rec) })
 	}
 }
 
@@ -52,8 +54,8 @@ func singleIn(dir string) func(*Options) {
 	return func(o *Options) { *o = Options{Single: true, DataDir: dir} }
 }
 
-// checkRecordedLocks checks that a node has exactly the locks in a list of released.Files.
-func checkRecordedLocks(t *testing.T, n *meshNode, list []byte) {
+// checkRecordedLocks checks that a node has exactly the locks in a list of released.Files, and these features.
+func checkRecordedLocks(t *testing.T, n *meshNode, list []byte, want []string) {
 	t.Helper()
 	n.view(func(m *lock.Machine) {
 		for line := range strings.Lines(string(list)) {
@@ -63,17 +65,81 @@ func checkRecordedLocks(t *testing.T, n *meshNode, list []byte) {
 				t.Errorf("%s: got %+v for %s", n.opts.NodeID, g, line)
 			}
 		}
-		if m.Len() != bytes.Count(list, []byte("\n")) {
+		if got := featuresOf(m); !slices.Equal(got, want) {
+			t.Errorf("%s: got\n%s\nwant\n%s", n.opts.NodeID, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+		exclusive := slices.DeleteFunc(m.Grants(), func(g lock.Grant) bool { return g.Cooling || g.Slots > 1 })
+		if len(exclusive) != bytes.Count(list, []byte("\n")) {
 			t.Errorf("%s: got locks %v, want\n%s", n.opts.NodeID, m.Oldest(100), list)
 		}
 	})
 }
 
+// recordedFeatures is what use_level in internal/released/testdata/record.sh adds at each level, in the words
+// of featuresOf.
+var recordedFeatures = [][]string{
+	lock.ClaimLevel: {
+		"claimed: has the claim",
+		"claimed: has a minimum",
+		"cooling: cools down for 7 days",
+		"crashed: cools down for 7 days",
+	},
+	lock.JobLevel: {
+		fmt.Sprintf("daily: period 24h0m0s Europe/Berlin +01:00/+02:00, done true, overdue 48h0m0s, running false, ends [{%d 0}]", lock.Succeeded),
+		fmt.Sprintf("failing: period 0s , done false, overdue 0s, running false, ends [{%d 3}]", lock.Failed),
+		fmt.Sprintf("reset: period 24h0m0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		"running: period 24h0m0s Europe/Berlin +01:00/+02:00, done false, overdue 0s, running true, ends []",
+	},
+	lock.ShareLevel: {
+		`noted: 1 slots, note "web-3:8080"`,
+		`pool: 3 slots, note "first"`,
+		`pool: 2 slots, note "second"`,
+		`readers: 4294967295 slots, note ""`,
+	},
+}
+
+func featuresAt(level uint32) []string {
+	return slices.Sorted(slices.Values(slices.Concat(recordedFeatures[:level+1]...)))
+}
+
+// featuresOf describes all that a machine has besides plain grants, in sorted lines.
+func featuresOf(m *lock.Machine) (list []string) {
+	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+	// The HTTP API derives its secret from the request's claim and key.
+	secret := sha256.Sum256([]byte("\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f\x10" + "claimed"))
+	for _, g := range m.Grants() {
+		if g.Cooling {
+			const day = 24 * time.Hour
+			add("%s: cools down for %d days", g.Key, (g.Deadline-m.Now()).Round(day)/day)
+			continue
+		}
+		if g.Claim == lock.NewClaim(g.Key, [16]byte(secret[:])) {
+			add("%s: has the claim", g.Key)
+		}
+		if g.WallEnd != 0 {
+			add("%s: has a minimum", g.Key)
+		}
+		if g.Slots > 1 || g.Note != "" {
+			add("%s: %d slots, note %q", g.Key, max(g.Slots, 1), g.Note)
+		}
+	}
+	for _, j := range m.Jobs() {
+		var ends []string
+		for _, run := range j.Runs {
+			ends = append(ends, fmt.Sprintf("{%d %d}", run.Ending, run.Code))
+		}
+		add("%s: period %v %s, done %t, overdue %v, running %t, ends %v",
+			j.Key, j.Period, j.Zone, j.PeriodEnd != 0, j.Overdue, j.Running.Token != 0, ends)
+	}
+	slices.Sort(list)
+	return list
+}
+
 // The nodes start from different snapshots, and a's uncommitted entry is overwritten. In the second round,
 // the logs have entries of both versions.
 func TestClustersOfReleasesReachOneState(t *testing.T) {
-	forReleases(t, func(t *testing.T, commit string) {
-		dir := released.Files(t, commit)
+	forRecordings(t, func(t *testing.T, rec released.Recording) {
+		dir := released.Files(t, rec.Name)
 		var members []Member
 		for i, id := range []string{"a", "b", "c"} {
 			members = append(members, Member{ID: id, Raft: fmt.Sprint("127.0.0.1:2732", i), Client: fmt.Sprint("127.0.0.1:2731", i)})
@@ -101,13 +167,13 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 				var want [32]byte
 				leader.view(func(m *lock.Machine) { want = lock.Digest(m) })
 				for _, n := range m.nodes {
-					checkRecordedLocks(t, n, contentOf(t, dir, "held"))
+					checkRecordedLocks(t, n, contentOf(t, dir, "held"), featuresAt(rec.Level))
 					n.view(func(m *lock.Machine) {
 						if lock.Digest(m) != want {
 							t.Errorf("the state of %s differs from the leader's", n.opts.NodeID)
 						}
 					})
-					if st := n.Status(); !st.Ready || st.Level != 1 || st.GracePeriod != 0 || *st.State != *leader.Status().State {
+					if st := n.Status(); !st.Ready || st.Level != rec.Level || st.GracePeriod != 0 || *st.State != *leader.Status().State {
 						t.Errorf("got status %+v", st)
 					}
 				}
@@ -117,33 +183,39 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 }
 
 func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
-	dir := released.Files(t, released.Second, "single", "single.held")
-	inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
-		checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"))
-		if level := string(contentOf(t, dir, "single", levelFile)); level != "1\n" {
-			t.Errorf("got level %q after the upgrade, want 1", level)
-		}
-	})
+	for _, rec := range released.Recordings[1:] { // the first release stored only clusters
+		t.Run(rec.Name, func(t *testing.T) {
+			dir := released.Files(t, rec.Name, "single", "single.held")
+			inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
+				checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), featuresAt(rec.Level))
+				if level := string(contentOf(t, dir, "single", levelFile)); level != fmt.Sprintln(rec.Level) {
+					t.Errorf("got level %q after the upgrade, want %d", level, rec.Level)
+				}
+			})
+		})
+	}
 }
 
 func TestBackupsOfReleasesRestore(t *testing.T) {
-	forReleases(t, func(t *testing.T, commit string) {
-		dir := released.Files(t, commit, "backup", "held")
+	forRecordings(t, func(t *testing.T, rec released.Recording) {
+		dir := released.Files(t, rec.Name, "backup", "held")
 		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "backup")), false))
 			time.Sleep(3 * time.Second)
+			// A restore erases claims.
+			want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
 			for _, n := range m.nodes {
-				checkRecordedLocks(t, n, contentOf(t, dir, "held"))
+				checkRecordedLocks(t, n, contentOf(t, dir, "held"), want)
 			}
 		})
 	})
 }
 
-// A rollback needs this version to write the same bytes as 35354a9. For 98929e1, this shows that converted
-// entries lead to the converted snapshots.
+// A rollback needs this version to write the same bytes as a release at its level. For 98929e1, this shows
+// that converted entries lead to the converted snapshots.
 func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
-	forReleases(t, func(t *testing.T, commit string) {
-		dir := filepath.Join(released.Files(t, commit, "b"), "b")
+	forRecordings(t, func(t *testing.T, rec released.Recording) {
+		dir := filepath.Join(released.Files(t, rec.Name, "b"), "b")
 		recordedNote := contentOf(t, dir, noteFile)
 		r, err := New(Options{NodeID: "b", DataDir: dir})
 		noError(t, err)
@@ -151,7 +223,7 @@ func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
 		stores, err := (&generation{r: r}).openStores()
 		noError(t, err)
 		defer stores.Close()
-		if commit == released.First {
+		if rec.Name == released.First {
 			noError(t, stores.convertLegacy())
 		}
 		snapshots, err := stores.Snapshots.List()
@@ -184,7 +256,7 @@ func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
 		noError(t, r.note.write(r.opts.Notes))
 		noError(t, errors.Join(json.Unmarshal(recordedNote, &before), json.Unmarshal(contentOf(t, dir, noteFile), &after)))
 		for name, value := range before {
-			if after[name] != value {
+			if !reflect.DeepEqual(after[name], value) {
 				t.Errorf("%s in %s: got %v, want %v", name, noteFile, after[name], value)
 			}
 		}

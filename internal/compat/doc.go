@@ -1,7 +1,9 @@
 // Package compat has the tests that keep today's program compatible with the releases:
 //
 //   - names_e2e_test.go: commands, flags, keys, variables, routes, JSON fields and metrics
-//   - stored_test.go: configuration, credentials, audit logs and bundles
+//   - locks_e2e_test.go, described_e2e_test.go: the part of these names that the HTTP APIs have
+//   - stored_test.go, history_test.go: configuration, credentials, audit logs, bundles and the history
+//   - libraries_e2e_test.go: the APIs of the Python and Java libraries
 //   - api_e2e_test.go: the API of all importable Go packages
 //
 // The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them. For the

@@ -15,15 +15,23 @@ import (
 const root = "../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.First, released.Second}
+var releases = []string{released.First, released.Second, released.Third}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
 
 	root + "/clients/rust/tests/api_35354a9.rs": "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
+	root + "/clients/rust/tests/api_9031919.rs": "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
+
+	"../released/testdata/9031919/Client.java": "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
+	"../released/testdata/9031919/client.py":   "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
 
 	"testdata/35354a9/names.txt":     "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
 	"testdata/35354a9/stored.tar.gz": "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
+	"testdata/9031919/java.txt":      "67b57c778052a7c2309498a2cc80695471d4c37ba49ff94155364faad26b7922",
+	"testdata/9031919/names.txt":     "fc86fea43b8c404f13d8db335fba1eb05332760354057bbec0266d1bc8a9bd92",
+	"testdata/9031919/python.txt":    "06fe813d3f7a974e0b5b2890f99089b6dfbf0635845aaf4f312f20469f80a61d",
+	"testdata/9031919/stored.tar.gz": "f4d0bda131484e7ed850e98ea2770b50523e2afcb2334bb943612cc2c25a609d",
 	"testdata/98929e1/client.go":     "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
 	"testdata/98929e1/names.txt":     "eb81fd0513451b9dfeab9ef9df6b3785d3a1f41ccd3eabb7cf259bc58a213229",
 	"testdata/98929e1/stored.tar.gz": "724694bcba0a6249484cbc70da2b1b07b546c009e16fafbf8a8d31d038a3dd16",

@@ -30,16 +30,21 @@ var contradicted = regexp.MustCompile(strings.Join([]string{
 func TestReleasedNamesStillWork(t *testing.T) {
 	t.Parallel()
 	if dir := os.Getenv("RECORD"); dir != "" { // by record.sh
-		o := observe(t, os.Getenv("PROGRAM"))
-		check(t, os.WriteFile(filepath.Join(dir, "names.txt"), []byte(strings.Join(slices.Collect(maps.Keys(o.names)), "\n")+"\n"), 0o644))
+		source := released.Source(t, os.Getenv("COMMIT"))
+		o := observe(t, os.Getenv("PROGRAM"), source)
+		for name, list := range map[string][]string{
+			"names.txt": slices.Collect(maps.Keys(o.names)), "python.txt": pythonAPI(t, source), "java.txt": javaAPI(t, source),
+		} {
+			check(t, os.WriteFile(filepath.Join(dir, name), []byte(strings.Join(list, "\n")+"\n"), 0o644))
+		}
 		execute(t, o.dir, "cp", "a/audit.jsonl", dir)
 		return
 	}
 	program := filepath.Join(t.TempDir(), "ticketing")
 	execute(t, root, "go", "build", "-o", program, "./cmd/ticketing")
-	o := observe(t, program)
+	o := observe(t, program, root)
 	for _, release := range releases {
-		for name := range strings.SplitSeq(strings.TrimSpace(read(t, "testdata", release, "names.txt")), "\n") {
+		for _, name := range recorded(t, release, "names.txt") {
 			if !o.has(name) && (release != released.First || !contradicted.MatchString(name)) {
 				t.Errorf("release %s has this, but today's program doesn't: %s", release, name)
 			}
@@ -64,6 +69,13 @@ func TestReleasedNamesStillWork(t *testing.T) {
 	}
 	execute(t, ".", "go", "run", "./testdata/"+released.First+"/client.go", o.addr)
 }
+
+// recorded returns the lines of a list that record.sh has written.
+func recorded(t *testing.T, release, file string) []string {
+	return lines(read(t, "testdata", release, file))
+}
+
+func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
 // has reports whether the program has a name. It tries those that it has not seen, which may be hidden.
 func (o *observer) has(name string) bool {

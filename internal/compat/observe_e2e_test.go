@@ -25,13 +25,14 @@ import (
 // timeout limits each command, request and wait. It is long enough for a busy machine.
 const timeout = time.Minute
 
-// observer uses a program as a script of the first release would, and notes each name that it sees.
+// observer uses a program as a script would, and notes each name that it sees.
 // The same code records a release and checks today's program.
 type observer struct {
 	t            *testing.T
 	program, dir string
 	addr         string // for clients
 	admin, token string // URL and credential
+	locks        string // URL of the HTTP API for locks
 	members      string // the value of cluster.members
 	env          []string
 	names        map[string]bool
@@ -265,6 +266,7 @@ func (o *observer) routes() {
 	}
 	text, _ := o.ask("/api/v1/openapi.yaml", "")
 	check(o.t, yaml.Unmarshal([]byte(text), &description))
+	o.describe("admin", text)
 	for path, methods := range description.Paths {
 		for method, operation := range methods {
 			o.note("route", method, "/api/v1"+path)
@@ -300,14 +302,18 @@ func (o *observer) answers() {
 	for _, setting := range list("/config", "settings") {
 		o.note("key", fmt.Sprint(setting.(map[string]any)["key"]))
 	}
+	o.metrics()
+}
+
+func (o *observer) metrics() {
 	text, _ := o.ask("/metrics", "")
 	for _, series := range metricLine.FindAllString(text, -1) {
 		o.note("metric", varyingLabel.ReplaceAllString(series, "$1"))
 	}
 }
 
-// observe returns an observer that has used a program. Its server runs until the test ends.
-func observe(t *testing.T, program string) *observer {
+// observe returns an observer that has used a program with these sources. Its server runs until the test ends.
+func observe(t *testing.T, program, source string) *observer {
 	o := &observer{t: t, program: program, dir: t.TempDir(), names: map[string]bool{}}
 	o.offline()
 	o.serve()
@@ -322,5 +328,10 @@ func observe(t *testing.T, program string) *observer {
 	})
 	o.answers()
 	o.result("members remove", "b"+node)
+
+	o.describe("locks", read(t, source, "docs/openapi.yaml"))
+	single := o.single()
+	single.lockAPI()
+	single.jobs()
 	return o
 }

@@ -20,18 +20,17 @@ bundle() {
 }
 
 cd "$work"
-quiet='metrics = false' limits=settings provided=provided plain=--allow-plaintext
-if [[ $commit == 98929e1 ]]; then
-  quiet='no_metrics = true' limits=limits provided=own plain=--acknowledge=plain-clients
-  bundle strict "$quiet\nkey_type = 'ed25519'\nname_constraints = true" '' --host a.example.com
-  bundle request "$quiet" '' --host a.example.com --target systemd --tls csr
-  bundle several "$quiet" '' --host a.example.com --target kubernetes --target systemd --target compose
-fi
+quiet='metrics = false'
 bundle local '' '' --nodes 1
 bundle pods "$quiet" '' --nodes 1 --target kubernetes
-bundle provided "$quiet" '' --host a.example.com --target appliance --tls $provided
-bundle plain "$quiet" '' --host a.example.com --target compose --tls off $plain
-bundle changing "$quiet" "[$limits]\nmax_waiters = 77" --host a.example.com --target systemd --client-certificates
+bundle provided "$quiet" '' --host a.example.com --target appliance --tls provided
+bundle plain "$quiet" '' --host a.example.com --target compose --tls off --allow-plaintext
+bundle changing "$quiet" "[settings]\nmax_waiters = 77" --host a.example.com --target systemd --client-certificates
+bundle services "$quiet\nhttp = true\ntime_servers = ['ntp.example.com']\nsyslog_server = 'tcp://logs.example.com:514'" \
+  "[[settings.namespace]]\nprefix = 'web/'\nclients = ['web']\nmax_locks = 9" --host a.example.com --target appliance
+bundle shrunk "$quiet" '' --host a.example.com --target systemd
+"$program" generate add-node shrunk --id b --host b.example.com
+"$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com
 "$program" generate rotate-token changing web
 "$program" generate rotate-ca changing service
@@ -39,12 +38,13 @@ DESTDIR=$work/machine changing/nodes/a/install.sh
 "$program" admin credential add olga --role operator --expires 90d --file credentials --json >credential.json
 
 cd "$here"
-RECORD=$work PROGRAM=$program go test -tags e2e -count=1 -run '^TestReleasedNamesStillWork$' .
+RECORD=$work COMMIT=$commit PROGRAM=$program go test -tags e2e -count=1 -run '^TestReleasedNamesStillWork$' .
 {
   cat "$work/names.txt"
   # The server's variables are only listed in its documentation.
-  git grep -hE '^\| .[a-z_]+. \| .[A-Z_]+. \|' "$commit" -- :/docs/SETTINGS.md :/core/config/REFERENCE.md | cut -d '`' -f 4 | sed 's/^/variable /'
+  git grep -hE '^\| .[a-z_]+. \| .[A-Z_]+. \|' "$commit" -- :/docs/SETTINGS.md | cut -d '`' -f 4 | sed 's/^/variable /'
 } | LC_ALL=C sort -u >"$out/names.txt"
-rm "$work/names.txt"
+for list in python.txt java.txt; do LC_ALL=C sort -u "$work/$list" >"$out/$list"; done
+rm "$work"/{names,python,java}.txt
 tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -czf "$out/stored.tar.gz" .
 sha256sum testdata/"$commit"/*

@@ -204,11 +204,32 @@ func TestRemovedClientsAndUsersLoseTheirAccess(t *testing.T) {
 
 func TestManifestOfANewerProgramIsNotOverwritten(t *testing.T) {
 	eachRelease(t, func(t *testing.T) {
-		newer := strings.Replace(read(t, "local/MANIFEST.json"), `"format": 1`, `"format": 9`, 1)
+		newer := strings.Replace(read(t, "local/MANIFEST.json"), `"format": `, `"format": 9`, 1)
 		check(t, os.WriteFile("local/MANIFEST.json", []byte(newer), 0o644))
 		if _, err := deploy.Renew(must(deploy.Load("local")), deploy.Options{}); err == nil || !strings.Contains(err.Error(), "unsupported format") {
 			t.Errorf("got %v", err)
 		}
+	})
+}
+
+func TestBundlesOfFormat2KeepWhatItAdds(t *testing.T) {
+	withFiles(t, released.Third, func(t *testing.T) {
+		contains(t, "shrunk/MANIFEST.json", `"format": 2`, true)
+		change(t, "shrunk", deploy.Renew)
+		var manifest struct {
+			Removed []string `json:"removed_nodes"`
+		}
+		check(t, json.Unmarshal([]byte(read(t, "shrunk/MANIFEST.json")), &manifest))
+		if !slices.Equal(manifest.Removed, []string{"b"}) {
+			t.Errorf("got the removed nodes %q, want b", manifest.Removed)
+		}
+
+		change(t, "services", render)
+		change(t, "services", deploy.Renew)
+		contains(t, "services/nodes/a/appliance.iso", "ntp.example.com", true)
+		contains(t, "services/nodes/a/appliance.iso", "tcp://logs.example.com:514", true)
+		contains(t, "services/nodes/a/ticketing.toml", ":5227", true)
+		contains(t, "services/nodes/a/ticketing.toml", "web/", true)
 	})
 }
 

@@ -24,6 +24,23 @@ const (
 	Third  = "9031919" // 0.2.0
 )
 
+// Recording names the files that a release wrote at a feature level.
+type Recording struct {
+	Name  string // for Files
+	Level uint32
+}
+
+// Recordings has each level of each release, the oldest first.
+var Recordings = []Recording{
+	{First, 1},
+	{Second, 1},
+	{Third + "-level1", 1},
+	{Third + "-level2", 2},
+	{Third + "-level3", 3},
+	{Third + "-level4", 4},
+	{Third + "-level5", 5},
+}
+
 // Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
 func Source(t testing.TB, commit string) string {
 	t.Helper()
@@ -58,18 +75,23 @@ var archives embed.FS
 var sums = map[string]string{
 	First:  "4c004d0d20e55b94ba5a104ab2ef06dcefe8bc1d7f439ce27b22520174249211",
 	Second: "4478be9f7a1c0eb47fa9095d7607ad4ecb75d44ef4247ee161f00f0bea63f985",
+
+	Third + "-level1": "f112525efeab99bb2130b22570e1cb9d1a1da65142b020f365df96b74f7f90b5",
+	Third + "-level2": "5dfc5cf592a578011efac326275839e051d97fcc43305f07df730d0eaf40800e",
+	Third + "-level3": "8c7ecd78d25ffc6bc819fcfccae0f14dd119f43e3de668065edf02638bcd536c",
+	Third + "-level4": "d45474658c2223fc4f6a1743a55e40c6549a824caa8d0cdc6de2653ce2dd71e2",
+	Third + "-level5": "719d67d37ed89e1ed4ec630c7b6c5ce426e983ffca1ef5a8a2eedf00bd77887e",
 }
 
-// Files returns a new directory with files that the program of a commit wrote. testdata/record.sh lists
-// their names.
-func Files(t testing.TB, commit string, names ...string) string {
+// Files returns a new directory with files of a recording. testdata/record.sh lists their names.
+func Files(t testing.TB, recording string, names ...string) string {
 	t.Helper()
-	archive, err := archives.ReadFile("testdata/" + commit + ".tar.gz")
+	archive, err := archives.ReadFile("testdata/" + recording + ".tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fmt.Sprintf("%x", sha256.Sum256(archive)) != sums[commit] {
-		t.Fatalf("the files of %s have changed: restore them from the git history", commit)
+	if fmt.Sprintf("%x", sha256.Sum256(archive)) != sums[recording] {
+		t.Fatalf("the files of %s have changed: restore them from the git history", recording)
 	}
 	dir := t.TempDir()
 	extract(t, archive, "-xzf", dir, names...)

@@ -4,6 +4,7 @@ package released_test
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/released"
 )
 
@@ -78,61 +80,126 @@ func startJob(t *testing.T, all servers, program, key string) (finish func()) {
 	}
 }
 
+// useFeatures leaves a done period, a cooldown and a semaphore with a note. The returned function checks that
+// a program still sees them.
+func useFeatures(t *testing.T, all servers, creator string) func(program string) {
+	scheduled := time.Now().Format(time.RFC3339) // the same period for all runs
+	weekly := func(job string) []string {
+		return all.args("run", "weekly", "--once-per", "week", "--scheduled-at", scheduled, "--", job)
+	}
+	must(t, creator, weekly("true")...)
+	must(t, creator, all.args("run", "cooling", "--try", "--cooldown", "1h", "--", "true")...)
+	background(t, creator, all.args("run", "pool", "--slots", "2", "--note", "web-3", "--lease", "250s", "--",
+		"sh", "-c", "while kill -0 $PPID; do sleep 1; done")...)
+	noted := func(program string) bool {
+		out, _ := try(t, program, all.args("holder", "pool", "--json")...)
+		return strings.Contains(out, `"note":"web-3"`) && strings.Contains(out, `"slots":2`)
+	}
+	await(t, "the semaphore", func() bool { return noted(creator) })
+	return func(program string) {
+		must(t, program, weekly("false")...) // it is skipped
+		await(t, "the semaphore", func() bool { return noted(program) })
+		await(t, "the cooldown", func() bool {
+			_, err := try(t, program, all.args("acquire", "cooling", "--try")...)
+			if err == nil {
+				t.Fatal("the cooldown has ended")
+			}
+			return strings.Contains(err.Error(), "exit status 3")
+		})
+	}
+}
+
+// checkLevel checks the feature level, which a backup states.
+func (all servers) checkLevel(t *testing.T, want uint32) {
+	t.Helper()
+	out := all.awaitAdmin(t, `"level"`, "snapshot", "save", filepath.Join(t.TempDir(), "backup"), "--json")
+	var saved struct{ Level uint32 }
+	check(t, json.Unmarshal([]byte(out), &saved))
+	if saved.Level != want {
+		t.Fatalf("got feature level %d, want %d", saved.Level, want)
+	}
+}
+
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
-	for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			old := released.Program(t, released.Second)
-			all := create(t, t.TempDir())
-			all.start(t, old)
-			finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
-			grants, stopLoad := startLoad(t, all)
-			held := []grant{all.acquire(t, old)}
-			change := func(some servers, program string) {
-				for _, s := range some {
-					s.stop(t, syscall.SIGTERM)
-					s.start(t, program)
-					all.awaitReady(t)
-					goal := grants.Load() + 100
-					await(t, "grants", func() bool { return grants.Load() >= goal })
-					held = append(held, all.acquire(t, program))
-				}
-			}
-
-			change(all[:1], current)
-			if len(all) > 1 { // a new leader with old followers
-				await(t, "n0 to lead", func() bool {
-					try(t, current, "members", "transfer-leader", "n0", "--config", all[0].config)
-					return strings.Contains(all[0].output(), "this node is now the leader")
+	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
+	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5} {
+		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
+			cases.Go(func() {
+				t.Run(commit+"/"+name, func(t *testing.T) {
+					upgradeAndRollBack(t, create(t, t.TempDir()), released.Program(t, commit), level)
 				})
-				all.awaitAdmin(t, "upgrade that node first", "upgrade", "finalize")
-			}
-			change(all[1:], current)
-			all.awaitAdmin(t, "ticketing upgrade finalize", "status")
-			all.awaitAdmin(t, `"enables"`, "status", "--json")
-			change(all, old)
-			change(all, current)
+			})
+		}
+	}
+	cases.Wait()
+}
 
-			all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
-			if status := all.awaitAdmin(t, "healthy: locks are granted", "status"); strings.Contains(status, "finalize") {
-				t.Errorf("status after finalizing:\n%s", status)
-			}
-			stopLoad()
-			finishOld()
-			finishNew()
-
-			s := all[0]
+// upgradeAndRollBack starts servers with an old program, whose newest feature level is level.
+func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
+	finalizes := level < lock.Level // otherwise, there is nothing to finalize
+	all.start(t, old)
+	finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
+	grants, stopLoad := startLoad(t, all)
+	held := []grant{all.acquire(t, old)}
+	checkFeatures := func(string) {}
+	if level >= lock.ShareLevel {
+		checkFeatures = useFeatures(t, all, old)
+	}
+	change := func(some servers, program string) {
+		for _, s := range some {
 			s.stop(t, syscall.SIGTERM)
-			s.start(t, old)
-			if s.exitCode(t) == 0 || !strings.Contains(s.output(), "newer version") {
-				t.Error("the old program didn't refuse the finalized data")
-			}
-			all[:1].start(t, current)
-			for _, g := range append(held, all.acquire(t, current)) {
-				all.release(t, current, g)
-			}
+			s.start(t, program)
+			all.awaitReady(t)
+			goal := grants.Load() + 100
+			await(t, "grants", func() bool { return grants.Load() >= goal })
+			held = append(held, all.acquire(t, program))
+		}
+		checkFeatures(program)
+	}
+
+	change(all[:1], current)
+	if len(all) > 1 { // a new leader with old followers
+		await(t, "n0 to lead", func() bool {
+			try(t, current, "members", "transfer-leader", "n0", "--config", all[0].config)
+			return strings.Contains(all[0].output(), "this node is now the leader")
 		})
+		if finalizes {
+			all.awaitAdmin(t, "upgrade that node first", "upgrade", "finalize")
+		}
+	}
+	change(all[1:], current)
+	all.checkLevel(t, level)
+	if finalizes {
+		all.awaitAdmin(t, "ticketing upgrade finalize", "status")
+		all.awaitAdmin(t, `"enables"`, "status", "--json")
+	}
+	change(all, old)
+	change(all, current)
+
+	all.checkLevel(t, level)
+	if finalizes {
+		all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
+	}
+	all.checkLevel(t, lock.Level)
+	if status := all.awaitAdmin(t, "healthy: locks are granted", "status"); strings.Contains(status, "finalize") {
+		t.Errorf("status after finalizing:\n%s", status)
+	}
+	stopLoad()
+	finishOld()
+	finishNew()
+
+	if finalizes {
+		s := all[0]
+		s.stop(t, syscall.SIGTERM)
+		s.start(t, old)
+		if s.exitCode(t) == 0 || !strings.Contains(s.output(), "newer version") {
+			t.Error("the old program didn't refuse the finalized data")
+		}
+		all[:1].start(t, current)
+	}
+	for _, g := range append(held, all.acquire(t, current)) {
+		all.release(t, current, g)
 	}
 }
 
@@ -198,8 +265,8 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
-	first, second := released.Program(t, released.First), released.Program(t, released.Second)
-	for server, clients := range map[string][]string{current: {first, second}, second: {current}} {
+	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
+	for server, clients := range map[string][]string{current: {first, second, third}, second: {current}, third: {current}} {
 		all := newCluster(t, t.TempDir())
 		all.start(t, server)
 		for _, program := range clients {
@@ -221,6 +288,10 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 			}
 			if program != first {
 				must(t, program, "members", "list", "--config", all[0].config)
+			}
+			if server == third || program == third {
+				useFeatures(t, all, program)(program)
+				must(t, program, "jobs", "weekly", "--config", all[0].config)
 			}
 		}
 	}

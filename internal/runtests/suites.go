@@ -45,10 +45,10 @@ var needs = map[string]string{
 	"dashboards":             "prometheus, npm",
 	"deploy":                 "cargo",
 	"deploy/packaging":       "root, podman, runc, gcc",
-	"internal/compat":        "the git history",
+	"internal/compat":        "the git history, python3, a JDK, Maven",
 	"internal/librarytest":   "a JDK, Maven, cargo",
 	"internal/pythontest":    "python3-venv, git, openssl, PostgreSQL",
-	"internal/released":      "the git history",
+	"internal/released":      "the git history, python3, a JDK, Maven",
 	"web":                    "npm",
 	"web/browser":            "chromium, npm, nginx",
 }

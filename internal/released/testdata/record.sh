@@ -1,26 +1,125 @@
 #!/usr/bin/env bash
-# Records what a released program stores, in COMMIT.tar.gz. Run it once for each release.
+# Records what a released program stores at a feature level, in COMMIT-levelLEVEL.tar.gz. Run it in this directory,
+# once for each level of a new release, and add the printed hash to released.go.
 #
-#   record.sh PROGRAM COMMIT
+#   record.sh PROGRAM COMMIT LEVEL [OLD]
+#
+# Below the newest level, OLD is the program of 35354a9. It only creates the directories, so that they start at level 1.
 #
 #   a, b, c  data directories of a cluster after kill -9. a has no snapshot, and those of b and c have different
 #            indexes. The leader's log ends with a grant of "uncommitted" that no other node has.
 #   backup   a backup of that cluster
-#   held     its locks, as lines "KEY TOKEN"
+#   held     its exclusive locks, as lines "KEY TOKEN". The function use_level says what else it has.
 #   single   data directory of a single server, with single.held; not for 98929e1
+#
+# The first two releases have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
-program=$1 commit=$2
-archive=$PWD/$commit.tar.gz
+program=$(realpath "$1") commit=$2 level=$3 old=${4:+$(realpath "$4")}
+archive=$PWD/$commit-level$level.tar.gz
 [[ ! -e $archive ]] || { echo "$archive exists" >&2; exit 1; }
-cd "$(mktemp -d)"
-trap 'jobs -p | xargs -r kill -9' EXIT
-export TICKETING_TOKEN=only-for-recording-these-test-files
-(umask 077 && echo "billing $TICKETING_TOKEN" > tokens)
+work=$(mktemp -d)
+trap 'jobs -p | xargs -r kill -9; rm -rf "$work"' EXIT
+go run seed.go "$level" > "$work/seed"
+mkdir "$work/files"
+cd "$work/files"
+export TICKETING_TOKEN=only-for-recording-these-test-files XDG_RUNTIME_DIR=$work
+(umask 077 && echo "billing $TICKETING_TOKEN" > ../tokens)
+TICKETING_ADMIN_CREDENTIAL=$("$program" admin credential add recorder --role admin --file ../credentials)
+export TICKETING_ADMIN_CREDENTIAL
+
+# serve PROGRAM N starts the node N of the cluster, or the single server for 3.
+ids=(a b c) thresholds=(100000 64 150) pids=()
+serve() {
+  local flags=(--data-dir single)
+  if (($2 < 3)); then
+    flags=(--cluster-node-id "${ids[$2]}" --cluster-data-dir "${ids[$2]}" --cluster-listen "127.0.0.1:2732$2"
+      --cluster-members "a=127.0.0.1:27320=127.0.0.1:27310,b=127.0.0.1:27321=127.0.0.1:27311,c=127.0.0.1:27322=127.0.0.1:27312"
+      --cluster-heartbeat-timeout 2s --cluster-election-timeout 2s --cluster-leader-lease-timeout 2s
+      --cluster-snapshot-interval 1s --cluster-snapshot-threshold "${thresholds[$2]}")
+  fi
+  TICKETING_HTTP_LISTEN=127.0.0.1:2734$2 "$1" serve --listen "127.0.0.1:2731$2" --admin-listen "127.0.0.1:2733$2" \
+    --client-tokens-file ../tokens --admin-credentials-file ../credentials "${flags[@]}" >&2 &
+  pids[$2]=$!
+}
+
+# start PROGRAM N... starts servers, and waits until they are ready.
+start() {
+  local n
+  for n in "${@:2}"; do serve "$1" "$n"; done
+  for n in "${@:2}"; do
+    curl -fs --retry 60 --retry-delay 1 --retry-all-errors "127.0.0.1:2733$n/readyz" >&2
+  done
+}
+
+# begin N... starts servers at the level. The other functions then use the first one, which leads.
+begin() {
+  if [[ $old ]]; then
+    start "$old" "$@"
+    kill "${pids[@]}"
+    wait
+  fi
+  start "$program" "$@"
+  export TICKETING_ADDR=127.0.0.1:2731$1 TICKETING_ADMIN=http://127.0.0.1:2733$1
+  http=127.0.0.1:2734$1
+  if (($# > 1)); then
+    until curl -fs -H "Authorization: Bearer $TICKETING_ADMIN_CREDENTIAL" "$TICKETING_ADMIN/api/v1/node" | grep -q '"serving":true'; do
+      "$program" members transfer-leader a || true # it may not have caught up
+      sleep 2
+    done
+  fi
+  if [[ $old ]] && ((level > 1)); then
+    "$program" snapshot restore ../seed --without-grace-period no-lease-is-live
+    sleep 2
+  fi
+}
+
+# post PATH FIELDS sends a request to the HTTP API.
+post() {
+  curl -sS --fail-with-body -H "Authorization: Bearer $TICKETING_TOKEN" "$http/v1/$1" --json "{\"name\": \"recorder\", $2}"
+}
+
+# grant KEY FIELDS prints the token of a new lock.
+grant() {
+  post acquire "\"key\": \"$1\", $2" | sed -E 's/.*"token":"([0-9]+)".*/\1/'
+}
+
+# finish KEY ACQUIRE_FIELDS RELEASE_FIELDS acquires and releases a lock.
+finish() {
+  post release "\"key\": \"$1\", \"token\": \"$(grant "$1" "$2")\", $3" >&2
+}
+
+# use_level stores what the levels add, and prints the exclusive locks among it.
+use_level() {
+  local long='"lease": "250s"' daily='"once_per": "day", "zone": "Europe/Berlin"'
+  local claim='"claim": "0102030405060708090a0b0c0d0e0f10"'
+  ((level >= 3)) || return 0
+  echo "claimed $(grant claimed "$long, $claim"', "minimum": "7d"')"
+  grant cancelled "$long, $claim" >&2
+  post cancel '"key": "cancelled", '"$claim" >&2
+  finish cooling "$long" '"cooldown": "7d"'
+  grant crashed '"lease": "1s", "minimum": "7d"' >&2
+
+  ((level >= 4)) || return 0
+  finish daily "$daily"', "overdue": "2d"' '"outcome": "succeeded"'
+  finish failing '"job": true' '"outcome": "failed", "exit": 3'
+  echo "running $(grant running "$long, $daily")"
+  post acquire '"key": "running", "wait": "1s", '"$daily" >&2 || true # it waits in vain
+  finish reset "$daily" '"outcome": "succeeded"'
+  "$program" jobs reset reset >&2
+  finish forgotten '"job": true' '"outcome": "succeeded"'
+  "$program" jobs forget forgotten >&2
+
+  ((level >= 5)) || return 0
+  echo "noted $(grant noted "$long"', "note": "web-3:8080"')"
+  grant pool "$long"', "slots": 3, "note": "first"' >&2
+  grant pool "$long"', "slots": 2, "note": "second"' >&2
+  grant readers "$long"', "shared": true' >&2
+}
 
 # hold N acquires a lock for good, one that expires, and one that it releases.
 hold() {
   token=$("$program" acquire "held-$1" --lease 250s --wait 30s)
-  [[ $commit = 98929e1 ]] || "$program" renew "held-$1" "$token" --lease 250s >&2
+  "$program" renew "held-$1" "$token" --lease 250s >&2
   echo "held-$1 $token"
   "$program" acquire "expired-$1" --lease 1s >&2
   "$program" release "released-$1" "$("$program" acquire "released-$1")" >&2
@@ -28,31 +127,31 @@ hold() {
   sleep 1.5
 }
 
-ids=(a b c) thresholds=(100000 64 150) pids=()
-for i in 0 1 2; do
-  "$program" serve --listen 127.0.0.1:2731$i --admin-listen 127.0.0.1:2733$i --client-tokens-file tokens \
-    --cluster-node-id "${ids[i]}" --cluster-data-dir "${ids[i]}" --cluster-listen 127.0.0.1:2732$i \
-    --cluster-members a=127.0.0.1:27320=127.0.0.1:27310,b=127.0.0.1:27321=127.0.0.1:27311,c=127.0.0.1:27322=127.0.0.1:27312 \
-    --cluster-snapshot-interval 1s --cluster-snapshot-threshold "${thresholds[i]}" >&2 &
-  pids+=($!)
-done
-sleep 8
-export TICKETING_ADDR=127.0.0.1:27310
-for n in {1..10}; do hold "$n"; done > held
-"$program" snapshot save backup --node 127.0.0.1:27320
-"$program" members transfer-leader a --node 127.0.0.1:27320 || true # it may be the leader already
+begin 0 1 2
+use_level > held
+for n in {1..10}; do hold "$n"; done >> held
+"$program" snapshot save backup
 sleep 2.3
+# The request must reach the leader before its next idle entry. Starting a program can take too long.
+body='{"key": "uncommitted", "lease": "250s"}'
+exec 3<>/dev/tcp/127.0.0.1/27340
 kill -9 "${pids[1]}" "${pids[2]}"
-timeout 2 "$program" acquire uncommitted --lease 250s || true
+printf '%s\r\n' 'POST /v1/acquire HTTP/1.1' "Host: $http" "Authorization: Bearer $TICKETING_TOKEN" \
+  'Content-Type: application/json' "Content-Length: $((${#body} + 2))" '' "$body" >&3
+((level >= 3)) || timeout 2 "$program" acquire uncommitted --lease 250s || true # a cluster has no HTTP API yet
+sleep 1.5
 kill -9 "${pids[0]}"
 grep -qr uncommitted a/log || { echo "another entry was in flight: run this again" >&2; exit 1; }
 
-if [[ $commit != 98929e1 ]]; then
-  "$program" serve --listen 127.0.0.1:27313 --admin-listen 127.0.0.1:27333 --client-tokens-file tokens --data-dir single >&2 &
-  sleep 3
-  TICKETING_ADDR=127.0.0.1:27313 hold 1 > single.held
-  kill -9 $!
-fi
-rm tokens
+pids=()
+begin 3
+{ use_level; hold 1; } > single.held
+sleep 6 # until the history is saved
+kill -9 "${pids[3]}"
+
+for dir in a b c single; do
+  [[ $(cat "$dir/.level") == "$level" ]] || { echo "$dir is not at level $level" >&2; exit 1; }
+done
 find . -name "*.wal" -exec fallocate --dig-holes {} \;
 tar --sparse --hole-detection=raw --owner=0 --group=0 --numeric-owner -czf "$archive" -- *
+sha256sum "$archive"

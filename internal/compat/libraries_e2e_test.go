@@ -1,0 +1,107 @@
+//go:build e2e && unix
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/testenv"
+)
+
+// withLibraries are the releases that have libraries for Python and Java.
+var withLibraries = releases[2:]
+
+// apiBreaks returns the facts of a released API that today's lacks, and the new required arguments of its
+// functions. An argument may become optional.
+func apiBreaks(before, today []string) (found []string) {
+	for _, fact := range before {
+		if !strings.HasPrefix(fact, "required ") && !slices.Contains(today, fact) {
+			found = append(found, "missing: "+fact)
+		}
+	}
+	for _, fact := range today {
+		words := strings.Fields(fact)
+		newlyRequired := words[0] == "required" && !slices.Contains(before, fact)
+		if newlyRequired && slices.Contains(before, "function "+words[1]) {
+			found = append(found, "new: "+fact)
+		}
+	}
+	return found
+}
+
+func checkAPI(t *testing.T, file string, today []string) {
+	for _, release := range withLibraries {
+		for _, line := range apiBreaks(recorded(t, release, file), today) {
+			t.Errorf("since %s: %s", release, line)
+		}
+	}
+}
+
+func pythonAPI(t *testing.T, source string) []string {
+	return lines(execute(t, ".", need.Tool(t, "python3"), "-B", "testdata/api.py", filepath.Join(source, "clients/python")))
+}
+
+func TestPythonLibraryStaysCompatible(t *testing.T) {
+	t.Parallel()
+	checkAPI(t, "python.txt", pythonAPI(t, root))
+}
+
+func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
+	t.Parallel()
+	const hold = "ticketing_locks.Locks.hold"
+	for _, c := range []struct{ file, from, to, want string }{
+		{"__init__.py", `"Nested",`, "", "missing: class ticketing_locks.Nested"},
+		{"_errors.py", "class Held(Error)", "class Held(Exception)", "missing: base ticketing_locks.Held Error"},
+		{"_lock.py", "self.durable =", "self.stored =", "missing: attribute ticketing_locks.Lock.durable"},
+		{"_client.py", "slots: int = 1", "count: int = 1", "missing: keyword " + hold + " slots"},
+		{"_client.py", "slots: int = 1", "slots: int = 2", "missing: default " + hold + " slots 1"},
+		{"_client.py", "slots: int = 1", "slots: int = 1, added: int", "new: required " + hold + " added"},
+		{"_client.py", "slots: int = 1", "slots: int = 1, added: int = 0", ""},
+	} {
+		dir := t.TempDir()
+		check(t, os.CopyFS(dir+"/clients/python", os.DirFS(released.Source(t, released.Third)+"/clients/python")))
+		file := filepath.Join(dir, "clients/python/src/ticketing_locks", c.file)
+		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), c.from, c.to, 1)), 0o644))
+		got := apiBreaks(recorded(t, released.Third, "python.txt"), pythonAPI(t, dir))
+		if (c.want == "") != (got == nil) || got != nil && !slices.Contains(got, c.want) {
+			t.Errorf("%q instead of %q: got %q, want %q", c.to, c.from, got, c.want)
+		}
+	}
+}
+
+var javaType = regexp.MustCompile(`^(public )?.*?(class|interface) (\S+)(.*) \{$`)
+
+// javaAPI returns the public types with their supertypes and members, as javap prints them.
+func javaAPI(t *testing.T, source string) (facts []string) {
+	classes := testenv.Maven(t, nil, "--file", must(filepath.Abs(source+"/clients/java/pom.xml")), "compile") + "/classes"
+	files := strings.Fields(execute(t, classes, "find", ".", "-name", "*.class"))
+	public := "" // the current type, if it is public
+	for _, line := range lines(execute(t, classes, need.Tool(t, "javap"), append([]string{"-protected", "-constants"}, files...)...)) {
+		header := javaType.FindStringSubmatch(line)
+		switch {
+		case header != nil && header[1] == "":
+			public = ""
+		case header != nil:
+			public = header[3]
+			facts = append(facts, header[2]+" "+public)
+			for _, super := range strings.Fields(strings.NewReplacer(",", " ", " extends ", " ", " implements ", " ").Replace(header[4])) {
+				facts = append(facts, "base "+public+" "+super)
+			}
+		case public != "" && strings.HasPrefix(line, "  "):
+			facts = append(facts, "member "+public+" "+strings.TrimSpace(line))
+		}
+	}
+	return facts
+}
+
+func TestJavaLibraryStaysCompatible(t *testing.T) {
+	t.Parallel()
+	checkAPI(t, "java.txt", javaAPI(t, root))
+}

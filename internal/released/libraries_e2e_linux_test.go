@@ -1,0 +1,44 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/testenv"
+)
+
+// The HTTP API rejects unknown fields. So a new library must send an old server only those that it knows.
+func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
+	t.Parallel()
+	programs := filepath.Join("testdata", released.Third)
+	for name, c := range map[string]struct{ server, source string }{
+		"old libraries": {current, released.Source(t, released.Third)},
+		"old server":    {released.Program(t, released.Third), testenv.Root(t)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			api := strings.Replace(s.client, ":7225", ":7227", 1)
+			s.configure(t, "data_dir = %q\nhttp.listen = %q\n", t.TempDir(), api)
+			servers{s}.start(t, c.server)
+			use := func(t *testing.T, command ...string) {
+				env := []string{
+					"TICKETING_URL=http://" + api, "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=", "TICKETING_CA=",
+					"PYTHONPATH=" + c.source + "/clients/python/src",
+				}
+				if out := testenv.Run(t, programs, env, command...); out != "ok\n" {
+					t.Errorf("got %q", out)
+				}
+			}
+			t.Run("Python", func(t *testing.T) { use(t, need.Tool(t, "python3"), "-B", "client.py") })
+			t.Run("Java", func(t *testing.T) {
+				target := testenv.Maven(t, nil, "--file", c.source+"/clients/java/pom.xml", "compile")
+				use(t, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/classes:"+target+"/lib/*", "Client.java")
+			})
+		})
+	}
+}
