@@ -22,6 +22,11 @@ const (
 	DefaultHTTPPort = 5227
 )
 
+const (
+	defaultHTTPConnections = 4096
+	defaultHistory         = 64 // MiB
+)
+
 // Values of Config.LogFormat.
 const (
 	LogText = "text"
@@ -114,8 +119,8 @@ func Default() Config {
 		MaxConnections:  wire.DefaultConnections,
 		LogLevel:        slog.LevelInfo,
 		LogFormat:       LogText,
-		HTTP:            HTTP{MaxConnections: 4096},
-		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: 64},
+		HTTP:            HTTP{MaxConnections: defaultHTTPConnections},
+		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: defaultHistory},
 		Cluster: Cluster{
 			Listen:            loopbackAddr(DefaultClusterPort),
 			Heartbeat:         500 * time.Millisecond,

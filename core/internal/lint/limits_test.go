@@ -1,0 +1,172 @@
+package lint
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// limitSections are the sections of docs/limits.md in which each figure of a table is a constant.
+var limitSections = []string{
+	"Locks and connections", "Clusters, clients and users", "Files and uploads", "Requests and answers", "Nesting and counts in TOML and JSON",
+}
+
+// limitRows has the figures of each row in their order, by the row's first cell. A figure is an expression
+// of Go, in bytes or nanoseconds if the page gives a unit. "a == b" requires both. The packages are those
+// of constantPackages.
+//
+// A limit that rejects early does so from its percentage, rounded up. Package net/http reads 4,096 bytes
+// more than MaxHeaderBytes.
+var limitRows = map[string]string{
+	"lease":                "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease, wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
+	"wait":                 "main.defaultWait, 0, wire.MaxWait*time.Second",
+	"wait over HTTP":       "wire.MaxLongWait, httpapi.maxPoll, httpapi.maxOpenWait",
+	"cooldown, minimum":    "time.Millisecond, wire.MaxCooldown",
+	"key":                  "1, wire.MaxKey",
+	"waiters for one key":  "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
+	"waiters for all keys": "wire.DefaultWaiters, wire.MaxWaiters, service.RejectPercent, (wire.DefaultWaiters*service.RejectPercent+99)/100",
+	"client connections":   "wire.DefaultConnections, wire.MaxConnections",
+
+	"HTTP connections of each node":                      "config.defaultHTTPConnections, wire.MaxConnections, httpapi.waitPercent",
+	"active keys, with a data directory or in a cluster": "wire.MaxKeysCluster, (wire.MaxKeysCluster*service.RejectPercent+99)/100",
+
+	"active keys, in memory":          "wire.MaxKeysSingle, (wire.MaxKeysSingle*service.RejectPercent+99)/100",
+	"acquires in flight":              "wire.MaxAcquiresInFlight, (wire.MaxAcquiresInFlight*service.RejectPercent+99)/100",
+	"releases in flight":              "wire.MaxReleasesInFlight",
+	"namespaces":                      "config.MaxNamespaces",
+	"holders of a key":                "1",
+	"a holder's note":                 "wire.MaxNote",
+	"tokens in holding":               "wire.MaxHolding",
+	"pending acquires of a Go client": "client.DefaultMaxPending, client.MaxPendingLimit",
+	"observers":                       "wire.MaxObservers",
+	"an observer's wait":              "wire.MaxObserveWait",
+	"holders that an observer sees":   "wire.MaxListed",
+	"job records":                     "lock.MaxJobs",
+	"runs in a job record":            "lock.MaxRuns",
+	"a job's period; its --overdue":   "wire.MaxPeriod, wire.MaxOverdue",
+	"clock difference for --once-per": "lock.MaxSkew",
+
+	"members of a cluster":                          "lock.MaxMembers, config.maxMembers, deploy.maxNodes",
+	"a node's ID, or the name of a client token":    "link.MaxID",
+	"hosts of a node in cluster.toml, and its sans": "deploy.maxHosts",
+	"a cluster's name in cluster.toml":              "deploy.maxName",
+	"addresses of a Go client or a command":         "client.maxNodes",
+	"client tokens of a server":                     "config.MaxTokens, config.maxTokenLen",
+	"clients in cluster.toml":                       "deploy.maxClients",
+	"admin credentials":                             "access.maxCredentials, access.maxName, deploy.maxAdmins",
+	"admin.allowed_hosts":                           "config.maxAllowedHosts",
+	"admin.history_memory":                          "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
+	"connections to the admin port":                 "admin.connectionsMax",
+	"consoles with live updates, on each node":      "feed.MaxConsoles, feed.adminReserved",
+	"console sessions of a credential":              "access.maxSessions",
+	"duration of a console session":                 "access.sessionTime, access.idleTime",
+
+	"the server's configuration, its tokens file, and each PEM file of a server or of --node": "config.maxFile == link.maxFile",
+
+	"a file with one client token or admin credential": "input.MaxToken",
+	"any other PEM file of a command or library":       "input.MaxPEM",
+	"the server's admin credentials":                   "access.maxFile",
+	"cluster.toml":                                     "deploy.MaxSpec, api.maxSpec",
+	"a bundle":                                         "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
+	"the peers file of a recovery":                     "replica.maxPeersFile",
+	"a backup":                                         "lock.MaxBackup",
+	"an update of the appliance":                       "api.MaxUpdate",
+	"the configuration of an appliance, appliance.iso": "volume.MaxSize",
+
+	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
+
+	"the body of a request for a lock over HTTP":    "httpapi.maxBody",
+	"a query string in the admin API":               "api.maxQuery",
+	"the JSON of an action in the admin API":        "api.maxBody",
+	"the reason for an action":                      "api.maxReason",
+	"a sign-in request":                             "access.maxSignIn",
+	"a message from the console over its WebSocket": "feed.maxRequest",
+	"keys or jobs in one page of the admin API":     "table.MaxRows",
+	"a JSON answer that a command reads":            "adminclient.maxResponse, main.maxEventLine",
+	"an answer from another node":                   "control.maxResponse, forward.maxAnswer",
+	"a line of the audit log":                       "audit.maxLine",
+	"a record in the history file":                  "history.recordMax",
+
+	"levels: the keys and list positions on the way to a value":                "bounded.maxDepth, bounded.maxDepth",
+	"length of the keys on that way, together":                                 "bounded.maxSettingsKeyBytes, bounded.maxRecordsKeyBytes",
+	"keys; each part of a dotted key counts, and each table or list in a list": "bounded.maxSettingsKeys, bounded.maxRecordsKeys",
+	"entries of all lists together":                                            "bounded.maxSettingsEntries, bounded.maxRecordsEntries",
+	"entries of one list in the configuration, also in a flag or variable":     "config.maxList",
+	"settings in [settings] of cluster.toml, and in each [node.settings]":      "deploy.maxSettings",
+}
+
+// limitSentences has the figures outside of those tables, by the start of their line.
+var limitSentences = map[string]string{
+	"A configuration with many errors": "config.maxNotes",
+	"The server starts to reject":      "service.RejectPercent, service.AcceptPercent",
+	"The server remembers past locks":  "config.defaultHistory<<20",
+	"| holders of a key | the last":    "history.holdersMax, 10_000", // the second is measured in package history
+	"| skipped runs of a job | the":    "history.skipsMax",
+	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
+	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
+	"| less than":                      "history.spaceReserve",
+}
+
+var (
+	markup = regexp.MustCompile("`|\\[([^]]*)\\]\\([^)]*\\)")
+	figure = regexp.MustCompile(`(?:^|\s)(\d+(?:,\d{3})*)(?: (KiB|MiB|ms|s|minute|hour|day)s?\b)?`)
+	units  = map[string]int64{
+		"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "ms": int64(time.Millisecond), "s": int64(time.Second),
+		"minute": int64(time.Minute), "hour": int64(time.Hour), "day": int64(24 * time.Hour),
+	}
+)
+
+// figures returns the numbers in a text, multiplied by their units.
+func figures(text string) (list []int64) {
+	for _, m := range figure.FindAllStringSubmatch(text, -1) {
+		n, _ := strconv.ParseInt(strings.ReplaceAll(m[1], ",", ""), 10, 64)
+		list = append(list, n*units[m[2]])
+	}
+	return list
+}
+
+func TestLimitsPageHasTheValuesOfTheCode(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile(filepath.Join(root, "docs/limits.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	code := readConstants(t)
+	seen := map[string]bool{}
+	compare := func(name, text, expressions string) {
+		seen[name] = true
+		if got, want := figures(text), code.values(expressions); !slices.Equal(got, want) {
+			t.Errorf("docs/limits.md: %q has %v, but the code has %v (%s); correct the page or this test's table", name, got, want, expressions)
+		}
+	}
+
+	section := ""
+	for line := range strings.Lines(markup.ReplaceAllString(string(page), "$1")) {
+		if heading, ok := strings.CutPrefix(line, "## "); ok {
+			section = strings.TrimSpace(heading)
+		}
+		row, isRow := strings.CutPrefix(line, "| ")
+		if isRow && slices.Contains(limitSections, section) {
+			name, cells, _ := strings.Cut(row, " |")
+			compare(name, cells, limitRows[name])
+		}
+		for start, expressions := range limitSentences {
+			if strings.HasPrefix(line, start) {
+				compare(start, line, expressions)
+			}
+		}
+	}
+
+	for _, table := range []map[string]string{limitRows, limitSentences} {
+		for name := range table {
+			if !seen[name] {
+				t.Errorf("docs/limits.md lacks %q", name)
+			}
+		}
+	}
+}
