@@ -95,8 +95,10 @@ func (c *checker) note(field, format string, args ...any) {
 func (c *checker) all() {
 	c.head()
 	c.clientTLS()
-	c.settings()
-	c.namespaces()
+	if c.settingsFit() {
+		c.settings()
+		c.namespaces()
+	}
 	c.count()
 	for i := range c.s.Nodes {
 		c.node(i)

@@ -1,6 +1,11 @@
 package deploy
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/internal/bounded"
+)
 
 // checkCounts returns a fault for each list that is too long. It comes before all other checks, because
 // they compare entries with each other, and load the settings once for each node.
@@ -23,6 +28,22 @@ func (s *Spec) checkCounts() (faults Faults) {
 		limit(at+"settings", "settings", countSettings(n.Settings), maxSettings)
 	}
 	return faults
+}
+
+// settingsFit reports whether the file of each node stays within the limits of TOML, and adds a fault if
+// not. It can exceed them although cluster.toml doesn't, because each header repeats the keys above it.
+func (c *checker) settingsFit() bool {
+	for i := range c.s.Nodes {
+		text, err := document(c.s.settings(i))
+		if err != nil {
+			continue // checker.settings reports it
+		}
+		if limit, ok := errors.AsType[*bounded.Error](bounded.Settings.CheckTOML(text)); ok {
+			c.faults = append(c.faults, Fault{"settings", fmt.Sprintf("in the configuration of node[%d]: %s", i, limit.Text)})
+			return false
+		}
+	}
+	return true
 }
 
 // countSettings returns the number of settings in a table and its sections. A list counts as one.

@@ -25,6 +25,8 @@ func TestSpecPastTheLimitsIsRefused(t *testing.T) {
 		{Name: "hosts", Text: node + "hosts=[" + r("'a',", 7000) + "]\n" + node + "hosts=[" + r("'b',", 7000) + "]", Error: "node[1].hosts: too many names: 7000 (at most 16)"},
 		{Name: "further names", Text: node + "sans=[" + r("'',", 20_000) + "]", Error: "node[0].sans: too many names"},
 		{Name: "settings", Text: r(node, 7) + "[settings]\n" + boundedtest.Numbered("k%d=1\n", 4000), Error: "settings: too many settings: 4000 (at most 256)"},
+		{Name: "keys that headers repeat", Text: node + "[settings]\nz=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: "settings: in the configuration of node[0]: " + boundedtest.ManyKeys},
+		{Name: "the same in namespaces", Text: node + "[settings]\nnamespace=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: boundedtest.ManyKeys},
 		{Name: "settings of a node", Text: node + "[node.settings.a]\n" + boundedtest.Numbered("k%d=1\n", 4000), Error: "node[0].settings: too many settings"},
 	}...) {
 		boundedtest.Refused(t, c, 16<<20, func(text []byte) error {

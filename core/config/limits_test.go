@@ -33,7 +33,7 @@ func TestLongListsAreRefused(t *testing.T) {
 		{Name: "unknown keys", Text: boundedtest.Numbered("k%d=1\n", 4000), Error: "and at least 900 more"},
 		{Name: "a header in a string", Text: "x = '''\n[" + r("a", 500_000) + "]\n" + boundedtest.Numbered("k%d=\n", 50_000) + "'''", Error: "x: unknown key"},
 	} {
-		boundedtest.Refused(t, c, 32<<20, loadText)
+		boundedtest.Refused(t, c, 160<<20, loadText) // mostly for the race detector, which defeats the pools of package regexp
 	}
 }
 

@@ -175,7 +175,7 @@ func FuzzTOML(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s, valid := tomlSize(data)
-		checkExact(t, s, valid, func(l Limits) error { return l.checkTOML(data) })
+		checkExact(t, s, valid, func(l Limits) error { return l.CheckTOML(data) })
 	})
 }
 

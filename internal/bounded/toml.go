@@ -5,13 +5,14 @@ import "github.com/pelletier/go-toml/v2"
 // TOML is toml.Unmarshal for a document within the limits. For any other, it returns an *Error and
 // leaves v alone.
 func (l Limits) TOML(data []byte, v any) error {
-	if err := l.checkTOML(data); err != nil {
+	if err := l.CheckTOML(data); err != nil {
 		return err
 	}
 	return toml.Unmarshal(data, v)
 }
 
-func (l Limits) checkTOML(data []byte) error {
+// CheckTOML returns an *Error if a document exceeds the limits. It doesn't check the syntax.
+func (l Limits) CheckTOML(data []byte) error {
 	m := tomlMeter{meter: newMeter(l)}
 	m.next()
 	for i := 0; i < len(data); {
