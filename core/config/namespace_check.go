@@ -19,7 +19,9 @@ func (c *checker) namespaces(planned []string) {
 	for _, name := range planned {
 		known[name] = true
 	}
+	secrets := map[string]bool{}
 	for _, t := range c.ClientTokens {
+		secrets[string(t.Secret())] = true
 		if link.ValidID(t.name) { // not a position, which changes with the file
 			known[strings.TrimSuffix(t.name, NextTokenSuffix)] = true
 		}
@@ -35,8 +37,8 @@ func (c *checker) namespaces(planned []string) {
 			c.fault(at+".prefix", "duplicate prefix %q; merge the two namespaces", n.Prefix)
 		}
 		seen[n.Prefix] = !c.invalid[at+".prefix"]
-		c.tokenNames(at+".clients", n.Clients, known, unknown)
-		c.tokenNames(at+".observers", n.Observers, known, unknown)
+		c.tokenNames(at+".clients", n.Clients, known, secrets, unknown)
+		c.tokenNames(at+".observers", n.Observers, known, secrets, unknown)
 		for _, name := range n.Observers {
 			if known[name] && slices.Contains(n.Clients, name) {
 				c.fault(at+".observers", "%q is also among the clients, which may acquire, release and observe; remove it from one list", name)
@@ -60,7 +62,7 @@ func (c *checker) namespaces(planned []string) {
 }
 
 // tokenNames checks that each name is that of a client token.
-func (c *checker) tokenNames(key string, names []string, known map[string]bool, unknown func(key, format string, args ...any)) {
+func (c *checker) tokenNames(key string, names []string, known, secrets map[string]bool, unknown func(key, format string, args ...any)) {
 	for i, name := range names {
 		base := strings.TrimSuffix(name, NextTokenSuffix)
 		switch {
@@ -70,7 +72,7 @@ func (c *checker) tokenNames(key string, names []string, known map[string]bool, 
 			return
 		case known[base]:
 			c.fault(key, "use %q, which also covers the token %q", base, name)
-		case slices.ContainsFunc(c.ClientTokens, func(t Token) bool { return string(t.Secret()) == name }):
+		case secrets[name]:
 			c.fault(key, "entry %d is a client token itself; use its name", i+1)
 			names[i] = "(hidden)" // support archives list invalid settings too
 		default:
