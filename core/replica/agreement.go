@@ -159,8 +159,11 @@ func (g *generation) confirmState() error {
 
 // confirms waits until a member has applied the entry at index, and reports whether it has this
 // node's state. An older version can't tell, and counts as a confirmation.
+//
+// A member that still replays its log when ctx ends is no reason to give way: any leader would wait for it.
 func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool {
-	for pause := confirmPause; ; pause *= 2 {
+	var behind []uint64 // its progress in each status that lacked the entry
+	for wait := confirmPause; ctx.Err() == nil; wait *= 2 {
 		switch st, err := g.r.opts.Ask(ctx, m); {
 		case err != nil:
 		case st.State == nil:
@@ -171,11 +174,13 @@ func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool 
 				g.r.recordAnswer(answer{member: m, status: st}, 0) // for compareStates
 			}
 			return same
+		default:
+			behind = append(behind, st.progress())
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return false
-		}
+		pause(ctx, wait)
 	}
+	if len(behind) > 1 && behind[0] != behind[len(behind)-1] {
+		g.progressed()
+	}
+	return false
 }

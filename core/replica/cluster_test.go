@@ -191,7 +191,7 @@ func (n *meshNode) end(t *testing.T) {
 // leader waits for a node that serves, other than the given one, and returns it.
 func (m *mesh) leader(t *testing.T, but ...*meshNode) *meshNode {
 	t.Helper()
-	for range 60_000 {
+	for range (bootTimeout + time.Minute) / time.Millisecond {
 		for _, n := range m.nodes {
 			if n.serving.Load() && n.up.Load() && (len(but) == 0 || but[0] != n) {
 				return n

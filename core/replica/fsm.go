@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -19,6 +20,9 @@ type fsm struct {
 	broken   func(error) // called if this node can't apply an entry or a snapshot
 	changed  func()      // called when a member's addresses may have changed
 	hints    *hints
+	progress *atomic.Uint64 // see Replica.progress
+	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
+	growth   growth
 
 	mu          sync.RWMutex
 	machine     *lock.Machine
@@ -29,7 +33,7 @@ type fsm struct {
 }
 
 func newFSM(o Observer, broken func(error), changed func()) *fsm {
-	return &fsm{observer: o, broken: broken, changed: changed, hints: new(hints), machine: lock.New()}
+	return &fsm{observer: o, broken: broken, changed: changed, hints: new(hints), progress: new(atomic.Uint64), growth: newGrowth(), machine: lock.New()}
 }
 
 // Apply applies one entry. It returns a *lock.Outcome, or an error if this node can't
@@ -37,17 +41,20 @@ func newFSM(o Observer, broken func(error), changed func()) *fsm {
 func (f *fsm) Apply(l *raft.Log) any {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.apply(l)
+	response := f.apply(l)
+	f.applied.Store(l.Index)
+	f.progress.Add(1)
+	f.growth.add(l)
+	return response
 }
 
-// ApplyBatch applies entries that were committed together. It locks the machine only once.
+// ApplyBatch applies entries that were committed together. It unlocks the machine after each, so that the
+// node can report its status during a replay.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	responses := make([]any, len(logs))
 	for i, l := range logs {
 		if l.Type == raft.LogCommand {
-			responses[i] = f.apply(l)
+			responses[i] = f.Apply(l)
 		}
 	}
 	return responses
@@ -98,13 +105,13 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.machine.Restoring() {
 		return nil, raft.ErrNothingNewToSnapshot // raft tries again later
 	}
-	return snapshot{f.machine.Snapshot()}, nil
+	return snapshot{f.machine.Snapshot(), f.growth.snapshotTaken()}, nil
 }
 
 // Restore replaces the machine by a snapshot. If the snapshot is invalid, it changes
 // nothing.
 func (f *fsm) Restore(r io.ReadCloser) error {
-	m, err := lock.Read(r)
+	m, err := lock.Read(progressReader{r, f.progress})
 	if errors.Is(err, lock.ErrTooNew) {
 		err = fmt.Errorf("restore snapshot: %w: %w", ErrTooNew, err)
 		f.broken(err)
@@ -131,13 +138,21 @@ func (f *fsm) view(do func(m *lock.Machine)) {
 }
 
 // snapshot is a copy of the machine.
-type snapshot struct{ copy *lock.Snapshot }
+type snapshot struct {
+	copy   *lock.Snapshot
+	stored func(size int64)
+}
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	if _, err := s.copy.WriteTo(sink); err != nil {
+	size, err := s.copy.WriteTo(sink)
+	if err != nil {
 		return errors.Join(fmt.Errorf("write snapshot: %w", err), sink.Cancel())
 	}
-	return sink.Close()
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	s.stored(size)
+	return nil
 }
 
 func (s snapshot) Release() {}

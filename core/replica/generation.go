@@ -44,10 +44,13 @@ type generation struct {
 	fsm        *fsm
 	leadership leadership
 	ballots    ballots
+	pace       pace
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start
 	down       chan struct{} // closed when raft has stopped
+
+	configuring sync.Mutex // held while raft's configuration changes
 
 	transferring    atomic.Bool  // a leadership transfer is in progress or has succeeded
 	progress        atomic.Bool  // see progressed
@@ -104,6 +107,7 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.watchPeers)
 	g.wg.Go(g.watchSilence)
 	g.wg.Go(g.watchTail)
+	g.wg.Go(g.boundLog)
 	unobserve := g.observe()
 	<-g.stop
 	unobserve()
@@ -128,8 +132,8 @@ func (g *generation) open() error {
 		return err
 	}
 	r.hints.watch(stores)
-	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer}
-	stable := stableStore{stores.Stable, g.stableFailed}
+	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
+	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed}
 	if err := g.firstStart(log, stable); err != nil {
 		return err
 	}
@@ -147,14 +151,16 @@ func (g *generation) open() error {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
 	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
-	g.fsm.hints = &r.hints
+	g.fsm.hints, g.fsm.progress = &r.hints, &r.progress
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify
 	go g.forward(notify)
+	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
+	elections := pacedTransport{campaign{g.transport, g}, g}
+	transport := &parallelTransport{catchUpTransport{elections, &r.progress}, g.log}
 	g.began = time.Now()
-	g.raft, err = raftfix.New(cfg, g.fsm, g.log, stable, watchedSnapshots{stores.Snapshots, r.snapshotStored},
-		&parallelTransport{campaign{g.transport, g}, g.log}, g.raftFailed)
+	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)
 	close(g.ready)
 	if err != nil {
 		close(g.down)

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// serveTimeout is how long a leader may neither serve nor make progress with a restore.
+	// serveTimeout is how long a leader may neither serve nor make progress with a replay or a restore.
 	serveTimeout = 10 * time.Second
 	// serveCheck is how often that is checked.
 	serveCheck = time.Second

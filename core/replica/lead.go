@@ -29,6 +29,14 @@ func (l *leadership) set(leads bool) {
 	l.poke()
 }
 
+// endEpoch makes a leader stop serving, and begin again like a new one.
+func (l *leadership) endEpoch() {
+	l.mu.Lock()
+	l.changes++
+	l.mu.Unlock()
+	l.poke()
+}
+
 // poke wakes the leading loop.
 func (l *leadership) poke() {
 	select {
@@ -158,9 +166,8 @@ var errLeadershipChanged = fmt.Errorf("%w any more", ErrNotLeader)
 // barrier waits until this node has applied everything that was committed before.
 func (g *generation) barrier() error {
 	defer g.watch(func() {})()
-	err := g.raft.Barrier(enqueueTimeout).Error()
-	g.countEnqueueTimeout(err)
-	if err != nil {
+	const noTimeout = 0 // raft accepts nothing during a replay
+	if err := g.raft.Barrier(noTimeout).Error(); err != nil {
 		return fmt.Errorf("wait for committed entries: %w", err)
 	}
 	return nil

@@ -44,6 +44,9 @@ type note struct {
 	Tail Tail `json:"tail,omitempty"`
 	// LongTail is true if those may be more than one write.
 	LongTail bool `json:"long_tail,omitempty"`
+	// Lossless is true if Tail is not TailIntact, but this node has lost nothing that it acknowledged, and
+	// has not joined an election of nodes that may have. Only the return to TailIntact lets it rise again.
+	Lossless bool `json:"lossless_tail,omitempty"`
 	// Skipped is how many tokens were skipped when this node last began to serve.
 	Skipped *uint64 `json:"skipped,omitempty"`
 	// Salvaging is true while Salvage replaces the files.

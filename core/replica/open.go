@@ -23,7 +23,11 @@ func (g *generation) openStores() (*Stores, error) {
 		return nil, err
 	}
 	if stores.Repair != nil {
-		if err = g.r.recordTorn(false); err == nil {
+		loss := store.LastBatch
+		if stores.Unsynced {
+			loss = store.UnsyncedBatch
+		}
+		if err = g.r.recordTorn(loss); err == nil {
 			err = stores.Repair()
 		}
 	}
@@ -88,7 +92,7 @@ func (r *Replica) checkStores(s *Stores) error {
 	case r.currentNote().NodeID == "":
 		// A node that was just added has no note yet. But a lost one may have recorded a torn tail.
 		r.log.Warn("a file is missing; writing it again", "file", filepath.Join(r.opts.DataDir, noteFile))
-		if err := r.recordTorn(false); err != nil {
+		if err := r.recordTorn(store.LastBatch); err != nil {
 			return err
 		}
 	}

@@ -32,12 +32,16 @@ func (g *generation) noteCandidate(h raft.RPCHeader) {
 
 // neededForRecovery reports whether the last candidate is recovering, and has a newer configuration in which
 // this node votes. With its outdated one, this node can't tell whether the intact voters are a quorum.
-func (g *generation) neededForRecovery() bool {
-	candidate := g.ballots.candidate.Swap(nil)
-	if candidate == nil {
-		return false
+func (g *generation) neededForRecovery() (candidate Status, needed bool) {
+	member := g.ballots.candidate.Swap(nil)
+	if member == nil {
+		return Status{}, false
 	}
-	a, own := g.r.askAll([]Member{*candidate})[0], g.r.Status()
-	return a.err == nil && a.status.Tail == TailRecovering && a.status.Leader.ID == "" && own.Leader.ID == "" && len(own.Voters) > 0 &&
-		newerLog(a.status, own) && !slices.Equal(a.status.Voters, own.Voters) && slices.Contains(a.status.Voters, g.r.opts.NodeID)
+	a, own := g.r.askAll([]Member{*member})[0], g.r.Status()
+	if a.err != nil || a.status.Tail != TailRecovering {
+		return Status{}, false
+	}
+	leaderless := a.status.Leader.ID == "" && own.Leader.ID == ""
+	outdated := len(own.Voters) > 0 && newerLog(a.status, own) && !slices.Equal(a.status.Voters, own.Voters)
+	return a.status, leaderless && outdated && slices.Contains(a.status.Voters, g.r.opts.NodeID)
 }

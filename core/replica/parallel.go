@@ -41,17 +41,25 @@ func (l *parallelLog) StoreLogs(logs []*raft.Log) error {
 	if err := l.finish(); err != nil {
 		return err
 	}
-	if !onlyCommands(logs) || !l.leads() {
+	if !l.leads() {
 		return l.LogStore.StoreLogs(logs)
+	}
+	if !onlyCommands(logs) {
+		return l.storeInTime(logs)
 	}
 	w := &parallelWrite{logs: logs, done: make(chan struct{})}
 	l.newest.Store(w)
 	go func() {
 		defer close(w.done)
-		defer time.AfterFunc(outcomeTimeout, l.stalled).Stop()
-		w.err = l.LogStore.StoreLogs(logs)
+		w.err = l.storeInTime(logs)
 	}()
 	return nil
+}
+
+// storeInTime stores a leader's entries, and reports a disk that hangs.
+func (l *parallelLog) storeInTime(logs []*raft.Log) error {
+	defer time.AfterFunc(outcomeTimeout, l.stalled).Stop()
+	return l.LogStore.StoreLogs(logs)
 }
 
 // onlyCommands reports whether all entries are commands. A new configuration may leave this node as the

@@ -15,8 +15,8 @@ import (
 
 const (
 	// outcomeTimeout is how long raft may take to commit and apply an entry. After that,
-	// the outcome counts as unknown and the generation ends. Without this limit, a leader
-	// whose disk hangs would never step down.
+	// the outcome counts as unknown. After as long without progress, the generation ends.
+	// Otherwise, a leader whose disk hangs would never step down.
 	outcomeTimeout = 5 * time.Second
 	// enqueueTimeout is how long raft may take to accept an entry. It is shorter than
 	// outcomeTimeout, so that an entry that was certainly not proposed doesn't count as
@@ -199,9 +199,9 @@ func (g *generation) sleep(d time.Duration) {
 }
 
 // apply commits an encoded entry and returns its outcome on this node. After
-// outcomeTimeout, it calls hung and ends the generation.
-func (g *generation) apply(data []byte, hung func()) (*lock.Outcome, error) {
-	defer g.watch(hung)()
+// outcomeTimeout, it calls late.
+func (g *generation) apply(data []byte, late func()) (*lock.Outcome, error) {
+	defer g.watch(late)()
 	f := g.raft.Apply(data, enqueueTimeout)
 	err := f.Error()
 	g.countEnqueueTimeout(err)
@@ -217,18 +217,8 @@ func (g *generation) apply(data []byte, hung func()) (*lock.Outcome, error) {
 	return nil, errors.New("raft returned no result")
 }
 
-// watch calls hung and ends the generation, unless the caller calls ended within
-// outcomeTimeout.
-func (g *generation) watch(hung func()) (ended func()) {
-	t := time.AfterFunc(outcomeTimeout, func() {
-		hung()
-		g.fail(errStalled)
-	})
-	return func() { t.Stop() }
-}
-
 // countEnqueueTimeout ends the generation after maxEnqueueTimeouts in a row. Raft's main
-// loop then hangs in a write without a timeout, such as a new leader's first entry.
+// loop then hangs in a write without a timeout, such as one of its term.
 func (g *generation) countEnqueueTimeout(err error) {
 	if !errors.Is(err, raft.ErrEnqueueTimeout) {
 		g.enqueueTimeouts.Store(0)

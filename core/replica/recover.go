@@ -174,7 +174,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 			r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
 			return r.updateNote(func(n *note) {
 				if n.Plan = nil; len(entries) > 1 { // this recovery also makes up for a torn tail
-					n.Tail, n.LongTail = TailIntact, false
+					n.mend()
 				}
 			})
 		}

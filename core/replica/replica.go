@@ -29,6 +29,10 @@ type Replica struct {
 
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
+	// progress rises with each step that brings a node closer to its leader's state: an entry that this node
+	// has stored, read or applied, and a part of a snapshot that it has sent or stored. See watch.
+	progress atomic.Uint64
+
 	leaderChanges atomic.Uint64 // see Stats
 	saved         atomic.Int64  // see Stats.SavedAt
 

@@ -125,7 +125,10 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	if err := store.Rebuild(r.storeOptions(func(error) {}), aside, m.Snapshot(), raft.Configuration{Servers: singleServers()}, next); err != nil {
 		return err
 	}
-	return r.updateNote(func(n *note) { n.Salvaging, n.Tail, n.LongTail = false, TailIntact, false })
+	return r.updateNote(func(n *note) {
+		n.Salvaging = false
+		n.mend()
+	})
 }
 
 // skippedBefore returns how many tokens were skipped, from outside the log: the damage may hide recoveries.

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -21,7 +20,7 @@ func (g *generation) watchSilence() {
 			left -= time.Since(g.raft.LastContact())
 		}
 		if left <= 0 {
-			g.checkContact()
+			g.checkTimeouts()
 			left = timeout
 		}
 		select {
@@ -29,16 +28,5 @@ func (g *generation) watchSilence() {
 		case <-g.stop:
 			return
 		}
-	}
-}
-
-// checkContact makes raft check its last contact at once, as it does whenever its timeout is lowered.
-func (g *generation) checkContact() {
-	usual := g.raft.ReloadableConfig()
-	longer := usual
-	longer.HeartbeatTimeout++
-	longer.ElectionTimeout++
-	if err := errors.Join(g.raft.ReloadConfig(longer), g.raft.ReloadConfig(usual)); err != nil {
-		g.r.log.Debug("cannot make raft check its leader", "error", err)
 	}
 }

@@ -1,10 +1,14 @@
 package replica
 
 import (
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
+
+var errInterrupted = errors.New("raft is stopping")
 
 // watchedSnapshots is a snapshot store that reports each stored or failed snapshot once.
 // It doesn't report snapshots that raft cancels, for example because the leader that sent
@@ -36,7 +40,7 @@ type watchedSink struct {
 // Write writes a part of the snapshot.
 func (s *watchedSink) Write(p []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(p)
-	if err != nil {
+	if err != nil && !errors.Is(err, errInterrupted) {
 		s.reportOnce(err)
 	}
 	return n, err
@@ -71,4 +75,46 @@ func (r *Replica) snapshotStored(took time.Duration, err error) {
 	if r.opts.Observer != nil {
 		r.opts.Observer.SnapshotStored(took, err)
 	}
+}
+
+// snapshotPart is how many bytes of a snapshot are written at once.
+const snapshotPart = 256 << 10
+
+// interruptibleSnapshots is a snapshot store whose writes count as progress, and end with the generation.
+// Otherwise, raft would wait for a long snapshot at its shutdown, which would look like a hanging disk.
+type interruptibleSnapshots struct {
+	raft.SnapshotStore
+	g *generation
+}
+
+// Create starts a snapshot.
+func (s interruptibleSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	sink, err := s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
+	if err != nil {
+		return nil, err
+	}
+	return interruptibleSink{sink, s.g}, nil
+}
+
+type interruptibleSink struct {
+	raft.SnapshotSink
+	g *generation
+}
+
+// Write writes a part of the snapshot. It returns errInterrupted if the generation has ended.
+func (s interruptibleSink) Write(p []byte) (written int, err error) {
+	for part := range slices.Chunk(p, snapshotPart) {
+		select {
+		case <-s.g.stop:
+			return written, errInterrupted
+		default:
+		}
+		n, err := s.SnapshotSink.Write(part)
+		written += n
+		if err != nil {
+			return written, err
+		}
+		s.g.r.progress.Add(1)
+	}
+	return written, nil
 }

@@ -59,7 +59,9 @@ type Status struct {
 	Survivor      *Survivor   `json:"survivor,omitempty"`
 	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
 	Tail          Tail        `json:"tail,omitempty"`
-	LongTail      bool        `json:"long_tail,omitempty"` // more than one write may be lost
+	LongTail      bool        `json:"long_tail,omitempty"`     // more than one write may be lost
+	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
+	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
 }
 
 // Status returns the node's status. It doesn't contact other nodes.
@@ -67,7 +69,8 @@ func (r *Replica) Status() Status {
 	r.mu.Lock()
 	g, why, waiting := r.generation, r.outage, r.waiting
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
-	st.Tail, st.LongTail = r.note.Tail, r.note.LongTail
+	st.Tail, st.LongTail, st.Lossless = r.note.Tail, r.note.LongTail, r.note.Lossless
+	st.Progress = r.progress.Load()
 	if r.note.Removed {
 		st.Role = Removed
 	}

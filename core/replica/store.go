@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -20,6 +21,8 @@ type Stores struct {
 	// Repair is not nil if the log has lost its last write, which may have been acknowledged. The replica
 	// records that durably, and then calls Repair. Until then, the stores must report it each time they open.
 	Repair func() error
+	// Unsynced is true if a power cut has interrupted that write, so that it was never acknowledged.
+	Unsynced bool
 }
 
 // logStore is the log of a generation. The first failed write ends the generation, and every later one
@@ -29,7 +32,8 @@ type logStore struct {
 	raft.LogStore
 	check    func(first uint64) error // called before entries are stored
 	onError  func(error)
-	observer Observer // may be nil
+	observer Observer       // may be nil
+	progress *atomic.Uint64 // see Replica.progress
 
 	mu     diskMutex
 	failed error
@@ -44,10 +48,14 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		}
 		return l.LogStore.StoreLogs(logs)
 	})
-	if err == nil && l.observer != nil {
+	if err != nil {
+		return err
+	}
+	l.progress.Add(1)
+	if l.observer != nil {
 		l.observer.Stored(len(logs), time.Since(start))
 	}
-	return err
+	return nil
 }
 
 // StoreLog stores one entry.
@@ -86,6 +94,7 @@ func isMonotonic(store raft.LogStore) bool {
 // It reports each failure to onError.
 type stableStore struct {
 	raft.StableStore
+	measure func(write func() error) error // calls write
 	onError func(error)
 }
 
@@ -101,7 +110,7 @@ func (s stableStore) SetUint64(key []byte, value uint64) error {
 
 func (s stableStore) retry(write func() error) error {
 	for {
-		err := write()
+		err := s.measure(write)
 		if err == nil {
 			return nil
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 )
 
 // Tail says in which elections a node takes part. DESIGN.md explains the rules.
@@ -28,11 +29,12 @@ const (
 const (
 	// tailCheck is how often a node whose tail is not intact asks for the status of others.
 	tailCheck = 200 * time.Millisecond
-	// intactTimeout is how long nodes wait for absent voters that could make a recovery unnecessary.
-	intactTimeout = 10 * time.Second
 	// recoveringCandidate marks the vote requests of a recovering node. It is sent in a field that raft no
 	// longer reads.
 	recoveringCandidate = "recovering"
+	// losslessCandidate replaces it if the node has lost nothing. Older versions take that for an ordinary
+	// request, which is safe.
+	losslessCandidate = "recovering without loss"
 )
 
 var (
@@ -40,25 +42,43 @@ var (
 	errReplaced = fmt.Errorf("%w: the other nodes lost entries that this node has applied", raftfix.ErrRestart)
 )
 
-// ballots keeps ordinary elections and those of recovering nodes apart while the tail changes.
+// ballots keeps the three kinds of elections apart while the tail changes: ordinary ones, those of recovering
+// nodes that have lost nothing, and those of other recovering nodes.
 type ballots struct {
 	mu         diskMutex
 	ordinary   uint64 // the last term in which this node asked for ordinary votes
+	lossless   uint64 // the last term in which it asked for the votes of recovering nodes that have lost nothing
 	recovering uint64 // the last term in which it sent or admitted the request of a recovering candidate
 
-	outdone   atomic.Pointer[time.Time] // since when another voter has a newer log; nil if none has
+	outdone   atomic.Pointer[time.Time] // see noteOutdone; nil if no voter has a newer log
 	candidate atomic.Pointer[Member]    // see noteCandidate
 }
 
 func (r *Replica) tail() Tail { return r.currentNote().Tail }
 
-// recordTorn records durably that this node may have lost entries that it acknowledged. With long, they
-// may be more than one write.
-func (r *Replica) recordTorn(long bool) error {
+// whole reports whether the node has everything that it acknowledged, and owes no grace period.
+func (n note) whole() bool { return n.Tail == TailIntact || n.Lossless }
+
+// mend makes the tail intact.
+func (n *note) mend() { n.Tail, n.LongTail, n.Lossless = TailIntact, false, false }
+
+// candidacy returns the mark in the vote requests of a recovering node.
+func (n note) candidacy() string {
+	if n.Lossless {
+		return losslessCandidate
+	}
+	return recoveringCandidate
+}
+
+// recordTorn records durably that this node has lost the end of its log.
+func (r *Replica) recordTorn(loss store.Loss) error {
 	return r.updateNote(func(n *note) {
-		if bootstrapping := n.Prepared != "" && !n.HadState; !bootstrapping {
-			n.Tail, n.LongTail = cmp.Or(n.Tail, TailTorn), n.LongTail || long
+		if bootstrapping := n.Prepared != "" && !n.HadState; bootstrapping {
+			return
 		}
+		n.Lossless = n.whole() && loss == store.UnsyncedBatch
+		n.LongTail = n.LongTail || loss == store.LastSegment
+		n.Tail = cmp.Or(n.Tail, TailTorn)
 	})
 }
 
@@ -71,19 +91,25 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 	}
 	g.ballots.mu.Lock()
 	defer g.ballots.mu.Unlock()
-	recovering := g.r.tail() == TailRecovering
+	n := g.r.currentNote()
+	recovering := n.Tail == TailRecovering
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
 		g.noteCandidate(request.RPCHeader)
+		if g.pace.writing.Load() {
+			return false
+		}
 		return recovering || g.MayVote()
 	case *raft.RequestVoteRequest:
-		//lint:ignore SA1019 see recoveringCandidate
-		if string(request.Candidate) == recoveringCandidate {
-			if recovering {
-				g.ballots.recovering = max(g.ballots.recovering, request.Term)
-			}
-			return recovering
+		candidacy := string(request.Candidate) //lint:ignore SA1019 see recoveringCandidate
+		if candidacy != recoveringCandidate && candidacy != losslessCandidate {
+			break
 		}
+		if !recovering || candidacy != n.candidacy() {
+			return false
+		}
+		g.ballots.recovering = max(g.ballots.recovering, request.Term)
+		return true
 	}
 	return g.MayVote()
 }
@@ -96,18 +122,21 @@ type campaign struct {
 
 // mayAsk reports whether this node may ask another one. An older version would vote for a recovering node
 // without knowing what that means.
-func (c campaign) mayAsk(id raft.ServerID, tail Tail) bool {
-	if since := c.g.ballots.outdone.Load(); tail != TailIntact && since != nil && time.Since(*since) < 2*intactTimeout {
+func (c campaign) mayAsk(id raft.ServerID, n note) bool {
+	if n.Tail != TailRecovering {
+		return n.Tail == TailIntact
+	}
+	if since := c.g.ballots.outdone.Load(); since != nil && time.Since(*since) < outdoneTimeout {
 		return false // with the newer log, less is lost
 	}
 	p, _ := c.g.r.lastSeen(string(id))
-	return tail == TailIntact || tail == TailRecovering && p.status.Tail == TailRecovering
+	return p.status.Tail == TailRecovering && p.status.Lossless == n.Lossless
 }
 
 // RequestPreVote asks whether the node would vote for this one.
 func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if tail := c.g.r.tail(); !c.mayAsk(id, tail) {
-		if tail == TailRecovering { // only for the other node's noteCandidate
+	if n := c.g.r.currentNote(); !c.mayAsk(id, n) {
+		if n.Tail == TailRecovering { // only for the other node's noteCandidate
 			_ = c.Transport.RequestPreVote(id, a, args, new(raft.RequestPreVoteResponse))
 		}
 		return errWithheld
@@ -117,23 +146,37 @@ func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *r
 
 // RequestVote asks for a vote.
 func (c campaign) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	request, b := *args, &c.g.ballots
-	b.mu.Lock()
-	tail := c.g.r.tail()
-	allowed := c.mayAsk(id, tail)
-	if tail == TailIntact {
-		allowed = args.Term > b.recovering
-		b.ordinary = max(b.ordinary, args.Term)
-	} else {
-		allowed = allowed && args.Term > b.ordinary
-		b.recovering = max(b.recovering, args.Term)
-		request.Candidate = []byte(recoveringCandidate) //lint:ignore SA1019 see recoveringCandidate
-	}
-	b.mu.Unlock()
+	n, allowed := c.recordBallot(id, args.Term)
 	if !allowed {
 		return errWithheld
 	}
+	request := *args
+	if n.Tail != TailIntact {
+		request.Candidate = []byte(n.candidacy()) //lint:ignore SA1019 see recoveringCandidate
+	}
 	return c.Transport.RequestVote(id, a, &request, resp)
+}
+
+// recordBallot records that this node campaigns in a term. It returns the note that decides the kind of the
+// election, and whether a node may be asked. All votes of one term must be of one kind. Otherwise, the
+// winner's duty would be on the disks of less than a majority.
+func (c campaign) recordBallot(id raft.ServerID, term uint64) (n note, allowed bool) {
+	b := &c.g.ballots
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	n = c.g.r.currentNote()
+	if n.Tail == TailIntact {
+		b.ordinary = max(b.ordinary, term)
+		return n, term > b.recovering
+	}
+	b.recovering = max(b.recovering, term)
+	otherKind := b.ordinary
+	if n.Lossless {
+		b.lossless = max(b.lossless, term)
+	} else {
+		otherKind = max(otherKind, b.lossless)
+	}
+	return n, term > otherKind && c.mayAsk(id, n)
 }
 
 // watchTail changes the state of the tail when this node has caught up, or when no leader can be elected.
@@ -201,67 +244,7 @@ func (g *generation) mendTail(term uint64) error {
 		return nil
 	}
 	g.r.log.Info("this node has caught up and votes again")
-	return g.r.updateNote(func(n *note) { n.Tail, n.LongTail = TailIntact, false })
-}
-
-// seekQuorum makes this node recovering if the voters have a quorum only together with torn ones. It takes
-// and returns since when that is so. It also makes a half-removed node campaign.
-func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
-	term, follows := g.raft.CurrentTerm(), g.raft.State() == raft.Follower
-	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
-	newer := func(a answer) bool { return newerLog(a.status, own) }
-	if slices.ContainsFunc(answers, func(a answer) bool {
-		return a.err == nil && newer(a) && a.status.Supports >= lock.RecoveryLevel && g.votes(a.member.ID)
-	}) && own.Tail != TailIntact {
-		g.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
-	} else {
-		g.ballots.outdone.Store(nil)
-	}
-	for _, a := range answers {
-		if a.err == nil {
-			g.r.recordAnswer(a, 0) // for mayAsk
-		}
-	}
-	var voters, intact, torn, able int
-	for _, a := range append(answers, answer{member: g.r.Self(), status: own}) {
-		if a.err == nil && a.status.Leader.ID != "" {
-			return time.Time{}, nil
-		}
-		if !g.votes(a.member.ID) {
-			continue
-		}
-		voters++
-		// A node that has its own removal votes for nobody who lacks that entry.
-		if a.err != nil || len(a.status.Voters) == 0 || newer(a) && !slices.Contains(a.status.Voters, a.member.ID) {
-			continue
-		}
-		if a.status.Tail == TailIntact {
-			intact++
-		} else {
-			torn++
-		}
-		if a.status.Supports >= lock.RecoveryLevel {
-			able++
-		}
-	}
-	halfRemoved := g.halfRemoved(own, answers)
-	if halfRemoved && own.Tail != TailTorn && follows && g.raft.CurrentTerm() == term { // so it hasn't led since the answers
-		g.raft.Campaign()
-	}
-	if since.IsZero() {
-		since = time.Now()
-	}
-	switch quorum := voters/2 + 1; {
-	case g.r.opts.Level < lock.RecoveryLevel || g.r.tail() == TailRecovering:
-		return time.Time{}, nil
-	case g.neededForRecovery():
-	case able < quorum, intact >= quorum && (!halfRemoved || own.Tail == TailIntact):
-		return time.Time{}, nil
-	case voters-torn >= quorum && time.Since(since) < intactTimeout:
-		return since, nil
-	}
-	g.r.log.Warn("too few voters have an intact log; electing a leader that starts with a grace period", "intact", intact, "voters", voters)
-	return time.Time{}, g.r.updateNote(func(n *note) { n.Tail = TailRecovering })
+	return g.r.updateNote((*note).mend)
 }
 
 // recoverTail makes a new leader commit a recovery if its tail is not intact. That starts another epoch, so
@@ -282,28 +265,49 @@ func (g *generation) recoverTail(epoch uint64) (uint64, error) {
 			g.progressed()
 		}
 	}
-	recovery := lock.Recovery{Grace: g.r.opts.Timers.gracePeriod(false), Jump: lock.TailJump}
-	if n.Skipped != nil {
-		recovery.Skipped = *n.Skipped
-	}
-	long := n.LongTail || slices.ContainsFunc(st.Voters, func(id string) bool {
-		p, _ := g.r.lastSeen(id)
-		return p.status.LongTail
-	})
-	g.r.view(func(m *lock.Machine) { long = long || recovery.Skipped >= m.Skipped()+lock.TokenJump })
-	if long { // or an operator's recovery is lost: any lease may have expired meanwhile
-		recovery.Jump = lock.TokenJump
-	}
+	recovery, lossless := g.tailRecovery(n, st)
 	e := g.epochEntry(lock.Command{Kind: lock.KindRecover, Recovery: &recovery})
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("recover from a torn log: %w", err)
 	}
-	g.r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
+	if lossless {
+		g.r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
+	} else {
+		g.r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
+	}
 	if st.Level < lock.RecoveryLevel {
 		g.r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
 	}
 	return out.Epoch, g.failOn(g.mendTail(out.Term))
+}
+
+// tailRecovery returns the recovery that a new leader owes, and reports whether nothing is lost.
+//
+// A leader that has lost nothing was elected only by such nodes, so it has all committed entries. It needs no
+// grace period. The tokens jump nevertheless, so that fences hold even if damage has looked like a power cut.
+func (g *generation) tailRecovery(n note, st Status) (recovery lock.Recovery, lossless bool) {
+	recovery.Jump = lock.TailJump
+	if n.Skipped != nil {
+		recovery.Skipped = *n.Skipped
+	}
+	var skipped uint64
+	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
+	lostRecovery := recovery.Skipped > skipped
+	if n.Lossless && !lostRecovery {
+		recovery.Grace = st.GracePeriod // with 0, a grace period that still runs would end
+		return recovery, true
+	}
+	recovery.Grace = g.r.opts.Timers.gracePeriod(false)
+	lostSeveralWrites := n.LongTail || slices.ContainsFunc(st.Voters, func(id string) bool {
+		p, _ := g.r.lastSeen(id)
+		return p.status.LongTail
+	})
+	lostOperatorsRecovery := recovery.Skipped >= skipped+lock.TokenJump
+	if lostSeveralWrites || lostOperatorsRecovery { // any lease may have expired meanwhile
+		recovery.Jump = lock.TokenJump
+	}
+	return recovery, false
 }
 
 // checkReplaced is called before raft stores entries from an index on. After a recovery without this node,

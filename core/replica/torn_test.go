@@ -105,7 +105,7 @@ func TestATornNodeNeitherVotesNorCampaigns(t *testing.T) {
 		s.boot(torn)
 		s.halt(torn)
 		s.boot(torn, behind)
-		s.noLeaderFor(intactTimeout - 2*time.Second)
+		s.noLeaderFor(bootTimeout - 2*time.Second)
 		s.boot(leader)
 		if s.mended(); s.safe() {
 			s.t.Error("a grace period, although the intact nodes are a quorum")
@@ -179,7 +179,7 @@ func TestARecoveryWaitsForAQuorumOfNewVersions(t *testing.T) {
 		s.halt(leader)
 		s.options[torn].Level = lock.Level
 		s.boot(torn, behind)
-		s.noLeaderFor(3 * intactTimeout)
+		s.noLeaderFor(bootTimeout + outdoneTimeout)
 		s.halt(behind)
 		s.options[behind].Level = lock.Level
 		s.boot(behind)

@@ -16,8 +16,8 @@ import (
 const (
 	markName   = "mark"
 	markFormat = 1
-	// maxMark is the size of a sector in bytes, which a disk writes completely or not at all.
-	maxMark = 512
+	// maxMark is the largest size in bytes, so that a mark is written completely or not at all.
+	maxMark = sectorSize
 )
 
 // bootID changes when the system starts, which empties its page cache.

@@ -32,6 +32,7 @@ type metadata struct {
 	mu      sync.Mutex
 	bolt    metadb.BoltMetaDB
 	content database
+	failed  bool // the last write has failed, and bolt is closed
 }
 
 // openMetadata verifies and opens the database. It creates one only in a directory that was never used.
@@ -48,7 +49,8 @@ func openMetadata(dir string, mark *markFile, hasSnapshots bool) (*metadata, err
 			return nil, err
 		}
 	}
-	if m.content, m.marked, err = m.verify(); err != nil {
+	var file []byte
+	if file, m.content, m.marked, err = m.verify(); err != nil {
 		return nil, err
 	}
 	switch state, err := m.Load(dir); {
@@ -57,21 +59,32 @@ func openMetadata(dir string, mark *markFile, hasSnapshots bool) (*metadata, err
 	case used && len(state.Segments) == 0:
 		return nil, Damaged(m.path, "it lists no segments")
 	}
-	if err := syncFile(m.path); err != nil { // the mark must never be ahead of the disk
+	if err := m.openBolt(file); err != nil {
 		return nil, err
-	}
-	if _, err := m.bolt.Load(dir); err != nil {
-		return nil, errors.Join(err, m.bolt.Close())
 	}
 	return m, nil
 }
 
-func syncFile(path string) error {
+// openBolt makes the verified content of the file durable, and opens it. The mark must never be ahead of
+// the disk. The file is written again for the reason that rewriteTail gives.
+func (m *metadata) openBolt(file []byte) error {
+	if err := rewriteFile(m.path, file); err != nil {
+		return err
+	}
+	if _, err := m.bolt.Load(filepath.Dir(m.path)); err != nil {
+		return errors.Join(err, m.bolt.Close())
+	}
+	return nil
+}
+
+// rewriteFile writes the content of a file in place, and syncs it.
+func rewriteFile(path string, content []byte) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	_, err = f.Write(content)
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // readFile reads a file that must exist.
@@ -84,11 +97,15 @@ func readFile(path string) ([]byte, error) {
 }
 
 // verify reads the file, and reports whether the mark describes it.
-func (m *metadata) verify() (db database, marked bool, err error) {
-	file, err := readFile(m.path)
-	if err != nil {
-		return db, false, err
+func (m *metadata) verify() (file []byte, db database, marked bool, err error) {
+	if file, err = readFile(m.path); err != nil {
+		return nil, db, false, err
 	}
+	db, marked, err = m.parse(file)
+	return file, db, marked, err
+}
+
+func (m *metadata) parse(file []byte) (db database, marked bool, err error) {
 	if db, err = parseBolt(file); err != nil {
 		return db, false, Damaged(m.path, "%v", err)
 	}
@@ -135,19 +152,41 @@ func (m *metadata) describe(mark *mark) {
 func (m *metadata) set(key string, value []byte, write func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, _, err := m.verify()
+	file, now, _, err := m.verify()
 	if err != nil {
 		return err
 	}
+	if m.failed {
+		if err := m.resume(file, now); err != nil {
+			return err
+		}
+	}
 	next := database{transaction: now.transaction + 1, values: maps.Clone(now.values)}
 	next.values[key] = slices.Clone(value)
-	if err := m.mark.write(func(mark *mark) { mark.NextDigest = next.digest() }); err != nil {
+	// If a power cut leaves the file ahead of the mark, the next start suspects an older version. For an
+	// empty last segment, that means a loss. A term or a vote does no such harm, and elections need each sync.
+	announce := m.mark.write
+	if key == metadb.MetaKey {
+		announce = m.mark.commit
+	}
+	if err := announce(func(mark *mark) { mark.NextDigest = next.digest() }); err != nil {
 		return err
 	}
 	if err := write(); err != nil {
-		return err
+		m.failed = true
+		return errors.Join(err, m.bolt.Close())
 	}
 	m.content = next
+	return m.mark.commit(m.describe)
+}
+
+// resume opens the database after a failed write, whose transaction may be readable but not on disk.
+// bbolt would take it for durable, and overwrite the pages of the one before.
+func (m *metadata) resume(file []byte, now database) error {
+	if err := m.openBolt(file); err != nil {
+		return err
+	}
+	m.content, m.failed = now, false
 	return m.mark.commit(m.describe)
 }
 

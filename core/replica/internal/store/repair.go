@@ -35,13 +35,17 @@ type logFiles struct {
 // scan is what a segment file contains.
 type scan struct {
 	types.SegmentInfo
-	path       string
-	missing    bool
-	size, used int64    // bytes, with and without the zeros at the end
-	last       batch    // the last valid one
-	pinned     int64    // the end of the last batch with a configuration
-	sums       []uint32 // of the entries from BaseIndex on
+	path    string
+	missing bool
+	size    int64    // bytes
+	data    []byte   // without the zeros at the end
+	last    batch    // the last valid one
+	pinned  int64    // the end of the last batch with a configuration
+	sums    []uint32 // of the entries from BaseIndex on
 }
+
+// used returns the size in bytes without the zeros at the end.
+func (s scan) used() int64 { return int64(len(s.data)) }
 
 // open verifies all segments, repairs the last one, and opens the log. describe enters the metadata into
 // the mark.
@@ -100,7 +104,7 @@ func (l *logFiles) verify(state types.PersistentState, log *Log) (s scan, err er
 			i > 0 && (info.BaseIndex != s.MaxIndex+1 || info.MinIndex != info.BaseIndex) {
 			return s, Damaged(filepath.Join(l.dir, metadb.FileName), "invalid list of segments")
 		}
-		if s, err = scanSegment(l.dir, info); err != nil {
+		if s, err = scanSegment(l.dir, info, s.data); err != nil {
 			return s, err
 		}
 		from, to := s.MinIndex-s.BaseIndex, uint64(len(s.sums))
@@ -123,14 +127,14 @@ func (s scan) incomplete() error {
 }
 
 // scanSegment reads a segment. A crash can't leave a valid batch behind an invalid one, because each is
-// synced before the next is written.
-func scanSegment(dir string, info types.SegmentInfo) (scan, error) {
+// synced before the next is written. The scan may use buffer for its data.
+func scanSegment(dir string, info types.SegmentInfo, buffer []byte) (scan, error) {
 	s := scan{SegmentInfo: info, path: filepath.Join(dir, segment.FileName(info))}
-	data, size, err := readSegment(s.path)
+	data, size, err := readSegment(s.path, buffer)
 	if s.missing = errors.Is(err, fs.ErrNotExist); err != nil && !s.missing {
 		return s, err
 	}
-	s.size, s.used = size, int64(len(data))
+	s.size, s.data = size, data
 	var entry raft.Log
 	for b := range batches(data) {
 		if b.start != s.last.end {
@@ -153,82 +157,57 @@ func scanSegment(dir string, info types.SegmentInfo) (scan, error) {
 	return s, nil
 }
 
-// judgeTail reports whether the last segment may have lost its last acknowledged batch. It returns
-// ErrDamaged if it has lost more.
-func (l *logFiles) judgeTail(s scan) (torn bool, err error) {
-	m := l.mark.get()
-	acknowledged := m.Batch
-	if acknowledged.Segment != s.ID {
-		acknowledged = extent{}
-	}
-	exact := l.marked && (m.Closed || m.Boot == thisBoot() && m.Boot != bootID{} || acknowledged.End == 0)
-	cut := s.size < int64(s.SizeLimit) && s.size < s.used+frameHeaderLen
-	switch {
-	case s.last.end < acknowledged.Start, s.missing && acknowledged.End > 0:
-		return false, s.incomplete()
-	case exact && s.last.end <= acknowledged.End:
-		return s.last.end < acknowledged.End, nil
-	case cut && (s.last.end > 0 || acknowledged.End > 0 || l.wasCreated(s)):
-		return false, s.incomplete() // a file gets its size before its first batch
-	}
-	return cut || s.used > s.last.end || s.last.end < acknowledged.End || s.last.end == 0 && l.wasCleared(s), nil
-}
-
-// wasCreated reports whether there is a proof, other than a batch in the mark, that the last segment has existed.
-func (l *logFiles) wasCreated(s scan) bool {
-	term, _ := l.meta.GetStable([]byte(termKey))
-	names, _ := segmentNames(l.dir)
-	return s.ID == 0 && term != nil && l.mark.get().Transaction == 0 || s.missing && slices.ContainsFunc(names, func(name string) bool {
-		id, _ := segmentID(name)
-		return id >= s.ID
-	})
-}
-
-// wasCleared reports whether an empty segment replaced entries that no snapshot has. Older versions
-// cleared their log for a snapshot that arrived late.
-func (l *logFiles) wasCleared(s scan) bool {
-	state, _ := l.meta.Load(l.dir)
-	return len(state.Segments) == 1 && s.BaseIndex > l.snapshot+1
-}
-
-// repairTail repairs the segment that wal.Open appends to:
-//
-//   - It overwrites an incomplete batch with zeros. Otherwise, its end could be read as entries behind a
-//     shorter batch. Truncating the file would free the allocated space.
-//   - It deletes a segment without entries, which may be too short. wal.Open creates it again.
-//   - It syncs the file, because raft treats all entries as durable.
+// repairTail repairs the segment that wal.Open appends to. It deletes a segment without entries, which
+// may be too short. wal.Open creates it again.
 func (l *logFiles) repairTail(s scan) error {
-	switch torn, err := l.judgeTail(s); {
-	case err != nil:
+	loss, err := l.judgeTail(s)
+	if err != nil {
 		return err
-	case torn:
-		if err := l.Torn(!l.marked && s.last.end == 0); err != nil {
+	}
+	if loss != NoLoss {
+		if err := l.Torn(loss); err != nil {
 			return err
 		}
-		l.Logger.Warn("the end of the log is torn or damaged; removing it", "file", s.path, "offset", s.last.end, "bytes", s.used-s.last.end)
-	case s.used > s.last.end:
-		l.Logger.Warn("removing data that was never acknowledged from the end of the log", "file", s.path, "offset", s.last.end, "bytes", s.used-s.last.end)
+	}
+	switch {
+	case loss > UnsyncedBatch:
+		l.Logger.Warn("the end of the log is torn or damaged; removing it", "file", s.path, "offset", s.last.end, "bytes", s.used()-s.last.end)
+	case s.used() > s.last.end:
+		l.Logger.Warn("removing data that was never acknowledged from the end of the log", "file", s.path, "offset", s.last.end, "bytes", s.used()-s.last.end)
 	}
 	if s.missing {
 		return nil
 	}
-	if s.last.end == 0 {
-		if err := l.mark.commit(func(m *mark) { m.Batch = extent{} }); err != nil {
-			return err
-		}
-		return l.vfs.Delete(l.dir, filepath.Base(s.path))
+	if s.last.end > 0 {
+		return l.rewriteTail(s)
 	}
+	if err := l.mark.commit(func(m *mark) { m.Batch = extent{} }); err != nil {
+		return err
+	}
+	return l.vfs.Delete(l.dir, filepath.Base(s.path))
+}
+
+// rewriteTail makes the valid batches of the last segment durable, because raft treats all entries as such.
+//
+// A sync alone isn't enough. After a failed one, Linux keeps the pages readable but never writes them, and
+// the next sync succeeds. So everything behind the mark is written again. The bytes are those that the
+// scan has verified: the system may have dropped the pages since.
+//
+// Zeros replace an incomplete batch. Otherwise, its end could be read as entries behind a shorter batch.
+// Truncating the file would free the allocated space.
+func (l *logFiles) rewriteTail(s scan) error {
+	start := min(l.acknowledged(s).End, s.last.end)
+	end := s.used()
+	if size := int64(min(s.SizeLimit, l.SegmentSize)); s.size < size {
+		end = size
+	}
+	data := make([]byte, end-start)
+	copy(data, s.data[start:s.last.end])
 	f, err := l.vfs.OpenWriter(l.dir, filepath.Base(s.path))
 	if err != nil {
 		return err
 	}
-	end := s.used
-	if size := int64(min(s.SizeLimit, l.SegmentSize)); s.size < size {
-		end = size
-	}
-	if end > s.last.end {
-		_, err = f.WriteAt(make([]byte, end-s.last.end), s.last.end)
-	}
+	_, err = f.WriteAt(data, start)
 	return errors.Join(err, f.Sync(), f.Close())
 }
 

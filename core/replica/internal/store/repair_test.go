@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -45,23 +46,53 @@ func (f fault) String() string {
 }
 
 // faultyDisk is a real directory with metadata in memory. Its n-th operation fails, and a power cut loses
-// data that was not synced. The operations have the same numbers in every run if they don't overlap.
+// data that was not synced. As on Linux, the pages of a failed sync stay readable, but no later sync writes
+// them. The operations have the same numbers in every run if they don't overlap.
 type faultyDisk struct {
 	types.VFS
 	dir string
 
-	mu       sync.Mutex
-	meta     types.PersistentState
-	failAt   int // 0 for no failure
-	how      fault
-	ops      int
-	dead     bool
-	torn     bool                // an attempt to open the log has reported a torn tail
-	unsynced map[string][]func() // by file: functions that undo the writes since the last sync
+	mu     sync.Mutex
+	meta   types.PersistentState
+	failAt int // 0 for no failure
+	how    fault
+	ops    int
+	dead   bool
+	torn   bool                   // an attempt to open the log has reported a torn tail
+	files  map[string]*cachedFile // by name
+}
+
+// cachedFile is what the device has of a file. The real file is the page cache.
+type cachedFile struct {
+	stored []byte         // nil if the file was never synced
+	dirty  map[int64]bool // by sector
+}
+
+// cached returns the state of a file. One that the disk didn't create starts with its current content.
+func (d *faultyDisk) cached(name string) *cachedFile {
+	if d.files[name] == nil {
+		d.files[name] = &cachedFile{must(os.ReadFile(filepath.Join(d.dir, name))), map[int64]bool{}}
+	}
+	return d.files[name]
+}
+
+// writeBack stores every n-th dirty sector of a file.
+func (d *faultyDisk) writeBack(name string, n int) error {
+	f := d.cached(name)
+	now, err := os.ReadFile(filepath.Join(d.dir, name))
+	stored := make([]byte, len(now))
+	copy(stored, f.stored)
+	for i, sector := range slices.Sorted(maps.Keys(f.dirty)) {
+		if at := int(sector) * sectorSize; i%n == 0 {
+			copy(stored[at:min(at+sectorSize, len(now))], now[at:])
+		}
+	}
+	f.stored = stored
+	return err
 }
 
 func newFaultyDisk(t *testing.T) *faultyDisk {
-	return &faultyDisk{VFS: fs.New(), dir: t.TempDir(), unsynced: map[string][]func(){}}
+	return &faultyDisk{VFS: fs.New(), dir: t.TempDir(), files: map[string]*cachedFile{}}
 }
 
 // arm makes the n-th operation from now on fail.
@@ -90,18 +121,20 @@ func (d *faultyDisk) op(half, all func() error) error {
 
 // cutPower undoes all writes that were not synced.
 func (d *faultyDisk) cutPower() {
-	for _, undo := range d.unsynced {
-		for _, u := range slices.Backward(undo) {
-			u()
+	for name, f := range d.files {
+		if path := filepath.Join(d.dir, name); f.stored == nil {
+			os.Remove(path)
+		} else {
+			check(os.WriteFile(path, f.stored, 0o600))
 		}
 	}
-	clear(d.unsynced)
+	clear(d.files)
 }
 
 func (d *faultyDisk) Create(dir, name string, size uint64) (f types.WritableFile, err error) {
 	create := func(size uint64) error {
 		f, err = d.VFS.Create(dir, name, size)
-		d.unsynced[name] = append(d.unsynced[name], func() { os.Remove(filepath.Join(dir, name)) })
+		d.files[name] = &cachedFile{dirty: map[int64]bool{}}
 		return err
 	}
 	// On a full disk, an empty file remains.
@@ -125,7 +158,7 @@ func (d *faultyDisk) OpenReader(dir, name string) (f types.ReadableFile, err err
 }
 
 func (d *faultyDisk) Delete(dir, name string) error {
-	return d.op(nil, func() error { delete(d.unsynced, name); return os.Remove(filepath.Join(dir, name)) })
+	return d.op(nil, func() error { delete(d.files, name); return os.Remove(filepath.Join(dir, name)) })
 }
 
 type faultyFile struct {
@@ -135,17 +168,11 @@ type faultyFile struct {
 }
 
 func (f faultyFile) WriteAt(b []byte, at int64) (n int, err error) {
-	path := filepath.Join(f.disk.dir, f.name)
 	write := func(b []byte) error {
-		before, err := os.ReadFile(path)
-		if err != nil {
-			return err
+		cached := f.disk.cached(f.name)
+		for i := at; i < at+int64(len(b)); i += sectorSize - i%sectorSize {
+			cached.dirty[i/sectorSize] = true
 		}
-		f.disk.unsynced[f.name] = append(f.disk.unsynced[f.name], func() {
-			if err := os.WriteFile(path, before, 0o600); err != nil {
-				panic(err)
-			}
-		})
 		n, err = f.WritableFile.WriteAt(b, at)
 		return err
 	}
@@ -155,7 +182,17 @@ func (f faultyFile) WriteAt(b []byte, at int64) (n int, err error) {
 
 // Sync makes the writes survive a power cut. It doesn't sync the real file, to save time.
 func (f faultyFile) Sync() error {
-	return f.disk.op(nil, func() error { delete(f.disk.unsynced, f.name); return nil })
+	d := f.disk
+	d.mu.Lock()
+	reached := !d.dead
+	d.mu.Unlock()
+	err := d.op(func() error { return d.writeBack(f.name, 2) }, func() error { return d.writeBack(f.name, 1) })
+	if reached {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		clear(d.cached(f.name).dirty)
+	}
+	return err
 }
 
 // Load returns the metadata. With the methods below, the disk is a types.MetaStore.
@@ -180,7 +217,7 @@ func (l *openedLog) Close() error { return errors.Join(l.Log.Close(), l.mark.fil
 func testOptions(dir string, torn *bool) Options {
 	return Options{
 		Dir: dir, SegmentSize: testSegment, Logger: slog.New(slog.DiscardHandler), RaftLogger: hclog.NewNullLogger(),
-		Torn: func(bool) error { *torn = true; return nil }, Damaged: func(error) {},
+		Torn: func(Loss) error { *torn = true; return nil }, Damaged: func(error) {},
 	}
 }
 
@@ -203,7 +240,7 @@ func (d *faultyDisk) open() (*openedLog, error) {
 	}
 	m.file = sector{faultyFile{m.file.(*os.File), d, markName}}
 	if d.how.power {
-		m.mark.Boot = bootID{}
+		m.mark.Boot[0]++
 	}
 	log, err := (&logFiles{Options: o, dir: d.dir, vfs: d, meta: d, mark: m, marked: true}).open(func(*mark) {})
 	if err != nil {
@@ -380,6 +417,7 @@ func recoverFrom(disk *faultyDisk, n int, how fault, rng *rand.Rand, changes int
 		return fmt.Errorf("use the log again: %w", err)
 	}
 	log.Close()
+	disk.cutPower()
 	if log, err = disk.open(); err != nil {
 		return fmt.Errorf("open the log for the last time: %w", err)
 	}
@@ -388,6 +426,31 @@ func recoverFrom(disk *faultyDisk, n int, how fault, rng *rand.Rand, changes int
 		return fmt.Errorf("entries at the end: got %v, want %v: %w", slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want)), err)
 	}
 	return nil
+}
+
+// The batch stays readable, so the next start finds it intact. Later batches must not follow a hole.
+func TestABatchWhoseSyncFailedIsNotTakenForDurable(t *testing.T) {
+	disk := newFaultyDisk(t)
+	log := must(disk.open())
+	appendEntries(log, 2)
+	disk.arm(2, fault{}) // the write succeeds
+	if log.StoreLog(&raft.Log{Index: 3, Term: 2, Data: bytes.Repeat([]byte("x"), 2*sectorSize)}) == nil {
+		t.Fatal("the sync has not failed")
+	}
+	check(log.Close())
+	log = must(disk.open())
+	appendEntries(log, 2)
+	want := must(read(log))
+	check(log.Close())
+	disk.cutPower()
+	log, err := disk.open()
+	if err != nil {
+		t.Fatal("acknowledged entries are lost:", err)
+	}
+	defer log.Close()
+	if got := must(read(log)); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }
 
 // fillSegment stores entries until the segment is full, and returns the last index. The log may not have

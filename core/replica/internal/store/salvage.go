@@ -57,7 +57,7 @@ func ReadRemains(dataDir string) (r Remains, err error) {
 	}
 	r.Index = max(r.Index, 1) // the first entry has only the configuration
 	for _, name := range names {
-		data, _, err := readSegment(filepath.Join(LogDir(dataDir), name))
+		data, _, err := readSegment(filepath.Join(LogDir(dataDir), name), nil)
 		if err != nil && !IsLost(err) {
 			return r, err
 		}

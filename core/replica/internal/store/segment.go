@@ -26,6 +26,8 @@ const (
 	frameHeaderLen   = 8          // bytes
 	// chunk is how many bytes are searched for data at once.
 	chunk = 64 << 10
+	// spareRoom: a buffer is 1/16 larger than its segment, so that the next full segment fits too.
+	spareRoom = 16
 )
 
 var (
@@ -59,8 +61,8 @@ func segmentHeader(info types.SegmentInfo) (header []byte) {
 }
 
 // readSegment returns the content of a file without the zeros at its end, rounded up to a frame, and the
-// size of the file.
-func readSegment(path string) (data []byte, size int64, err error) {
+// size of the file. It uses spare for the content if that is large enough.
+func readSegment(path string, spare []byte) (data []byte, size int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, 0, err
@@ -81,7 +83,11 @@ func readSegment(path string) (data []byte, size int64, err error) {
 			break
 		}
 	}
-	data = make([]byte, min(size, padded(used)))
+	n := min(size, padded(used))
+	if int64(cap(spare)) < n {
+		spare = make([]byte, n+n/spareRoom)
+	}
+	data = spare[:n]
 	_, err = f.ReadAt(data, 0)
 	return data, size, err
 }

@@ -31,6 +31,12 @@ const (
 	sumFormat = 1
 	// unfinished ends the name of a directory that raft ignores.
 	unfinished = ".tmp"
+	// setAside ends the name of a damaged snapshot, which stays for the operator.
+	setAside = ".damaged" + unfinished
+
+	// syncEvery is after how many bytes a snapshot is synced. One sync of a large snapshot would hold up
+	// those of the log, and look like a hanging disk.
+	syncEvery = 4 << 20
 )
 
 // position is that of the last entry in a snapshot.
@@ -39,6 +45,9 @@ type position struct{ Term, Index uint64 }
 func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.Term, q.Term), cmp.Compare(p.Index, q.Index))
 }
+
+// prefix returns the start of the ID of a snapshot at this position.
+func (p position) prefix() string { return fmt.Sprintf("%d-%d-", p.Term, p.Index) }
 
 // positionOf returns the position in the ID of a snapshot.
 func positionOf(id string) (p position, ok bool) {
@@ -168,7 +177,7 @@ func openSnapshots(o Options, found []snapshot, log *Log, file *markFile) (*Snap
 		if !errors.Is(one.err, ErrDamaged) {
 			return nil, one.err
 		}
-		aside := one.path + ".damaged" + unfinished
+		aside := one.path + setAside
 		o.Logger.Warn("setting a damaged snapshot aside; nothing is lost, but check the disk", "error", one.err, "moved_to", aside)
 		if err := os.Rename(one.path, aside); err != nil {
 			return nil, err
@@ -192,7 +201,7 @@ func (l *Log) connects(from, to position) bool {
 }
 
 func (s *Snapshots) missing(p position) error {
-	return Damaged(filepath.Join(s.dir, fmt.Sprintf("%d-%d-*", p.Term, p.Index)), "the newest snapshot is missing or unreadable")
+	return Damaged(filepath.Join(s.dir, p.prefix()+"*"), "the newest snapshot is missing or unreadable")
 }
 
 // List returns the snapshots, newest first.
@@ -233,11 +242,28 @@ func (s *Snapshots) report(err error) error {
 
 // Create starts a snapshot.
 func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	sink, err := createSnapshot(s.files, s.dir, position{term, index}, c, configurationIndex)
+	at := position{term, index}
+	sink, err := createSnapshot(s.files, s.dir, at, c, configurationIndex)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, removeUnfinished(s.dir, at.prefix()))
 	}
-	return &markingSink{SnapshotSink: sink, store: s, at: position{term, index}}, nil
+	return &markingSink{SnapshotSink: sink, store: s, at: at}, nil
+}
+
+// removeUnfinished removes the unfinished snapshots whose IDs have a prefix. Raft leaves one behind after a
+// crash and after most failures, so a full disk would get one more with each attempt.
+func removeUnfinished(dir, prefix string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		name := e.Name()
+		_, isSnapshot := positionOf(name)
+		abandoned := isSnapshot && strings.HasSuffix(name, unfinished) && !strings.HasSuffix(name, setAside)
+		if abandoned && strings.HasPrefix(name, prefix) {
+			_ = os.Truncate(filepath.Join(dir, name, stateName), 0) // frees the space if raft has left the file open
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+		}
+	}
+	return err
 }
 
 func createSnapshot(files *raft.FileSnapshotStore, dir string, at position, c raft.Configuration, configurationIndex uint64) (raft.SnapshotSink, error) {
@@ -251,17 +277,44 @@ func createSnapshot(files *raft.FileSnapshotStore, dir string, at position, c ra
 	return sink, nil
 }
 
-// markingSink records a finished snapshot in the mark.
+// markingSink records a finished snapshot in the mark, and removes an unfinished one.
 type markingSink struct {
 	raft.SnapshotSink
-	store *Snapshots
-	at    position
-	done  bool // closed or canceled: raft's sink then reports success for each Close
+	store    *Snapshots
+	at       position
+	unsynced int  // bytes
+	done     bool // closed or canceled: raft's sink then reports success for each Close
+}
+
+func (s *markingSink) Write(p []byte) (written int, err error) {
+	for part := range slices.Chunk(p, syncEvery) {
+		n, err := s.SnapshotSink.Write(part)
+		written += n
+		s.unsynced += n
+		if err == nil && s.unsynced >= syncEvery {
+			s.unsynced = 0
+			err = s.sync()
+		}
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
+}
+
+// sync syncs the state so far. Raft's sink has no method for that.
+func (s *markingSink) sync() error {
+	f, err := os.OpenFile(filepath.Join(s.store.dir, s.ID()+unfinished, stateName), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
 }
 
 func (s *markingSink) Cancel() error {
 	s.done = true
-	return s.SnapshotSink.Cancel()
+	err := s.SnapshotSink.Cancel()
+	return errors.Join(err, removeUnfinished(s.store.dir, s.ID()))
 }
 
 func (s *markingSink) Close() error {
@@ -271,8 +324,11 @@ func (s *markingSink) Close() error {
 	s.done = true
 	s.store.reaping.Lock()
 	defer s.store.reaping.Unlock()
-	if err := s.SnapshotSink.Close(); err != nil || s.at.compare(s.store.mark.get().Snapshot) <= 0 {
-		return err
+	if err := s.SnapshotSink.Close(); err != nil {
+		return errors.Join(err, removeUnfinished(s.store.dir, s.ID()))
+	}
+	if s.at.compare(s.store.mark.get().Snapshot) <= 0 {
+		return nil
 	}
 	return s.store.mark.commit(func(m *mark) { m.Snapshot = s.at })
 }

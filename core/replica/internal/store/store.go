@@ -50,9 +50,9 @@ type Options struct {
 	SegmentSize uint32 // 0 for the constant
 	Logger      *slog.Logger
 	RaftLogger  hclog.Logger
-	// Torn is called if the end of the log is lost and may have been acknowledged. It must record that
-	// durably, because Open then erases the traces. With long, a whole segment may be lost.
-	Torn func(long bool) error
+	// Torn is called if the end of the log is lost, and the mark can't prove that it was never
+	// acknowledged. It must record that durably, because Open then erases the traces.
+	Torn func(Loss) error
 	// Damaged is called for a damaged snapshot that is found after Open. Raft only logs such errors.
 	Damaged func(error)
 }
@@ -72,6 +72,9 @@ func Open(o Options) (*Store, error) { return open(o, false) }
 func open(o Options, rebuilding bool) (_ *Store, err error) {
 	o.SegmentSize = cmp.Or(o.SegmentSize, SegmentSize)
 	if err := makeDirs(o.Dir); err != nil {
+		return nil, err
+	}
+	if err := removeUnfinished(SnapshotDir(o.Dir), ""); err != nil { // first, because the log may need the space
 		return nil, err
 	}
 	snapshots, err := inspectSnapshots(SnapshotDir(o.Dir))

@@ -154,7 +154,7 @@ func TestEndOfTheLog(t *testing.T) {
 				check(os.WriteFile(path, data, 0o600))
 			}
 			o := testOptions(dir, nil)
-			o.Torn = func(bool) error { return errDisk }
+			o.Torn = func(Loss) error { return errDisk }
 			switch s, err := Open(o); {
 			case errors.Is(err, ErrDamaged):
 				got = append(got, "damaged")

@@ -1,0 +1,165 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// This file decides when nodes without a leader give up on an ordinary election, because of torn tails.
+
+const (
+	// intactTimeout is how long nodes wait for absent voters that could make a recovery unnecessary, if that
+	// recovery costs no grace period.
+	intactTimeout = 10 * time.Second
+	// bootTimeout is how long they wait if it does. After a power cut, some machines boot much later than others.
+	bootTimeout = 90 * time.Second
+	// outdoneTimeout is how long a recovering node leaves the election to a voter with a newer log.
+	outdoneTimeout = 2 * intactTimeout
+)
+
+// census counts the voters of this node's configuration.
+type census struct {
+	voters int
+	// The other numbers cover only voters that have answered, and that could vote for this node.
+	intact int
+	torn   int // the tail is not intact
+	lossy  int // torn, and not lossless
+	able   int // their version can take part in a recovery
+	whole  int // able, and not lossy
+}
+
+func (c census) quorum() int { return c.voters/2 + 1 }
+
+// whole reports whether the node has everything that it acknowledged, and owes no grace period.
+func (st Status) whole() bool { return st.Tail == TailIntact || st.Lossless }
+
+func (g *generation) takeCensus(own Status, answers []answer) (c census) {
+	for _, a := range append(answers, answer{member: g.r.Self(), status: own}) {
+		if !g.votes(a.member.ID) {
+			continue
+		}
+		c.voters++
+		st := a.status
+		// A node that has its own removal votes for nobody who lacks that entry.
+		removed := newerLog(st, own) && !slices.Contains(st.Voters, a.member.ID)
+		if a.err != nil || len(st.Voters) == 0 || removed {
+			continue
+		}
+		if st.Tail == TailIntact {
+			c.intact++
+		} else {
+			c.torn++
+		}
+		if !st.whole() {
+			c.lossy++
+		}
+		if st.Supports < lock.RecoveryLevel {
+			continue
+		}
+		c.able++
+		if st.whole() {
+			c.whole++
+		}
+	}
+	return c
+}
+
+// seekQuorum makes this node recovering if the voters have a quorum only together with torn ones. It takes
+// and returns since when that is so. It also makes a half-removed node campaign.
+func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
+	term, follows := g.raft.CurrentTerm(), g.raft.State() == raft.Follower
+	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
+	g.noteOutdone(own, answers)
+	leaderKnown := own.Leader.ID != ""
+	for _, a := range answers {
+		if a.err == nil {
+			g.r.recordAnswer(a, 0) // for mayAsk
+			leaderKnown = leaderKnown || a.status.Leader.ID != ""
+		}
+	}
+	if leaderKnown {
+		return time.Time{}, nil
+	}
+	halfRemoved := g.halfRemoved(own, answers)
+	if halfRemoved && own.Tail != TailTorn && follows && g.raft.CurrentTerm() == term { // so it hasn't led since the answers
+		g.raft.Campaign()
+	}
+	if g.r.opts.Level < lock.RecoveryLevel {
+		return time.Time{}, nil
+	}
+	if candidate, needed := g.neededForRecovery(); needed {
+		return time.Time{}, g.joinRecovery(candidate.Lossless)
+	}
+
+	c := g.takeCensus(own, answers)
+	mustCampaign := halfRemoved && own.Tail != TailIntact // nobody else has its entry
+	if c.able < c.quorum() || c.intact >= c.quorum() && !mustCampaign {
+		return time.Time{}, nil
+	}
+	wholeQuorum := c.whole >= c.quorum()
+	lossless := wholeQuorum && own.whole()
+	leftToOthers := wholeQuorum && !lossless && !mustCampaign
+	joined := own.Tail == TailRecovering && (lossless || !own.Lossless)
+	if leftToOthers || joined {
+		return time.Time{}, nil
+	}
+
+	if since.IsZero() {
+		since = time.Now()
+	}
+	if time.Since(since) < g.waitForAbsent(c) {
+		return since, nil
+	}
+	return time.Time{}, g.joinRecovery(lossless)
+}
+
+// waitForAbsent returns how long to wait for absent voters with which the election would cost less. That is
+// never longer than the grace period.
+func (g *generation) waitForAbsent(c census) time.Duration {
+	grace := g.r.opts.Timers.gracePeriod(false)
+	switch {
+	case c.whole < c.quorum() && c.voters-c.lossy >= c.quorum():
+		return min(bootTimeout, grace)
+	case c.voters-c.torn >= c.quorum():
+		return min(intactTimeout, grace)
+	}
+	return 0
+}
+
+// joinRecovery makes this node recovering. It stays lossless only if the election is.
+func (g *generation) joinRecovery(lossless bool) error {
+	before := g.r.currentNote()
+	err := g.r.updateNote(func(n *note) {
+		n.Lossless = lossless && n.whole()
+		n.Tail = TailRecovering
+	})
+	switch after := g.r.currentNote(); {
+	case after == before:
+	case after.Lossless:
+		g.r.log.Warn("a power cut interrupted the last write of too many voters; electing a leader that raises the fencing tokens")
+	default:
+		g.r.log.Warn("too few voters have an intact log; electing a leader that starts with a grace period")
+	}
+	return err
+}
+
+// noteOutdone records whether a voter with a newer log could win the election of this recovering node.
+func (g *generation) noteOutdone(own Status, answers []answer) {
+	outdone := slices.ContainsFunc(answers, func(a answer) bool {
+		eligible := a.err == nil && g.votes(a.member.ID) && a.status.Supports >= lock.RecoveryLevel
+		sameKind := a.status.whole() || !own.Lossless
+		return eligible && sameKind && newerLog(a.status, own)
+	})
+	switch {
+	case !outdone:
+		g.ballots.outdone.Store(nil)
+	case own.Tail == TailRecovering:
+		g.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
+	default: // the time counts from when this node joins
+		g.ballots.outdone.Store(new(time.Now()))
+	}
+}
