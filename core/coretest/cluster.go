@@ -290,7 +290,9 @@ func (c *Cluster) Heal() {
 	for _, n := range c.Nodes() {
 		n.Resume()
 		n.Disk.SetFull(false)
+		n.Disk.FailSyncs(false)
 		n.Disk.Slow(0)
+		n.Disk.SlowReads(0)
 		n.Disk.Resume()
 		n.Start()
 	}

@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"math/rand/v2"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -21,6 +22,9 @@ const (
 // maxCrashRates are the highest probabilities of a crash during a write. They are higher for rarer writes.
 var maxCrashRates = [writeKinds]float64{appendWrite: 0.004, deleteWrite: 0.08, valueWrite: 0.06, snapshotWrite: 0.05, noteWrite: 0.2}
 
+// syncs is how many syncs the real store needs for a write.
+var syncs = [writeKinds]time.Duration{appendWrite: 1, deleteWrite: 4, valueWrite: 3, snapshotWrite: 7, noteWrite: 2}
+
 // write is a write in progress.
 type write struct {
 	kind    writeKind
@@ -38,17 +42,23 @@ func randomCrashPoints(random *rand.Rand) crashPoints {
 }
 
 // Crash ends all stores of the current run. Each unfinished write happens or not. Of unfinished entries, a
-// random prefix is kept, and the rest may leave a torn tail.
+// random prefix is kept, and the rest may leave a torn tail. Half of the crashes lose a batch whose sync has
+// failed, as a reboot does.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.run++
 	d.opened = 0
+	if d.unsynced != nil && d.random.IntN(2) == 0 {
+		d.unsynced = nil
+	}
 	for w := range d.writing {
 		if w.kind == appendWrite {
 			kept := d.random.IntN(len(w.logs) + 1)
 			_ = d.appendBatch(w.logs[:kept]) // nobody is left to receive an error
-			d.torn = d.torn || kept < len(w.logs) && d.random.IntN(2) == 0
+			if !d.torn && kept < len(w.logs) && d.random.IntN(2) == 0 {
+				d.torn, d.cut = true, d.random.IntN(4) > 0
+			}
 		} else if d.random.IntN(2) == 0 {
 			_ = w.do()
 		}
@@ -63,7 +73,7 @@ func (d *Disk) Crash() {
 func (d *Disk) damageTail() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.opened > 0 || d.torn || d.batch <= d.first {
+	if d.opened > 0 || d.torn || d.unsynced != nil || d.batch <= d.first {
 		return false
 	}
 	for i := d.batch; i <= d.last; i++ {
@@ -76,14 +86,15 @@ func (d *Disk) damageTail() bool {
 	return true
 }
 
-// repair returns a function that removes the torn tail of the log, or nil if it has none.
-func (d *Disk) repair(run int) func() error {
+// repair returns a function that removes the torn tail of the log, or nil if it has none. It also reports
+// whether that tail is certainly from a power cut.
+func (d *Disk) repair(run int) (remove func() error, cut bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.torn {
-		return nil
+		return nil, false
 	}
 	return func() error {
-		return d.write(run, &write{kind: deleteWrite, do: func() error { d.torn, d.batch = false, 0; return nil }})
-	}
+		return d.write(run, &write{kind: deleteWrite, do: func() error { d.torn, d.cut, d.batch = false, false, 0; return nil }})
+	}, d.cut
 }

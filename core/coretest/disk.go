@@ -16,7 +16,8 @@ import (
 var (
 	errCrashed = errors.New("the process has crashed")
 	errMisused = errors.New("the stores were misused")
-	errBroken  = errors.New("the log is broken because the disk was full")
+	errBroken  = errors.New("the log is broken because a write has failed")
+	errSync    = fmt.Errorf("sync: %w", syscall.EIO)
 )
 
 // Disk holds what a node stores: the raft log, raft's stable values, snapshots and a note. A
@@ -39,6 +40,11 @@ type Disk struct {
 	slow    time.Duration
 	hanging chan struct{} // closed by Resume; nil if the disk doesn't hang
 	full    bool
+
+	slowReads time.Duration
+	syncsFail bool
+	unsynced  []*raft.Log // the batch whose sync has failed; see FailSyncs
+
 	stored  func(l *raft.Log)                  // called for each stored entry, with mu held
 	saved   func(index uint64, content []byte) // called for each stored snapshot
 	deleted func(logs []raft.Log)              // called for deleted entries that no snapshot covers
@@ -46,6 +52,7 @@ type Disk struct {
 
 	gap     error      // set if an entry was rejected because of its index
 	torn    bool       // the log has a torn tail
+	cut     bool       // that tail is certainly from a power cut
 	batch   uint64     // first index of the last batch; 0 if unknown
 	damaged []raft.Log // destroyed by damageTail
 }
@@ -60,11 +67,27 @@ func NewDisk(seed uint64) *Disk {
 	}
 }
 
-// Slow makes each write take at least delay.
+// Slow makes each sync take delay. Some writes need several.
 func (d *Disk) Slow(delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.slow = delay
+}
+
+// SlowReads makes reading an entry take delay, so that a replay is long.
+func (d *Disk) SlowReads(delay time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.slowReads = delay
+}
+
+// FailSyncs makes the syncs of the log and of snapshots fail, or ends that. As on Linux, a batch whose sync
+// has failed stays readable, and a reboot loses it. Like the real store, the disk writes it again when it is
+// opened. So a node can find entries that it has reported as failed.
+func (d *Disk) FailSyncs(fail bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.syncsFail = fail
 }
 
 // Hang blocks all writes until Resume. They don't fail.
@@ -132,7 +155,7 @@ func (d *Disk) erase() {
 	defer d.mu.Unlock()
 	clear(d.log)
 	clear(d.values)
-	d.first, d.last, d.snapshots, d.note = 0, 0, nil, nil
+	d.first, d.last, d.snapshots, d.note, d.unsynced = 0, 0, nil, nil, nil
 }
 
 // compact deletes the applied log entries before the newest snapshot.
@@ -208,7 +231,7 @@ func (d *Disk) write(run int, w *write) error {
 		wait(nil, nil)
 	}
 	if d.slow > 0 {
-		wait(nil, time.After(d.slow))
+		wait(nil, time.After(syncs[w.kind]*d.slow))
 	}
 	for d.run == run && d.hanging != nil {
 		wait(d.hanging, nil)
@@ -231,9 +254,15 @@ func (d *Disk) open(run int) (closed func() error, err error) {
 		return nil, fmt.Errorf("%w: %w", errMisused, d.gap)
 	case d.full:
 		return nil, syscall.ENOSPC
+	case d.syncsFail:
+		return nil, errSync
 	case d.opened > 0:
 		return nil, fmt.Errorf("%w: they are already open", errMisused)
 	}
+	if err := d.appendBatch(d.unsynced); err != nil {
+		return nil, fmt.Errorf("%w: %w", errMisused, err)
+	}
+	d.unsynced = nil
 	d.opened++
 	return func() error {
 		d.mu.Lock()
@@ -280,6 +309,11 @@ func (s *LogStore) LastIndex() (uint64, error) {
 func (s *LogStore) GetLog(index uint64, l *raft.Log) error {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
+	if delay := s.disk.slowReads; delay > 0 && s.disk.run == s.run {
+		s.disk.mu.Unlock()
+		time.Sleep(delay)
+		s.disk.mu.Lock()
+	}
 	if s.disk.run != s.run {
 		return errCrashed
 	}
@@ -300,6 +334,10 @@ func (s *LogStore) StoreLogs(logs []*raft.Log) error {
 	return s.disk.write(s.run, &write{kind: appendWrite, logs: logs, do: func() error {
 		if err := s.checkWritable(); err != nil {
 			return err
+		}
+		if s.disk.syncsFail {
+			s.broken, s.disk.unsynced = true, logs
+			return errSync
 		}
 		return s.disk.appendBatch(logs)
 	}})

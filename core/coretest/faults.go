@@ -56,6 +56,13 @@ var Faults = []Fault{
 		n.Disk.Slow(time.Duration(1+random.IntN(150)) * time.Millisecond)
 		return func() { n.Disk.Slow(0) }
 	}},
+	{"slow disks everywhere, and crash", slowDisks},
+	{"failing syncs of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Disk.FailSyncs(true)
+		return func() { n.Disk.FailSyncs(false) }
+	}},
+	{"long replay everywhere, starting with", longReplay},
+	{"power cut during a write, starting with", powerCut},
 	{"hanging disk of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Disk.Hang()
 		return n.Disk.Resume
@@ -130,6 +137,54 @@ func (c *Cluster) damageTails(nodes ...*Node) (undo func()) {
 			n.Start()
 		}
 	}
+}
+
+// slowDisks forces an election while all syncs are slow.
+func slowDisks(c *Cluster, n *Node, random *rand.Rand) (undo func()) {
+	nodes, delay := c.Nodes(), upTo(random, 250*time.Millisecond)
+	for _, each := range nodes {
+		each.Disk.Slow(delay)
+	}
+	n.Crash()
+	return func() {
+		for _, each := range nodes {
+			each.Disk.Slow(0)
+		}
+		n.Start()
+	}
+}
+
+// longReplay restarts all nodes, which then read their logs slowly.
+func longReplay(c *Cluster, _ *Node, random *rand.Rand) (undo func()) {
+	nodes := c.Nodes()
+	for _, n := range nodes {
+		n.Disk.SlowReads(anyScale(random, time.Second))
+		n.reboot()
+	}
+	return func() {
+		for _, n := range nodes {
+			n.Disk.SlowReads(0)
+		}
+	}
+}
+
+// powerCut crashes all nodes while they write. All but n start again at once.
+func powerCut(c *Cluster, n *Node, _ *rand.Rand) (undo func()) {
+	nodes := c.Nodes()
+	for _, each := range nodes {
+		each.Disk.Hang()
+	}
+	time.Sleep(time.Second) // a leader with grants writes at least this often
+	for _, each := range nodes {
+		each.Crash()
+		each.Disk.Resume()
+	}
+	for _, each := range nodes {
+		if each != n {
+			each.Start()
+		}
+	}
+	return n.Start
 }
 
 // lateTransfer makes another node start an election although n may lead. Until the undo, n hears of the new

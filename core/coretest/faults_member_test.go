@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -133,14 +134,17 @@ func TestElectionWithATornNodeAndAHalfRemovedLeader(t *testing.T) {
 
 // withTornTails runs a test without damage, and then with a torn tail on each of the nodes that it passes to tear.
 func withTornTails(t *testing.T, nodes int, do func(t *testing.T, c *Cluster, tear func(newer, older *Node))) {
-	for _, torn := range []string{"none", "newer", "older"} {
-		t.Run(torn, func(t *testing.T) {
-			inCluster(t, nodes, func(t *testing.T, c *Cluster) {
+	timers := simulationTimers()
+	timers.Grace = 10 * time.Second // also limits the wait for absent nodes
+	for _, name := range []string{"none", "newer", "older", "newer by a power cut", "older by a power cut"} {
+		torn, cut := strings.CutSuffix(name, " by a power cut")
+		t.Run(name, func(t *testing.T) {
+			inClusterWith(t, Config{Nodes: nodes, Timers: timers}, func(t *testing.T, c *Cluster) {
 				do(t, c, func(newer, older *Node) {
 					if n := map[string]*Node{"newer": newer, "older": older}[torn]; n != nil {
 						n.Crash()
 						n.Disk.mu.Lock()
-						n.Disk.torn = true
+						n.Disk.torn, n.Disk.cut = true, cut
 						n.Disk.mu.Unlock()
 					}
 				})

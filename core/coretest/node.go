@@ -119,7 +119,8 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 		return nil, err
 	}
 	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: &StableStore{d, run}, Snapshots: &SnapshotStore{d, run}, Close: closed}
-	if s.Repair = d.repair(run); s.Repair != nil {
+	s.Repair, s.Unsynced = d.repair(run)
+	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
 	n.cluster.Network.rules.opened(n.raftAddr(), s.Stable)
@@ -143,7 +144,11 @@ type candidate struct {
 }
 
 func (c candidate) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if cluster := c.run.node.cluster; c.run.replica.Status().Tail == replica.TailRecovering {
+	switch cluster, st := c.run.node.cluster, c.run.replica.Status(); {
+	case st.Tail != replica.TailRecovering:
+	case st.Lossless: // all checks stay in force
+		cluster.Network.events.count("vote requests for a recovery without a grace period")
+	default:
 		cluster.Ledger.recovering()
 		cluster.Network.events.count("vote requests for an automatic recovery")
 	}

@@ -105,6 +105,9 @@ func (s *snapshotSink) save() error {
 	d := s.store.disk
 	s.meta.Size = int64(s.content.Len())
 	return d.write(s.store.run, &write{kind: snapshotWrite, do: func() error {
+		if d.syncsFail {
+			return errSync
+		}
 		d.snapshots = append([]*storedSnapshot{{s.meta, s.content.Bytes()}}, d.snapshots...)
 		slices.SortStableFunc(d.snapshots, func(a, b *storedSnapshot) int {
 			return cmp.Or(cmp.Compare(b.meta.Term, a.meta.Term), cmp.Compare(b.meta.Index, a.meta.Index))

@@ -58,7 +58,7 @@ func (t *transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, args *
 
 func (t *transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	args = new(*args)
-	return call(t, to, args, nil, rpcTimeout, resp)
+	return call(t, to, args, nil, voteTimeout, resp)
 }
 
 func (t *transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
