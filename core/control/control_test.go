@@ -44,7 +44,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Storage: replica.HasState, List: "4f1d", LastTerm: 6, Last: 1203, Commit: 1202, Applied: 1201, Held: 42,
 			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
 			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", Survivor: &replica.Survivor{},
-			Tail: replica.TailTorn, LongTail: true, Namespaces: "0f31", ReloadFailed: true,
+			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
 		}
 		v := reflect.ValueOf(said)
 		for i := range v.NumField() {
