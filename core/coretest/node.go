@@ -26,6 +26,7 @@ type Node struct {
 	founders  *[]replica.Member // the members at the first start; none for a node that was added
 	stopped   atomic.Bool       // by the operator: Start does nothing
 	destroyed atomic.Bool
+	clockSkew atomic.Int64 // how far its wall clock is ahead, in nanoseconds
 	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
 	mu     sync.Mutex
@@ -87,7 +88,7 @@ func (n *Node) Start() {
 		panic("coretest: " + err.Error()) // only real files could fail
 	}
 	r.replica = made
-	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true})
+	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: n.wallClock})
 	r.service.SetNamespaces(n.cluster.config.namespaces())
 	n.run = r
 	made.Start(r.service)
@@ -118,7 +119,8 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 		return nil, err
 	}
 	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: &StableStore{d, run}, Snapshots: &SnapshotStore{d, run}, Close: closed}
-	if s.Repair = d.repair(run); s.Repair != nil {
+	s.Repair, s.Unsynced = d.repair(run)
+	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
 	n.cluster.Network.rules.opened(n.raftAddr(), s.Stable)
@@ -142,7 +144,11 @@ type candidate struct {
 }
 
 func (c candidate) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if cluster := c.run.node.cluster; c.run.replica.Status().Tail == replica.TailRecovering {
+	switch cluster, st := c.run.node.cluster, c.run.replica.Status(); {
+	case st.Tail != replica.TailRecovering:
+	case st.Lossless: // all checks stay in force
+		cluster.Network.events.count("vote requests for a recovery without a grace period")
+	default:
 		cluster.Ledger.recovering()
 		cluster.Network.events.count("vote requests for an automatic recovery")
 	}
