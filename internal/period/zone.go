@@ -33,10 +33,7 @@ var (
 // Zone returns the wire's text for a zone, such as "Europe/Berlin +01:00/+02:00". The offsets are those at
 // 00:00 UTC on 1 January and 1 July of t's year in UTC. The name is empty if it is unknown.
 func Zone(t time.Time, loc *time.Location) string {
-	offset := func(m time.Month) string {
-		return time.Date(t.UTC().Year(), m, 1, 0, 0, 0, 0, time.UTC).In(loc).Format("-07:00")
-	}
-	name, offsets := loc.String(), offset(time.January)+"/"+offset(time.July)
+	name, offsets := loc.String(), offsetsOf(t, loc)
 	if name == "Local" {
 		name = systemZone
 	}
@@ -44,11 +41,23 @@ func Zone(t time.Time, loc *time.Location) string {
 		name = nameOfFile(name)
 	}
 	// Mounting a host's /etc/localtime into a container replaces the link's target, usually Etc/UTC.
-	if !zoneName.MatchString(name) || utcName.MatchString(name) && offsets != "+00:00/+00:00" {
+	if !zoneName.MatchString(name) || utcName.MatchString(name) && offsets != utcOffsets {
 		name = ""
 	}
 	return name + " " + offsets
 }
+
+const utcOffsets = "+00:00/+00:00"
+
+func offsetsOf(t time.Time, loc *time.Location) string {
+	offset := func(m time.Month) string {
+		return time.Date(t.UTC().Year(), m, 1, 0, 0, 0, 0, time.UTC).In(loc).Format("-07:00")
+	}
+	return offset(time.January) + "/" + offset(time.July)
+}
+
+// Alike reports whether two zones have the same offsets in winter and summer of t's year.
+func Alike(t time.Time, a, b *time.Location) bool { return offsetsOf(t, a) == offsetsOf(t, b) }
 
 // nameOfFile returns the name of a file in the time zone database, or of a link to one, or "".
 func nameOfFile(path string) string {

@@ -1,0 +1,61 @@
+package period
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+// systemZoneName is where Debian and its relatives keep the name of systemZone.
+const systemZoneName = "/etc/timezone"
+
+// Load returns the zone with a name such as Europe/Berlin. Like TZ, the name may start with a colon.
+func Load(name string) (*time.Location, error) {
+	bare := strings.TrimPrefix(name, ":")
+	if zoneName.MatchString(bare) && bare != "Local" {
+		if loc, err := time.LoadLocation(bare); err == nil {
+			return loc, nil
+		}
+	}
+	return nil, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin, and install the time zone database (tzdata)", name)
+}
+
+// OfSchedule returns the zone of a schedule: chosen, or if that is nil, the one in CRON_TZ, in TZ, or the
+// machine's. The server finds the ticks, so the result has a name that it can load.
+func OfSchedule(chosen *time.Location, t time.Time) (*time.Location, error) {
+	if chosen != nil && chosen != time.Local {
+		return withName(chosen, t, "")
+	}
+	if name := os.Getenv("CRON_TZ"); chosen == nil && name != "" {
+		loc, err := Load(name)
+		if err != nil {
+			return nil, fmt.Errorf("CRON_TZ: %w", err)
+		}
+		return loc, nil
+	}
+	local, err := Local()
+	if err != nil {
+		return nil, err
+	}
+	recorded, _ := os.ReadFile(systemZoneName) // most systems don't have it
+	return withName(local, t, strings.TrimSpace(string(recorded)))
+}
+
+// withName returns loc under a name of the time zone database. If its own name is missing or wrong, it tries
+// fallback, and then UTC.
+//
+// A name counts only if its offsets are those of loc. A container's files can keep their names while the
+// host's zone is mounted over them.
+func withName(loc *time.Location, t time.Time, fallback string) (*time.Location, error) {
+	own, _, _ := strings.Cut(Zone(t, loc), " ")
+	for _, name := range []string{own, fallback, "UTC"} {
+		candidate, err := Load(name)
+		if err == nil && Alike(t, candidate, loc) {
+			return candidate, nil
+		}
+	}
+	return nil, errors.New("cannot find the name of the time zone with the offsets " + offsetsOf(t, loc) +
+		": a schedule needs one, such as TZ=Europe/Berlin")
+}
