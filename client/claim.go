@@ -27,6 +27,7 @@ type claim struct {
 	// Guarded by the broker's mu.
 	attempt uint64
 	stamp   wire.Stamp
+	answer  jobAnswer
 }
 
 func (h *holder) newClaim(holding wire.Tokens) *claim {
@@ -40,6 +41,9 @@ func (h *holder) newClaim(holding wire.Tokens) *claim {
 func (k *claim) noteAnswer(c *call, r wire.Reply) {
 	if r.Ext != nil && r.Ext.Stamp != (wire.Stamp{}) {
 		k.stamp = r.Ext.Stamp
+	}
+	if r.Ext != nil && r.Op != wire.OpBusy {
+		k.answer = jobAnswer{r.Ext.JobInfo, r.Ext.PeriodEnd, c.sess.level}
 	}
 	if (r.Op == wire.OpDone || r.Op == wire.OpTimeout && c.cancelled == nil) && c.purpose == forCaller {
 		k.mayHold = false

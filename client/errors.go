@@ -21,19 +21,25 @@ var (
 	// after it and ErrDone may a program leave its job to another process. It also
 	// matches ErrTimeout.
 	ErrHeld = fmt.Errorf("%w: another client holds the lock", ErrTimeout)
-	// ErrDone means that the job has already succeeded in this period of HoldOptions.OncePer, or in a
-	// later one. Hold did not call work, and nothing is wrong.
+	// ErrDone means that the job has already succeeded in this period of HoldOptions.Schedule or OncePer,
+	// or in a later one. Hold did not call work. [DoneError] says whether that is certainly intended.
 	ErrDone = errors.New("the job has already succeeded in this period")
-	// ErrPeriodOver means that the period of HoldOptions.OncePer ended while Hold waited. Another run
-	// may still be working. It also matches ErrTimeout, but never ErrHeld.
+	// ErrPeriodOver means that the period of HoldOptions.Schedule or OncePer ended while Hold waited.
+	// Another run may still be working. It also matches ErrTimeout, but never ErrHeld.
 	ErrPeriodOver = fmt.Errorf("%w: the period ended without a known success", ErrTimeout)
-	// ErrNotRecorded means that work with HoldOptions.OncePer or Overdue succeeded, but no server
+	// ErrNotRecorded means that work with HoldOptions.Schedule, OncePer or Overdue succeeded, but no server
 	// confirmed the report. Don't repeat the work. Another process may run the job again.
 	ErrNotRecorded = errors.New("the work succeeded, but no server confirmed the report, so the job may run again")
-	// ErrZone means that the job's record has another time zone, or that TZ names an unknown one.
+	// ErrInterrupted means that the work of a job returned nil after its context had ended. The run is no
+	// success, so it ends no period and starts no cooldown. The error also matches the context's error.
+	ErrInterrupted = errors.New("the work was interrupted, so the run is not a success")
+	// ErrSchedule means that HoldOptions.Schedule is invalid, or that the server doesn't know its time zone.
+	ErrSchedule = errors.New("schedule rejected")
+	// ErrZone means that the job's record has another time zone, that TZ or CRON_TZ names an unknown one, or
+	// that the zone of a schedule has no name.
 	ErrZone = errors.New("wrong time zone")
 	// ErrClock means that this machine's clock is more than 5 minutes from the server's, or that
-	// HoldOptions.ScheduledAt is that far ahead.
+	// HoldOptions.ScheduledAt is that far ahead. It also means that the job's record has a time in the future.
 	ErrClock = errors.New("wrong clock")
 	// ErrJobsFull means that the server has no room for the record of a new job. Hold did not call work.
 	ErrJobsFull = errors.New("too many jobs")
@@ -65,7 +71,7 @@ var (
 	// the lock is gone, but it is unknown whether this release or the end of its lease freed it.
 	ErrIndeterminate = errors.New("outcome unknown")
 	// ErrUnsupported means that the server is too old for an option, that its feature level is too low,
-	// or that it has no data directory for OncePer. Hold did not call work, and a release left the lock held.
+	// or that it has no data directory for a period. Hold did not call work, and a release left the lock held.
 	ErrUnsupported = errors.New("not supported by the server")
 	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
 	// HoldOptions.Cooldown. Don't repeat the work. Another process may get the lock too early.
@@ -128,6 +134,7 @@ var codeKinds = map[string]error{
 	wire.CodeDenied:      ErrDenied,
 	wire.CodeOverQuota:   ErrOverQuota,
 	wire.CodeZone:        ErrZone,
+	wire.CodeSchedule:    ErrSchedule,
 	wire.CodeClock:       ErrClock,
 	wire.CodeJobsFull:    ErrJobsFull,
 }
@@ -166,13 +173,6 @@ func serverError(reason string) error {
 	}
 	return fmt.Errorf("%w: the server closed the connection with error %q", kind, reason)
 }
-
-// DoneError comes with ErrDone. Use errors.As to get it.
-type DoneError struct {
-	Until time.Time // runs that start earlier are skipped
-}
-
-func (e DoneError) Error() string { return "the next one begins at " + e.Until.Format(time.RFC3339) }
 
 // callError is the error of one call, with the details for its text.
 type callError struct {

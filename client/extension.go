@@ -51,7 +51,12 @@ func (s *session) mustNegotiate(c *call) bool {
 }
 
 // features names what each feature level adds, for errors.
-var features = [...]string{wire.ClaimLevel: "cooldowns and minimums", wire.JobLevel: "jobs and outcomes", wire.ShareLevel: "shared locks, slots and notes"}
+var features = [...]string{
+	wire.ClaimLevel:    "cooldowns and minimums",
+	wire.JobLevel:      "jobs and outcomes",
+	wire.ShareLevel:    "shared locks, slots and notes",
+	wire.ScheduleLevel: "schedules and repeated runs",
+}
 
 // unsupported returns why the server can't do what c asks for, or nil.
 func (s *session) unsupported(c *call) *fault {
@@ -74,6 +79,9 @@ func (s *session) mayExtend(c *call) bool { return s.extended && c.wantsExtensio
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
 	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.with.Cooldown}
 	x.Outcome, x.Exit = uint64(c.with.Outcome), uint64(c.with.Code)
+	if c.with.Outcome == Interrupted && s.level < wire.ScheduleLevel {
+		x.Outcome = wire.OutcomeSignalled
+	}
 	if c.trace != nil {
 		x.Trace = *c.trace
 	}
@@ -87,7 +95,8 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 		if k.terms != nil {
 			x.Options = *k.terms
 		}
-		if x.Holding = k.holding; x.Period != 0 {
+		x.Holding = k.holding
+		if x.Start != 0 {
 			x.Clock = uint64(max(time.Now().UnixMilli(), 1))
 		}
 		if k.attempt > 1 {

@@ -79,7 +79,7 @@ func TestCloseKeepsTheCooldown(t *testing.T) {
 	inLab(t, func(l *lab) {
 		addrs := l.realCluster().expose("")
 		b := l.broker(addrs)
-		h := l.holdKeys(b, HoldOptions{Cooldown: time.Hour}, "k")
+		h := l.holdKeys(b, HoldOptions{Cooldown: time.Hour, FinishesOnCancel: true}, "k")
 		go b.Close()
 		h.succeed()
 		l.sleep(time.Minute)

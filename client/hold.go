@@ -40,23 +40,47 @@ type HoldOptions struct {
 	// holds if work fails or this process dies, but not if Hold returns without calling work.
 	Minimum time.Duration
 
-	// OncePer makes work succeed once in each period of the calendar: time.Minute, time.Hour, Day, Week, or
-	// whole seconds that divide a day. After a success, Hold returns ErrDone for the rest of the period.
+	// Schedule makes work succeed once for each tick of a crontab schedule, such as "0 2 * * 1-5" or
+	// "@daily". Hold starts nothing: call it from a scheduler with the same schedule. A call belongs to the
+	// latest tick, or to the next one if it is early by at most 60 s and a tenth of the gap.
+	//
+	// A tick's period lasts until the next tick. After a success, Hold returns ErrDone for the rest of it.
 	// Until then it waits, at most to the end of the period, and takes over if another run fails. Work can
 	// run again if its process dies before the report, or after a restore. It needs exactly one key.
+	Schedule string
+	// LateAfter marks a job with a Schedule for operators if no process calls Hold for this long after a
+	// tick. The default is 5 minutes.
+	LateAfter time.Duration
+	// OncePer is like Schedule, with periods of the calendar: time.Minute, time.Hour, Day, Week, or whole
+	// seconds that divide a day. A call belongs to the period in which it happens, even if it is early or late.
 	OncePer time.Duration
 	// ScheduledAt chooses the period, for schedulers that start late. The default is the time of the
-	// call. If that period is over, Hold behaves as with Try.
+	// call. It never counts as early. If that period is over, Hold behaves as with Try.
 	ScheduledAt time.Time
-	// Location is the time zone of the periods. The default is the machine's.
+	// StartedAt replaces the time of the call, for programs that are slow to reach it. Unlike ScheduledAt,
+	// which overrides it, it can count as early.
+	StartedAt time.Time
+	// Again runs work although its period is done, for a repeat or a missed period. It changes no other
+	// period, and the end of the period doesn't end the wait.
+	Again bool
+	// Location is the time zone of the periods. The default is the machine's. A Schedule first tries CRON_TZ,
+	// and needs a zone with a name, such as Europe/Berlin.
 	Location *time.Location
 	// Overdue marks the job for operators when it has had no success for this long, up to 400 days.
 	Overdue time.Duration
-	// Report tells the server whether work succeeded, failed, or returned context.DeadlineExceeded.
+	// NoOverdue removes the Overdue of earlier runs.
+	NoOverdue bool
+	// FinishesOnCancel says that work completes although its context ends, so nil is still a success.
+	// Otherwise such a run is interrupted: it ends no period, and starts no cooldown.
+	FinishesOnCancel bool
+	// Warn, if set, is called before work for each setting that can make the job miss a run, and also if
+	// Hold returns without calling work. Config.Logger gets the same warnings, and each doubtful skip.
+	Warn func(Warning)
+	// Report tells the server whether work succeeded, failed, was interrupted, or exceeded a deadline.
 	// The text of an error is never sent.
 	Report bool
 	// Record reports like Report, and lists the keys as jobs, if the server can. It never makes Hold
-	// fail. Cooldown, OncePer and Overdue imply it.
+	// fail. Cooldown, Schedule, OncePer and Overdue imply it.
 	Record bool
 
 	// Slots is how many may hold a key at once, this caller included. The smallest number among the
@@ -95,8 +119,8 @@ type HoldOptions struct {
 // For leader election, run the leader's tasks in work, and call Hold again after it returns.
 // Followers use [Broker.Observe].
 //
-// Hold returns the error of work, ErrLost, ErrNoCooldown, ErrNotRecorded, or one of these if it did
-// not call work:
+// Hold returns the error of work, ErrLost, ErrInterrupted, ErrNoCooldown, ErrNotRecorded, or one of
+// these if it did not call work:
 //
 //	ErrHeld                    a lock is held or cooling down, and the wait is over or Try is set
 //	ErrDone                    the job has already succeeded in this period
@@ -107,7 +131,7 @@ type HoldOptions struct {
 //	ErrAuthFailed              every server rejects the client token
 //	ErrUnsupported             the server can't provide one of the options
 //	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
-//	ErrZone, ErrClock, ErrJobsFull
+//	ErrSchedule, ErrZone, ErrClock, ErrJobsFull
 //	ErrInvalidKey, ErrInvalidOptions, ErrUnsupportedDuration, ErrClosed
 func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, work func(ctx context.Context, locks []*Ticket) error) (err error) {
 	h, err := newHolder(b, keys, options)
@@ -122,7 +146,12 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	}
 	defer b.endHold()
 	locks, err := h.acquireAll(ctx)
+	skipped := errors.Is(err, ErrDone)
+	if skipped {
+		h.explainSkip(err)
+	}
 	if err != nil {
+		h.warnOfJob(skipped)
 		return h.orPeriodOver(err)
 	}
 	caller := ctx
@@ -130,14 +159,21 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 		ctx = t.mark(ctx)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	succeeded := false
+	outcome := Failed
+	var stopped error
 	defer func() { // runs after a panic too
 		lost := findLost(ctx, locks)
-		with := h.options.releaseAfter(succeeded && lost == nil, err)
+		if lost != nil && outcome != TimedOut {
+			outcome = Failed
+		}
+		with := h.options.releaseAfter(outcome)
 		if atRelease := h.release(caller, locks, with); lost == nil {
 			lost = atRelease
 		}
+		cutOff := stopped != nil && outcome != Succeeded
 		switch {
+		case lost == nil && err == nil && cutOff && h.options.dependsOnSuccess():
+			err = fmt.Errorf("%w: %w", ErrInterrupted, stopped)
 		case lost == nil:
 		case err == nil || errors.Is(err, context.Canceled):
 			err = lost
@@ -147,8 +183,10 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	}()
 	defer cancel(nil)
 	defer cancelWhenLost(locks, cancel)()
+	h.warnOfJob(false)
 	err = work(ctx, inOrder(locks, keys))
-	succeeded = err == nil
+	stopped = ctx.Err()
+	outcome = h.options.outcomeOf(err, stopped)
 	return err
 }
 

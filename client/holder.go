@@ -42,9 +42,11 @@ type holder struct {
 
 	voidable map[*Ticket]*claim // with a minimum or a record: the locks acquired so far that have a claim
 
-	terms     *wire.Options // nil for a plain lock
-	periodEnd time.Duration // 0 without a period
-	holding   wire.Tokens   // of the caller's other locks
+	terms     *wire.Options  // nil for a plain lock
+	zone      *time.Location // nil without a period
+	periodEnd time.Duration  // 0 if no period ends the wait
+	answer    jobAnswer
+	holding   wire.Tokens // of the caller's other locks
 
 	mu     sync.Mutex
 	reason string // why the last attempt failed; empty during an attempt
@@ -193,6 +195,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		h.setReason("")
 		k.sentOn = nil
 		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, claim: k})
+		h.learn(k)
 		if err == nil {
 			return t, nil
 		}

@@ -19,25 +19,45 @@ const (
 	Signalled Outcome = wire.OutcomeSignalled // a signal ended the command
 	TimedOut  Outcome = wire.OutcomeTimedOut
 	CutShort  Outcome = wire.OutcomeCutShort // the command succeeded, but its children had to be stopped
+	// Interrupted means that the work was told to stop before it ended, whatever it returned. Below
+	// feature level 6, the server gets Signalled.
+	Interrupted Outcome = wire.OutcomeInterrupted
 )
 
 // ReportTimeout is how long Hold tries to record the success of a job. It can exceed the lease, because
 // leases don't advance while no node serves.
 const ReportTimeout = 30 * time.Second
 
-// releaseAfter returns the options of the release after work. err is nil after a panic too.
-func (o *HoldOptions) releaseAfter(succeeded bool, err error) (with ReleaseOptions) {
+// outcomeOf returns the outcome of work that has returned err. stopped is the error of its context at that
+// moment. Work that was told to stop often returns nil, although it is incomplete.
+func (o *HoldOptions) outcomeOf(err, stopped error) Outcome {
+	if o.FinishesOnCancel {
+		stopped = nil
+	}
+	switch {
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(stopped, context.DeadlineExceeded):
+		return TimedOut
+	case stopped != nil:
+		return Interrupted
+	case err != nil:
+		return Failed
+	}
+	return Succeeded
+}
+
+// releaseAfter returns the options of the release after work.
+func (o *HoldOptions) releaseAfter(outcome Outcome) ReleaseOptions {
 	switch {
 	case !o.Report && !o.isJob():
-	case succeeded:
-		with.Outcome, with.Cooldown = Succeeded, o.Cooldown
-	case errors.Is(err, context.DeadlineExceeded):
-		with.Outcome = TimedOut
-	default:
-		with.Outcome = Failed
+		return ReleaseOptions{}
+	case outcome == Succeeded:
+		return ReleaseOptions{Outcome: Succeeded, Cooldown: o.Cooldown}
 	}
-	return with
+	return ReleaseOptions{Outcome: outcome}
 }
+
+// dependsOnSuccess reports whether nil from Hold promises a recorded success or a cooldown.
+func (o *HoldOptions) dependsOnSuccess() bool { return o.scheduled() || o.Cooldown > 0 }
 
 // mustRecord reports whether the caller depends on a server storing the outcome of this release.
 func (h *holder) mustRecord(with ReleaseOptions) bool {

@@ -132,7 +132,7 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	case wire.OpQueued:
 		c.inQueue = true
 	case wire.OpDone:
-		s.b.finish(c, &fault{kind: ErrDone, cause: DoneError{time.UnixMilli(int64(r.Ext.PeriodEnd))}}, now.mono)
+		s.b.finish(c, &fault{kind: ErrDone}, now.mono)
 	case wire.OpTimeout, wire.OpBusy:
 		f := refusal(r)
 		if c.cancelled != nil {

@@ -32,15 +32,16 @@ type ReleaseOptions struct {
 	// Outcome is how the work ended, for the history and the job's record. A server that is too old
 	// for both releases the lock without it.
 	Outcome Outcome
-	// Code is the exit code with Failed, or the signal with Signalled.
+	// Code is the exit code with Failed, or the signal with Signalled and Interrupted.
 	Code uint32
 }
 
 func (o ReleaseOptions) check(key string, shared bool) error {
 	f := checkCooldown("Cooldown", o.Cooldown)
+	takesCode := o.Outcome == Failed || o.Outcome == Signalled || o.Outcome == Interrupted
 	switch {
-	case o.Outcome > CutShort || o.Code != 0 && o.Outcome != Failed && o.Outcome != Signalled:
-		f = invalidOptions("unknown Outcome, or a Code without Failed or Signalled")
+	case o.Outcome > Interrupted || o.Code != 0 && !takesCode:
+		f = invalidOptions("unknown Outcome, or a Code without Failed, Signalled or Interrupted")
 	case shared && o.Cooldown > 0:
 		f = invalidOptions("Cooldown needs an exclusive lock")
 	}

@@ -97,7 +97,9 @@ func TestAnUnconfirmedSuccessIsAnError(t *testing.T) {
 		func(_ *cluster, t *Ticket) { go t.b.Close() },
 	} {
 		inCluster(t, func(l *lab, c *cluster, b *Broker) {
-			h := l.holdKeys(b, hourly, "k")
+			o := hourly
+			o.FinishesOnCancel = true
+			h := l.holdKeys(b, o, "k")
 			event(c, h.locks[0])
 			synctest.Wait()
 			h.finish <- nil
@@ -122,7 +124,7 @@ func TestOutcomesOfWork(t *testing.T) {
 }
 
 func TestRejectionsAreNeitherRetriedNorHeld(t *testing.T) {
-	for code, kind := range map[string]string{"denied": "denied", "over_quota": "over quota", "zone": "zone", "clock": "clock", "jobs_full": "jobs full", "in_memory": "unsupported"} {
+	for code, kind := range map[string]string{"denied": "denied", "over_quota": "over quota", "zone": "zone", "clock": "clock", "schedule": "schedule", "jobs_full": "jobs full", "in_memory": "unsupported"} {
 		inLab(t, func(l *lab) {
 			b, _, p := l.openExtended(wire.JobLevel)
 			for _, try := range []bool{false, true} {
@@ -137,7 +139,7 @@ func TestRejectionsAreNeitherRetriedNorHeld(t *testing.T) {
 }
 
 func TestOptionsNeverFallBack(t *testing.T) {
-	for level, list := range map[uint64][]HoldOptions{0: {hourly, {Shared: true}}, 3: {hourly, {Overdue: Day}, {Report: true}}, 4: {{Slots: 2}, {Shared: true}, {Note: "n"}}} {
+	for level, list := range map[uint64][]HoldOptions{0: {hourly, {Shared: true}}, 3: {hourly, {Overdue: Day}, {Report: true}}, 4: {{Slots: 2}, {Shared: true}, {Note: "n"}}, 5: {nightly, {OncePer: Day, Again: true}}} {
 		inLab(t, func(l *lab) {
 			b, _, p := l.openExtended(level)
 			for _, o := range list {
@@ -155,6 +157,7 @@ func TestInvalidTerms(t *testing.T) {
 		for _, o := range []HoldOptions{
 			{Slots: -1}, {Slots: 1, Shared: true}, {Slots: 2, Cooldown: 1}, {Shared: true, OncePer: Day}, {Shared: true, Minimum: 1},
 			{Note: "\xff"}, {Note: strings.Repeat("n", 257)}, {ScheduledAt: time.Now()}, {OncePer: Day, ScheduledAt: time.Unix(-1, 0)},
+			{Schedule: "@daily", OncePer: Day}, {Schedule: "@daily", Shared: true}, {OncePer: Day, LateAfter: 1}, {Again: true}, {Overdue: 1, NoOverdue: true},
 		} {
 			l.holdKeys(b, o, "k").wantError("invalid options")
 		}

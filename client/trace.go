@@ -61,6 +61,7 @@ var outcomes = []struct {
 	{ErrOverQuota, "over_quota", false},
 	{ErrZone, "zone", true},
 	{ErrClock, "clock", true},
+	{ErrSchedule, "schedule", true},
 	{ErrJobsFull, "jobs_full", true},
 	{ErrBusy, "busy", false},
 	{ErrCancelled, "cancelled", false},

@@ -313,7 +313,7 @@ func TestEveryErrorHasAnOutcome(t *testing.T) {
 		switch kind {
 		case ErrConfig, ErrProtocol, context.Canceled, context.DeadlineExceeded:
 			continue // calls never return these alone
-		case ErrHeld, ErrNested, ErrPeriodOver, ErrNotRecorded, ErrCutOff:
+		case ErrHeld, ErrNested, ErrPeriodOver, ErrNotRecorded, ErrInterrupted, ErrCutOff:
 			continue // the first is a timeout, and the others have no span
 		}
 		if outcome, _ := outcomeOf(kind, ""); strings.ReplaceAll(outcome, "_", " ") != strings.Replace(name, "authentication", "auth", 1) {

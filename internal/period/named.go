@@ -43,16 +43,21 @@ func OfSchedule(chosen *time.Location, t time.Time) (*time.Location, error) {
 	return withName(local, t, strings.TrimSpace(string(recorded)))
 }
 
+// nameOf returns the name that Zone sends, or "".
+func nameOf(loc *time.Location, t time.Time) string {
+	name, _, _ := strings.Cut(Zone(t, loc), " ")
+	return name
+}
+
 // withName returns loc under a name of the time zone database. If its own name is missing or wrong, it tries
 // fallback, and then UTC.
 //
 // A name counts only if its offsets are those of loc. A container's files can keep their names while the
 // host's zone is mounted over them.
 func withName(loc *time.Location, t time.Time, fallback string) (*time.Location, error) {
-	own, _, _ := strings.Cut(Zone(t, loc), " ")
-	for _, name := range []string{own, fallback, "UTC"} {
+	for _, name := range []string{nameOf(loc, t), fallback, "UTC"} {
 		candidate, err := Load(name)
-		if err == nil && Alike(t, candidate, loc) {
+		if err == nil && nameOf(candidate, t) != "" && Alike(t, candidate, loc) {
 			return candidate, nil
 		}
 	}

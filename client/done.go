@@ -1,0 +1,100 @@
+package client
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// A start counts as early if it precedes a period by at most maxEarly, and by at most this share of the period.
+const (
+	maxEarly   = time.Minute
+	earlyShare = 10
+)
+
+// DoneError comes with ErrDone. Use errors.As to get it. Its times are in the job's time zone.
+type DoneError struct {
+	Until time.Time // runs that start earlier are skipped
+
+	// The success that made this run unnecessary. Servers before version 0.3.0 don't name it.
+	SucceededAt time.Time
+	SucceededBy string // chosen by that client: escape it before you display it
+
+	// Doubt is zero if the skip is certainly intended: the same job has succeeded for the same period, and
+	// a run with a Schedule has started in time. Otherwise, a run may be lost, so report the skip.
+	Doubt Warning
+}
+
+func (e DoneError) Error() string {
+	text := "the next one begins at " + e.Until.Format(time.RFC3339)
+	if !e.SucceededAt.IsZero() {
+		text = fmt.Sprintf("at %s on %q; %s", e.SucceededAt.Format(time.RFC3339), e.SucceededBy, text)
+	}
+	if e.Doubt.Kind != 0 {
+		text += "; " + e.Doubt.Message
+	}
+	return text
+}
+
+// explainSkip adds the DoneError to err, which is ErrDone. It logs a doubtful skip.
+func (h *holder) explainSkip(err error) {
+	call, ok := errors.AsType[*callError](err)
+	if !ok || h.zone == nil {
+		return // the server skipped a run without a period
+	}
+	done := DoneError{Until: h.timeOf(h.answer.periodEnd), SucceededBy: h.answer.SucceededBy}
+	if h.answer.SucceededAt != 0 {
+		done.SucceededAt = h.timeOf(h.answer.SucceededAt)
+	}
+	if h.options.Schedule != "" {
+		done.Doubt = h.doubtOfTick()
+	} else {
+		done.Doubt = h.doubtOfPeriod()
+	}
+	if done.Doubt.Kind != 0 {
+		h.log("job skipped", done.Doubt)
+	}
+	call.fault.cause = done
+}
+
+// doubtOfTick returns why the skip of a run with a schedule may be unintended.
+func (h *holder) doubtOfTick() Warning {
+	a := &h.answer
+	tick := h.timeOf(a.Tick)
+	delay := h.timeOf(h.terms.Start).Sub(tick)
+	switch {
+	case a.Expected:
+		return Warning{}
+	case a.SucceededFor >= a.periodEnd:
+		return h.laterSuccess()
+	case delay > cmp.Or(h.options.LateAfter, wire.DefaultLateAfter):
+		return warningf(WarnOffSchedule, "this run started %s after its tick, %s", brief(delay.Round(time.Second)), tick.Format(time.RFC3339))
+	}
+	return warningf(WarnOtherPeriod, "that run had another schedule or period")
+}
+
+// doubtOfPeriod returns why the skip of a run with OncePer may be unintended.
+func (h *holder) doubtOfPeriod() Warning {
+	a, ownEnd := &h.answer, h.terms.PeriodEnd
+	left := h.timeOf(ownEnd).Sub(h.timeOf(h.terms.Start))
+	named := a.SucceededAt != 0
+	expected := a.Expected || !named && a.periodEnd == ownEnd
+	switch {
+	case expected && left <= min(maxEarly, h.options.OncePer/earlyShare):
+		return warningf(WarnEarlyStart, "this run started only %s before the next period", brief(left))
+	case expected:
+		return Warning{}
+	case h.otherPeriod().Kind != 0:
+		return h.otherPeriod()
+	case a.SucceededFor >= ownEnd:
+		return h.laterSuccess()
+	}
+	return warningf(WarnOtherPeriod, "that run had another period, which ends at %s", h.timeOf(a.periodEnd).Format(time.RFC3339))
+}
+
+func (h *holder) laterSuccess() Warning {
+	return warningf(WarnLaterPeriod, "that run was for %s, so this run's earlier period may have no success", h.timeOf(h.answer.SucceededFor).Format(time.RFC3339))
+}
