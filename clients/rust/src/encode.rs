@@ -11,7 +11,7 @@ use crate::{
     terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
-        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, millis},
+        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, Outcome, SCHEDULE_LEVEL, millis},
         seconds,
     },
 };
@@ -154,6 +154,8 @@ impl Change {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
             Action::Release { cooldown, outcome, trace, .. } if self.extended => {
+                let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
+                let outcome = if too_new { Outcome::Signalled } else { outcome };
                 let (cooldown, outcome) = (millis(cooldown), outcome as u64);
                 Frame { kind: b'R', id, key, token, cooldown, outcome, trace, ..Frame::default() }.append(out);
             }

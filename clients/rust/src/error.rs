@@ -1,5 +1,7 @@
 use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
+use crate::Skip;
+
 pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
 
 /// What went wrong. [`Error::is`] tests for a kind.
@@ -49,7 +51,7 @@ pub enum ErrorKind {
     /// would wait for its own caller. Nothing was sent.
     Nested,
     /// The server is too old for an option or a call, its feature level is too low, or it has no data
-    /// directory for `once_per`. The request had no effect.
+    /// directory for a period. The request had no effect.
     Unsupported,
     /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
     /// confirmed the cooldown. The job may run again elsewhere.
@@ -58,16 +60,18 @@ pub enum ErrorKind {
     Denied,
     /// The namespace of the key has reached its limit of locks or waiters. The lock was not acquired.
     OverQuota,
-    /// The job has already succeeded in this period. Skip it.
+    /// The job has already succeeded in this period. Skip it. [`Error::skip`] says whether that is certainly
+    /// intended.
     Done,
     /// The period of the job ended during the wait. Perhaps nobody has done the work.
     PeriodOver,
     /// The work of a [`Job`](crate::Job) succeeded, but no server confirmed its record. The job may run
     /// again, or be reported as overdue.
     NotRecorded,
-    /// The record of the job has another time zone, or the zone is unknown.
+    /// The record of the job has another time zone, the zone is unknown, or that of a schedule has no name.
     Zone,
     /// This machine's clock is more than 5 minutes from the server's, or the run is scheduled that far ahead.
+    /// Or the record of the job has a time in the future.
     Clock,
     /// The server has no room for the record of another job.
     JobsFull,
@@ -75,6 +79,11 @@ pub enum ErrorKind {
     InvalidOptions,
     /// No server answers an [`Observer`](crate::Observer). The holders may have changed.
     CutOff,
+    /// The schedule is invalid, or the server doesn't know its time zone.
+    Schedule,
+    /// The work of a [`Job`](crate::Job) returned `Ok` after it was told to stop. The run is no success, so it
+    /// ends no period and starts no cooldown.
+    Interrupted,
 }
 
 impl fmt::Display for ErrorKind {
@@ -108,6 +117,8 @@ impl fmt::Display for ErrorKind {
             Self::JobsFull => "too many jobs",
             Self::InvalidOptions => "invalid options",
             Self::CutOff => "the holders are unknown",
+            Self::Schedule => "schedule rejected",
+            Self::Interrupted => "the work was interrupted, so the run is not a success",
         })
     }
 }
@@ -124,6 +135,7 @@ pub struct Error {
     pub(crate) queued: Duration,
     /// With `Busy`: the server needs its last connections for holders.
     pub(crate) crowded: bool,
+    skip: Option<Box<Skip>>,
 }
 
 /// What the caller asked for.
@@ -137,7 +149,7 @@ struct Call {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, why: impl Into<Cow<'static, str>>) -> Self {
-        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO, crowded: false }
+        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO, crowded: false, skip: None }
     }
 
     pub(crate) fn closed() -> Self {
@@ -171,6 +183,7 @@ impl Error {
             "over_quota" => ErrorKind::OverQuota,
             "zone" => ErrorKind::Zone,
             "clock" => ErrorKind::Clock,
+            "schedule" => ErrorKind::Schedule,
             "jobs_full" => ErrorKind::JobsFull,
             "invalid" => ErrorKind::InvalidOptions,
             _ => return Self::new(ErrorKind::Protocol, format!("{code:?}: {message:?}")),
@@ -204,6 +217,16 @@ impl Error {
     ) -> Self {
         self.call.get_or_insert_with(|| Call { operation, key: key.clone(), node, took });
         self
+    }
+
+    /// Adds the details of a `D`.
+    pub(crate) fn with_skip(self, skip: Skip) -> Self {
+        Self { why: skip.to_string().into(), skip: Some(Box::new(skip)), ..self }
+    }
+
+    /// With [`ErrorKind::Done`]: the success that made this run unnecessary.
+    pub fn skip(&self) -> Option<&Skip> {
+        self.skip.as_deref()
     }
 
     pub(crate) fn why(&self) -> &str {

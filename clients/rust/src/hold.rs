@@ -61,7 +61,7 @@ tokio::task_local! {
 #[must_use = "nothing happens before `run`"]
 pub struct Hold {
     broker: TicketBroker,
-    keys: Vec<String>,
+    pub(crate) keys: Vec<String>,
     lease: Duration,
     wait: Option<Duration>,
     once: bool,
@@ -167,7 +167,7 @@ impl Hold {
     ///
     /// If the future is dropped, `work` is dropped, and the locks are released in the background.
     pub async fn run<F: Future>(self, work: impl FnOnce(Vec<Lock>) -> F) -> Result<F::Output, Error> {
-        self.run_and_release(work, |_| false).await
+        self.run_and_release(work, |_| Outcome::Failed).await
     }
 
     /// Like [`run`](Self::run), but if `work` returns `Ok`, the keys stay unavailable for `cooldown` after
@@ -184,13 +184,13 @@ impl Hold {
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
         self.terms.cooldown = cooldown;
-        self.run_and_release(work, Result::is_ok).await
+        self.run_and_release(work, Outcome::of).await
     }
 
     pub(crate) async fn run_and_release<F: Future>(
         self,
         work: impl FnOnce(Vec<Lock>) -> F,
-        succeeded: fn(&F::Output) -> bool,
+        outcome_of: impl FnOnce(&F::Output) -> Outcome,
     ) -> Result<F::Output, Error> {
         let keys = self.check()?;
         let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
@@ -198,8 +198,8 @@ impl Hold {
         let _running = self.broker.work_in_background();
         let mut kept = self.acquire_all(&keys).await?;
         let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
-        // From here on, a minimum holds, and a panic or a dropped future is a failure.
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Failed)));
+        // From here on, a minimum holds, and a dropped future is an interruption.
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted)));
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
@@ -210,9 +210,9 @@ impl Hold {
             },
             lost = self.first_lost(&kept) => Err(lost),
         };
-        if result.as_ref().is_ok_and(succeeded) {
-            kept.iter_mut().for_each(|kept| kept.ticket.plan_release(self.terms.cooldown, report(Outcome::Succeeded)));
-        }
+        let outcome = result.as_ref().map_or(Outcome::Failed, outcome_of);
+        let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(cooldown, report(outcome)));
         let released = self.release(kept).await;
         result.and_then(|output| released.map(|()| output))
     }
@@ -256,9 +256,9 @@ impl Hold {
             (true, _) => Some(Instant::now() + TRY_TIME),
             (false, wait) => wait.and_then(|wait| Instant::now().checked_add(wait)),
         };
-        if let Some(period) = &self.terms.period {
+        if let Some(left) = self.terms.period_left() {
             // A run that starts near or after the end still needs time to reach a server.
-            let end = Instant::now() + period.remaining().max(TRY_TIME);
+            let end = Instant::now() + left.max(TRY_TIME);
             until = Some(until.map_or(end, |until| until.min(end)));
         }
         let acquire = async {
@@ -351,8 +351,8 @@ impl Hold {
             if self.once {
                 wait = wait.min(behind);
             }
-            if let Some(period) = &self.terms.period {
-                wait = wait.min(period.remaining());
+            if let Some(left) = self.terms.period_left() {
+                wait = wait.min(left);
             }
             let (began, attempts) = (Instant::now(), claim.attempts());
             let mut attempt =
@@ -361,6 +361,7 @@ impl Hold {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,
             };
+            self.end_wait_at_next_tick(until);
             let (held, crowded, claimed) = (err.is(ErrorKind::Held), err.crowded, claim.attempts() > attempts);
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
             let outlasted = err.queued.as_secs() >= lease.into();
@@ -394,6 +395,15 @@ impl Hold {
                 pause = (2 * pause).min(LONGEST_PAUSE);
             }
             reason.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        }
+    }
+
+    /// Limits the wait of a job with a schedule, once a server has named the next tick.
+    fn end_wait_at_next_tick(&self, until: &mut Option<Instant>) {
+        let has_schedule = self.terms.period.as_ref().is_some_and(|period| period.timing.schedule.is_some());
+        if has_schedule && let Some(left) = self.terms.period_left() {
+            let end = Instant::now() + left;
+            *until = Some(until.map_or(end, |until| until.min(end)));
         }
     }
 

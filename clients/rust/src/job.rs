@@ -1,54 +1,85 @@
 //! Holds that report how their work ended.
 
-use std::time::{Duration, SystemTime};
+use std::{
+    fmt,
+    time::{Duration, SystemTime},
+};
 
-use crate::{Error, ErrorKind, Hold, Lock, period::Period};
+use crate::{Error, ErrorKind, Hold, Lock, Warning, period::Timing, skip, warning, wire::extension::Outcome};
 
 /// A hold that reports whether its work succeeded. See [`Hold::job`].
-#[derive(Debug)]
 #[must_use = "nothing happens before `run`"]
 pub struct Job {
     hold: Hold,
-    period: Option<Duration>,
-    start: Option<SystemTime>,
-    zone: Option<String>,
+    timing: Timing,
+    on_warning: Box<dyn Fn(&Warning) + Send + Sync>,
+    is_interrupted: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl Hold {
-    /// Reports the outcome of the work, for the history. With [`once_per`](Job::once_per),
-    /// [`overdue`](Job::overdue) or a [`cooldown`](Job::cooldown), the key is also on the Jobs page.
+    /// Reports the outcome of the work, for the history. With a [`schedule`](Job::schedule),
+    /// [`once_per`](Job::once_per), [`overdue`](Job::overdue) or a [`cooldown`](Job::cooldown), the key is also
+    /// on the Jobs page.
     pub fn job(mut self) -> Job {
         self.terms.reports = true;
-        Job { hold: self, period: None, start: None, zone: None }
+        Job { hold: self, timing: Timing::default(), on_warning: Box::new(|_| {}), is_interrupted: Box::new(|| false) }
     }
 }
 
 impl Job {
-    /// Lets the job succeed once in each period: a week, or whole seconds that divide a day. Periods count from
-    /// local midnight, and weeks from Monday. The hold must have one key, and the server a data directory.
+    /// Lets the job succeed once for each tick of a crontab schedule, such as `0 2 * * 1-5` or `@daily`. This starts
+    /// nothing: call `run` from a scheduler with the same schedule. The hold must have one key, and the server a
+    /// data directory.
+    ///
+    /// A run belongs to the latest tick, or to the next one if it is early by at most 60 s and a tenth of the gap.
+    /// Its period lasts until the next tick.
     ///
     /// Other callers wait, at most until the period ends, and one takes over after a failure. **The job can run
     /// again** if its process dies between the work and the release, or after a restore of the server.
+    pub fn schedule(mut self, schedule: impl Into<String>) -> Self {
+        self.timing.schedule = Some(schedule.into());
+        self
+    }
+
+    /// Has the server report the job if no process runs it within this time of a tick. The default is 5 minutes.
+    pub fn late_after(mut self, time: Duration) -> Self {
+        self.timing.late_after = Some(time);
+        self
+    }
+
+    /// Runs the work although its period is done, for a repeat or a missed period. This changes no other period,
+    /// and the end of the period doesn't end the wait.
+    pub fn again(mut self) -> Self {
+        self.timing.again = true;
+        self
+    }
+
+    /// Like [`schedule`](Self::schedule), with periods of the calendar: a week, or whole seconds that divide a day.
+    /// They count from local midnight, and weeks from Monday. A run belongs to the period in which it starts.
     pub fn once_per(mut self, period: Duration) -> Self {
-        self.period = Some(period);
+        self.timing.once_per = Some(period);
         self
     }
 
     /// Sets the time that selects the period, for schedulers that start late. The default is the start of `run`.
+    /// This time never counts as early.
     pub fn scheduled_at(mut self, start: SystemTime) -> Self {
-        self.start = Some(start);
+        self.timing.scheduled_at = Some(start);
         self
     }
 
     /// Sets the time zone of the periods, such as `Europe/Berlin` or `UTC`. The default is that of the machine.
+    /// A schedule first tries `CRON_TZ`.
     pub fn zone(mut self, name: impl Into<String>) -> Self {
-        self.zone = Some(name.into());
+        self.timing.zone = Some(name.into());
         self
     }
 
-    /// Has the server report the job if it has no success for this long, up to 400 days.
+    /// Has the server report the job if it has no success for this long, up to 400 days. Zero removes the limit of
+    /// earlier runs.
     pub fn overdue(mut self, overdue: Duration) -> Self {
         self.hold.terms.overdue = overdue;
+        self.hold.terms.no_overdue = overdue.is_zero() && self.hold.terms.slots.is_none();
         self
     }
 
@@ -58,8 +89,21 @@ impl Job {
         self
     }
 
-    /// Like [`Hold::run`], and reports `Ok` as a success. An `Err`, a panic or a dropped future is a failure.
-    /// The text of an error is not sent.
+    /// Calls a function for each setting that can make the job miss a run. The warnings also go to `tracing`.
+    pub fn on_warning(mut self, on_warning: impl Fn(&Warning) + Send + Sync + 'static) -> Self {
+        self.on_warning = Box::new(on_warning);
+        self
+    }
+
+    /// For work that stops by itself at a shutdown: `interrupted_if(move || token.is_cancelled())`. If the function
+    /// returns true when the work has ended, the run is interrupted, whatever the work returned.
+    pub fn interrupted_if(mut self, is_interrupted: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        self.is_interrupted = Box::new(is_interrupted);
+        self
+    }
+
+    /// Like [`Hold::run`], and reports `Ok` as a success. An `Err` or a panic is a failure, and a dropped future an
+    /// interruption. Another caller takes over after both. The text of an error is not sent.
     ///
     /// # Errors
     ///
@@ -68,17 +112,44 @@ impl Job {
     /// - [`ErrorKind::Done`]: the job has already succeeded in this period. Skip it.
     /// - [`ErrorKind::PeriodOver`]: the period ended during the wait. Report this as a failure.
     /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 s.
-    /// - `Zone`, `Clock` or `JobsFull`: `work` was not called.
+    /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but see [`interrupted_if`](Self::interrupted_if).
+    /// - `Schedule`, `Zone`, `Clock` or `JobsFull`: `work` was not called.
     pub async fn run<T, E, F: Future<Output = Result<T, E>>>(
         mut self,
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
-        if let Some(length) = self.period {
-            let start = self.start.unwrap_or_else(SystemTime::now);
-            self.hold.terms.period = Some(Period::new(length, start, self.zone.as_deref())?);
-        } else if self.start.is_some() || self.zone.is_some() {
-            return Err(Error::new(ErrorKind::InvalidOptions, "scheduled_at and zone need once_per"));
+        self.hold.terms.period = self.timing.period()?;
+        let terms = self.hold.terms.clone();
+        let key = self.hold.keys.first().cloned().unwrap_or_default();
+        let warn = |skipped| warning::report(&terms, skipped, &key, &self.on_warning);
+        let (mut started, mut interrupted) = (false, false);
+        let work = |locks| {
+            started = true;
+            warn(false);
+            work(locks)
+        };
+        let outcome_of = |result: &Result<T, E>| {
+            interrupted = (self.is_interrupted)();
+            if interrupted { Outcome::Interrupted } else { Outcome::of(result) }
+        };
+        let result = self.hold.run_and_release(work, outcome_of).await;
+        match result {
+            Ok(Ok(_)) if interrupted => Err(Error::new(ErrorKind::Interrupted, "")),
+            Err(err) if err.kind() == ErrorKind::Done => {
+                warn(true);
+                Err(skip::explain(err, &terms, &key))
+            }
+            Err(err) if !started => {
+                warn(false);
+                Err(err)
+            }
+            result => result,
         }
-        self.hold.run_and_release(work, Result::is_ok).await
+    }
+}
+
+impl fmt::Debug for Job {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Job").field("hold", &self.hold).field("timing", &self.timing).finish_non_exhaustive()
     }
 }

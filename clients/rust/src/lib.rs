@@ -5,6 +5,7 @@
 mod acquire;
 mod broker;
 mod builder;
+mod calendar;
 mod claim;
 mod clock;
 mod cluster;
@@ -24,9 +25,11 @@ mod period;
 mod release;
 mod requests;
 mod session;
+mod skip;
 mod terms;
 mod ticket;
 mod tls;
+mod warning;
 mod wire;
 
 pub use broker::TicketBroker;
@@ -38,7 +41,9 @@ pub use holders::{Holder, Holders};
 pub use job::Job;
 pub use lock::{Domain, Lock, Token};
 pub use observe::Observer;
+pub use skip::Skip;
 pub use ticket::Ticket;
+pub use warning::{Warning, WarningKind};
 
 #[cfg(test)]
 mod tests;

@@ -360,6 +360,7 @@ impl State {
         let fields = Frame { kind: reply.op, ..reply.extended.unwrap_or_default() };
         if let Some(claim) = call.claim.as_ref().filter(|_| call.is_claimed()) {
             claim.note(call.attempt, call.withdrawn, &fields);
+            claim.terms.learn(&fields, self.server.level);
         }
         let outcome = match reply.op {
             b'Q' => {

@@ -1,11 +1,14 @@
 //! The options of a hold that a server must know.
 
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use crate::{
     Error, ErrorKind,
-    period::Period,
-    wire::extension::{CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_NOTE, MAX_OVERDUE, SLOTS_LEVEL, millis},
+    period::{JobAnswer, Period},
+    wire::extension::{CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_NOTE, MAX_OVERDUE, SCHEDULE_LEVEL, SLOTS_LEVEL, millis},
 };
 
 /// Options that a server below a feature level can't provide.
@@ -18,6 +21,7 @@ pub(crate) struct Feature {
 pub(crate) const COOLDOWNS: Feature = Feature { name: "cooldowns and minimums", level: CLAIM_LEVEL };
 const JOBS: Feature = Feature { name: "jobs", level: JOB_LEVEL };
 const SLOTS: Feature = Feature { name: "slots, shared locks and notes", level: SLOTS_LEVEL };
+const SCHEDULES: Feature = Feature { name: "schedules and repeated runs", level: SCHEDULE_LEVEL };
 
 #[derive(Clone, Default)]
 pub(crate) struct Terms {
@@ -30,6 +34,9 @@ pub(crate) struct Terms {
     pub reports: bool,
     pub period: Option<Period>,
     pub overdue: Duration,
+    pub no_overdue: bool,
+    /// Shared by the copies of these terms.
+    pub answer: Arc<Mutex<JobAnswer>>,
 }
 
 impl Terms {
@@ -44,9 +51,9 @@ impl Terms {
         } else if self.note.len() > MAX_NOTE {
             invalid("a note must have at most 256 bytes")
         } else if self.slots.is_some() && (self.cools_down() || self.needs_record()) {
-            invalid("a minimum, a cooldown, once_per and overdue need an exclusive lock")
+            invalid("a minimum, a cooldown, schedule, once_per and overdue need an exclusive lock")
         } else if self.period.is_some() && keys > 1 {
-            invalid("once_per needs a single key; hold further keys inside the work")
+            invalid("schedule and once_per need a single key; hold further keys inside the work")
         } else {
             Ok(())
         }
@@ -62,12 +69,14 @@ impl Terms {
 
     /// Reports whether the grant is a run on the Jobs page.
     pub fn is_run(&self) -> bool {
-        self.needs_record() || !self.cooldown.is_zero()
+        self.needs_record() || self.no_overdue || !self.cooldown.is_zero()
     }
 
     /// The feature with the highest level that these terms need.
     pub fn feature(&self) -> Option<Feature> {
-        if self.slots.is_some() || !self.note.is_empty() {
+        if self.period.as_ref().is_some_and(|period| period.timing.schedule.is_some() || period.timing.again) {
+            Some(SCHEDULES)
+        } else if self.slots.is_some() || !self.note.is_empty() {
             Some(SLOTS)
         } else if self.reports {
             Some(JOBS)
@@ -76,14 +85,31 @@ impl Terms {
         }
     }
 
+    pub fn answer(&self) -> MutexGuard<'_, JobAnswer> {
+        self.answer.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps what a reply to an acquire says about the job.
+    pub fn learn(&self, reply: &Frame<'_>, level: u64) {
+        if self.is_run() && matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
+            *self.answer() = JobAnswer::new(reply, level);
+        }
+    }
+
+    /// The time until the period ends the wait. With a schedule, that is unknown until a server has answered.
+    pub fn period_left(&self) -> Option<Duration> {
+        let period = self.period.as_ref().filter(|period| !period.timing.again)?;
+        period.over.or(self.answer().over).map(|over| over.remaining())
+    }
+
     pub fn is_period_over(&self) -> bool {
-        self.period.as_ref().is_some_and(|period| period.remaining().is_zero())
+        self.period_left().is_some_and(|left| left.is_zero())
     }
 
     pub fn attach<'a>(&'a self, acquire: &mut Frame<'a>) {
         (acquire.minimum, acquire.overdue) = (millis(self.minimum), millis(self.overdue));
         (acquire.slots, acquire.note) = (self.slots.unwrap_or(0).into(), &self.note);
-        acquire.job = self.is_run().into();
+        (acquire.job, acquire.no_overdue) = (self.is_run().into(), self.no_overdue.into());
         if let Some(period) = &self.period {
             period.attach(acquire);
         }

@@ -12,6 +12,7 @@ pub(crate) mod lab;
 mod observers;
 mod outcomes;
 mod routes;
+mod schedules;
 mod server;
 mod sessions;
 mod sharing;

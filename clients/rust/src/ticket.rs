@@ -136,6 +136,11 @@ impl Deref for Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.armed {
+            if let Action::Release { outcome: outcome @ Outcome::Interrupted, .. } = &mut self.ending
+                && std::thread::panicking()
+            {
+                *outcome = Outcome::Failed; // nobody told the work to stop
+            }
             // The end of the lease can't replace a cooldown, an outcome or a cancel.
             self.release_in_background(if self.ending.needs_claim_level() || self.ending.has_outcome() {
                 LATER_TIME

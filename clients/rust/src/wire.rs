@@ -272,7 +272,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
+        ["extension", "options", "schedule"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
     }
 
     fn extended(vector: &Value) -> extension::Frame<'_> {
@@ -307,6 +307,21 @@ mod tests {
             exit: number("exit"),
             holding: hex(text(fields, "holding")).leak(),
             count: number("count"),
+            schedule: text(fields, "schedule"),
+            succeeded_by: text(fields, "succeeded_by"),
+            other_schedule: text(fields, "other_schedule"),
+            other_zone: text(fields, "other_zone"),
+            other_holder: text(fields, "other_holder"),
+            late_after: number("late_after"),
+            again: number("again"),
+            scheduled: number("scheduled"),
+            no_overdue: number("no_overdue"),
+            tick: number("tick"),
+            succeeded_at: number("succeeded_at"),
+            succeeded_for: number("succeeded_for"),
+            expected: number("expected"),
+            other_period: number("other_period"),
+            conflict: number("conflict"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -9,7 +9,7 @@ use serde_json::Value;
 use tokio::{task::JoinHandle, time::Instant};
 
 use super::lab::{HERE, Net, millis, open_at, secs, settle};
-use crate::{Error, ErrorKind, Job, TicketBroker, period::Period};
+use crate::{Error, ErrorKind, Job, TicketBroker, period::Timing};
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -27,11 +27,12 @@ fn periods_match_the_vectors() {
     let all: Value = serde_json::from_str(include_str!("../../../../internal/period/testdata/periods.json")).unwrap();
     let time = |text: &Value| text.as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
     let period = |length, vector: &Value| {
-        Period::new(length, time(&vector["start"]).try_into().unwrap(), vector["zone"].as_str()).unwrap()
+        let (scheduled_at, zone) = (time(&vector["start"]).try_into().ok(), vector["zone"].as_str().map(Into::into));
+        Timing { once_per: Some(length), scheduled_at, zone, ..Timing::default() }.period().unwrap().unwrap()
     };
     for vector in all["ends"].as_array().unwrap() {
         let length = secs(all["seconds"][vector["period"].as_str().unwrap()].as_u64().unwrap());
-        assert_eq!(period(length, vector).end as i64, time(&vector["end"]).as_millisecond(), "{vector}");
+        assert_eq!(period(length, vector).end.unwrap() as i64, time(&vector["end"]).as_millisecond(), "{vector}");
     }
     for vector in all["zones"].as_array().unwrap() {
         assert_eq!(period(DAY, vector).zone, vector["text"]);
@@ -40,7 +41,7 @@ fn periods_match_the_vectors() {
 
 #[tokio::test(start_paused = true)]
 async fn only_ok_is_reported_as_a_success() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_at(6).await;
     let job = || broker.hold(["k"]).job().cooldown(secs(1));
     for (result, release) in [(Some(Ok(())), (1, 1000)), (Some(Err(())), (2, 0)), (None, (2, 0))] {
         let run = tokio::spawn(job().run(async move |_| result.expect("the work panics")));
@@ -49,11 +50,25 @@ async fn only_ok_is_reported_as_a_success() {
         assert_eq!((fields.outcome, fields.cooldown), release);
         assert_eq!(run.await.ok().map(Result::unwrap), result);
     }
-    let run = tokio::spawn(job().run(|_| pending::<Result<(), ()>>()));
-    peer.answer('A', "k", b'A').await;
-    settle().await;
-    run.abort();
-    assert_eq!(peer.next('R', "k").await.fields().outcome, 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn cancelled_work_is_interrupted_and_older_servers_get_signalled() {
+    for (level, outcome) in [(6, 6), (5, 3)] {
+        let (broker, _node, mut peer) = open_at(level).await;
+        let job = || broker.hold(["k"]).job().cooldown(secs(1));
+        let run = start(job().interrupted_if(|| true));
+        peer.answer('A', "k", b'A').await;
+        let fields = peer.answer('R', "k", b'R').await.fields();
+        assert_eq!((fields.outcome, fields.cooldown), (outcome, 0));
+        assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::Interrupted);
+
+        let run = tokio::spawn(job().run(|_| pending::<Result<(), ()>>()));
+        peer.answer('A', "k", b'A').await;
+        settle().await;
+        run.abort();
+        assert_eq!(peer.next('R', "k").await.fields().outcome, outcome);
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -134,6 +149,7 @@ async fn rejections_are_neither_retried_nor_held() {
         ("over_quota", ErrorKind::OverQuota),
         ("zone", ErrorKind::Zone),
         ("clock", ErrorKind::Clock),
+        ("schedule", ErrorKind::Schedule),
         ("jobs_full", ErrorKind::JobsFull),
         ("in_memory", ErrorKind::Unsupported),
     ] {
@@ -164,6 +180,11 @@ async fn invalid_and_unsupported_options_send_nothing() {
             (hold().shared().job().cooldown(DAY), ErrorKind::InvalidOptions),
             (hold().slots(2).minimum(DAY).job(), ErrorKind::InvalidOptions),
             (hold().job(), ErrorKind::Unsupported),
+            (minutely(&broker).schedule("@daily"), ErrorKind::InvalidOptions),
+            (minutely(&broker).late_after(DAY), ErrorKind::InvalidOptions),
+            (hold().job().again(), ErrorKind::InvalidOptions),
+            (hold().job().schedule(""), ErrorKind::Schedule),
+            (hold().job().schedule("@daily").late_after(secs(0)), ErrorKind::UnsupportedDuration),
             (minutely(&broker), ErrorKind::Unsupported),
             (hold().job().overdue(DAY), ErrorKind::Unsupported),
         ])

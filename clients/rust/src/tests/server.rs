@@ -27,6 +27,21 @@ async fn a_job_runs_until_it_succeeds() {
 
 #[tokio::test]
 #[ignore = "needs TEST_ADDR"]
+async fn a_tick_succeeds_once_unless_it_is_run_again() {
+    let (broker, start) = (connect(), SystemTime::now());
+    let job = |schedule: &str| broker.hold(["payroll"]).job().schedule(schedule).zone("Asia/Tokyo").scheduled_at(start);
+    let work = async |_| Ok::<(), ()>(());
+    assert_eq!(job("61 * * * *").run(work).await.unwrap_err().kind(), ErrorKind::Schedule);
+    assert_eq!(job("* * * * *").interrupted_if(|| true).run(work).await.unwrap_err().kind(), ErrorKind::Interrupted);
+    assert_eq!(job("* * * * *").run(work).await.unwrap(), Ok(()));
+    let err = job("* * * * *").run(work).await.unwrap_err();
+    assert!(err.skip().is_some_and(|skip| skip.doubt.is_none() && skip.succeeded_at.is_some()), "{err}");
+    assert_eq!(job("* * * * *").again().run(work).await.unwrap(), Ok(()));
+    assert!(job("@yearly").run(work).await.unwrap_err().skip().unwrap().doubt.is_some());
+}
+
+#[tokio::test]
+#[ignore = "needs TEST_ADDR"]
 async fn an_observer_sees_a_semaphore_fill_and_empty() {
     let broker = connect();
     let mut observer = broker.observe("pool");

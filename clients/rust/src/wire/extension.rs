@@ -11,6 +11,12 @@ pub(crate) const CLAIM_LEVEL: u64 = 3;
 /// The feature levels of job records, and of slots and notes.
 pub(crate) const JOB_LEVEL: u64 = 4;
 pub(crate) const SLOTS_LEVEL: u64 = 5;
+/// The feature level of schedules, repeated runs, and the outcome `Interrupted`.
+pub(crate) const SCHEDULE_LEVEL: u64 = 6;
+/// The longest schedule in bytes.
+pub(crate) const MAX_SCHEDULE: usize = 256;
+pub(crate) const DEFAULT_LATE_AFTER: Duration = Duration::from_mins(5);
+pub(crate) const MAX_LATE_AFTER: Duration = Duration::from_hours(365 * 24);
 pub(crate) const MAX_OVERDUE: Duration = Duration::from_hours(400 * 24);
 pub(crate) const MAX_LONG_WAIT: Duration = Duration::from_hours(365 * 24);
 pub(crate) const MAX_COOLDOWN: Duration = Duration::from_hours(7 * 24);
@@ -28,6 +34,14 @@ pub(crate) enum Outcome {
     Unreported = 0,
     Succeeded = 1,
     Failed = 2,
+    Signalled = 3,
+    Interrupted = 6,
+}
+
+impl Outcome {
+    pub fn of<T, E>(result: &Result<T, E>) -> Self {
+        if result.is_ok() { Self::Succeeded } else { Self::Failed }
+    }
 }
 
 /// A W3C trace ID, span ID and flags.
@@ -57,6 +71,9 @@ pub(crate) struct Frame<'a> {
     pub slots: u64,
     pub note: &'a str,
     pub version: u64,
+    pub schedule: &'a str,
+    pub late_after: u64,
+    pub again: u64,
     pub waited: u64,
     pub trace: Option<Trace>,
     pub level: u64,
@@ -69,6 +86,18 @@ pub(crate) struct Frame<'a> {
     pub holding: &'a [u8],
     pub count: u64,
     pub holders: &'a [u8],
+    pub scheduled: u64,
+    pub no_overdue: u64,
+    pub tick: u64,
+    pub succeeded_at: u64,
+    pub succeeded_by: &'a str,
+    pub succeeded_for: u64,
+    pub expected: u64,
+    pub other_period: u64,
+    pub other_schedule: &'a str,
+    pub other_zone: &'a str,
+    pub other_holder: &'a str,
+    pub conflict: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -97,6 +126,9 @@ impl<'a> Frame<'a> {
         field(out, 16, number(self.slots));
         field(out, 17, text(self.note));
         field(out, 18, number(self.version));
+        field(out, 19, text(self.schedule));
+        field(out, 20, number(self.late_after));
+        field(out, 21, number(self.again));
         field(out, 128, number(self.waited));
         field(out, 129, self.trace);
         field(out, 130, number(self.level));
@@ -109,6 +141,18 @@ impl<'a> Frame<'a> {
         field(out, 137, bytes(self.holding));
         field(out, 138, number(self.count));
         field(out, 139, bytes(self.holders));
+        field(out, 140, number(self.scheduled));
+        field(out, 141, number(self.no_overdue));
+        field(out, 142, number(self.tick));
+        field(out, 143, number(self.succeeded_at));
+        field(out, 144, text(self.succeeded_by));
+        field(out, 145, number(self.succeeded_for));
+        field(out, 146, number(self.expected));
+        field(out, 147, number(self.other_period));
+        field(out, 148, text(self.other_schedule));
+        field(out, 149, text(self.other_zone));
+        field(out, 150, text(self.other_holder));
+        field(out, 151, number(self.conflict));
         let length = (out.len() - start - 3) as u16;
         out[start + 1..start + 3].copy_from_slice(&length.to_be_bytes());
         out.push(b'\n');
@@ -162,6 +206,9 @@ impl<'a> Frame<'a> {
                 16 => self.slots = number()?,
                 17 => self.note = text()?,
                 18 => self.version = number()?,
+                19 => self.schedule = text()?,
+                20 => self.late_after = number()?,
+                21 => self.again = number()?,
                 128 => self.waited = number()?,
                 129 => self.trace = Some(value.try_into().ok()?),
                 130 => self.level = number()?,
@@ -174,6 +221,18 @@ impl<'a> Frame<'a> {
                 137 => self.holding = value,
                 138 => self.count = number()?,
                 139 => self.holders = value,
+                140 => self.scheduled = number()?,
+                141 => self.no_overdue = number()?,
+                142 => self.tick = number()?,
+                143 => self.succeeded_at = number()?,
+                144 => self.succeeded_by = text()?,
+                145 => self.succeeded_for = number()?,
+                146 => self.expected = number()?,
+                147 => self.other_period = number()?,
+                148 => self.other_schedule = text()?,
+                149 => self.other_zone = text()?,
+                150 => self.other_holder = text()?,
+                151 => self.conflict = number()?,
                 _ => {}
             }
         }

@@ -1,0 +1,140 @@
+//! Schedules, warnings and skipped runs.
+
+use std::{
+    sync::{Arc, Mutex},
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use tokio::time::Instant;
+
+use super::lab::{Peer, millis, open_at, secs};
+use crate::{Error, ErrorKind, Job, TicketBroker, WarningKind, wire::extension::Frame};
+
+/// Lengths, and a midnight in UTC, in milliseconds.
+const HOUR: u64 = 3_600_000;
+const DAY: u64 = 24 * HOUR;
+const MIDNIGHT: u64 = 20_000 * DAY;
+
+fn nightly(broker: &TicketBroker) -> Job {
+    broker.hold(["k"]).job().schedule("0 0 * * *").zone("UTC")
+}
+
+fn daily(broker: &TicketBroker) -> Job {
+    broker.hold(["k"]).job().once_per(millis(DAY)).zone("UTC")
+}
+
+fn at(job: Job, after_midnight: u64) -> Job {
+    job.scheduled_at(UNIX_EPOCH + millis(MIDNIGHT + after_midnight))
+}
+
+fn now() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64
+}
+
+/// Runs a job whose acquire gets this reply. Returns the acquire, the error and the warnings.
+async fn exchange(peer: &mut Peer, job: Job, reply: Frame<'_>) -> (Frame<'static>, Option<Error>, Vec<WarningKind>) {
+    let warnings = Arc::new(Mutex::new(Vec::new()));
+    let seen = warnings.clone();
+    let job = job.on_warning(move |warning| seen.lock().unwrap().push(warning.kind()));
+    let run = tokio::spawn(job.run(async |_| Ok::<(), ()>(())));
+    let asked = peer.next('A', "k").await;
+    peer.frame(Frame { id: asked.owner, key: "k", token: 7, ..reply }).await;
+    if reply.kind == b'A' {
+        peer.answer('R', "k", b'R').await;
+    }
+    let err = run.await.unwrap().err();
+    (asked.fields(), err, warnings.lock().unwrap().clone())
+}
+
+fn reply(kind: u8) -> Frame<'static> {
+    Frame { kind, ..Frame::default() }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_schedule_is_sent_with_the_name_of_its_zone() {
+    let (broker, _node, mut peer) = open_at(6).await;
+    let job = nightly(&broker).zone("Europe/Berlin").late_after(secs(600)).overdue(Duration::ZERO);
+    let (sent, err, warnings) = exchange(&mut peer, job, reply(b'A')).await;
+    assert_eq!((sent.schedule, sent.zone, sent.late_after), ("0 0 * * *", "Europe/Berlin +01:00/+02:00", 600_000));
+    assert_eq!((sent.period, sent.period_end, sent.scheduled, sent.again, sent.no_overdue), (0, 0, 0, 0, 1));
+    assert!(err.is_none() && warnings.is_empty(), "{err:?} {warnings:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn again_waits_although_its_period_is_over() {
+    let (broker, _node, mut peer) = open_at(6).await;
+    for job in [nightly(&broker), daily(&broker)] {
+        let (sent, ..) = exchange(&mut peer, at(job, 0).again(), reply(b'A')).await;
+        assert_eq!((sent.start, sent.scheduled, sent.again), (MIDNIGHT, 1, 1));
+        assert!(sent.wait > DAY);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn below_the_level_nothing_is_sent() {
+    let (broker, _node, mut peer) = open_at(5).await;
+    for job in [nightly(&broker), daily(&broker).again()] {
+        assert_eq!(job.run(async |_| Ok::<(), ()>(())).await.unwrap_err().kind(), ErrorKind::Unsupported);
+    }
+    peer.quiet(secs(1)).await;
+    let (_, _, warnings) = exchange(&mut peer, daily(&broker).overdue(Duration::ZERO), reply(b'A')).await;
+    assert_eq!(warnings, [WarningKind::OverdueKept]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_next_tick_ends_the_wait_and_is_not_held() {
+    let (broker, node, mut peer) = open_at(6).await;
+    let over = Frame { tick: MIDNIGHT, period_end: MIDNIGHT + DAY, ..reply(b'T') };
+    let err = exchange(&mut peer, at(nightly(&broker), 0), over).await.1.unwrap();
+    assert!(err.kind() == ErrorKind::PeriodOver && !err.is(ErrorKind::Held), "{err}");
+
+    let began = Instant::now();
+    let run = tokio::spawn(nightly(&broker).run(async |_| Ok::<(), ()>(())));
+    let asked = peer.next('A', "k").await;
+    peer.frame(Frame { tick: now(), period_end: now() + HOUR, ..asked.reply(b'Q') }).await;
+    drop((peer, node));
+    assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::PeriodOver);
+    assert!((3500..3610).contains(&began.elapsed().as_secs()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
+    use WarningKind::{EarlyStart, LaterPeriod, OffSchedule, OtherPeriod};
+    let (broker, _node, mut peer) = open_at(6).await;
+    let old = Frame { period_end: MIDNIGHT + DAY, ..reply(b'D') };
+    let done = Frame { succeeded_at: MIDNIGHT + 1, succeeded_by: "web-1", succeeded_for: MIDNIGHT, ..old };
+    let tick = Frame { tick: MIDNIGHT, ..done };
+    for (job, reply, doubt) in [
+        (at(nightly(&broker), 0), Frame { expected: 1, ..tick }, None),
+        (at(nightly(&broker), 0), tick, Some(OtherPeriod)),
+        (at(nightly(&broker), HOUR), tick, Some(OffSchedule)),
+        (at(nightly(&broker), 0), Frame { succeeded_for: MIDNIGHT + DAY, ..tick }, Some(LaterPeriod)),
+        (at(daily(&broker), HOUR), Frame { expected: 1, ..done }, None),
+        (at(daily(&broker), DAY - 1000), Frame { expected: 1, ..done }, Some(EarlyStart)),
+        (at(daily(&broker), 0), Frame { other_period: HOUR, ..done }, Some(OtherPeriod)),
+        (at(daily(&broker), 0), old, None),
+        (at(daily(&broker), 0), Frame { period_end: MIDNIGHT + HOUR, ..old }, Some(OtherPeriod)),
+    ] {
+        let (_, err, warnings) = exchange(&mut peer, job, reply).await;
+        let err = err.unwrap();
+        let skip = err.skip().unwrap();
+        assert_eq!((skip.doubt.as_ref().map(|doubt| doubt.kind()), &*skip.succeeded_by), (doubt, reply.succeeded_by));
+        assert!(warnings.is_empty() && err.to_string().contains(reply.succeeded_by), "{err} {warnings:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn misleading_settings_get_a_warning() {
+    let (broker, _node, mut peer) = open_at(6).await;
+    let changed = Frame { other_schedule: "@hourly", other_zone: "UTC", other_holder: "web-2", ..reply(b'A') };
+    for (job, reply, want) in [
+        (nightly(&broker), changed, &[][..]),
+        (nightly(&broker), Frame { conflict: 1, ..changed }, &[WarningKind::Conflict]),
+        (nightly(&broker), Frame { kind: b'D', conflict: 1, ..changed }, &[WarningKind::Conflict]),
+        (daily(&broker), changed, &[WarningKind::OtherPeriod]),
+        (daily(&broker).overdue(millis(DAY)), reply(b'A'), &[WarningKind::ShortOverdue]),
+        (daily(&broker).overdue(millis(DAY + HOUR)), reply(b'A'), &[]),
+    ] {
+        assert_eq!(exchange(&mut peer, job, reply).await.2, want);
+    }
+}
