@@ -54,8 +54,12 @@ func (o guardOrder) argv() []string {
 
 // Guard runs the command as a child of the process that run started. When run ends for any reason, it
 // kills all processes of the command. descriptor is the number of the socket to run. Guard returns the
-// exit code.
+// exit code. It is also the entry of the witness.
 func Guard(stderr io.Writer, descriptor string) (int, error) {
+	if descriptor == witnessMode {
+		testify()
+		return 0, nil
+	}
 	fd, err := strconv.Atoi(descriptor)
 	if err != nil || fd < 3 {
 		return 0, errors.New("invalid descriptor")

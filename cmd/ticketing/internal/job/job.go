@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -46,6 +47,8 @@ type Job struct {
 	Timeout        time.Duration        // limit for the command; 0 means unlimited
 	KillAfter      time.Duration        // the longest time between TERM and KILL, and for children to finish
 	WaitChildren   bool                 // the children of a finished command have unlimited time
+	FinishesOnTerm bool                 // the command completes its work after TERM, so that is no interrupt
+	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
 	Notify         func(message string) // explains why the job waits
 	Signals        <-chan os.Signal     // forwarded to the command
 	Stuck          func(left []int)     // called once when processes can't be killed
@@ -72,6 +75,10 @@ type End struct {
 	Gone    bool  // no process of the command is running
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
+
+	// Interrupt is the TERM, INT or QUIT that arrived before the command exited, or 0. The work is then
+	// incomplete, whatever Exit is.
+	Interrupt syscall.Signal
 
 	// The children that outlived the command, as "NAME[PID]".
 	CutShort bool     // run stopped some, even if it could not list them

@@ -23,5 +23,8 @@ func Guard(io.Writer, string) (int, error) { return 0, errLinux }
 // Enclosing returns nothing, because no job can run here.
 func Enclosing(string) (all, ofKey []uint64) { return nil, nil }
 
+// ReapOrphans does nothing, because no job can run here.
+func ReapOrphans() (stop func()) { return func() {} }
+
 // PassOnCtrlC does nothing, because no job can run here.
 func (End) PassOnCtrlC() {}

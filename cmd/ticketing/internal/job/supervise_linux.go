@@ -29,11 +29,12 @@ const (
 // by bootTime.
 type supervisor struct {
 	*Job
-	guard  *guardProcess
-	tty    *terminal
-	family family
-	relay  relay
-	tasks  sync.WaitGroup // work that must not delay a KILL
+	guard   *guardProcess
+	tty     *terminal
+	family  family
+	relay   relay
+	witness *witness       // nil unless the command has had the terminal
+	tasks   sync.WaitGroup // work that must not delay a KILL
 
 	phase     phase
 	end       End
@@ -88,6 +89,9 @@ func (s *supervisor) supervise() End {
 
 // advance does what is due. It returns the time until the next step, or that it is time for KILL.
 func (s *supervisor) advance() (sleep time.Duration, over bool) {
+	if isInit() {
+		reapExcept(s.guard.pid)
+	}
 	s.family.signalGroup(0)
 	left, now := s.left(s.guard), bootTime()
 	switch {
@@ -125,6 +129,7 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	if s.end.Started && s.exitedAt == 0 && s.tty.give(s.family.group) {
 		s.family.signalGroup(unix.SIGCONT) // it may have been stopped for reading
 	}
+	s.watchKeys()
 	next := min(now+left-s.Plan.Kill, s.termAt, s.killAt, s.relay.next())
 	if s.end.Cause == Exited {
 		next = min(next, now+left-s.Plan.Term, s.timeoutAt)
@@ -160,6 +165,7 @@ func (s *supervisor) onReport(r report) (finished bool) {
 
 // onExit starts the time that the children of the command get.
 func (s *supervisor) onExit(status syscall.WaitStatus) {
+	s.collectInterrupts()
 	s.end.Exit, s.exitedAt = shellStatus(status), bootTime()
 	if status.Signaled() {
 		s.end.Signal = int(status.Signal())
@@ -182,7 +188,7 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 		return
 	}
 	s.phase = waiting
-	if !s.aborted && os.Getpid() != 1 { // no daemon can outlive process 1
+	if !s.aborted && !isInit() { // no daemon can outlive process 1
 		s.family.spareDaemons()
 	}
 	if s.aborted || !s.WaitChildren {
@@ -202,6 +208,7 @@ func (s *supervisor) onSignal(sig syscall.Signal) {
 		return
 	}
 	now := bootTime()
+	s.noteInterrupt(sig)
 	s.relay.reachedRun(sig, now)
 	s.sawINT = s.sawINT || sig == unix.SIGINT
 	switch {

@@ -89,7 +89,7 @@ func (t *terminal) ctrlCTarget(forwarded bool) int {
 	switch {
 	case t.given && !forwarded && t.own > 1:
 		return -t.own
-	case forwarded && t.inForeground() && os.Getpid() != 1:
+	case forwarded && t.inForeground() && !isInit():
 		return os.Getpid()
 	}
 	return 0
