@@ -47,16 +47,28 @@ func newRun(p *program) *cobra.Command {
 		Long: `Acquire the lock KEY, run COMMAND, and release the lock when COMMAND and all processes that
 it started have exited. The lock is renewed while COMMAND runs, for minutes or for weeks.
 
-To run a scheduled job on only one of several machines, use the same line on each:
+To run a cron job on only one of several machines, put the same line into each crontab, and
+repeat its schedule in --schedule:
 
-  ticketing run nightly-report --once-per day -- ./report.sh
+  0 2 * * 1-5  ticketing run payroll --schedule '0 2 * * 1-5' -- /opt/payroll.sh
 
 One machine runs the job. The others wait, and one takes over if the job fails or its machine
-dies. After a success, they print nothing and exit with 0. If the period ends first, they fail.
-If no server takes the request, run warns, and fails after 15 minutes unless --wait is given.
-Periods follow the local calendar, so all machines need the same time zone. The job can run
-again if its machine dies between its work and its report, or after a restore. run reports how
-COMMAND ended, but never its arguments or output: see "ticketing jobs".
+dies. After a success, they exit with 0. If the next tick comes first, they fail. If no server
+takes the request, run warns, and fails after 15 minutes unless --wait is given. The job is
+late if no machine starts it within --late-after of a tick. It can run again if its machine
+dies between its work and its report, or after a restore. run reports how COMMAND ended, but
+never its arguments or output: see "ticketing jobs".
+
+The time zone must be the one in which cron starts the job. Debian's cron always uses the
+machine's, even if the crontab sets CRON_TZ or TZ. Without a cron schedule, use --once-per: a
+start then belongs to the hour, day or week in which it happens.
+
+A skipped run is silent only if the same job has succeeded for the same period, the start is
+within --late-after of its tick, and no terminal is attached. --again runs the job anyway.
+
+If run receives TERM, INT or QUIT before COMMAND exits, the run is interrupted, whatever its
+exit code: it ends no period, starts no cooldown, and another machine takes over. If COMMAND
+completes its work after TERM, use --finishes-on-term.
 
 For jobs without a calendar, use --try --cooldown 1m. After a success, nobody gets the key for
 the cooldown. A machine that finds the lock held prints nothing and exits with 0. After a
@@ -102,7 +114,8 @@ COMMAND. run requires Linux.
 
 Exit codes:
 ` + exitCodeLines(runExitCodes),
-		Example: `  ticketing run nightly-report --once-per day --overdue 26h -- ./report.sh
+		Example: `  ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh
+  ticketing run cleanup --once-per day --overdue 26h -- ./cleanup.sh
   ticketing run encoders --slots 5 -- ./encode.sh
   ticketing run migrate-orders --timeout 2h -- ./migrate.sh
   ticketing run scheduler --lease 5s -- ./scheduler    # a standby takes over in 5s
@@ -115,14 +128,10 @@ Exit codes:
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := flags.check(); err != nil {
+			if err := flags.check(cmd.Flags().Changed); err != nil {
 				return usageFault(cmd, err)
 			}
-			flags.waitGiven = cmd.Flags().Changed("wait")
-			if flags.oncePer > 0 && flags.scheduledAt.IsZero() {
-				flags.scheduledAt = time.Now() // before anything that can be slow
-			}
-			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:]}
+			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
 			// Check this first, so that other clients don't wait for a misspelled command.
 			if _, err := job.LookPath(args[1]); err != nil {
 				r.recordNotStarted(cmd.Context())
@@ -144,16 +153,18 @@ Exit codes:
 
 // runner runs a command while it holds a lock.
 type runner struct {
-	p       *program
-	flags   runFlags
-	key     string
-	argv    []string
-	broker  *client.Broker
-	signals chan os.Signal
-	dials   dialErrors
-	denial  atomic.Pointer[error] // of the last answered renewal, or nil
-	holding []string              // tokens of the enclosing runs
-	end     job.End
+	p         *program
+	flags     runFlags
+	key       string
+	argv      []string
+	startedAt time.Time // before anything that can be slow
+	broker    *client.Broker
+	signals   chan os.Signal
+	dials     dialErrors
+	denial    atomic.Pointer[error] // of the last answered renewal, or nil
+	holding   []string              // tokens of the enclosing runs
+	nested    bool                  // an enclosing run holds the same key
+	end       job.End
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
@@ -182,8 +193,13 @@ func (r *runner) run(ctx context.Context) error {
 	ctx, stop := signals.CancelOn(ctx, r.signals)
 	stop = sync.OnceFunc(stop)
 	defer stop()
-	if err := r.refuseNested(ctx, sameKey); err != nil {
+	stopReaping := job.ReapOrphans()
+	defer stopReaping()
+	if r.nested, err = r.isNested(ctx, sameKey); err != nil {
 		return err
+	}
+	if r.nested && r.flags.exclusive() {
+		return r.waitsForParent()
 	}
 	begun := false
 	var result error
@@ -193,6 +209,7 @@ func (r *runner) run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		begun = true
+		stopReaping()
 		result = r.runUnder(lock)
 		return nil
 	})
@@ -202,27 +219,12 @@ func (r *runner) run(ctx context.Context) error {
 	return err
 }
 
-// refuseNested returns an error if this process belongs to the job that holds the lock. A renewal shows
-// whether that job uses the same servers. It changes nothing, because it never shortens a lease.
-func (r *runner) refuseNested(ctx context.Context, tokens []uint64) error {
-	for _, token := range tokens {
-		switch err := r.broker.Renew(ctx, r.key, token, time.Second); {
-		case err == nil:
-			return &fault{runError, fmt.Errorf("nested lock: %q is held by the run that started this one", r.key),
-				advice{"The command was not started: it would wait for its own parent.", "Remove one of the two runs, or use different keys."}}
-		case !errors.Is(err, client.ErrNotCurrent):
-			return runFault(ctx, fmt.Errorf("check the lock of the run that started this one: %w", err))
-		}
-	}
-	return nil
-}
-
 func (r *runner) holdOptions() client.HoldOptions {
-	o := client.HoldOptions{
-		Lease: r.flags.lease, Wait: r.flags.wait, Try: r.flags.wait == 0, Minimum: r.flags.minimum,
-		OncePer: r.flags.oncePer, ScheduledAt: r.flags.scheduledAt, Overdue: r.flags.overdue, Record: r.flags.cooldown > 0,
-		Shared: r.flags.shared, Note: r.flags.note,
-	}
+	o := r.jobOptions()
+	o.Lease, o.Wait, o.Try = r.flags.lease, r.flags.wait, r.flags.wait == 0 || r.nested
+	o.Minimum, o.Record = r.flags.minimum, r.flags.cooldown > 0
+	o.Shared, o.Note = r.flags.shared, r.flags.note
+	o.Warn = r.warnOfJob
 	if !o.Shared {
 		o.Slots = r.flags.slots
 	}
@@ -242,20 +244,22 @@ func (r *runner) runUnder(lock *client.Ticket) error {
 		_ = lock.Renew(context.Background(), r.flags.lease)
 	}
 	j := &job.Job{
-		Key:          r.key,
-		Token:        lock.Token(),
-		Argv:         r.argv,
-		Env:          slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)),
-		Stdin:        r.p.stdin,
-		Stdout:       r.p.stdout,
-		Stderr:       r.p.stderr,
-		Remaining:    lock.Remaining,
-		Plan:         plan,
-		Timeout:      r.flags.timeout,
-		KillAfter:    r.flags.killAfter,
-		WaitChildren: r.flags.waitChildren,
-		Notify:       func(message string) { r.warn(errors.New(message), advice{}) },
-		Signals:      r.signals,
+		Key:            r.key,
+		Token:          lock.Token(),
+		Argv:           r.argv,
+		Env:            slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)),
+		Stdin:          r.p.stdin,
+		Stdout:         r.p.stdout,
+		Stderr:         r.p.stderr,
+		Remaining:      lock.Remaining,
+		Plan:           plan,
+		Timeout:        r.flags.timeout,
+		KillAfter:      r.flags.killAfter,
+		WaitChildren:   r.flags.waitChildren,
+		FinishesOnTerm: r.flags.finishesOnTerm,
+		WatchKeys:      r.flags.isJob(),
+		Notify:         func(message string) { r.warn(errors.New(message), advice{}) },
+		Signals:        r.signals,
 		Stuck: func(left []int) {
 			unkillableFault(left, advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}).print(r.p.stderr, "ticketing run")
 		},
@@ -264,8 +268,10 @@ func (r *runner) runUnder(lock *client.Ticket) error {
 	end, err := j.Run()
 	stopRenewing()
 	r.end = end
+	stopReaping := job.ReapOrphans()
+	defer stopReaping()
 	defer r.reportChildren(end) // after the release, because a write can block
-	return r.finish(lock, end, err)
+	return r.finish(lock, end, plan, err)
 }
 
 // renewEarly renews the lock whenever a quarter of its lease has passed, until stop is called. Hold renews

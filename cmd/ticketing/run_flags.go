@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // --once-per follows TZ also on machines without the database
+	_ "time/tzdata" // time zones work also on machines without the database
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +19,7 @@ import (
 
 const (
 	// waitForever is the default of --wait, as with flock(1): a command that was started should run.
-	// Meanwhile, run prints why it is waiting. Scheduled jobs should use --once-per or --try, so that they don't
+	// Meanwhile, run prints why it is waiting. Scheduled jobs should use --schedule or --try, so that they don't
 	// pile up.
 	waitForever = time.Duration(math.MaxInt64)
 	// defaultKillAfter is the time that a stopped command has to clean up, between TERM and KILL.
@@ -30,22 +30,28 @@ const (
 
 // runFlags are the flags of run.
 type runFlags struct {
-	client       clientFlags
-	lease        time.Duration
-	wait         time.Duration // 0 means one attempt
-	waitGiven    bool
-	try          bool
-	cooldown     time.Duration
-	minimum      time.Duration
-	timeout      time.Duration
-	killAfter    time.Duration
-	waitChildren bool
-	oncePer      time.Duration
-	scheduledAt  time.Time
-	overdue      time.Duration
-	slots        int
-	shared       bool
-	note         string
+	client         clientFlags
+	lease          time.Duration
+	wait           time.Duration // 0 means one attempt
+	waitGiven      bool
+	try            bool
+	cooldown       time.Duration
+	minimum        time.Duration
+	timeout        time.Duration
+	killAfter      time.Duration
+	waitChildren   bool
+	finishesOnTerm bool
+	schedule       string
+	lateAfter      time.Duration
+	zone           *time.Location // nil without --zone
+	again          bool
+	oncePer        time.Duration
+	scheduledAt    time.Time
+	noOverdue      bool // --overdue 0s
+	overdue        time.Duration
+	slots          int
+	shared         bool
+	note           string
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -59,15 +65,36 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
 	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
 	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
+	fs.BoolVar(&f.finishesOnTerm, "finishes-on-term", false, "the command completes its work after TERM, so exit code 0 is still a success")
+	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily", f.setSchedule)
+	durationVar(fs, &f.lateAfter, "late-after", 0, "with --schedule: mark the job as late if no machine starts it within this time of a tick (default 5m)")
+	fs.Func("zone", "`NAME` of the time zone, such as Europe/Berlin (default CRON_TZ with --schedule, then TZ, then the machine's)", f.setZone)
+	fs.BoolVar(&f.again, "again", false, "run although the period has a success")
 	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day, week, or a duration that divides a day", f.setOncePer)
-	fs.Func("scheduled-at", "with --once-per: the `TIME` that chooses the period, as RFC 3339 or @UNIX-SECONDS (default now)", f.setScheduledAt)
-	durationVar(fs, &f.overdue, "overdue", 0, "mark the job as overdue after this time without a success, up to 400d")
+	fs.Func("scheduled-at", "the `TIME` that chooses the period, as RFC 3339 or @UNIX-SECONDS (default now)", f.setScheduledAt)
+	durationVar(fs, &f.overdue, "overdue", 0, "mark the job as overdue after this time without a success, up to 400d; 0s removes the limit")
 	fs.IntVar(&f.slots, "slots", 1, "let up to `N` hold the lock at once")
 	fs.BoolVar(&f.shared, "shared", false, "hold the lock together with any number of other shared holders")
 	textVar(fs, &f.note, "note", "TEXT", "text that \"ticketing holder\" shows, such as an address; up to 256 bytes")
 	notBoth(cmd, "slots", "shared")
+	notBoth(cmd, "schedule", "once-per")
 	notBoth(cmd, "try", "wait")
 	f.client.add(cmd)
+}
+
+// setSchedule leaves the syntax to the server. An empty text, as from an unset variable, must not turn the
+// job into a plain lock.
+func (f *runFlags) setSchedule(text string) error {
+	f.schedule = input.Trim(text)
+	if f.schedule == "" {
+		return errors.New(`use the five fields of the crontab line in quotes, such as '0 2 * * 1-5', or a name such as @daily`)
+	}
+	return nil
+}
+
+func (f *runFlags) setZone(name string) (err error) {
+	f.zone, err = period.Load(input.Trim(name))
+	return err
 }
 
 func (f *runFlags) setOncePer(text string) (err error) {
@@ -91,14 +118,24 @@ func (f *runFlags) setScheduledAt(text string) (err error) {
 	return nil
 }
 
+// periodic reports whether the job succeeds once in each period.
+func (f *runFlags) periodic() bool { return f.schedule != "" || f.oncePer > 0 }
+
 // scheduled reports whether the job depends on the record of its success.
-func (f *runFlags) scheduled() bool { return f.oncePer > 0 || f.overdue > 0 }
+func (f *runFlags) scheduled() bool { return f.periodic() || f.overdue > 0 }
+
+// isJob reports whether a success has consequences: it ends a period, starts a cooldown, or is watched.
+func (f *runFlags) isJob() bool { return f.scheduled() || f.cooldown > 0 }
+
+func (f *runFlags) exclusive() bool { return !f.shared && f.slots <= 1 }
 
 // skipsIfHeld reports whether a held lock means that another machine does the job.
-func (f *runFlags) skipsIfHeld() bool { return f.cooldown > 0 && f.oncePer == 0 }
+func (f *runFlags) skipsIfHeld() bool { return f.cooldown > 0 && !f.periodic() }
 
-// check returns an error for invalid values. It also sets the wait to 0 for --try.
-func (f *runFlags) check() error {
+// check returns an error for invalid values. It also derives the values that depend on which flags were given.
+func (f *runFlags) check(given func(flag string) bool) error {
+	f.waitGiven = given("wait")
+	f.noOverdue = given("overdue") && f.overdue == 0 && f.exclusive()
 	if f.try {
 		f.wait = 0
 	}
@@ -113,12 +150,20 @@ func (f *runFlags) check() error {
 		return checkCooldown("cooldown", f.cooldown)
 	case f.overdue < 0 || f.overdue > wire.MaxOverdue:
 		return fmt.Errorf("invalid --overdue %s: must be 0s to 400d", f.overdue)
-	case f.oncePer == 0 && !f.scheduledAt.IsZero():
-		return errors.New("--scheduled-at requires --once-per")
+	case !f.periodic() && !f.scheduledAt.IsZero():
+		return errors.New("--scheduled-at requires --once-per or --schedule")
+	case !f.periodic() && f.zone != nil:
+		return errors.New("--zone requires --schedule or --once-per")
+	case !f.periodic() && f.again:
+		return errors.New("--again requires --schedule or --once-per")
+	case given("late-after") && f.schedule == "":
+		return errors.New("--late-after requires --schedule")
+	case given("late-after") && (f.lateAfter <= 0 || f.lateAfter > wire.MaxLateAfter):
+		return fmt.Errorf("invalid --late-after %s: must be more than 0s, and at most 365d", f.lateAfter)
 	case f.slots < 1 || uint64(f.slots) >= wire.Unlimited:
 		return fmt.Errorf("invalid --slots %d: must be 1 to %d. For no limit, use --shared", f.slots, uint32(wire.Unlimited-1))
-	case (f.shared || f.slots > 1) && (f.scheduled() || f.cooldown > 0 || f.minimum > 0):
-		return errors.New("--once-per, --overdue, --cooldown and --minimum require an exclusive lock: remove --slots or --shared")
+	case !f.exclusive() && (f.scheduled() || f.cooldown > 0 || f.minimum > 0):
+		return errors.New("--schedule, --once-per, --overdue, --cooldown and --minimum require an exclusive lock: remove --slots or --shared")
 	case f.skipsIfHeld() && f.wait > f.cooldown/2:
 		// A late machine could wait until the cooldown ends, and then get the lock.
 		return fmt.Errorf("--cooldown %s requires --try or a --wait of at most %s: otherwise a machine with a late clock could run the job again", f.cooldown, f.cooldown/2)

@@ -65,7 +65,7 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 		t.Errorf("a missing command: %v, %+v", missing, runs)
 	}
 	programResult(t, env, "run", "daily", "--once-per", "day", "--", "true")
-	if r := programResult(t, env, "run", "daily", "--once-per", "minute", "--", "false"); r.code != 0 || !strings.Contains(r.stderr, "a longer --once-per") {
+	if r := programResult(t, env, "run", "daily", "--once-per", "minute", "--", "false"); r.code != 0 || !strings.Contains(r.stderr, "with the period 24h") {
 		t.Errorf("a shortened period: %v", r)
 	}
 

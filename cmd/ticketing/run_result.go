@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -16,7 +17,7 @@ import (
 
 // finish releases the lock after the job, and returns run's result. A non-nil err means that the
 // command was not started.
-func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
+func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err error) error {
 	if err != nil {
 		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed}) // Close tries again
 		return &fault{runError, err, advice{"The command was not started.", "Try again."}}
@@ -25,19 +26,35 @@ func (r *runner) finish(lock *client.Ticket, end job.End, err error) error {
 		lock.Detach() // keep the lock until its lease expires, because processes are still running
 		return unkillableFault(end.Left, advice{"They may continue while another client holds the lock.", "Check these processes: they may be blocked on a disk or network, or belong to another user."})
 	}
-	if end.Cause == job.Exited && end.Exit == 0 && (r.flags.cooldown > 0 || r.flags.scheduled()) {
-		return r.recordSuccess(lock, reportOf(end))
+	report := reportOf(end)
+	succeeded := report.Outcome == client.Succeeded || report.Outcome == client.CutShort
+	if succeeded && r.flags.isJob() {
+		return r.recordSuccess(lock, report)
 	}
 	held := lock.Remaining() > 0
+	stoppedForLease := end.Cause == job.NotRenewed || end.Cause == job.Forgotten || end.Cause == job.Suspended
+	renewedSince := lock.Remaining() > plan.Term
 	var release error
-	if end.Cause == job.Exited || end.Cause == job.TimedOut || end.Cause == job.GuardKilled { // otherwise the lease is almost over
-		release = lock.ReleaseWith(context.Background(), reportOf(end)) // takes at most 5 s
+	if !stoppedForLease || renewedSince { // otherwise the lease is almost over
+		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
 	if end.Cause != job.Exited {
 		return r.endedByRun(end)
 	}
+	if end.Interrupt != 0 && r.flags.isJob() {
+		r.reportInterrupt(end)
+	}
 	return r.ended(held, end.Exit, release)
+}
+
+// reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
+func (r *runner) reportInterrupt(end job.End) {
+	a := advice{means: "The run is not a success. A waiting machine takes over; otherwise, start the job again."}
+	if end.Interrupt == syscall.SIGTERM && end.Exit == 0 {
+		a.todo = "If the command completes its work after TERM, add --finishes-on-term."
+	}
+	r.warn(fmt.Errorf("%q was interrupted by signal %d (%s) before the command exited with %d", r.key, end.Interrupt, end.Interrupt, end.Exit), a)
 }
 
 // reportOf returns the outcome of a command.
@@ -45,9 +62,11 @@ func reportOf(end job.End) client.ReleaseOptions {
 	switch {
 	case end.Cause == job.TimedOut:
 		return client.ReleaseOptions{Outcome: client.TimedOut}
+	case end.Interrupt != 0 || end.Cause != job.Exited:
+		return client.ReleaseOptions{Outcome: client.Interrupted, Code: uint32(end.Interrupt)}
 	case end.Signal != 0:
 		return client.ReleaseOptions{Outcome: client.Signalled, Code: uint32(end.Signal)}
-	case end.Cause != job.Exited || end.Exit != 0:
+	case end.Exit != 0:
 		return client.ReleaseOptions{Outcome: client.Failed, Code: uint32(end.Exit)}
 	case end.CutShort:
 		return client.ReleaseOptions{Outcome: client.CutShort}
@@ -129,7 +148,7 @@ const forgottenAdvice = `A single server without a data directory forgets its lo
 func (r *runner) lostWhileRunning(err error) *fault {
 	f := &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
 		advice{"Another client may have held the lock at the same time. Check the work.", forgottenAdvice}}
-	if r.flags.oncePer > 0 {
+	if r.flags.periodic() {
 		f.todo = `No success was recorded, so the job may run again. To see why: ticketing jobs KEY`
 	}
 	return f
@@ -226,7 +245,7 @@ func (r *runner) reportChildren(end job.End) {
 	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
 	if end.CutShort {
 		means := "Their work may be incomplete."
-		if r.flags.oncePer > 0 && reportOf(end).Outcome == client.CutShort {
+		if r.flags.periodic() && reportOf(end).Outcome == client.CutShort {
 			means += " The run counts as a success that was cut short, and is not repeated."
 		}
 		r.warn(fmt.Errorf("stopped processes that the command left running: %s", job.List(end.Stopped)),

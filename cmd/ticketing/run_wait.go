@@ -21,10 +21,9 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	o := r.holdOptions()
-	periodic := o.OncePer > 0 && !o.Try
-	stderr, isFile := r.p.stderr.(*os.File)
+	periodic := r.flags.periodic() && !o.Try
 	// For scheduled jobs, a held lock is normal.
-	verbose := isFile && isatty.IsTerminal(stderr.Fd()) || !o.Try && o.OncePer == 0 && r.flags.cooldown == 0
+	verbose := isTerminalStream(r.p.stderr) || !o.Try && !r.flags.periodic() && r.flags.cooldown == 0
 	began := time.Now()
 	outageBegan, warned := began, false // zero while the acquire is in a queue
 	var outage *fault
@@ -53,11 +52,20 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 	}
 	f := runFault(ctx, err)
 	switch {
-	case errors.Is(err, client.ErrDone), f.exit == runHeld && r.flags.skipsIfHeld():
-		r.warnOfLongerPeriod(err)
+	case errors.Is(err, client.ErrDone):
+		r.reportSkip(err)
+		return nil
+	case f.exit == runHeld && r.flags.skipsIfHeld():
 		return nil // another machine runs the job, or has just finished it
+	case r.nested && f.exit == runHeld:
+		return r.notSharedAtOnce(ctx)
 	case outage != nil:
 		return outage
 	}
 	return f
+}
+
+func isTerminalStream(stream any) bool {
+	f, isFile := stream.(*os.File)
+	return isFile && isatty.IsTerminal(f.Fd())
 }

@@ -1,0 +1,110 @@
+//go:build e2e
+
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// stopsCleanly is a job that exits with 0 after a signal, although its work is incomplete.
+const stopsCleanly = `trap 'kill $! 2>/dev/null; exit 0' TERM INT QUIT HUP; sh -c 'echo pid=$PPID; exec sleep 100' & wait`
+
+// asServer returns the first node, for the helpers that start a run.
+func (c *testCluster) asServer() *server { return &server{t: c.t, addr: c.addrs()[0]} }
+
+// wantOutcomes checks how the runs of a job ended. Each has its outcome and its code.
+func (c *testCluster) wantOutcomes(key string, want ...string) {
+	c.t.Helper()
+	var got []string
+	for _, r := range c.recordedRuns(key) {
+		if r.Token != "" {
+			got = append(got, fmt.Sprint(r.Outcome, " ", r.Code))
+		}
+	}
+	if !slices.Equal(got, want) {
+		c.t.Errorf("runs of %s: got %q, want %q", key, got, want)
+	}
+}
+
+func (c *testCluster) awaitWaiter(key string, r *startedRun) {
+	c.t.Helper()
+	eventually(c.t, "the waiter", func() bool {
+		return strings.Contains(c.operate(c.leader(), "locks", "show", key).stdout, fmt.Sprintf("[%d]", r.cmd.Process.Pid))
+	})
+}
+
+func TestAnotherMachineTakesOverFromADrainedOne(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	for sig, flags := range map[syscall.Signal]string{
+		syscall.SIGTERM: "--schedule @yearly",
+		syscall.SIGINT:  "--schedule @yearly --finishes-on-term",
+		syscall.SIGQUIT: "--wait 1h --cooldown 2h",
+	} {
+		key := fmt.Sprint("k", int(sig))
+		line := strings.Fields(key + " " + flags + " -- sh -c")
+		drained := startRun(t, c.asServer(), append(line, stopsCleanly)...)
+		drained.announced("pid")
+		standby := startRun(t, c.asServer(), append(line, "echo finished")...)
+		c.awaitWaiter(key, standby)
+
+		drained.signal(sig)
+		drained.stderr.await("was interrupted")
+		standby.stdout.await("finished")
+		if first, second := drained.wait(), standby.wait(); first != 0 || second != 0 {
+			t.Errorf("%s: exit codes %d and %d", sig, first, second)
+		}
+		c.wantOutcomes(key, fmt.Sprint("interrupted ", int(sig)), "succeeded 0")
+	}
+}
+
+// A service manager signals every process, so the command can exit before run has read its own signal.
+func TestASignalToAllProcessesInterruptsTheRun(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	const runs = 5
+	for range runs {
+		r := startRun(t, c.asServer(), "k", "--schedule", "@yearly", "--", "sh", "-c", stopsCleanly)
+		command := r.announced("pid")
+		r.signal(syscall.SIGTERM)
+		syscall.Kill(command, syscall.SIGTERM)
+		r.stderr.await("was interrupted")
+		r.wait()
+	}
+	c.wantOutcomes("k", slices.Repeat([]string{"interrupted 15"}, runs)...)
+}
+
+func TestASignalThatDoesNotStopTheWorkLeavesASuccess(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	for sig, flags := range map[syscall.Signal]string{syscall.SIGTERM: "--finishes-on-term", syscall.SIGHUP: ""} {
+		key := fmt.Sprint("k", int(sig))
+		r := startRun(t, c.asServer(), append(strings.Fields(key+" --schedule @yearly "+flags+" -- sh -c"), stopsCleanly)...)
+		r.announced("pid")
+		r.signal(sig)
+		if code := r.wait(); code != 0 || r.stderr.String() != "" {
+			t.Errorf("%s: exit code %d, %s", sig, code, r.stderr)
+		}
+		c.wantOutcomes(key, "succeeded 0")
+	}
+}
+
+// The terminal sends Ctrl-C only to the command.
+func TestCtrlCInterruptsAJobThatHandlesIt(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	const awaitWitness = `until grep -qs "(exe) . $(cut -d' ' -f4 /proc/$PPID/stat) $$ " /proc/[0-9]*/stat; do sleep 0.05; done; `
+	const line = `ticketing run k --schedule @yearly -- sh -c "$0"; echo "exit $?."`
+	screen := onTerminal(t, c.asServer(), "sh", "-c", line, awaitWitness+stopsCleanly)
+	screen.await("pid=")
+	screen.keys.WriteString("\x03")
+	screen.await("was interrupted by signal 2")
+	screen.await("exit 0.")
+
+	onTerminal(t, c.asServer(), "sh", "-c", line, awaitWitness+"true").await("exit 0.")
+	c.wantOutcomes("k", "interrupted 2", "succeeded 0")
+}

@@ -1,0 +1,40 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestANestedSharedRunRunsAtOnceOrSaysWhyNot(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	for key, c := range map[string]struct{ outer, inner, reason string }{
+		"readers":      {"--shared", "--shared", ""},
+		"free-slot":    {"--slots=2", "--slots=2", ""},
+		"full":         {"--slots=2", "--slots=2 -- $0 run full --shared", "all 2 slots are taken"},
+		"under-writer": {"--slots=1", "--shared", "wait for its own parent"},
+		"upgrade":      {"--shared", "", "wait for its own parent"},
+	} {
+		r := runResult(t, s, key, c.outer, "--", "sh", "-c", "$0 run "+key+" "+c.inner+" -- echo ran", thisTest)
+		if c.reason == "" && r != (result{0, "ran\n", ""}) {
+			t.Errorf("%s: %v", key, r)
+		}
+		if c.reason != "" && (r.code != runError || r.stdout != "" || !strings.Contains(r.stderr, c.reason)) {
+			t.Errorf("%s: %v", key, r)
+		}
+	}
+}
+
+func TestANestedSharedRunDoesNotWaitBehindAWriter(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	reader := startRun(t, s, "k", "--shared", "--", "sh", "-c", "echo ready; while $0 run k --shared -- sleep 0.1; do :; done", thisTest)
+	reader.stdout.await("ready")
+	writer := startRun(t, s, "k", "--", "true")
+	reader.stderr.await("another client waits for it and goes first")
+	if code := writer.wait(); code != 0 {
+		t.Errorf("the writer's exit code is %d", code)
+	}
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// cures has the advice for each warning about a job.
+var cures = map[client.WarningKind]string{
+	client.WarnOtherPeriod:  "If these are two jobs, give each its own key. To change a job's period without a loss, use --schedule.",
+	client.WarnEarlyStart:   "If it was meant for that period, use --schedule, which accepts an early start.",
+	client.WarnOffSchedule:  "If cron started it, check --schedule and --zone, or raise --late-after.",
+	client.WarnConflict:     "The ticks of both run. Use the same --schedule and --zone on all machines, or give each job its own key.",
+	client.WarnCronTZ:       "If your cron follows CRON_TZ, use --schedule, or give the same name to --zone. Debian's cron ignores it: remove it there.",
+	client.WarnShortOverdue: "Use an --overdue that is longer than the period. With --schedule, the job is watched without it.",
+	client.WarnOverdueKept:  `Upgrade all nodes, then run "ticketing upgrade finalize".`,
+}
+
+func (r *runner) warnOfJob(w client.Warning) {
+	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), advice{todo: cures[w.Kind]})
+}
+
+// reportSkip prints one line about a run whose period is done, unless its silence is certainly intended.
+func (r *runner) reportSkip(err error) {
+	done, _ := errors.AsType[client.DoneError](err)
+	watched := isTerminalStream(r.p.stdin) || isTerminalStream(r.p.stdout) || isTerminalStream(r.p.stderr)
+	if done.Doubt.Kind == 0 && !watched {
+		return
+	}
+	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(skipLine(r.key, done)))
+}
+
+func skipLine(key string, done client.DoneError) string {
+	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
+	anyway := "To run it anyway, add --again."
+	if done.SucceededAt.IsZero() { // an older server, which has no --again either
+		line = fmt.Sprintf("skipped: %q has a success that counts until %s", key, done.Until.Format(time.RFC3339))
+		anyway = `To run it anyway, first run "ticketing jobs reset KEY".`
+	}
+	if done.Doubt.Kind != 0 {
+		line += ", but " + done.Doubt.Message
+	}
+	line += ". " + anyway
+	if cure := cures[done.Doubt.Kind]; cure != "" {
+		line += " " + cure
+	}
+	return line
+}
