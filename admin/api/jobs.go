@@ -42,8 +42,22 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest(err.Error())
 	}
+	for i := range list.Rows {
+		a.blameOutage(&list.Rows[i])
+	}
 	answer.JSON(w, list)
 	return nil
+}
+
+// blameOutage keeps a node without a leader from blaming the job's machines.
+func (a *API) blameOutage(j *jobs.Job) {
+	if j.State != jobs.Late {
+		return
+	}
+	st := a.Node.State()
+	if !st.Serving && st.Leader.ID == "" {
+		j.BlameOutage()
+	}
 }
 
 func (a *API) job(w http.ResponseWriter, r *http.Request) error {
@@ -56,6 +70,7 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		return noJob(key)
 	}
 	j := jobs.Describe(record, time.Now())
+	a.blameOutage(&j)
 	if left := a.Locks.Key(key).Cooldown; left > 0 {
 		j.CooldownUntil = j.Now.Add(left).Truncate(time.Millisecond)
 	}
@@ -74,7 +89,7 @@ func (a *API) jobOf(key string) *lock.Job {
 func noJob(key string) error {
 	return &answer.Problem{
 		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
-		Hint: "A key becomes a job when it runs with --once-per, --cooldown or --overdue. To list all jobs: ticketing jobs",
+		Hint: "A key becomes a job when it runs with --schedule, --once-per, --cooldown or --overdue. To list all jobs: ticketing jobs",
 	}
 }
 

@@ -93,7 +93,7 @@ paths:
       parameters:
         - {name: q, in: query, required: false, schema: {type: string}, description: "only keys that contain this text"}
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
-        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: overdue, failing, missed and cut_short come first. Use key to read all pages, because a state can change meanwhile"}
+        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: those that need attention come first. Use key to read all pages, because a state can change meanwhile"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
         - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -780,7 +780,7 @@ components:
     GrantOutcome:
       description: "at the end of a grant: what its holder reported, or lost if its lease expired. cut_short is a success whose child processes had to be stopped"
       type: string
-      enum: [succeeded, failed, signalled, timed_out, cut_short, lost]
+      enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted, lost]
     Slots:
       description: "how many holders the acquire allows: 4294967295 for a shared lock, and missing for an exclusive one"
       type: integer
@@ -950,7 +950,7 @@ components:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
           items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, key: {type: string}, token: {type: string}, client: {type: string}}}
-    JobState: {type: string, enum: [overdue, failing, missed, cut_short, running, idle, succeeded, finished], description: "the first that applies"}
+    JobState: {type: string, enum: [impossible, overdue, late, failing, missed, conflict, cut_short, running, idle, succeeded, finished], description: "the first that applies. The first six are bad. People see finished as result unknown"}
     JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
     Jobs:
       type: object
@@ -965,7 +965,9 @@ components:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
         text: {type: string, description: "the reason for the state, for people"}
-        period_ms: {type: integer, description: "nominal length of its period"}
+        schedule: {$ref: "#/components/schemas/JobSchedule"}
+        conflict: {$ref: "#/components/schemas/JobSchedule", description: "another machine's schedule, while they disagree"}
+        period_ms: {type: integer, description: "nominal length of its period; absent with a schedule"}
         zone: {type: string}
         done_until: {type: string, format: date-time, description: "runs that start earlier are skipped"}
         overdue_ms: {type: integer}
@@ -977,13 +979,25 @@ components:
         last_failure: {$ref: "#/components/schemas/JobRun"}
         runs: {type: array, items: {$ref: "#/components/schemas/JobRun"}, description: "oldest first"}
         now: {type: string, format: date-time, description: "the server's time"}
+    JobSchedule:
+      type: object
+      additionalProperties: false
+      required: [text, words, zone, late_after_ms, client, host]
+      properties:
+        text: {type: string, description: "as in a crontab"}
+        words: {type: string, description: "for people"}
+        zone: {type: string}
+        next_tick: {type: string, format: date-time, description: "absent if this node doesn't know the zone"}
+        late_after_ms: {type: integer}
+        client: {type: string, description: "the last one that asked with this schedule"}
+        host: {type: string, description: "the first word of client"}
     JobRun:
       description: "a run, or the reason why a period had none"
       type: object
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
-        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, lost, revoked, finished, running, waiting, missed, not_asked], description: "the first two are successes. With the last three, nothing ran"}
+        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked], description: "the first two are successes. With the last three, nothing ran"}
         text: {type: string, description: "for people"}
         code: {type: integer, description: "the exit code or the signal"}
         token: {type: string}
@@ -993,8 +1007,11 @@ components:
         start: {type: string, format: date-time}
         end: {type: string, format: date-time}
         duration_ms: {type: integer}
+        tick: {type: string, format: date-time, description: "with a schedule; with not_asked, the first"}
         period_end: {type: string, format: date-time}
-        periods: {type: integer, description: "with not_asked: how many periods; period_end is that of the last"}
+        again: {type: boolean, description: "it was to run even if its period was done"}
+        periods: {type: integer, description: "with not_asked: how many periods, or up to 100 ticks; period_end is that of the last"}
+        outage: {type: boolean, description: "with not_asked: the server was unavailable"}
     Cluster:
       type: object
       additionalProperties: false

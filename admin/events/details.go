@@ -54,7 +54,7 @@ func releaseDetails(e *service.ReleaseEvent) (d *Details, unusual bool) {
 	switch e.Report.Ending {
 	case lock.Failed:
 		d.ExitCode = e.Report.Code
-	case lock.Signalled:
+	case lock.Signalled, lock.Interrupted:
 		d.Signal = e.Report.Code
 	}
 	if other {

@@ -173,6 +173,8 @@ func grantFacts(d *events.Details) (list []string) {
 	switch {
 	case d.ExitCode != 0:
 		list = append(list, fmt.Sprintf("failed with exit code %d", d.ExitCode))
+	case d.Signal != 0 && d.Outcome == lock.Interrupted.String():
+		list = append(list, fmt.Sprintf("interrupted by signal %d", d.Signal))
 	case d.Signal != 0:
 		list = append(list, fmt.Sprintf("ended by signal %d", d.Signal))
 	case d.Outcome == lock.CutShort.String():

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,25 +21,26 @@ func newJobs(p *program) *cobra.Command {
 		Use:     "jobs [KEY]",
 		Short:   "Show whether jobs ran, where, and whether they succeeded",
 		GroupID: groupServer,
-		Long: `List the jobs, overdue and failing ones first. A job is a key that runs with --once-per, --cooldown
-or --overdue. HOST and DURATION are those of its last run.
+		Long: `List the jobs, those in a bad state first. A job is a key that runs with --schedule, --once-per,
+--cooldown or --overdue. HOST and DURATION are those of its last run.
 
-With KEY, show the job's recent runs, and why a period had no success. For a key that is named "list"
-or like a subcommand, write: ticketing jobs -- KEY`,
+With KEY, show the job's schedule, its recent runs, and why a period had no success. For a key that is
+named "list" or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
   ticketing jobs --state failing --json
   ticketing jobs nightly-report`,
 		Args: optionalArg("KEY"),
 	}
 	textVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
-	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or overdue")
+	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or late")
 	cmd.AddCommand(newJobsReset(p), newJobsForget(p))
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if len(c.args) == 0 || c.args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
-			if state != "" && !slices.Contains(jobs.States, jobs.State(state)) {
-				return usageFault(cmd, fmt.Errorf("invalid --state %q: use one of %s", state, jobs.States))
+			wanted, err := jobStateNamed(state)
+			if err != nil {
+				return usageFault(cmd, err)
 			}
-			list, err := listJobs(ctx, c.remote, url.Values{"q": {match}, "state": {state}})
+			list, err := listJobs(ctx, c.remote, url.Values{"q": {match}, "state": {string(wanted)}})
 			if err != nil {
 				return err
 			}
@@ -53,6 +55,19 @@ or like a subcommand, write: ticketing jobs -- KEY`,
 		}
 		return c.show(j, jobDetailsText(&j, time.Local))
 	})
+}
+
+// jobStateNamed accepts a state as the API names it, or as the list shows it. "" selects all jobs.
+func jobStateNamed(name string) (jobs.State, error) {
+	if name == "" {
+		return "", nil
+	}
+	for _, s := range jobs.States {
+		if name == string(s) || strings.EqualFold(name, s.Words()) {
+			return s, nil
+		}
+	}
+	return "", fmt.Errorf("invalid --state %q: use one of %s", name, jobs.States)
 }
 
 // listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
@@ -81,8 +96,11 @@ func newJobsReset(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "reset KEY",
 		Short: "Let a job run again in this period",
-		Long: `Let a job with --once-per run again in a period in which it has succeeded, or in another time zone.
-This doesn't start the job, and keeps its past runs. A cooldown continues: see "locks end-cooldown".
+		Long: `Let a job run again in a period in which it has succeeded, or in another time zone. This also ends
+a conflict, and removes the times in the future that a wrong clock has stored.
+
+It doesn't start the job, and keeps its schedule and past runs. A cooldown continues: see
+"locks end-cooldown". To repeat a single run, "run --again" needs no reset.
 
 If the job is running or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs reset nightly-report --reason "run it again with the right input"`,
@@ -108,8 +126,8 @@ func newJobsForget(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "forget KEY",
 		Short: "Remove the record of a job that no longer runs",
-		Long: `Remove a job's record, with its past runs and its --overdue limit. If a machine still starts the job,
-it runs, even in a period in which it has succeeded.
+		Long: `Remove a job's record, with its past runs, its schedule and its --overdue limit. If a machine still
+starts the job, it runs, even in a period in which it has succeeded.
 
 If the job is running or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,

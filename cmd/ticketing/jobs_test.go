@@ -42,6 +42,35 @@ func TestJobsOutput(t *testing.T) {
 	})
 }
 
+func TestOutputOfAJobWithASchedule(t *testing.T) {
+	const day = 24 * time.Hour
+	on := func(d time.Duration, e lock.Ending, code uint32) lock.Run {
+		tick := d*day + time.Hour
+		return lock.Run{Report: lock.Report{Ending: e, Code: code}, Token: uint64(d), Holder: "db-1 report[7]", Start: tick, End: tick + time.Minute, For: tick, PeriodEnd: tick + day, PlanID: 1}
+	}
+	stopped, success, repeat := on(2, lock.Interrupted, 15), on(3, lock.Succeeded, 0), on(2, lock.Succeeded, 0)
+	repeat.Again, repeat.Start, repeat.End = true, success.End+time.Hour, success.End+2*time.Hour
+	record := &lock.Job{
+		Key: "report", LastSuccess: repeat, LastFailure: stopped, Runs: []lock.Run{on(1, lock.Finished, 0), stopped, success, repeat},
+		Plan: lock.Plan{
+			ID: 1, Text: "0 2 * * *", Zone: "Europe/Berlin", Holder: "db-1 report[7]", LateAfter: 5 * time.Minute,
+			Tick: success.For, Next: success.PeriodEnd, LateAt: success.PeriodEnd + 5*time.Minute,
+		},
+		Replaced: []lock.Plan{{ID: 2, Text: "@weekly", Zone: "UTC", Holder: "db\x1b-2 report[8]", LateAt: 9 * day, Rival: true}},
+	}
+	j := jobs.Describe(record, jobs.Time(4*day+9*time.Hour))
+	golden(t, "console/job-schedule", jobDetailsText(&j, time.UTC))
+}
+
+func TestAStateCanBeNamedAsTheListShowsIt(t *testing.T) {
+	for name, want := range map[string]jobs.State{"finished": jobs.Finished, "result unknown": jobs.Finished, "LATE": jobs.Late, "": ""} {
+		got, err := jobStateNamed(name)
+		if got != want || err != nil {
+			t.Errorf("%q: got %q, %v", name, got, err)
+		}
+	}
+}
+
 func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
 	deadlocked := func(problems int) api.Overview {
 		return api.Overview{Health: api.Health{State: api.StateDegraded, Problems: make([]api.Notice, problems), Deadlocks: make([]api.Deadlock, 1)}}
@@ -52,7 +81,7 @@ func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
 	for i, c := range []struct {
 		o             api.Overview
 		plain, strict int
-	}{{deadlocked(1), exitOK, exitDegraded}, {deadlocked(2), exitDegraded, exitDegraded}, {withJob(jobs.Overdue), exitOK, exitDegraded}, {withJob(jobs.Finished), exitOK, exitOK}} {
+	}{{deadlocked(1), exitOK, exitDegraded}, {deadlocked(2), exitDegraded, exitDegraded}, {withJob(jobs.Overdue), exitOK, exitDegraded}, {withJob(jobs.Late), exitOK, exitDegraded}, {withJob(jobs.Finished), exitOK, exitOK}} {
 		withCluster(t, func(t *testing.T, f *fakeCluster) {
 			f.node("a").answers["/overview"] = c.o
 			plain, strict := f.run("status", "--node", "a.example:5226"), f.run("status", "--node", "a.example:5226", "--strict")

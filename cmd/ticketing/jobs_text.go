@@ -15,17 +15,32 @@ import (
 // runMarks are the characters of a strip of runs. All other outcomes are failures.
 var runMarks = map[string]string{
 	lock.Succeeded.String(): "+", lock.CutShort.String(): "!", lock.Finished.String(): "o", lock.Missed.String(): "m",
-	jobs.OutcomeRunning: ">", jobs.OutcomeWaiting: "w", jobs.OutcomeNotAsked: ".",
+	lock.Interrupted.String(): "i",
+	jobs.OutcomeRunning:       ">", jobs.OutcomeWaiting: "w", jobs.OutcomeNotAsked: ".",
 }
 
-const runLegend = "runs, oldest first:  + succeeded  X failed  ! cut short  o finished  m missed  . not asked  > running  w waiting"
+const runLegend = "runs, oldest first:  + succeeded  X failed  i interrupted  ! cut short  o result unknown\n" +
+	"                     m missed  . not asked  > running  w waiting"
 
 func jobStateText(s jobs.State) string {
-	text := printable(strings.ReplaceAll(string(s), "_", " "))
+	text := printable(s.Words())
 	if s.Bad() {
 		return strings.ToUpper(text)
 	}
 	return text
+}
+
+// jobReasonText returns what a job's state doesn't say.
+func jobReasonText(j *jobs.Job) string {
+	if j.Text == string(j.State) {
+		return ""
+	}
+	return printable(strings.TrimPrefix(j.Text, j.State.Words()+": "))
+}
+
+// scheduleText returns a text such as "every day at 02:00, in Europe/Berlin (0 2 * * *)".
+func scheduleText(s *jobs.Schedule) string {
+	return printable(fmt.Sprintf("%s, in %s (%s)", s.Words, s.Zone, s.Text))
 }
 
 // jobCountsText returns a text such as "1 FAILING, 11 succeeded".
@@ -42,7 +57,7 @@ func jobCountsText(counts jobs.Counts) string {
 // jobListText returns the output of jobs without KEY.
 func jobListText(list *jobs.List) string {
 	if list.Total == 0 {
-		return "no jobs: a key becomes a job when it runs with --once-per, --cooldown or --overdue"
+		return "no jobs: a key becomes a job when it runs with --schedule, --once-per, --cooldown or --overdue"
 	}
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -55,9 +70,7 @@ func jobListText(list *jobs.List) string {
 		if r := j.LastRun; r != nil {
 			host, took = shortened(printable(r.Host), maxClient), rounded(r.Duration)
 		}
-		if j.Text != string(j.State) {
-			details = printable(j.Text)
-		}
+		details = cmp.Or(jobReasonText(&j), details)
 		var strip strings.Builder
 		for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
 			strip.WriteString(cmp.Or(runMarks[r.Outcome], "X"))
@@ -86,14 +99,23 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	state := jobStateText(j.State)
-	if j.Text != string(j.State) {
-		state += " (" + printable(j.Text) + ")"
+	reason := jobReasonText(j)
+	if reason != "" {
+		state += " (" + reason + ")"
 	}
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
+	if s := j.Schedule; s != nil {
+		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
+		fmt.Fprintf(t, "next tick\t%s, late after %s\n", at(s.NextTick), jobs.Brief(millis(s.LateAfter)))
+	}
+	if s := j.Conflict; s != nil {
+		fmt.Fprintf(t, "conflict\t%s has that schedule, but %s has: %s\n", printable(j.Schedule.Host), printable(s.Host), scheduleText(s))
+	}
 	if j.Period > 0 {
 		fmt.Fprintf(t, "once per\t%s, in %s\n", jobs.Brief(millis(j.Period)), printable(cmp.Or(j.Zone, "the zone of its next run")))
 	}
-	if j.DoneUntil.After(j.Now) {
+	onlyUntilNextTick := j.Schedule != nil && j.DoneUntil.Equal(j.Schedule.NextTick)
+	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick {
 		fmt.Fprintf(t, "skipped until\t%s\n", at(j.DoneUntil))
 	}
 	if !j.CooldownUntil.IsZero() {
@@ -103,13 +125,24 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), jobs.Brief(millis(j.Overdue)))
 	}
 	t.Flush()
-	fmt.Fprintln(t, "\nSTARTED\tPERIOD ENDS\tCLIENT\tDURATION\tOUTCOME")
+	periodTitle := "PERIOD ENDS"
+	if j.Schedule != nil {
+		periodTitle = "TICK"
+	}
+	fmt.Fprintf(t, "\nSTARTED\t%s\tCLIENT\tDURATION\tOUTCOME\n", periodTitle)
 	for _, r := range slices.Backward(j.Runs) {
 		took := "-"
 		if r.Token != "" {
 			took = rounded(r.Duration)
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", at(r.Start), at(r.PeriodEnd), printable(cmp.Or(r.Client, "-")), took, printable(r.Text))
+		period, outcome := r.PeriodEnd, printable(r.Text)
+		if j.Schedule != nil {
+			period = r.Tick
+		}
+		if r.Again {
+			outcome += " (--again)"
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", at(r.Start), at(period), printable(cmp.Or(r.Client, "-")), took, outcome)
 	}
 	t.Flush()
 	return b.String()

@@ -36,8 +36,8 @@ The first line begins with:
   UNAVAILABLE  no locks are granted
 
 The exit code is about the server, so that an application can't stop a script that restarts nodes.
-With --strict, it is also 8 for a deadlock, for a job that is overdue, failing or missed, and for a
-WARNING: a failed reload, or a failed post to the webhook.
+With --strict, it is also 8 for a deadlock, for a job in a bad state such as late or failing, and
+for a WARNING: a failed reload, or a failed post to the webhook.
 
 RENEWALS is how often the holder has renewed its lock. A lock that is renewed can be held for
 months: it expires only if the holder stops renewing it.
@@ -51,7 +51,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		Args: exactArgs(),
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
-	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and overdue, failing or missed jobs")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and jobs in a bad state")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if alive {
 			return showAlive(ctx, c)

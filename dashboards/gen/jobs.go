@@ -10,12 +10,12 @@ func jobs() []*dashboard.Panel {
 	return []*dashboard.Panel{
 		graph(panel{
 			title: "Jobs that need attention", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "overdue: no success within its limit. failing: the last run failed. missed: a period passed without a run. cut_short: child processes had to be stopped. The command ticketing jobs names them.",
-			queries: byState(`state=~"overdue|failing|missed|cut_short"`),
-		}, stacked, colored(map[string]string{"overdue": "dark-red", "failing": bad, "missed": warning, "cut_short": "yellow"})),
+			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a period passed without a run. conflict: machines have different schedules. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them.",
+			queries: byState(`state=~"impossible|overdue|late|failing|missed|conflict|cut_short"`),
+		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "cut_short": "yellow"})),
 		graph(panel{
 			title: "Other jobs", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "idle: no machine asked to run it in its last period. finished: its client reports no outcome.",
+			about:   "idle: no machine asked to run it in its last period. finished: the result is unknown, because its client reports no outcome.",
 			queries: byState(`state=~"running|idle|succeeded|finished"`),
 		}, stacked, colored(map[string]string{"succeeded": good, "running": quiet, "idle": grey, "finished": "purple"})),
 		graph(panel{

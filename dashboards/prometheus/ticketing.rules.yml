@@ -298,13 +298,13 @@ groups:
 
       - alert: TicketingJobOverdue
         # The range bridges a change of leader.
-        expr: max by (job) (max_over_time(ticketing_jobs{state="overdue"}[1m])) > 0
+        expr: max by (job) (sum by (job, instance) (max_over_time(ticketing_jobs{state=~"overdue|late"}[1m]))) > 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Jobs on {{ $labels.job }} are overdue"
-          description: "Jobs on {{ $labels.job }} without a success within their limit: {{ $value }}. To see which, run: ticketing jobs"
+          summary: "Jobs on {{ $labels.job }} are late or overdue"
+          description: "Jobs on {{ $labels.job }} that no machine started at their tick, or without a success within their limit: {{ $value }}. To see which, run: ticketing jobs"
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
 
       - alert: TicketingJobFailing
@@ -317,6 +317,28 @@ groups:
           summary: "Jobs on {{ $labels.job }} are failing"
           description: "Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs"
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+      - alert: TicketingJobConflict
+        # A rollout can cause a short conflict. The range bridges a change of leader.
+        expr: max by (job) (max_over_time(ticketing_jobs{state="conflict"}[1m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Machines disagree about the schedules of jobs on {{ $labels.job }}"
+          description: "Jobs on {{ $labels.job }} that run with two schedules or time zones: {{ $value }}. To see the machines, run: ticketing jobs"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
+
+      - alert: TicketingJobRecordImpossible
+        # The range bridges a change of leader.
+        expr: max by (job) (max_over_time(ticketing_jobs{state="impossible"}[1m])) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records of jobs on {{ $labels.job }} have times in the future"
+          description: "Jobs on {{ $labels.job }} whose record a wrong clock has damaged: {{ $value }}. Their runs can be rejected. To see which, run: ticketing jobs"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobrecordimpossible
 
       - alert: TicketingWebhookFailing
         expr: sum by (job) (increase(ticketing_webhook_messages_total{outcome="dropped"}[1h])) > 0

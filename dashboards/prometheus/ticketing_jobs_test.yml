@@ -18,9 +18,62 @@ tests:
         exp_alerts:
           - exp_labels: {job: ticketing, severity: warning}
             exp_annotations:
-              summary: "Jobs on ticketing are overdue"
-              description: "Jobs on ticketing without a success within their limit: 2. To see which, run: ticketing jobs"
+              summary: "Jobs on ticketing are late or overdue"
+              description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 2. To see which, run: ticketing jobs"
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+
+  - name: a late job has the alert of an overdue one
+    interval: 15s
+    input_series:
+      - series: ticketing_jobs{job="ticketing", instance="a", state="late"}
+        values: 0x3 1x15 0x20
+      - series: ticketing_jobs{job="ticketing", instance="a", state="overdue"}
+        values: 0x40
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - {eval_time: 7m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - eval_time: 4m
+        alertname: TicketingJobOverdue
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "Jobs on ticketing are late or overdue"
+              description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 1. To see which, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+
+  - name: a conflict during a rollout, and then a lasting one
+    interval: 1m
+    input_series:
+      - series: ticketing_jobs{job="ticketing", instance="a", state="conflict"}
+        values: 1x9 0x9 1x30
+    alert_rule_test:
+      - {eval_time: 9m, alertname: TicketingJobConflict, exp_alerts: []}
+      - {eval_time: 30m, alertname: TicketingJobConflict, exp_alerts: []}
+      - eval_time: 36m
+        alertname: TicketingJobConflict
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "Machines disagree about the schedules of jobs on ticketing"
+              description: "Jobs on ticketing that run with two schedules or time zones: 1. To see the machines, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
+
+  - name: a record from the future, until it is reset
+    interval: 15s
+    input_series:
+      - series: ticketing_jobs{job="ticketing", instance="a", state="impossible"}
+        values: 1x15 0x20
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TicketingJobRecordImpossible, exp_alerts: []}
+      - {eval_time: 6m, alertname: TicketingJobRecordImpossible, exp_alerts: []}
+      - eval_time: 3m
+        alertname: TicketingJobRecordImpossible
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "Records of jobs on ticketing have times in the future"
+              description: "Jobs on ticketing whose record a wrong clock has damaged: 1. Their runs can be rejected. To see which, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobrecordimpossible
 
   - name: a failure that another machine makes up for, and then lasting ones
     interval: 15s

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,8 @@ type Job struct {
 	Key         string    `json:"key"`
 	State       State     `json:"state"`
 	Text        string    `json:"text"` // the reason for the state
+	Schedule    *Schedule `json:"schedule,omitempty"`
+	Conflict    *Schedule `json:"conflict,omitempty"` // the schedule of another machine
 	Period      int64     `json:"period_ms,omitempty"`
 	Zone        string    `json:"zone,omitempty"`
 	DoneUntil   time.Time `json:"done_until,omitzero"` // runs that start earlier are skipped
@@ -33,41 +36,43 @@ type Job struct {
 
 // Describe returns a record as the API shows it.
 func Describe(j *lock.Job, now time.Time) Job {
-	ran, missed := lastRuns(j, now)
-	last := cmp.Or(j.Running, ran)
-	if last.Token == 0 { // missed periods have displaced all runs
-		if last = j.LastSuccess; j.LastFailure.Token > last.Token {
-			last = j.LastFailure
-		}
-	}
 	f := Job{
-		Key: j.Key, State: StateOf(j, now), Period: j.Period.Milliseconds(), Zone: strings.TrimSpace(j.Zone), DoneUntil: Time(j.PeriodEnd),
-		Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Runs: runsOf(j, now), Now: now.UTC().Truncate(time.Millisecond),
-		LastRun: RunOf(last, now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
+		Key: j.Key, State: StateOf(j, now), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
+		LastRun: RunOf(lastRun(j), now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
 	}
 	if j.Overdue != 0 {
 		f.OverdueAt = OverdueAt(j)
 	}
-	switch {
-	case f.State == Overdue:
-		f.Text = "no success for more than " + Brief(j.Overdue)
-		if n := len(f.Runs); n > 0 && (f.LastSuccess == nil || f.Runs[n-1] != *f.LastSuccess) {
-			f.Text += "; " + f.Runs[n-1].Text
-		}
-	case f.State == Succeeded && ran.PeriodEnd != 0 && now.After(Time(ran.PeriodEnd)):
-		f.Text = "no run yet in this period"
-	case f.State == Missed:
-		f.Text = RunOf(missed, now).Text
-	case f.State == Running:
-		f.Text = f.LastRun.Text
-	case f.State != Idle:
-		f.Text = RunOf(ran, now).Text
-	case len(f.Runs) > 0:
-		f.Text = f.Runs[len(f.Runs)-1].Text
-	default:
-		f.Text = "has not run yet"
+	if j.Plan.ID == 0 {
+		f.Period, f.Zone, f.DoneUntil = j.Period.Milliseconds(), strings.TrimSpace(j.Zone), Time(j.PeriodEnd)
+		f.Runs = runsOf(j, nil, now)
+	} else {
+		p := parsePlan(&j.Plan)
+		f.Schedule, f.Zone, f.DoneUntil = p.describe(now), j.Plan.Zone, p.doneUntil(j.Done())
+		f.Runs = runsOf(j, p.unasked(j, now), now)
 	}
+	rival := j.Rival(unix(now))
+	if rival != nil {
+		f.Conflict = parsePlan(rival).describe(now)
+	}
+	f.Text = f.reason(j, now)
 	return f
+}
+
+// lastRun returns the run that has started last. It may be zero.
+func lastRun(j *lock.Job) lock.Run {
+	if j.Running.Token != 0 {
+		return j.Running
+	}
+	for _, r := range slices.Backward(j.Runs) {
+		if r.Ending != lock.Missed {
+			return r
+		}
+	}
+	if j.Failing() { // missed periods have displaced all runs
+		return j.LastFailure
+	}
+	return j.LastSuccess
 }
 
 // Brief formats a duration as people write it in flags: 26h, not 26h0m0s.
@@ -115,7 +120,7 @@ func Select(all []*lock.Job, q Query, now time.Time) (List, error) {
 	state, key, _ := strings.Cut(q.After, ":")
 	switch {
 	case q.State != "" && !slices.Contains(States, q.State):
-		return List{}, errors.New("state must be overdue, failing, missed, cut_short, running, idle, succeeded or finished")
+		return List{}, fmt.Errorf("state must be one of %s", States)
 	case q.After != "" && !slices.Contains(States, State(state)):
 		return List{}, errors.New("after must be the field next of the previous page")
 	}

@@ -35,6 +35,8 @@ func daily(runs ...lock.Run) *lock.Job {
 		}
 		if j.Runs = append(j.Runs, r); r.Ending.Success() {
 			j.LastSuccess = r
+		} else if failed(r.Ending) {
+			j.LastFailure = r
 		}
 	}
 	return j
@@ -64,9 +66,10 @@ func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
 		{daily(on(1, 0), on(2, lock.Missed)), 2, Running, "running waiting", "running"},
 		{daily(on(1, 0), on(2, lock.Missed)), 3, Missed, "running missed", "missed: the key was taken by db-1 report[7]"},
 		{daily(on(1, lock.Missed), on(2, lock.CutShort)), 2, CutShort, "missed cut_short", "succeeded, but"},
-		{daily(on(1, lock.Lost), on(2, lock.Finished)), 2, Finished, "lost finished", "finished without"},
+		{daily(on(1, lock.Lost), on(2, lock.Finished)), 2, Failing, "lost finished", "lost: its lease"},
 		{watched(daily(on(1, lock.Finished))), 1, Finished, "finished", ""},
-		{watched(daily(on(2, lock.Finished))), 2, Overdue, "finished", "no success for more than 26h"},
+		{watched(daily(on(2, lock.Finished))), 2, Finished, "finished", "result unknown"},
+		{watched(daily(on(1, ok), on(2, lock.Finished))), 2, Overdue, "succeeded finished", "no success for more than 26h; result unknown"},
 		{watched(daily(on(2, ok))), 2, Succeeded, "succeeded", ""},
 		{watched(daily(on(2, ok), on(3, 0))), 3, Overdue, "succeeded running", ""},
 	} {

@@ -28,20 +28,24 @@ type Run struct {
 	Behind    string    `json:"behind,omitempty"` // the holder that kept a run from starting
 	Start     time.Time `json:"start"`
 	End       time.Time `json:"end,omitzero"`
-	Duration  int64     `json:"duration_ms"` // 0 if nothing ran
+	Duration  int64     `json:"duration_ms"`   // 0 if nothing ran
+	Tick      time.Time `json:"tick,omitzero"` // with a schedule; with OutcomeNotAsked, the first
 	PeriodEnd time.Time `json:"period_end,omitzero"`
+	Again     bool      `json:"again,omitempty"`   // it was to run even if its period was done
 	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked: how many; PeriodEnd is that of the last
+	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
 }
 
 var endingTexts = map[lock.Ending]string{
-	lock.Succeeded: "succeeded",
-	lock.Failed:    "failed",
-	lock.Signalled: "ended by a signal",
-	lock.TimedOut:  "stopped at its time limit",
-	lock.CutShort:  "succeeded, but its child processes had to be stopped",
-	lock.Finished:  "finished without reporting an outcome",
-	lock.Lost:      "lost: its lease expired without a report",
-	lock.Revoked:   "released by an operator",
+	lock.Succeeded:   "succeeded",
+	lock.Failed:      "failed",
+	lock.Signalled:   "ended by a signal",
+	lock.TimedOut:    "stopped at its time limit",
+	lock.CutShort:    "succeeded, but its child processes had to be stopped",
+	lock.Finished:    "result unknown: it finished without reporting an outcome",
+	lock.Interrupted: "interrupted: it was told to stop before it had finished",
+	lock.Lost:        "lost: its lease expired without a report",
+	lock.Revoked:     "released by an operator",
 }
 
 // RunOf describes an entry of a record. It returns nil for the zero entry.
@@ -50,6 +54,9 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return nil
 	}
 	f := &Run{Outcome: r.Ending.String(), Text: endingTexts[r.Ending], Code: r.Code, Start: Time(r.Start), End: Time(r.End), PeriodEnd: Time(r.PeriodEnd)}
+	if r.PlanID != 0 {
+		f.Tick = Time(r.For)
+	}
 	if r.Ending == lock.Missed {
 		why := "a client asked, but didn't get the lock"
 		if f.Behind = r.Holder; f.Behind != "" {
@@ -61,7 +68,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return f
 	}
 	f.Token, f.Client, f.Duration = strconv.FormatUint(r.Token, 10), r.Holder, (r.End - r.Start).Milliseconds()
-	f.Host, _, _ = strings.Cut(r.Holder, " ")
+	f.Host, f.Again = hostOf(r.Holder), r.Again
 	switch {
 	case r.Ending == 0:
 		f.Outcome, f.Text, f.Duration = OutcomeRunning, "running", max(0, now.Sub(f.Start).Milliseconds())
@@ -69,8 +76,16 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("failed with exit code %d", r.Code)
 	case r.Ending == lock.Signalled && r.Code != 0:
 		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
+	case r.Ending == lock.Interrupted && r.Code != 0:
+		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", r.Code)
 	}
 	return f
+}
+
+// hostOf returns the first word of a client's name.
+func hostOf(client string) string {
+	host, _, _ := strings.Cut(client, " ")
+	return host
 }
 
 // entries returns the runs of a record with the current one, by their start.
@@ -86,34 +101,52 @@ func entries(j *lock.Job) []lock.Run {
 }
 
 // runsOf returns the recent runs of a job, oldest first, with the periods in which no client asked.
-func runsOf(j *lock.Job, now time.Time) []Run {
+// unasked are those of its schedule.
+func runsOf(j *lock.Job, unasked []Run, now time.Time) []Run {
 	list, all := []Run{}, entries(j)
 	for i, r := range all {
+		for len(unasked) > 0 && unasked[0].Start.Before(Time(r.Start)) {
+			list, unasked = append(list, unasked[0]), unasked[1:]
+		}
 		list = append(list, *RunOf(r, now))
 		if gap := unaskedAfter(j, all, i, now); gap.Periods > 0 {
 			list = append(list, gap)
 		}
 	}
-	return list
+	return append(list, unasked...)
 }
 
 // unaskedSince returns the periods that have passed since the last request.
 func unaskedSince(j *lock.Job, now time.Time) Run {
 	all := entries(j)
-	return unaskedAfter(j, all, len(all)-1, now)
+	last := len(all) - 1
+	for last > 0 && repeatsEarlier(all, last) {
+		last--
+	}
+	if last < 0 {
+		return Run{}
+	}
+	return unaskedAfter(j, all, last, now)
+}
+
+// repeatsEarlier reports whether an entry repeats a period after a later one has begun.
+func repeatsEarlier(all []lock.Run, i int) bool {
+	isLater := func(r lock.Run) bool { return r.PeriodEnd > all[i].PeriodEnd }
+	return all[i].Again && slices.ContainsFunc(all[:i], isLater)
 }
 
 // unaskedAfter returns the whole periods between an entry and the next one that have no entry. Clients' clocks
 // differ, so the entries may not be in the order of their periods.
 func unaskedAfter(j *lock.Job, all []lock.Run, i int, now time.Time) Run {
 	from, until := all[i].PeriodEnd, now
-	if j.Period == 0 || from == 0 {
+	hasPeriods := j.Period != 0 && j.Plan.ID == 0
+	if !hasPeriods || from == 0 || repeatsEarlier(all, i) {
 		return Run{}
 	}
 	for k, r := range all {
 		limit := until
 		switch {
-		case k > i && r.PeriodEnd == from:
+		case k > i && r.PeriodEnd == from && !repeatsEarlier(all, k):
 			return Run{} // the gap follows the period's last attempt
 		case k > i && r.PeriodEnd == 0:
 			limit = Time(r.Start)

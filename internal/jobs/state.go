@@ -4,6 +4,7 @@ package jobs
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -14,32 +15,52 @@ type State string
 
 // A job has the first of these states that applies. So a failing job stays failing during its next attempt.
 const (
-	Overdue   State = "overdue"   // no success for longer than its limit
-	Failing   State = "failing"   // the last run failed, or lost its lock
-	Missed    State = "missed"    // a client asked in a period that has passed without a run
-	CutShort  State = "cut_short" // the last run succeeded, but its children had to be stopped
-	Running   State = "running"
-	Idle      State = "idle" // it has not run yet, or no client asked in its last period
-	Succeeded State = "succeeded"
-	Finished  State = "finished" // the last run reported no outcome
+	Impossible State = "impossible" // its record has a time in the future
+	Overdue    State = "overdue"    // no success for longer than its limit
+	Late       State = "late"       // no client asked in time for a tick of its schedule
+	Failing    State = "failing"    // the last run failed, was interrupted, or lost its lock
+	Missed     State = "missed"     // a client asked in a period that has passed without a run
+	Conflict   State = "conflict"   // its clients disagree about the schedule
+	CutShort   State = "cut_short"  // the last run succeeded, but its children had to be stopped
+	Running    State = "running"
+	Idle       State = "idle" // it has not run yet, or no client asked in its last period
+	Succeeded  State = "succeeded"
+	Finished   State = "finished" // the last run reported no outcome
 )
 
 // States lists all states, the most urgent first.
-var States = []State{Overdue, Failing, Missed, CutShort, Running, Idle, Succeeded, Finished}
+var States = []State{Impossible, Overdue, Late, Failing, Missed, Conflict, CutShort, Running, Idle, Succeeded, Finished}
 
-// Bad reports whether the job's work is not being done.
-func (s State) Bad() bool { return s == Overdue || s == Failing || s == Missed }
+// badStates are those in which an operator must act.
+var badStates = States[:slices.Index(States, CutShort)]
+
+// Bad reports whether the job's work is not being done, or not as intended.
+func (s State) Bad() bool { return slices.Contains(badStates, s) }
+
+// Words returns the state as people read it.
+func (s State) Words() string {
+	if s == Finished {
+		return "result unknown"
+	}
+	return strings.ReplaceAll(string(s), "_", " ")
+}
 
 // StateOf returns the state of a job.
 func StateOf(j *lock.Job, now time.Time) State {
 	ran, missed := lastRuns(j, now)
 	switch {
+	case j.Impossible(unix(now)) != 0:
+		return Impossible
 	case j.Overdue != 0 && now.After(OverdueAt(j)):
 		return Overdue
+	case isLate(j, now):
+		return Late
 	case failed(ran.Ending):
 		return Failing
 	case missed.Ending != 0:
 		return Missed
+	case j.Rival(unix(now)) != nil:
+		return Conflict
 	case ran.Ending == lock.CutShort:
 		return CutShort
 	case j.Running.Token != 0:
@@ -56,7 +77,13 @@ func StateOf(j *lock.Job, now time.Time) State {
 type Counts map[State]int
 
 // Bad returns the number of jobs in a bad state.
-func (c Counts) Bad() int { return c[Overdue] + c[Failing] + c[Missed] }
+func (c Counts) Bad() int {
+	sum := 0
+	for _, s := range badStates {
+		sum += c[s]
+	}
+	return sum
+}
 
 // Count counts jobs by their state.
 func Count(list []*lock.Job, now time.Time) Counts {
@@ -71,7 +98,7 @@ func Count(list []*lock.Job, now time.Time) Counts {
 }
 
 // OverdueAt returns when a job with a limit is overdue, unless it succeeds before.
-func OverdueAt(j *lock.Job) time.Time { return Time(max(j.LastSuccess.End, j.Created) + j.Overdue) }
+func OverdueAt(j *lock.Job) time.Time { return Time(j.Satisfied() + j.Overdue) }
 
 // Time converts a time of a record. Zero stays zero.
 func Time(unix time.Duration) time.Time {
@@ -80,6 +107,9 @@ func Time(unix time.Duration) time.Time {
 	}
 	return time.UnixMilli(unix.Milliseconds()).UTC()
 }
+
+// unix converts a time to that of a record.
+func unix(t time.Time) time.Duration { return time.Duration(t.UnixNano()) }
 
 func failed(e lock.Ending) bool {
 	return e != 0 && !e.Success() && e != lock.Finished && e != lock.Missed
@@ -90,17 +120,56 @@ func pending(r *lock.Run, now time.Time) bool {
 	return r.Ending == lock.Missed && now.Before(Time(r.End))
 }
 
-// lastRuns returns the last run that has ended, and the last period that was missed after its start. Both may be zero.
+// lastRuns returns the run that decides the job's state, and the last period that was missed after its start.
+// Both may be zero.
+//
+// That is the last run that has ended, with two exceptions. A run that makes up for an earlier period says
+// nothing about the latest one. And a run without an outcome cures no failure.
 func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
-	for _, r := range slices.Backward(j.Runs) {
-		if r.Ending != lock.Missed {
-			return r, missed
-		}
-		if missed.Ending == 0 && !pending(&r, now) {
-			missed = r
+	latest, passedOver := latestPeriod(j, now), false
+	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
+		r := &j.Runs[i]
+		switch {
+		case pending(r, now):
+		case makesUp(r, latest):
+			passedOver = true
+		case r.Ending != lock.Missed:
+			ran = *r
+		case missed.Ending == 0:
+			missed = *r
 		}
 	}
+	if ran.Ending == 0 && passedOver { // such runs have displaced the others
+		ran = j.Done()
+		if j.LastFailure.For > ran.For {
+			ran = j.LastFailure
+		}
+	}
+	if ran.Ending == lock.Finished && j.Failing() {
+		ran = j.LastFailure
+	}
 	return ran, missed
+}
+
+// latestPeriod returns the tick or start of the latest period that has a result.
+func latestPeriod(j *lock.Job, now time.Time) time.Duration {
+	latest := j.Done().For
+	consider := func(r *lock.Run) {
+		plausible := r.For <= unix(now)+lock.MaxSkew
+		if plausible && !pending(r, now) {
+			latest = max(latest, r.For)
+		}
+	}
+	consider(&j.LastFailure)
+	for i := range j.Runs {
+		consider(&j.Runs[i])
+	}
+	return latest
+}
+
+// makesUp reports whether the caller has asked for a period that had ended by the tick or start of the latest one.
+func makesUp(r *lock.Run, latest time.Duration) bool {
+	return (r.Again || r.Chosen) && r.PeriodEnd != 0 && r.PeriodEnd <= latest
 }
 
 // LastSetback returns the failure or the missed period that has ended last. It may be zero.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
 // pastJob is a job with one character for each period, up to the current one.
@@ -27,19 +28,48 @@ type pastJob struct {
 	key, hosts            string
 	period, took, overdue time.Duration
 	runs                  string
+	schedule              string // instead of a period, in UTC
 }
 
-var pastEndings = map[rune]lock.Report{'+': {Ending: lock.Succeeded}, 'x': {Ending: lock.Failed, Code: 2}, 't': {Ending: lock.TimedOut}, '!': {Ending: lock.CutShort}}
+var pastEndings = map[rune]lock.Report{
+	'+': {Ending: lock.Succeeded}, 'x': {Ending: lock.Failed, Code: 2}, 't': {Ending: lock.TimedOut}, '!': {Ending: lock.CutShort},
+	'i': {Ending: lock.Interrupted, Code: 15},
+}
 
 var exampleJobs = []pastJob{
-	{"nightly-report", "batch", client.Day, 7 * time.Minute, 50 * time.Hour, "++++++x+++++++++++++"},
-	{"backup/postgres", "db", client.Day, 24 * time.Minute, 26 * time.Hour, "+++++++++++++++++++...."},
-	{"billing/send-invoices", "web", time.Hour, 41 * time.Second, 0, "++++++++++++x++++xxx"},
-	{"billing/exchange-rates", "web", time.Hour, 2 * time.Second, 0, "++++++++++++++++++++"},
-	{"search/reindex", "batch", 6 * time.Hour, 95 * time.Second, 0, "++++t+++++++++t++++!"},
-	{"warehouse/export", "batch", client.Day, 3 * time.Minute, 0, "+++++..+++++..+++++..++"},
-	{"renew-certificates", "web", client.Day, 5 * time.Second, 0, "+++++++++"},
-	{"purge-sessions", "web", time.Hour, 800 * time.Millisecond, 0, "+++++++++.++++++++++"},
+	{"nightly-report", "batch", 0, 7 * time.Minute, 0, "++++++x+++++i+++++++", "0 2 * * 1-5"},
+	{"backup/postgres", "db", client.Day, 24 * time.Minute, 26 * time.Hour, "+++++++++++++++++++....", ""},
+	{"billing/send-invoices", "web", time.Hour, 41 * time.Second, 0, "++++++++++++x++++xxx", ""},
+	{"billing/exchange-rates", "web", 0, 2 * time.Second, 0, "++++++++++++++++++++", "@hourly"},
+	{"search/reindex", "batch", 6 * time.Hour, 95 * time.Second, 0, "++++t+++++++++t++++!", ""},
+	{"warehouse/export", "batch", 0, 3 * time.Minute, 0, "+++++++++.+++++++..", "30 4 * * *"},
+	{"renew-certificates", "web", 0, 5 * time.Second, 0, "+++++++++", "15 3 1 * *"},
+	{"purge-sessions", "web", time.Hour, 800 * time.Millisecond, 0, "+++++++++.++++++++++", ""},
+}
+
+// requests returns what the job's machines have sent in each period. The last one is the period of now.
+func (j *pastJob) requests(t testing.TB, now time.Duration) []lock.Schedule {
+	list := make([]lock.Schedule, len(j.runs))
+	if j.schedule == "" {
+		for i := range list {
+			start := now.Truncate(j.period) - time.Duration(len(list)-1-i)*j.period
+			list[i] = lock.Schedule{Period: j.period, Start: start, End: start + j.period, Zone: "UTC +00:00/+00:00", Overdue: j.overdue}
+		}
+		return list
+	}
+	ticks, err := schedule.Parse(j.schedule, "UTC")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unix := func(at time.Time) time.Duration { return time.Duration(at.UnixNano()) }
+	at := time.Unix(0, int64(now))
+	for i := range slices.Backward(list) {
+		tick, next := unix(ticks.Latest(at)), unix(ticks.Next(at))
+		plan := lock.Plan{ID: ticks.ID(at), Text: j.schedule, Zone: "UTC", LateAfter: 15 * time.Minute, Since: tick, Tick: tick, Next: next, LateAt: next + 15*time.Minute}
+		list[i] = lock.Schedule{Plan: plan, Start: tick, Tick: tick, Earliest: tick, End: next}
+		at = time.Unix(0, int64(tick-time.Second))
+	}
+	return list
 }
 
 // restoreJobs gives a new server a past of many days, through a backup.
@@ -53,15 +83,17 @@ func restoreJobs(t testing.TB, s *server, admin string, list []pastJob) {
 		return out.Results[0].Token
 	}
 	for n, j := range list {
+		requests := j.requests(t, now-j.took)
 		for i, mark := range j.runs {
 			if mark == '.' {
 				continue
 			}
-			start := (now - j.took).Truncate(j.period) - time.Duration(len(j.runs)-1-i)*j.period
-			token := apply(lock.Command{
-				Kind: lock.KindStart, Key: j.key, Lease: time.Second, Wall: start, Holder: lock.Holder{Name: fmt.Sprintf("%s-%d job.sh[%d]", j.hosts, 1+(n+i)%3, 900+37*i)},
-				Options: &lock.Options{Job: true, Schedule: lock.Schedule{Period: j.period, Start: start, End: start + j.period, Zone: "UTC +00:00/+00:00", Overdue: j.overdue}},
-			})
+			request, start := requests[i], requests[i].Start
+			holder := lock.Holder{Name: fmt.Sprintf("%s-%d job.sh[%d]", j.hosts, 1+(n+i)%3, 900+37*i)}
+			if j.schedule != "" {
+				request.Plan.Holder = holder.Name
+			}
+			token := apply(lock.Command{Kind: lock.KindRun, Key: j.key, Lease: time.Second, Wall: start, Holder: holder, Options: &lock.Options{Job: true, Schedule: request}})
 			apply(lock.Command{Kind: lock.KindFinish, Key: j.key, Token: token, Report: pastEndings[mark], Wall: start + j.took - j.took*time.Duration(i%7)/53})
 		}
 	}
@@ -109,12 +141,12 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	w.awaitText("1 overdue")
 	w.click(".job-states .more")
 	w.await(`/succeeded.*ago.*batch-1/s.test(document.querySelector('[data-job="daily-digest"]')?.innerText)`)
-	if keys := eval[[]string](w, "[...document.querySelectorAll('[data-job]')].map((r) => r.dataset.job)"); !slices.Equal(keys[:2], []string{"backup/postgres", "billing/send-invoices"}) {
-		t.Errorf("overdue and failing jobs must come first: %v", keys)
+	if keys := eval[[]string](w, "[...document.querySelectorAll('[data-job]')].map((r) => r.dataset.job)"); !slices.Equal(keys[:3], []string{"backup/postgres", "warehouse/export", "billing/send-invoices"}) {
+		t.Errorf("overdue, late and failing jobs must come first: %v", keys)
 	}
 	w.inspect("jobs", axe)
 	if *update {
-		w.setTheme(theme{width: 1440, height: 700})
+		w.setTheme(theme{width: 1440, height: 780})
 		save(t, filepath.Join("..", "..", "docs", "images", "console-jobs.png"), w.screenshot())
 	}
 	w.button("1 overdue")
@@ -131,7 +163,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	}
 	w.expects("/api/v1/job?key=backup") // a poll can follow the removal
 	act("Forget", "Job forgotten.")
-	w.await(`document.querySelector('[data-job]')?.dataset.job === 'billing/send-invoices'`)
+	w.await(`document.querySelector('[data-job]')?.dataset.job === 'warehouse/export'`)
 	w.click(`[data-job="daily-digest"] a`)
 	act("Reset", "Job reset.")
 	if run(); runs != 2 {

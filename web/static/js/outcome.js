@@ -9,14 +9,16 @@ const outcomes = {
   succeeded: ['ok', ''], failed: ['bad', ''], signalled: ['bad', ''],
   timed_out: ['bad', 'The work was stopped at its time limit.'],
   cut_short: ['warn', 'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.'],
+  interrupted: ['bad', 'The work was told to stop before it had finished, so it doesn’t count as a success.'],
   lost: ['bad', 'The holder reported nothing. It may have crashed, or lost its connection.'],
 };
 
 /** The reasons of the result "rejected". @type {Record<string, string>} */
 const rules = {
   denied: 'Its client token is not allowed in this namespace.', lock_quota: 'The namespace has reached its quota of locks.',
-  waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.', clock: 'Its clock is far from the server’s.',
-  jobs_full: 'The table of job records is full.', in_memory: 'Running once per period needs a server with a data directory.',
+  waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.',
+  clock: 'Its clock is far from the server’s, or the job’s record has a time in the future.', schedule: 'Its schedule or time zone is invalid.',
+  jobs_full: 'The table of job records is full.', in_memory: 'A schedule or a period needs a server with a data directory.',
 };
 
 /**

@@ -36,6 +36,7 @@ type changes struct {
 type reported struct {
 	problem jobs.State // "" if there is none
 	setback time.Duration
+	unasked time.Duration // the latest tick that began a reported series without a request
 	at      time.Time
 	round   uint64 // when the record was last seen
 }
@@ -68,17 +69,46 @@ func (c *changes) ofJobs(m *message, all []*lock.Job, now time.Time) {
 	for _, j := range all {
 		r := c.jobs[j.Key]
 		if r == nil {
-			r = &reported{setback: time.Duration(now.Add(-lookBack).UnixNano())}
+			r = newReported(j, now)
 			c.jobs[j.Key] = r
 		}
 		r.round = c.round
 		state, setback := jobs.StateOf(j, now), jobs.LastSetback(j, now)
 		m.Jobs[state]++
-		if kind := r.update(state, setback, now); kind != "" {
+		kind := r.update(state, setback, now)
+		if kind != "" {
 			m.addJob(func() event { return jobEvent(kind, j, setback, now) })
+		}
+		if r.updateUnasked(j, state, now) {
+			m.addJob(func() event { return unaskedEvent(j, state, now) })
 		}
 	}
 	maps.DeleteFunc(c.jobs, func(_ string, r *reported) bool { return r.round != c.round })
+}
+
+// newReported assumes that an earlier leader has reported all but the latest problems. None has reported the
+// ticks of an outage that has just ended.
+func newReported(j *lock.Job, now time.Time) *reported {
+	since := time.Duration(now.Add(-lookBack).UnixNano())
+	r := &reported{setback: since, unasked: since}
+	if j.Outage.To > since {
+		r.unasked = min(since, j.Outage.From-j.Plan.LateAfter)
+	}
+	return r
+}
+
+// updateUnasked reports whether an event is due for a tick that had no request, although the job was never reported
+// as late. That happens if the next tick's request arrives before, or moments after, the job would be late.
+func (r *reported) updateUnasked(j *lock.Job, state jobs.State, now time.Time) bool {
+	isTold := state == r.problem && (state == jobs.Late || state == jobs.Overdue) && now.After(jobs.Time(j.Plan.LateAt))
+	if isTold {
+		r.unasked = max(r.unasked, j.Plan.Next)
+	}
+	if j.Unasked <= r.unasked || now.Sub(r.at) < jobPause {
+		return false
+	}
+	r.unasked, r.at = j.Unasked, now
+	return true
 }
 
 // update returns the kind of event that is due, or "". A setback counts even if a later run has succeeded.
@@ -87,19 +117,26 @@ func (r *reported) update(state jobs.State, setback lock.Run, now time.Time) (ki
 		state = ""
 	}
 	pause := jobPause
-	if state != "" && state == r.problem {
+	unchanged := state == r.problem
+	if unchanged && state != "" && state != jobs.Conflict { // a conflict is no reason for a failure
 		pause = reminderPause
 	}
 	switch {
 	case state == "" && r.problem != "":
 		r.problem, r.setback = "", max(r.setback, setback.End)
 		return kindRecovered
-	case state == r.problem && setback.End <= r.setback, now.Sub(r.at) < pause:
+	case unchanged && setback.End <= r.setback, now.Sub(r.at) < pause:
 		return ""
 	}
-	r.problem, r.setback, r.at = state, max(r.setback, setback.End), now
+	r.problem, r.at = state, now
+	if state == jobs.Conflict && !unchanged {
+		return kindConflict // a setback gets its own event
+	}
+	r.setback = max(r.setback, setback.End)
 	switch {
-	case state == jobs.Overdue:
+	case state == jobs.Impossible:
+		return kindImpossible
+	case state == jobs.Overdue, state == jobs.Late:
 		return kindOverdue
 	case setback.Ending == lock.Missed:
 		return kindMissed
@@ -112,7 +149,11 @@ func jobEvent(kind string, record *lock.Job, setback lock.Run, now time.Time) ev
 	run, text := j.LastRun, ""
 	switch kind {
 	case kindOverdue:
-		text = " is overdue: " + j.Text + "; last run"
+		text = fmt.Sprintf(" is %s: %s; last run", j.State, j.Text)
+	case kindConflict:
+		text = " is in conflict: " + j.Text + "; last run"
+	case kindImpossible:
+		text = " can't be trusted: " + j.Text + "; last run"
 	case kindRecovered:
 		text = " has recovered"
 	default:
@@ -126,8 +167,16 @@ func jobEvent(kind string, record *lock.Job, setback lock.Run, now time.Time) ev
 	default:
 		text += fmt.Sprintf(": %s (on %s, started %s)", run.Text, run.Host, run.Start.Format(time.RFC3339))
 	}
-	if kind != kindRecovered && !j.State.Bad() {
+	switch {
+	case kind == kindFailed && setback.Again:
+		text += "; that run had --again"
+	case kind != kindRecovered && !j.State.Bad():
 		text += "; it has recovered since"
 	}
 	return event{Kind: kind, Time: now.UTC(), Key: j.Key, State: string(j.State), Text: fmt.Sprintf("job %q%s", j.Key, text)}
+}
+
+func unaskedEvent(j *lock.Job, state jobs.State, now time.Time) event {
+	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j, now))
+	return event{Kind: kindOverdue, Time: now.UTC(), Key: j.Key, State: string(state), Text: text}
 }

@@ -20,11 +20,13 @@ const (
 
 // The kinds of events.
 const (
-	kindHealth    = "health"
-	kindFailed    = "job_failed"
-	kindMissed    = "job_missed"
-	kindOverdue   = "job_overdue"
-	kindRecovered = "job_recovered"
+	kindHealth     = "health"
+	kindFailed     = "job_failed"
+	kindMissed     = "job_missed"
+	kindOverdue    = "job_overdue" // also for a late job, which needs the same attention
+	kindConflict   = "job_conflict"
+	kindImpossible = "job_impossible"
+	kindRecovered  = "job_recovered"
 )
 
 type event struct {
@@ -67,6 +69,17 @@ func (m *message) addJob(describe func() event) {
 	m.Events = append(m.Events, describe())
 }
 
+// badJobs returns a text such as "1 late, 2 failing".
+func badJobs(counts jobs.Counts) string {
+	var parts []string
+	for _, s := range jobs.States {
+		if s.Bad() && counts[s] > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", counts[s], s))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
 // inert keeps keys and client names from ending a code block, and from forming a link or a mention.
 var inert = strings.NewReplacer("`", `\x60`, "<", `\x3c`)
 
@@ -87,7 +100,7 @@ func (m *message) seal(source string) {
 		text += fmt.Sprintf("earlier events that could not be delivered: %d; see: ticketing status\n", m.Undelivered)
 	}
 	if m.Jobs.Bad() > 0 {
-		text += fmt.Sprintf("jobs now: %d overdue, %d failing, %d missed; see: ticketing jobs\n", m.Jobs[jobs.Overdue], m.Jobs[jobs.Failing], m.Jobs[jobs.Missed])
+		text += "jobs now: " + badJobs(m.Jobs) + "; see: ticketing jobs\n"
 	}
 	m.ID, m.Source, m.Text = rand.Text(), source, "Ticketing on "+source+"\n```\n"+text+"```"
 }

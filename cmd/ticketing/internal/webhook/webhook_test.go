@@ -132,12 +132,73 @@ func TestEachProblemOfAJobIsPostedOnce(t *testing.T) {
 	})
 }
 
+// hourly gives a job a schedule, and a success for the current tick.
+func (w *world) hourly(key string) *lock.Job {
+	j, tick := w.run(key, lock.Succeeded), time.Duration(time.Now().Truncate(time.Hour).UnixNano())
+	if j.Plan.ID != 0 && tick > j.Plan.Next {
+		j.Unasked = j.Plan.Next
+	}
+	j.Plan = lock.Plan{
+		ID: 1, Text: "@hourly", Zone: "UTC", Holder: "db-1 report[7]", LateAfter: 5 * time.Minute,
+		Tick: tick, Next: tick + time.Hour, LateAt: tick + 65*time.Minute,
+	}
+	return j
+}
+
+func TestALateJobIsPostedOnceLikeAnOverdueOne(t *testing.T) {
+	withLeader(t, func(w *world) {
+		w.hourly("a")
+		w.want(time.Hour)
+		m := w.want(2*time.Hour, `job "a" is late: no machine asked for the tick of 2000-01-01 01:00 UTC`)[0]
+		if e := m.Events[0]; e.Kind != kindOverdue || e.State != "late" {
+			w.t.Errorf("got %+v", e)
+		}
+		w.hourly("a")
+		w.want(time.Hour, "has recovered")
+	})
+}
+
+func TestATickWithoutARequestIsPostedEvenIfTheJobWasNeverLate(t *testing.T) {
+	withLeader(t, func(w *world) {
+		j := w.hourly("a")
+		j.Plan.LateAt += 2 * time.Hour
+		w.want(2 * time.Hour)
+		w.hourly("a")
+		w.want(time.Hour, `job "a" was late: no machine asked for the tick of 2000-01-01 01:00 UTC`)
+	})
+}
+
+func TestANewLeaderPostsTheTicksOfALongOutage(t *testing.T) {
+	withLeader(t, func(w *world) {
+		from := w.hourly("a").LastSuccess.End
+		w.state.Serving, w.state.Leader.ID = false, "b"
+		w.want(3 * time.Hour)
+		j := w.hourly("a")
+		j.Outage = lock.Outage{From: from, To: j.LastSuccess.End}
+		w.state.Serving, w.state.Leader.ID = true, "a"
+		w.want(time.Hour, "was late: no request arrived for the tick of 2000-01-01 01:00 UTC: the server was unavailable")
+	})
+}
+
+func TestAConflictAndAnImpossibleRecordArePosted(t *testing.T) {
+	withLeader(t, func(w *world) {
+		j := w.hourly("a")
+		j.Replaced = []lock.Plan{{ID: 2, Text: "@daily", Zone: "UTC", Holder: "db-2 report[8]", LateAt: j.Plan.Next, Rival: true}}
+		w.want(10*time.Minute, `job "a" is in conflict: db-1 has '@hourly' in UTC, but db-2 has '@daily' in UTC`)
+		w.run("a", lock.Failed)
+		w.run("a", lock.Succeeded)
+		w.want(10*time.Minute, `job "a": failed`)
+		w.run("b", lock.Succeeded).LastSuccess.End += 1000 * time.Hour
+		w.want(10*time.Minute, `job "b" can't be trusted: its record has the time 2000-02-11`)
+	})
+}
+
 func TestManyFailuresNeitherFloodNorDelayADeadlock(t *testing.T) {
 	withLeader(t, func(w *world) {
 		for i := range 500 {
 			w.run(fmt.Sprint(i), lock.Failed)
 		}
-		w.want(time.Second, "further events: 480\njobs now: 0 overdue, 500 failing")
+		w.want(time.Second, "further events: 480\njobs now: 500 failing")
 		w.health = api.Health{State: api.StateDegraded, Problems: []api.Notice{{Message: "deadlock: a cycle", Hint: "Release it."}}}
 		w.want(2*time.Second, "deadlock: a cycle. Release it.")
 		w.health.Problems = []api.Notice{{Message: "the same with other figures", Hint: "Release it."}}

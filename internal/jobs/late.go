@@ -1,0 +1,147 @@
+package jobs
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/schedule"
+)
+
+// maxCountedTicks limits the work for one series of ticks without a request.
+const maxCountedTicks = 100
+
+// isLate reports whether the time to ask for a tick has passed. All jobs are checked each second, so it parses
+// the schedule only if a machine without it may have asked.
+func isLate(j *lock.Job, now time.Time) bool {
+	if j.Plan.ID == 0 || !now.After(Time(j.Plan.LateAt)) {
+		return false
+	}
+	mayHaveAsked := func(r lock.Run) bool { return r.For >= j.Plan.Next-schedule.MaxEarly }
+	if !slices.ContainsFunc(entries(j), mayHaveAsked) {
+		return true
+	}
+	p := parsePlan(&j.Plan)
+	asked := p.asked(j, now)
+	return !asked[len(asked)-1].Next.After(p.lastDue(now))
+}
+
+// UnaskedReason explains the series of ticks that begins with the record's Unasked.
+func UnaskedReason(j *lock.Job, now time.Time) string {
+	p, first := parsePlan(&j.Plan), Time(j.Unasked)
+	for _, series := range p.unasked(j, now) {
+		if series.Tick.Equal(first) {
+			return series.Text
+		}
+	}
+	return p.series(first, first, j.Outage).Text // the runs no longer show where it ends
+}
+
+// lastDue returns the latest tick for which the time to ask has passed.
+func (p plan) lastDue(now time.Time) time.Time {
+	switch {
+	case !now.After(Time(p.LateAt)):
+		return Time(p.Tick)
+	case p.ticks == nil:
+		return Time(p.Next)
+	}
+	current := p.ticks.Latest(now)
+	if now.Sub(current) > p.LateAfter {
+		return current
+	}
+	return p.before(current)
+}
+
+// before returns the last tick before t.
+func (p plan) before(t time.Time) time.Time { return p.ticks.Latest(t.Add(-time.Millisecond)) }
+
+// asked returns the periods for which a client has asked, in their order. There is at least one.
+//
+// They begin with the oldest run that was started on time under this schedule. Of earlier ticks, the record
+// can't tell whether they had a run, or were ticks at all.
+func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
+	all, from := entries(j), p.Tick
+	for _, r := range all {
+		onTime := r.PlanID == p.ID && r.Start >= p.Since && r.Start < r.PeriodEnd
+		if onTime {
+			from = min(from, r.For)
+		}
+	}
+
+	periods := []schedule.Period{{Tick: Time(p.Tick), Next: Time(p.Next)}}
+	for i := range all {
+		inRange := from <= all[i].For && all[i].For <= unix(now)+lock.MaxSkew
+		if !inRange {
+			continue
+		}
+		period, ok := p.periodOf(&all[i])
+		if ok {
+			periods = append(periods, period)
+		}
+	}
+	slices.SortFunc(periods, func(a, b schedule.Period) int { return a.Tick.Compare(b.Tick) })
+	return periods
+}
+
+// unasked returns an entry for each series of ticks without a request, oldest first.
+func (p plan) unasked(j *lock.Job, now time.Time) []Run {
+	var list []Run
+	asked := p.asked(j, now)
+	for i, period := range asked {
+		first, last := period.Next, time.Time{}
+		switch {
+		case i == len(asked)-1:
+			last = p.lastDue(now)
+		case p.ticks != nil && first.Before(asked[i+1].Tick):
+			last = p.before(asked[i+1].Tick)
+		}
+		if last.Before(first) {
+			continue
+		}
+
+		// An outage is no excuse for the ticks after it.
+		back := Time(j.Outage.To)
+		if p.ticks != nil && p.hinders(j.Outage, first) && last.After(back) {
+			list = append(list, p.series(first, p.ticks.Latest(back), j.Outage))
+			first = p.ticks.Next(back)
+		}
+		list = append(list, p.series(first, last, j.Outage))
+	}
+	return list
+}
+
+// hinders reports whether an outage overlaps the time to ask for a tick.
+func (p plan) hinders(outage lock.Outage, tick time.Time) bool {
+	lateAt := unix(tick) + p.LateAfter
+	if p.ticks != nil {
+		lateAt = min(lateAt, unix(p.ticks.Next(tick)))
+	}
+	return outage.To >= unix(tick) && outage.From <= lateAt
+}
+
+// series describes the ticks from first to last, which had no request.
+func (p plan) series(first, last time.Time, outage lock.Outage) Run {
+	r := Run{Outcome: OutcomeNotAsked, Start: first.UTC(), Tick: first.UTC(), Periods: 1}
+	if p.ticks != nil {
+		r.PeriodEnd = p.ticks.Next(last).UTC()
+		r.End = r.PeriodEnd
+		for tick := first; tick.Before(last) && r.Periods < maxCountedTicks; r.Periods++ {
+			tick = p.ticks.Next(tick)
+		}
+	}
+
+	ticks := "the tick of " + p.format(first)
+	switch {
+	case r.Periods == maxCountedTicks:
+		ticks = fmt.Sprintf("%d or more ticks from %s on", r.Periods, p.format(first))
+	case r.Periods > 1:
+		ticks = fmt.Sprintf("%d ticks from %s on", r.Periods, p.format(first))
+	}
+	r.Text = "no machine asked for " + ticks
+	if p.hinders(outage, first) {
+		r.Outage = true
+		r.Text = fmt.Sprintf("no request arrived for %s: the server was unavailable from about %s to %s", ticks, p.format(Time(outage.From)), p.format(Time(outage.To)))
+	}
+	return r
+}

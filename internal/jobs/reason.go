@@ -1,0 +1,75 @@
+package jobs
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// reason explains the state of a job whose other fields are set.
+func (f *Job) reason(j *lock.Job, now time.Time) string {
+	ran, missed := lastRuns(j, now)
+	switch {
+	case f.State == Impossible:
+		future := Time(j.Impossible(unix(now))).Format(timeLayout)
+		return "its record has the time " + future + ", which only a wrong clock can have stored: check the clocks, then reset the job"
+	case f.State == Overdue:
+		return f.overdueReason(j)
+	case f.State == Late:
+		return f.lateReason()
+	case f.State == Conflict:
+		return fmt.Sprintf("%s, but %s: both run until the machines agree", f.Schedule.claim(), f.Conflict.claim())
+	case f.State == Failing && lastRun(j).Ending == lock.Finished:
+		return RunOf(ran, now).Text + "; a later run reported no outcome"
+	case f.State == Succeeded && f.awaitsRun(ran, now):
+		return "no run yet in this period"
+	case f.State == Missed:
+		return RunOf(missed, now).Text
+	case f.State == Running:
+		return f.LastRun.Text
+	case f.State != Idle:
+		return RunOf(ran, now).Text
+	case len(f.Runs) > 0:
+		return f.Runs[len(f.Runs)-1].Text
+	}
+	return "has not run yet"
+}
+
+func (f *Job) lateReason() string {
+	for _, r := range slices.Backward(f.Runs) {
+		if r.Outcome == OutcomeNotAsked {
+			return r.Text
+		}
+	}
+	return "no machine asked in time" // this node's rules for the zone differ from those of the leader that stored the tick
+}
+
+func (f *Job) overdueReason(j *lock.Job) string {
+	text := "no success for more than " + Brief(j.Overdue)
+	if len(f.Runs) == 0 {
+		return text
+	}
+	last := f.Runs[len(f.Runs)-1]
+	if f.LastSuccess != nil && last == *f.LastSuccess {
+		return text
+	}
+	return text + "; " + last.Text
+}
+
+// awaitsRun reports whether a new period has begun since a success.
+func (f *Job) awaitsRun(success lock.Run, now time.Time) bool {
+	end := Time(success.PeriodEnd)
+	if f.Schedule != nil {
+		end = f.DoneUntil
+	}
+	return !end.IsZero() && now.After(end)
+}
+
+// BlameOutage names an outage that still lasts as the reason why a job is late. A record has only those that have ended.
+func (f *Job) BlameOutage() {
+	if f.State == Late {
+		f.Text = "the server is unavailable, so no request can arrive; " + f.Text
+	}
+}
