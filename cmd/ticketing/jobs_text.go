@@ -145,5 +145,8 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", at(r.Start), at(period), printable(cmp.Or(r.Client, "-")), took, outcome)
 	}
 	t.Flush()
+	if j.Schedule != nil {
+		b.WriteString("\nTimes without a zone are in this machine's.\n")
+	}
 	return b.String()
 }

@@ -144,6 +144,8 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	if keys := eval[[]string](w, "[...document.querySelectorAll('[data-job]')].map((r) => r.dataset.job)"); !slices.Equal(keys[:3], []string{"backup/postgres", "warehouse/export", "billing/send-invoices"}) {
 		t.Errorf("overdue, late and failing jobs must come first: %v", keys)
 	}
+	w.await(`/at 02:00 on Monday to Friday, in UTC.*\bin \d/s.test(document.querySelector('[data-job="nightly-report"]').innerText)`)
+	w.await(`/no machine asked for.*late/s.test(document.querySelector('[data-job="warehouse/export"]').innerText)`)
 	w.inspect("jobs", axe)
 	if *update {
 		w.setTheme(theme{width: 1440, height: 780})
