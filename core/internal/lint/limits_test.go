@@ -49,7 +49,9 @@ var limitRows = map[string]string{
 	"job records":                     "lock.MaxJobs",
 	"runs in a job record":            "lock.MaxRuns",
 	"a job's period; its --overdue":   "wire.MaxPeriod, wire.MaxOverdue",
-	"clock difference for --once-per": "lock.MaxSkew",
+	"a job's --schedule; the time between its ticks; its --late-after": "wire.DefaultLateAfter, wire.MaxSchedule, lock.MaxTickPeriod, wire.MaxLateAfter",
+	"earlier schedules in a job record":                                "lock.MaxReplaced",
+	"clock difference for --once-per":                                  "lock.MaxSkew",
 
 	"members of a cluster":                          "lock.MaxMembers, config.maxMembers, deploy.maxNodes",
 	"a node's ID, or the name of a client token":    "link.MaxID",
