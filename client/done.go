@@ -92,7 +92,7 @@ func (h *holder) doubtOfPeriod() Warning {
 	case a.SucceededFor >= ownEnd:
 		return h.laterSuccess()
 	}
-	return warningf(WarnOtherPeriod, "that run had another period, which ends at %s", h.timeOf(a.periodEnd).Format(time.RFC3339))
+	return warningf(WarnOtherPeriod, "that run's period was not this run's")
 }
 
 func (h *holder) laterSuccess() Warning {

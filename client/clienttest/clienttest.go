@@ -27,7 +27,7 @@ const maxConnections = 1024
 
 // Server is a lock server on a loopback port, with its locks in memory and without client tokens.
 // It never restarts, so its tickets have client.DomainCluster and work with package fence, and it
-// accepts client.HoldOptions.OncePer. It is safe for concurrent use.
+// accepts client.HoldOptions.Schedule and OncePer. It is safe for concurrent use.
 type Server struct {
 	t       testing.TB
 	addr    string
@@ -87,8 +87,8 @@ func (s *Server) NewBroker() *client.Broker {
 // Held reports whether a client holds the lock.
 func (s *Server) Held(key string) bool { return s.service.Key(key).Held }
 
-// ResetJob lets a job with OncePer run again, as if its next period had begun. The test fails if the
-// key has no job record, or if the job is running.
+// ResetJob lets a job with Schedule or OncePer run again, as if its next period had begun. The test fails if
+// the key has no job record, or if the job is running.
 func (s *Server) ResetJob(key string) {
 	s.t.Helper()
 	done := make(chan error, 1)

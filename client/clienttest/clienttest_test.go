@@ -72,16 +72,18 @@ func TestRevokingFreeLockFailsTheTest(t *testing.T) {
 }
 
 func TestAJobRunsOnceUntilItIsReset(t *testing.T) {
-	broker, server := clienttest.Start(t)
-	options := client.HoldOptions{OncePer: client.Day, ScheduledAt: time.Now(), Location: time.UTC}
-	for range 2 {
-		for _, want := range []error{nil, client.ErrDone} {
-			err := broker.Hold(t.Context(), []string{"job"}, options, func(context.Context, []*client.Ticket) error { return nil })
-			if !errors.Is(err, want) {
-				t.Fatalf("got %v, want %v", err, want)
+	for _, options := range []client.HoldOptions{{OncePer: client.Day}, {Schedule: "@daily"}} {
+		broker, server := clienttest.Start(t)
+		options.ScheduledAt, options.Location = time.Now(), time.UTC
+		for range 2 {
+			for _, want := range []error{nil, client.ErrDone} {
+				err := broker.Hold(t.Context(), []string{"job"}, options, func(context.Context, []*client.Ticket) error { return nil })
+				if !errors.Is(err, want) {
+					t.Fatalf("%+v: got %v, want %v", options, err, want)
+				}
 			}
+			server.ResetJob("job")
 		}
-		server.ResetJob("job")
 	}
 }
 

@@ -77,3 +77,15 @@ func TestUnknownEndpointAsksForAnUpgrade(t *testing.T) {
 		}
 	}
 }
+
+func TestAWrongRecordIsNotBlamedOnThisClock(t *testing.T) {
+	for message, blamed := range map[string]bool{
+		"this machine's clock is 1h ahead of the server's":                      true,
+		`the job's record has a time in the future: run "ticketing jobs reset"`: false,
+	} {
+		f := runFault(t.Context(), fmt.Errorf("%w: %s", client.ErrClock, message))
+		if f.exit != runError || strings.Contains(f.todo, "time synchronization") != blamed {
+			t.Errorf("%s: exit code %d, advice %q", message, f.exit, f.todo)
+		}
+	}
+}

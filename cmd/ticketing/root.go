@@ -96,7 +96,7 @@ func newRoot(p *program) *cobra.Command {
 the holder fails, its lease expires and the next client gets the lock. Each grant has a fencing
 token that is greater than all earlier ones.`,
 		Example: `  ticketing serve
-  ticketing run nightly-report --once-per day -- ./report.sh
+  ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh
   TOKEN=$(ticketing acquire order-42) && ticketing release order-42 $TOKEN`,
 		SilenceErrors: true,
 		SilenceUsage:  true,

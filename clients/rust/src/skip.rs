@@ -95,7 +95,7 @@ fn doubt_of_period(period: &Period, length: Duration, end: u64, answer: &JobAnsw
     } else if answer.succeeded_for >= end {
         Some(later_success(period, answer))
     } else {
-        Some(Warning::new(WarningKind::OtherPeriod, "that run had another period"))
+        Some(Warning::new(WarningKind::OtherPeriod, "that run's period was not this run's"))
     }
 }
 

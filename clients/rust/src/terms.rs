@@ -91,8 +91,13 @@ impl Terms {
 
     /// Keeps what a reply to an acquire says about the job.
     pub fn learn(&self, reply: &Frame<'_>, level: u64) {
-        if self.is_run() && matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
-            *self.answer() = JobAnswer::new(reply, level);
+        if !self.is_run() || !matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
+            return;
+        }
+        let mut answer = self.answer();
+        // The answer to a withdrawal may lack what an earlier one has said.
+        if reply.period_end != 0 || answer.period_end == 0 {
+            *answer = JobAnswer::new(reply, level);
         }
     }
 

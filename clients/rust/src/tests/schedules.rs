@@ -1,6 +1,8 @@
 //! Schedules, warnings and skipped runs.
 
 use std::{
+    env,
+    process::Command,
     sync::{Arc, Mutex},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
@@ -136,5 +138,28 @@ async fn misleading_settings_get_a_warning() {
         (daily(&broker).overdue(millis(DAY + HOUR)), reply(b'A'), &[]),
     ] {
         assert_eq!(exchange(&mut peer, job, reply).await.2, want);
+    }
+}
+
+/// The variable would change other tests, so this one repeats itself in a process of its own.
+#[tokio::test(start_paused = true)]
+async fn only_a_schedule_follows_cron_tz() {
+    const ZONE: &str = "Pacific/Chatham";
+    if env::var("CRON_TZ").as_deref() != Ok(ZONE) {
+        let mut test = Command::new(env::current_exe().unwrap());
+        let output = test.arg("only_a_schedule_follows_cron_tz").env("CRON_TZ", ZONE).output().unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        return assert!(text.contains("1 passed"), "{text}");
+    }
+    let (broker, _node, mut peer) = open_at(6).await;
+    let job = || broker.hold(["k"]).job();
+    for (job, follows, want) in [
+        (job().schedule("@daily"), true, &[][..]),
+        (nightly(&broker), false, &[]),
+        (job().once_per(millis(DAY)), false, &[WarningKind::CronTz]),
+        (daily(&broker), false, &[]),
+    ] {
+        let (sent, _, warnings) = exchange(&mut peer, job, reply(b'A')).await;
+        assert_eq!((sent.zone.starts_with(ZONE), &*warnings), (follows, want));
     }
 }
