@@ -149,7 +149,10 @@ type Job struct {
 	// Unasked is the first tick of the latest series of ticks for which no client asked. It is set when a client
 	// asks for a later tick, so it shows what was late between two looks at the record.
 	Unasked time.Duration
-	// Outage is the latest time without a serving node that overlapped the time to ask for Plan.Next, as that was then.
+	// Outages are the last times without a serving node at whose end a tick had no request, oldest first.
+	// If the job was late before one, it may overlap no tick.
+	Outages []Outage
+	// Outage is the last of Outages.
 	Outage Outage
 
 	done     Run           // see Done

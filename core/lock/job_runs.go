@@ -159,8 +159,9 @@ func (j *Job) eraseFuture(now time.Duration, current *Plan) {
 		j.LastFailure = j.lastRun(func(e Ending) bool { return !e.Success() && e != Finished && e != Missed })
 	}
 	if max(j.Plan.Tick, j.Plan.Since) > limit {
-		j.Plan, j.Unasked, j.Outage = *current, 0, Outage{}
+		j.Plan, j.Unasked = *current, 0
 	}
+	j.dropFalseOutages(now)
 	j.Created, j.Used, j.finished = min(j.Created, now), min(j.Used, now), min(j.finished, now)
 }
 

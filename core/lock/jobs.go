@@ -126,9 +126,7 @@ func (m *Machine) useJob(c *Command) *Job {
 	if m.level >= ScheduleLevel {
 		j.done = j.Done() // while Period is still that of a success from a lower level
 	}
-	if j.Outage.To > c.Wall+maxAhead { // a clock that was ahead has only made it look like one
-		j.Outage = Outage{}
-	}
+	j.dropFalseOutages(c.Wall)
 	m.noteWall(c.Wall)
 	j.Used = c.Wall
 	j.adopt(&c.Options.Schedule)

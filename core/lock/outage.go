@@ -10,6 +10,8 @@ import (
 type Outage struct{ From, To time.Duration }
 
 const (
+	// MaxOutages is how many outages a record has.
+	MaxOutages = 4
 	// Beat is the longest time between two entries while a job has a Plan. So a longer gap was an outage.
 	Beat = 30 * time.Second
 	// minOutage leaves room for an election, and for a difference between two leaders' clocks.
@@ -24,7 +26,7 @@ func (m *Machine) noteWall(wall time.Duration) {
 }
 
 // noteOutage runs after the first entry of an epoch, which began at first in Unix microseconds. If the entry
-// before it was long ago, it marks the jobs for which no client could ask meanwhile. A grace period prolongs the
+// before it was long ago, it marks the jobs that have a tick without a request. A grace period prolongs the
 // outage, because it rejects all runs.
 func (m *Machine) noteOutage(first uint64) {
 	now := time.Duration(min(first, uint64(maxTime/time.Microsecond))) * time.Microsecond
@@ -37,12 +39,30 @@ func (m *Machine) noteOutage(first uint64) {
 	}
 
 	affected := slices.DeleteFunc(m.Jobs(), func(j *Job) bool {
-		return j.Plan.ID == 0 || outage.To < j.Plan.Next || outage.From > j.Plan.LateAt
+		return j.Plan.ID == 0 || outage.To < j.Plan.Next
 	})
 	slices.SortFunc(affected, func(a, b *Job) int { return cmp.Compare(a.Key, b.Key) }) // the order of changes is state
 	for _, old := range affected {
 		j := new(*old)
+		kept := old.Outages[max(0, len(old.Outages)-MaxOutages+1):]
+		j.Outages = slices.Concat(kept, []Outage{outage})
 		j.Outage = outage
 		m.putJob(j)
 	}
+}
+
+// dropFalseOutages removes the outages that end in the future. A leader whose clock was ahead has recorded them.
+func (j *Job) dropFalseOutages(now time.Duration) {
+	isFalse := func(o Outage) bool { return o.To > now+maxAhead }
+	if slices.ContainsFunc(j.Outages, isFalse) {
+		j.Outages = slices.DeleteFunc(slices.Clone(j.Outages), isFalse)
+		j.Outage = lastOutage(j.Outages)
+	}
+}
+
+func lastOutage(list []Outage) Outage {
+	if len(list) == 0 {
+		return Outage{}
+	}
+	return list[len(list)-1]
 }

@@ -64,7 +64,10 @@ func appendJobTicks(b []byte, j *Job) []byte {
 		b = appendPlan(b, &j.Replaced[i])
 	}
 	b = appendWall(appendWall(b, j.Unasked), j.finished)
-	b = appendWall(appendWall(b, j.Outage.From), j.Outage.To)
+	b = append(b, byte(len(j.Outages)))
+	for _, o := range j.Outages {
+		b = appendWall(appendWall(b, o.From), o.To)
+	}
 	return appendBool(b, j.reported)
 }
 
@@ -80,10 +83,13 @@ func (d *decoder) jobTicks(j *Job) {
 	for range d.byte() {
 		j.Replaced = append(j.Replaced, d.plan())
 	}
-	if len(j.Replaced) > MaxReplaced {
+	j.Unasked, j.finished = d.time(maxTime), d.time(maxTime)
+	for range d.byte() {
+		j.Outages = append(j.Outages, Outage{d.time(maxTime), d.time(maxTime)})
+	}
+	j.Outage = lastOutage(j.Outages)
+	j.reported = d.bool()
+	if len(j.Replaced) > MaxReplaced || len(j.Outages) > MaxOutages {
 		d.fail()
 	}
-	j.Unasked, j.finished = d.time(maxTime), d.time(maxTime)
-	j.Outage = Outage{d.time(maxTime), d.time(maxTime)}
-	j.reported = d.bool()
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -294,20 +295,29 @@ func TestAnOutageMarksTheJobsThatWereDue(t *testing.T) {
 		m.Apply(&Entry{First: uint64(at.Microseconds())}, &Outcome{})
 	}
 	elect(time.Hour-Beat, day+time.Hour+5*time.Second)
-	if got := m.Job("hourly").Outage; got != (Outage{}) {
-		t.Errorf("a fail-over is the outage %v", got)
+	wantOutages := func(key string, want ...Outage) {
+		t.Helper()
+		if got := m.Job(key).Outages; !slices.Equal(got, want) {
+			t.Fatalf("%s: got %v, want %v", key, got, want)
+		}
 	}
-	elect(10*time.Second, day+3*time.Hour)
-	want := Outage{day + time.Hour + 15*time.Second, day + 3*time.Hour}
-	if hourly, daily := m.Job("hourly").Outage, m.Job("daily").Outage; hourly != want || daily != (Outage{}) {
-		t.Errorf("got %v and %v", hourly, daily)
-	}
+	wantOutages("hourly") // that was a fail-over
 
-	wantRun(t, m, ticking("hourly", time.Hour, day+3*time.Hour), Succeeded)
+	first, second := Outage{day + time.Hour + 15*time.Second, day + 3*time.Hour}, Outage{day + 4*time.Hour, day + 5*time.Hour}
+	elect(10*time.Second, first.To)
+	elect(time.Hour, second.To)
+	wantOutages("hourly", first, second)
+	wantOutages("daily")
+
 	elect(0, 900*day) // by a wrong clock
-	elect(0, day+4*time.Hour)
-	wantRun(t, m, ticking("hourly", time.Hour, day+4*time.Hour), Succeeded)
-	if got := m.Job("hourly").Outage; got.To > 2*day {
+	elect(0, day+6*time.Hour)
+	wantRun(t, m, ticking("hourly", time.Hour, day+6*time.Hour), Succeeded)
+	wantOutages("hourly", first, second)
+
+	for i := range time.Duration(2 * MaxOutages) {
+		elect(0, (2+i)*day)
+	}
+	if got := m.Job("hourly").Outages; len(got) != MaxOutages || got[MaxOutages-1].To != 9*day {
 		t.Errorf("got %v", got)
 	}
 }

@@ -35,7 +35,8 @@ import (
 //
 // From format 6 on, the Unix time minus the machine's time (8) follows the number of jobs. Each job continues with the
 // success that is done; for that and each of its runs: for (8), period (8), plan ID (8), chosen (1), again (1); its plan
-// as in entries, the number of replaced plans (1), those plans, unasked (8), finished (8), outage (16), reported (1).
+// as in entries, the number of replaced plans (1), those plans, unasked (8), finished (8), the number of
+// outages (1), outages (16 each), reported (1).
 const snapshotMagic = "ticketing snapshot"
 
 const (

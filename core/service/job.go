@@ -43,9 +43,10 @@ func (s *Service) job(key string) (j *lock.Job) {
 func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	var j *lock.Job
 	var level uint32
-	s.mu.Lock()
+	s.lock(nil)
 	s.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
-	s.mu.Unlock()
+	now := s.wall()
+	s.unlock()
 	if j == nil { // otherwise the feature level allows the command
 		done(ErrNoJob)
 		return
@@ -54,8 +55,7 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	if forget {
 		cmd.Kind = lock.KindForget
 	} else if level >= lock.ScheduleLevel {
-		now := time.Now()
-		cmd.Kind, cmd.Wall = lock.KindClear, unixOf(now)
+		cmd.Kind, cmd.Wall = lock.KindClear, now
 		cmd.Options = &lock.Options{Schedule: lock.Schedule{Plan: restarted(j.Plan, now)}}
 	}
 	s.ProposeCommand(cmd, func(r lock.Result, err error) {

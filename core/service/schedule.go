@@ -81,16 +81,16 @@ func askedFor(p lock.Plan, ticks *schedule.Schedule, period schedule.Period) loc
 
 // restarted returns a record's plan as if a client had first asked with it now. It is zero if the record has
 // none, or if this node can't read it.
-func restarted(p lock.Plan, now time.Time) lock.Plan {
+func restarted(p lock.Plan, now time.Duration) lock.Plan {
 	ticks, err := schedule.Parse(p.Text, p.Zone)
 	if err != nil {
 		return lock.Plan{}
 	}
-	period, err := ticks.PeriodAt(now)
+	period, err := ticks.PeriodAt(time.Unix(0, int64(now)))
 	if err != nil {
 		return lock.Plan{}
 	}
-	p.Since = unixOf(now)
+	p.Since = now
 	return askedFor(p, ticks, period)
 }
 
