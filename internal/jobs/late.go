@@ -134,9 +134,9 @@ func (p plan) series(first, last time.Time, outage lock.Outage) Run {
 	ticks := "the tick of " + p.format(first)
 	switch {
 	case r.Periods == maxCountedTicks:
-		ticks = fmt.Sprintf("%d or more ticks from %s on", r.Periods, p.format(first))
+		ticks = fmt.Sprintf("%d or more ticks since %s", r.Periods, p.format(first))
 	case r.Periods > 1:
-		ticks = fmt.Sprintf("%d ticks from %s on", r.Periods, p.format(first))
+		ticks = fmt.Sprintf("%d ticks since %s", r.Periods, p.format(first))
 	}
 	r.Text = "no machine asked for " + ticks
 	if p.hinders(outage, first) {

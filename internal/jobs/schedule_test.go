@@ -118,7 +118,7 @@ func TestAJobIsLateOnlyAfterATick(t *testing.T) {
 	}
 	w.want("4 02:05", Succeeded, "succeeded", "no run yet in this period")
 	w.want("4 02:06", Late, "succeeded not_asked", "no machine asked for the tick of 2027-01-04 02:00 UTC")
-	w.want("6 02:04", Late, "succeeded not_asked", "no machine asked for 2 ticks from 2027-01-04 02:00 UTC on")
+	w.want("6 02:04", Late, "succeeded not_asked", "no machine asked for 2 ticks since 2027-01-04 02:00 UTC")
 	w.run(weekdays, "6 09:00", lock.Succeeded)
 	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "succeeded")
 	if j.Runs[1].Periods != 2 || UnaskedReason(w.record(), j.Now) != j.Runs[1].Text {

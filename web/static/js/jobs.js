@@ -16,7 +16,7 @@ export const states = {
 };
 
 /** The outcomes in the legend. All others are failures. @type {Record<string, string>} */
-const outcomes = { succeeded: 'ok', failed: 'bad', interrupted: 'bad', missed: 'bad', cut_short: 'warn', running: 'accent', waiting: '', finished: '', not_asked: '' };
+const outcomes = { succeeded: 'ok', failed: 'bad', interrupted: 'bad', missed: 'bad', late: 'bad', cut_short: 'warn', running: 'accent', waiting: '', finished: '', not_asked: '' };
 
 /** The number of runs in a strip. */
 const stripRuns = 20;
@@ -51,6 +51,9 @@ export function schedule({ schedule: ticks, period_ms: ms }) {
 /** Returns what a job's state doesn't say. @param {Job} job */
 export const reason = (job) => (job.text === job.state ? '' : keyText(job.text.replace(`${words(job.state)}: `, '')));
 
+/** Returns the mark of a run. A tick without a request is a problem, unlike a period. @param {Run} r */
+export const markOf = (r) => (r.outcome === 'not_asked' && r.tick ? 'late' : r.outcome);
+
 /** Says how a run went. @param {Run} r */
 export const runText = (r) => keyText(r.again ? `${r.text} (--again)` : r.text);
 
@@ -72,7 +75,7 @@ export function Runs({ of }) {
     const r = runs[i];
     mark.setAttribute('title', `${at(of, r.start)}${r.host ? ` on ${keyText(r.host)}` : ''}: ${runText(r)}`);
   });
-  return html`<span class="runs" role="img" onPointerOver=${name} aria-label=${`Runs, oldest first: ${runs.map((r) => words(r.outcome)).join(', ')}`}>${runs.map((r) => Mark({ of: r.outcome }))}</span>`;
+  return html`<span class="runs" role="img" onPointerOver=${name} aria-label=${`Runs, oldest first: ${runs.map((r) => words(markOf(r))).join(', ')}`}>${runs.map((r) => Mark({ of: markOf(r) }))}</span>`;
 }
 
 export function RunLegend() {

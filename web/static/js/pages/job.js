@@ -4,7 +4,7 @@ import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { feed, back, currentPage, hasRole, href } from '../state.js';
-import { JobState, Mark, at, ago, inWords, reason, runText, schedule, setting, until } from '../jobs.js';
+import { JobState, Mark, at, ago, inWords, markOf, reason, runText, schedule, setting, until } from '../jobs.js';
 
 /** @typedef {import('../jobs.js').Job} Job */
 
@@ -70,7 +70,7 @@ function RunTable({ of: j }) {
       <thead><tr><th scope="col">Started</th><th scope="col">Outcome</th><th scope="col" class="wider">Client</th><th scope="col" class="num wider">Duration</th>
         ${hasPeriods && html`<th scope="col" class="num wide">${j.schedule ? 'Tick' : 'Period ends'}</th>`}</tr></thead>
       <tbody>${[...j.runs].reverse().map((r) => html`<tr class="row"><td>${at(j, r.start)}</td>
-        <td class="prose"><${Mark} of=${r.outcome}/>${runText(r)}${r.token && html`<div class="narrow early">on ${keyText(r.host ?? '')}, ${duration(r.duration_ms)}</div>`}</td>
+        <td class="prose"><${Mark} of=${markOf(r)}/>${runText(r)}${r.token && html`<div class="narrow early">on ${keyText(r.host ?? '')}, ${duration(r.duration_ms)}</div>`}</td>
         <td class="wider of-name"><${Who} of=${r}/></td><td class="num wider">${r.token ? duration(r.duration_ms) : '–'}</td>
         ${hasPeriods && html`<td class="num wide">${at(j, j.schedule ? r.tick : r.period_end)}</td>`}</tr>`)}</tbody></table></div></section>`;
 }
