@@ -7,7 +7,7 @@ import (
 
 // Webhook configures where the leader reports problems.
 type Webhook struct {
-	URLFile string `toml:"url_file" value:"FILE" reload:"true" help:"file with the URL to which the leader posts failed and overdue jobs, deadlocks and changes of health"`
+	URLFile string `toml:"url_file" value:"FILE" reload:"true" help:"file with the URL to which the leader posts the problems of jobs, deadlocks and changes of health"`
 }
 
 // WebhookURL reads webhook.url_file. The URL is a secret, and "" without that setting. Its error is Faults.

@@ -75,7 +75,13 @@ func (j *pastJob) requests(t testing.TB, now time.Duration) []lock.Schedule {
 // restoreJobs gives a new server a past of many days, through a backup.
 func restoreJobs(t testing.TB, s *server, admin string, list []pastJob) {
 	t.Helper()
-	m, now := lock.New(), time.Duration(time.Now().UnixNano())
+	restoreJobsOf(t, s, admin, list, time.Now())
+}
+
+// restoreJobsOf restores a backup that was made when a clock showed the given time.
+func restoreJobsOf(t testing.TB, s *server, admin string, list []pastJob, clock time.Time) {
+	t.Helper()
+	m, now := lock.New(), time.Duration(clock.UnixNano())
 	m.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
 	apply := func(c lock.Command) uint64 {
 		var out lock.Outcome
