@@ -66,6 +66,9 @@ func jobListText(list *jobs.List) string {
 		success, host, took, details := "-", "-", "-", "-"
 		if r := j.LastSuccess; r != nil {
 			success = rounded(max(0, j.Now.Sub(r.End).Milliseconds())) + " ago"
+			if r.End.Sub(j.Now) > time.Minute { // more than the clocks of two leaders may differ
+				success = "in the future"
+			}
 		}
 		if r := j.LastRun; r != nil {
 			host, took = shortened(printable(r.Host), maxClient), rounded(r.Duration)

@@ -51,6 +51,9 @@ func Describe(j *lock.Job, now time.Time) Job {
 		f.Schedule, f.Zone, f.DoneUntil = p.describe(now), j.Plan.Zone, p.doneUntil(j.Done())
 		f.Runs = runsOf(j, p.unasked(j, now), now)
 	}
+	if f.State == Impossible { // its runs are rejected, not skipped
+		f.DoneUntil = time.Time{}
+	}
 	rival := j.Rival(unix(now))
 	if rival != nil {
 		f.Conflict = parsePlan(rival).describe(now)

@@ -35,7 +35,7 @@ func UnaskedReason(j *lock.Job, now time.Time) string {
 			return series.Text
 		}
 	}
-	return p.series(first, first, j.Outage).Text // the runs no longer show where it ends
+	return p.series(first, first, j.Outages).Text // the runs no longer show where it ends
 }
 
 // lastDue returns the latest tick for which the time to ask has passed.
@@ -96,19 +96,49 @@ func (p plan) unasked(j *lock.Job, now time.Time) []Run {
 		case p.ticks != nil && first.Before(asked[i+1].Tick):
 			last = p.before(asked[i+1].Tick)
 		}
-		if last.Before(first) {
-			continue
-		}
-
-		// An outage is no excuse for the ticks after it.
-		back := Time(j.Outage.To)
-		if p.ticks != nil && p.hinders(j.Outage, first) && last.After(back) {
-			list = append(list, p.series(first, p.ticks.Latest(back), j.Outage))
-			first = p.ticks.Next(back)
-		}
-		list = append(list, p.series(first, last, j.Outage))
+		list = append(list, p.seriesByCause(first, last, j.Outages)...)
 	}
 	return list
+}
+
+// seriesByCause splits the ticks from first to last where an outage begins or ends. An outage is no excuse for
+// the ticks before or after it.
+func (p plan) seriesByCause(first, last time.Time, outages []lock.Outage) []Run {
+	var list []Run
+	for !first.IsZero() && !first.After(last) {
+		if p.ticks == nil {
+			return []Run{p.series(first, last, outages)}
+		}
+		end := p.lastWithSameCause(first, outages)
+		if end.IsZero() || end.After(last) {
+			end = last
+		}
+		if end.Before(first) { // the leader that stored first had other rules for the zone
+			end = first
+		}
+		list = append(list, p.series(first, end, outages))
+		first = p.ticks.Next(end)
+	}
+	return list
+}
+
+// lastWithSameCause returns the last tick of the outage that hinders a tick, or else the last one before
+// the next outage. It is zero if no outage follows.
+func (p plan) lastWithSameCause(tick time.Time, outages []lock.Outage) time.Time {
+	for _, outage := range outages {
+		switch {
+		case p.hinders(outage, tick):
+			return p.ticks.Latest(Time(outage.To))
+		case outage.To < unix(tick):
+			continue
+		}
+		last := p.before(Time(outage.From))
+		if p.hinders(outage, last) {
+			return p.before(last)
+		}
+		return last
+	}
+	return time.Time{}
 }
 
 // hinders reports whether an outage overlaps the time to ask for a tick.
@@ -120,8 +150,8 @@ func (p plan) hinders(outage lock.Outage, tick time.Time) bool {
 	return outage.To >= unix(tick) && outage.From <= lateAt
 }
 
-// series describes the ticks from first to last, which had no request.
-func (p plan) series(first, last time.Time, outage lock.Outage) Run {
+// series describes the ticks from first to last, which had no request for the same cause.
+func (p plan) series(first, last time.Time, outages []lock.Outage) Run {
 	r := Run{Outcome: OutcomeNotAsked, Start: first.UTC(), Tick: first.UTC(), Periods: 1}
 	if p.ticks != nil {
 		r.PeriodEnd = p.ticks.Next(last).UTC()
@@ -139,7 +169,9 @@ func (p plan) series(first, last time.Time, outage lock.Outage) Run {
 		ticks = fmt.Sprintf("%d ticks since %s", r.Periods, p.format(first))
 	}
 	r.Text = "no machine asked for " + ticks
-	if p.hinders(outage, first) {
+	cause := slices.IndexFunc(outages, func(o lock.Outage) bool { return p.hinders(o, first) })
+	if cause >= 0 {
+		outage := outages[cause]
 		r.Outage = true
 		r.Text = fmt.Sprintf("no request arrived for %s: the server was unavailable from about %s to %s", ticks, p.format(Time(outage.From)), p.format(Time(outage.To)))
 	}

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -21,9 +20,6 @@ type Schedule struct {
 	Client    string    `json:"client"` // the last one that asked with it
 	Host      string    `json:"host"`   // the first word of Client
 }
-
-// claim says which machine has the schedule.
-func (s *Schedule) claim() string { return fmt.Sprintf("%s has '%s' in %s", s.Host, s.Text, s.Zone) }
 
 // plan is a record's schedule with its ticks.
 type plan struct {

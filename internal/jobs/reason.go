@@ -20,7 +20,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Late:
 		return f.lateReason()
 	case f.State == Conflict:
-		return fmt.Sprintf("%s, but %s: both run until the machines agree", f.Schedule.claim(), f.Conflict.claim())
+		return conflictReason(f.Schedule, f.Conflict)
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
 		return RunOf(ran, now).Text + "; a later run reported no outcome"
 	case f.State == Succeeded && f.awaitsRun(ran, now):
@@ -35,6 +35,15 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return f.Runs[len(f.Runs)-1].Text
 	}
 	return "has not run yet"
+}
+
+// conflictReason names the two machines, or the two programs if they are on one machine.
+func conflictReason(a, b *Schedule) string {
+	nameA, nameB := a.Host, b.Host
+	if nameA == nameB {
+		nameA, nameB = a.Client, b.Client
+	}
+	return fmt.Sprintf("%s has '%s' in %s, but %s has '%s' in %s: both run until the machines agree", nameA, a.Text, a.Zone, nameB, b.Text, b.Zone)
 }
 
 func (f *Job) lateReason() string {

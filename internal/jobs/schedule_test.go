@@ -138,13 +138,21 @@ func TestAnOutageExplainsOnlyItsOwnTicks(t *testing.T) {
 	w := newTable(t)
 	w.run(nightly, "1 02:00", lock.Succeeded)
 	j := w.record()
-	j.Outage = lock.Outage{From: unix(w.time("2 01:50")), To: unix(w.time("2 02:30"))}
+	outage := func(from, to string) {
+		j.Outages = append(j.Outages, lock.Outage{From: unix(w.time(from)), To: unix(w.time(to))})
+	}
+	outage("2 01:50", "2 02:30")
 	const text = "no request arrived for the tick of 2027-01-02 02:00 UTC: the server was unavailable from about 2027-01-02 01:50 UTC to 2027-01-02 02:30 UTC"
 	w.wantOf(j, "2 02:30", Late, "succeeded not_asked", text)
 	got := w.wantOf(j, "3 02:30", Late, "succeeded not_asked not_asked", "no machine asked for the tick of 2027-01-03")
 	if !got.Runs[1].Outage || got.Runs[2].Outage {
 		t.Errorf("got %+v", got.Runs)
 	}
+
+	outage("5 02:03", "6 09:00")
+	w.wantOf(j, "6 09:00", Late, "succeeded not_asked not_asked not_asked", "no request arrived for 2 ticks since 2027-01-05 02:00 UTC: the server")
+	outage("7 02:06", "7 09:00")
+	w.wantOf(j, "7 09:00", Late, "succeeded not_asked not_asked not_asked not_asked", "no machine asked for the tick of 2027-01-07")
 }
 
 func TestAMachineWithoutTheScheduleCountsAsAsking(t *testing.T) {
@@ -173,6 +181,10 @@ func TestAConflictNamesBothMachinesAndEndsByItself(t *testing.T) {
 	w.run(nightly, "2 02:00", lock.Succeeded)
 	w.want("2 03:00", Conflict, "succeeded succeeded succeeded", "a has '0 2 * * *' in UTC, but b has '0 5 * * *' in UTC")
 	w.want("2 05:06", Succeeded, "", "")
+
+	other.host = nightly.host
+	w.run(other, "2 05:07", lock.Succeeded)
+	w.want("2 06:00", Conflict, "", "a job[1] has '0 5 * * *' in UTC, but a job[1] has")
 }
 
 func TestARepeatOfAnEarlierPeriodDoesNotChangeTheState(t *testing.T) {
@@ -218,8 +230,8 @@ func TestASuccessInTheFutureIsABadState(t *testing.T) {
 	w := newTable(t)
 	w.run(nightly, "20 02:00", lock.Succeeded)
 	j := w.want("1 12:00", Impossible, "succeeded", "its record has the time 2027-01-20 02:00 UTC")
-	if !j.State.Bad() {
-		t.Error("the state is not bad")
+	if !j.State.Bad() || !j.DoneUntil.IsZero() {
+		t.Errorf("got %+v, want a bad state that promises no skips", j)
 	}
 }
 

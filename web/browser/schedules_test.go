@@ -64,6 +64,7 @@ func TestAConflictAndARecordFromTheFutureAreShownAndReset(t *testing.T) {
 
 	w.to("/job?key=payroll")
 	w.awaitText("only a wrong clock")
+	w.awaitText("(in the future)")
 	w.inspect("job-impossible", axe)
 	reset()
 	err = run("batch-1 payroll.sh[15]", "payroll", client.HoldOptions{Schedule: future.schedule})

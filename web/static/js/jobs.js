@@ -18,6 +18,9 @@ export const states = {
 /** The outcomes in the legend. All others are failures. @type {Record<string, string>} */
 const outcomes = { succeeded: 'ok', failed: 'bad', interrupted: 'bad', missed: 'bad', late: 'bad', cut_short: 'warn', running: 'accent', waiting: '', finished: '', not_asked: '' };
 
+/** How far the clocks of two leaders may differ, in milliseconds. */
+const maxClockDifference = 60000;
+
 /** The number of runs in a strip. */
 const stripRuns = 20;
 
@@ -28,7 +31,10 @@ export const words = (name) => (name === 'finished' ? 'result unknown' : name.re
 export const at = (job, time) => (time ? moment(new Date(time), new Date(job.now)).replace(/^\d+:/, 'today, $&') : '–');
 
 /** Returns the age of a time by the server's clock. @param {Job} job @param {string} [time] */
-export const ago = (job, time = job.now) => `${duration(Date.parse(job.now) - Date.parse(time)).replace(/(min) \d+ s$/, '$1')} ago`;
+export function ago(job, time = job.now) {
+  const age = Date.parse(job.now) - Date.parse(time);
+  return age < -maxClockDifference ? 'in the future' : `${duration(age).replace(/(min) \d+ s$/, '$1')} ago`;
+}
 
 /** Returns how long it is until a time, by the server's clock. @param {Job} job @param {string} time */
 export const until = (job, time) => `in ${duration(Date.parse(time) - Date.parse(job.now)).replace(/(min) \d+ s$/, '$1')}`;

@@ -91,8 +91,10 @@ func (c *changes) ofJobs(m *message, all []*lock.Job, now time.Time) {
 func newReported(j *lock.Job, now time.Time) *reported {
 	since := time.Duration(now.Add(-lookBack).UnixNano())
 	r := &reported{setback: since, unasked: since}
-	if j.Outage.To > since {
-		r.unasked = min(since, j.Outage.From-j.Plan.LateAfter)
+	for _, outage := range j.Outages {
+		if outage.To > since {
+			r.unasked = min(r.unasked, outage.From-j.Plan.LateAfter)
+		}
 	}
 	return r
 }
@@ -100,8 +102,8 @@ func newReported(j *lock.Job, now time.Time) *reported {
 // updateUnasked reports whether an event is due for a tick that had no request, although the job was never reported
 // as late. That happens if the next tick's request arrives before, or moments after, the job would be late.
 func (r *reported) updateUnasked(j *lock.Job, state jobs.State, now time.Time) bool {
-	isTold := state == r.problem && (state == jobs.Late || state == jobs.Overdue) && now.After(jobs.Time(j.Plan.LateAt))
-	if isTold {
+	alerted := state == r.problem && (state == jobs.Late || state == jobs.Overdue)
+	if alerted && now.After(jobs.Time(j.Plan.LateAt)) {
 		r.unasked = max(r.unasked, j.Plan.Next)
 	}
 	if j.Unasked <= r.unasked || now.Sub(r.at) < jobPause {

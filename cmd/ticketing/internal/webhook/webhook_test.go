@@ -174,7 +174,7 @@ func TestANewLeaderPostsTheTicksOfALongOutage(t *testing.T) {
 		w.state.Serving, w.state.Leader.ID = false, "b"
 		w.want(3 * time.Hour)
 		j := w.hourly("a")
-		j.Outage = lock.Outage{From: from, To: j.LastSuccess.End}
+		j.Outages = []lock.Outage{{From: from, To: j.LastSuccess.End}}
 		w.state.Serving, w.state.Leader.ID = true, "a"
 		w.want(time.Hour, "was late: no request arrived for the tick of 2000-01-01 01:00 UTC: the server was unavailable")
 	})
