@@ -16,8 +16,8 @@ func TestRustLibrary(t *testing.T) {
 	cargo := need.Tool(t, "cargo")
 	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, t.TempDir(), "--data-dir=data").Listen)
 	out := testenv.Run(t, "../../clients/rust", env, cargo, "test", "--locked", "--lib", "tests::server::", "--", "--ignored")
-	if !strings.Contains(out, " 3 passed") {
-		t.Errorf("want 3 tests:\n%s", out)
+	if !strings.Contains(out, " 4 passed") {
+		t.Errorf("want 4 tests:\n%s", out)
 	}
 }
 
