@@ -152,8 +152,6 @@ type Job struct {
 	// Outages are the last times without a serving node at whose end a tick had no request, oldest first.
 	// If the job was late before one, it may overlap no tick.
 	Outages []Outage
-	// Outage is the last of Outages.
-	Outage Outage
 
 	done     Run           // see Done
 	finished time.Duration // the end of the last Finished run

@@ -46,7 +46,6 @@ func (m *Machine) noteOutage(first uint64) {
 		j := new(*old)
 		kept := old.Outages[max(0, len(old.Outages)-MaxOutages+1):]
 		j.Outages = slices.Concat(kept, []Outage{outage})
-		j.Outage = outage
 		m.putJob(j)
 	}
 }
@@ -56,13 +55,5 @@ func (j *Job) dropFalseOutages(now time.Duration) {
 	isFalse := func(o Outage) bool { return o.To > now+maxAhead }
 	if slices.ContainsFunc(j.Outages, isFalse) {
 		j.Outages = slices.DeleteFunc(slices.Clone(j.Outages), isFalse)
-		j.Outage = lastOutage(j.Outages)
 	}
-}
-
-func lastOutage(list []Outage) Outage {
-	if len(list) == 0 {
-		return Outage{}
-	}
-	return list[len(list)-1]
 }

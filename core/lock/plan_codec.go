@@ -87,7 +87,6 @@ func (d *decoder) jobTicks(j *Job) {
 	for range d.byte() {
 		j.Outages = append(j.Outages, Outage{d.time(maxTime), d.time(maxTime)})
 	}
-	j.Outage = lastOutage(j.Outages)
 	j.reported = d.bool()
 	if len(j.Replaced) > MaxReplaced || len(j.Outages) > MaxOutages {
 		d.fail()
