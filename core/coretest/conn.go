@@ -205,7 +205,7 @@ func (c *conn) answer(a service.Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for o, decided := range c.pending {
-		if o.Owner != 0 && o.Owner == a.Owner || o.Owner == 0 && a.Owner == 0 && o.Key == a.Key && o.Token == a.Token {
+		if o.isAnsweredBy(&a) {
 			if a.Ext != nil {
 				c.history.setFields(o, a.Ext)
 			}
@@ -219,6 +219,8 @@ func (c *conn) answer(a service.Answer) {
 				a.Outcome = service.Busy
 			case a.Outcome == service.Failed && a.Ext.Code != wire.CodeLevel:
 				c.run.node.cluster.Ledger.Violation("the request of owner %d failed: %s", o.Owner, a.Ext.Message)
+			case a.Outcome == service.Failed && o.Owner == 0:
+				a.Outcome = service.Busy // a release above the feature level, which has no effect
 			case a.Outcome == service.NotCurrent && o.renewal() && c.run.node.cluster.Ledger.doubted(o.Token):
 				a.Outcome = service.Busy // rejected, but no proof that the grant has ended
 			case o.claim.cancel:
@@ -233,6 +235,18 @@ func (c *conn) answer(a service.Answer) {
 	if !c.closed {
 		c.run.node.cluster.Ledger.Violation("%s sent an answer without a pending operation: %+v", c.run.node.Name, a)
 	}
+}
+
+// isAnsweredBy reports whether an answer belongs to a pending operation. Releases and renewals have no
+// owner. A failure names neither key nor token, but only a release with a cooldown can fail.
+func (o *Operation) isAnsweredBy(a *service.Answer) bool {
+	switch {
+	case o.Owner != 0 || a.Owner != 0:
+		return o.Owner == a.Owner
+	case a.Outcome == service.Failed:
+		return o.cooldown > 0
+	}
+	return o.Key == a.Key && o.Token == a.Token
 }
 
 // Flush does nothing, because Deliver has no buffer.
