@@ -49,7 +49,7 @@ const (
 	awaitingTLS       = "connected, but no answer to the TLS handshake; the server may not use TLS"
 	awaitingChallenge = "connected, but no challenge received; the server may require TLS, or " + otherPort
 	awaitingInTLS     = "connected with TLS, but no challenge received; " + otherPort
-	awaitingReady     = "connected, but the server is not ready; a cluster node waits until it knows the leader"
+	awaitingReady     = `connected, but the server is not ready: it is out of service, or a cluster node waits until it knows the leader; "ticketing status" shows the reason`
 )
 
 // open opens a session, up to and including the digest (docs/PROTOCOL.md, section 1).

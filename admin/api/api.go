@@ -148,6 +148,13 @@ type route struct {
 	role         access.Role // the lowest role that may use it
 	parameters   []string    // of the query, in addition to local
 	handle       handler
+	need         need
+}
+
+// with returns the route with a lower need.
+func (r route) with(n need) route {
+	r.need = n
+	return r
 }
 
 const prefix = "/api/v1"
@@ -158,62 +165,65 @@ var description []byte
 // routes returns all endpoints.
 func (a *API) routes() []route {
 	get := func(path string, h handler, parameters ...string) route {
-		return route{http.MethodGet, path, access.Viewer, parameters, h}
+		return route{http.MethodGet, path, access.Viewer, parameters, h, needsLocks}
 	}
 	only := func(role access.Role, r route) route {
 		r.role = role
 		return r
 	}
+	post := func(path string, h handler, parameters ...string) route {
+		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks}
+	}
 	act := func(name string, h handler) route {
-		return route{http.MethodPost, "/actions/" + name, access.Admin, nil, h}
+		return post("/actions/"+name, h)
 	}
 	return []route{
-		get("/node", a.node),
-		get("/overview", a.overview),
-		get("/history", a.history, "span"),
+		get("/node", a.node).with(needsNothing),
+		get("/overview", a.overview).with(needsNothing),
+		get("/history", a.history, "span").with(needsNothing),
 		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after"),
 		get("/key", a.key, "key", "skip_holders"),
 		get("/search", a.search, "q", "match", "limit"),
-		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after"),
-		get("/job", a.job, "key"),
-		get("/timeline", a.timeline, "key", "client", "since", "before"),
+		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after").with(needsCopy),
+		get("/job", a.job, "key").with(needsCopy),
+		get("/timeline", a.timeline, "key", "client", "since", "before").with(needsHistory),
 		get("/client", a.client, "name"),
-		only(access.Admin, get("/memory", a.memory, "after")),
-		get("/connections", a.connections),
+		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
+		get("/connections", a.connections).with(needsNothing),
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
-		get("/cluster", a.cluster),
-		get("/traces", a.traces, "outcome", "slowest", "key", "limit"),
-		get("/traces/{id}", a.trace, "span"),
-		get("/events", a.events, "key", "renewals"),
-		only(access.Operator, get("/audit", a.audit, "limit")),
-		only(access.Operator, get("/config", a.config)),
-		get("/openapi.yaml", a.describe),
-		get("/feed", a.feed),
+		get("/cluster", a.cluster).with(needsNothing),
+		get("/traces", a.traces, "outcome", "slowest", "key", "limit").with(needsNothing),
+		get("/traces/{id}", a.trace, "span").with(needsNothing),
+		get("/events", a.events, "key", "renewals").with(needsStream),
+		only(access.Operator, get("/audit", a.audit, "limit")).with(needsNothing),
+		only(access.Operator, get("/config", a.config)).with(needsNothing),
+		get("/openapi.yaml", a.describe).with(needsNothing),
+		get("/feed", a.feed).with(needsStream),
 		act("force-release", a.forceRelease),
 		act("release-all", a.releaseAll),
 		act("end-cooldown", a.endCooldown),
 		act("reset-job", a.resetJob),
 		act("forget-job", a.forgetJob),
 		act("drop-waiter", a.dropWaiter),
-		act("close-connection", a.closeConnection),
-		act("drain", a.drain),
+		act("close-connection", a.closeConnection).with(needsNothing),
+		act("drain", a.drain).with(needsNothing),
 		act("take-restart-turn", a.takeRestartTurn),
-		act("transfer", a.transfer),
-		act("add-member", a.addMember),
-		act("promote-member", a.promoteMember),
-		act("remove-member", a.removeMember),
-		act("finalize-upgrade", a.finalizeUpgrade),
-		act("snapshot", a.snapshot),
-		{http.MethodPost, "/actions/restore-snapshot", access.Admin, []string{"reason", "without_grace_period"}, a.restoreSnapshot},
-		{http.MethodPost, "/actions/install-update", access.Admin, []string{"reason"}, a.installUpdate},
-		{http.MethodPost, "/actions/configure-appliance", access.Admin, []string{"reason"}, a.configureAppliance},
-		only(access.Admin, get("/backups", a.backups)),
-		act("download-backup", a.downloadBackup),
-		{http.MethodPost, "/deploy/check", access.Admin, nil, a.deploy(func(d *Deploy) handler { return d.check })},
-		{http.MethodPost, "/deploy/bundle", access.Admin, nil, a.deploy(func(d *Deploy) handler { return d.bundle })},
+		act("transfer", a.transfer).with(needsLog),
+		act("add-member", a.addMember).with(needsLog),
+		act("promote-member", a.promoteMember).with(needsLog),
+		act("remove-member", a.removeMember).with(needsLog),
+		act("finalize-upgrade", a.finalizeUpgrade).with(needsLog),
+		act("snapshot", a.snapshot).with(needsLog),
+		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLog),
+		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
+		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),
+		only(access.Admin, get("/backups", a.backups)).with(needsNothing),
+		act("download-backup", a.downloadBackup).with(needsNothing),
+		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),
+		post("/deploy/bundle", a.deploy(func(d *Deploy) handler { return d.bundle })).with(needsNothing),
 	}
 }
 
@@ -235,7 +245,7 @@ func (a *API) wrap(rt route) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		err := checkParameters(r.URL.RawQuery, rt.parameters)
 		if err == nil {
-			err = rt.handle(withOldFields(w, rt.path), r)
+			err = a.serve(rt, w, r)
 		}
 		if err != nil {
 			answer.Refuse(w, problemOf(err))

@@ -141,7 +141,9 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 		return n.Why, "A new or recovered cluster starts when all its members run and reach each other. To add this node to a running cluster: ticketing members add"
 	case n.Role == string(replica.Stopped):
 		return n.Why, hintsMember[OutOfService]
-	case !n.Clustered || n.Leader.ID != "":
+	case !n.Clustered:
+		return n.Why, "If the server is starting, wait. Otherwise fix the reason: the server then continues by itself."
+	case n.Leader.ID != "":
 		return n.Why, "Wait. If this lasts longer than a minute, read the log of this node."
 	case healthy >= quorum:
 		return n.Why, "Wait. The nodes elect a new leader within seconds."

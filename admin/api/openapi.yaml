@@ -11,6 +11,9 @@ info:
     With `local=1` the node answers from its own state instead. The
     response header `Ticketing-Node` names the node that answered.
 
+    **Outages.** A node that is out of service answers requests about locks, jobs, namespaces, members and snapshots
+    with status 503 and the reason. Its other answers have the reason in the header `Ticketing-Out-Of-Service`.
+
     **Format.** Tokens, owners and ids are 64-bit numbers and therefore strings. Fields that end in `_ms` are
     milliseconds. Errors have a `code` for programs, and a `message` and a `hint` for people.
 
@@ -603,7 +606,7 @@ components:
       patternProperties: {"^(why)$": {deprecated: true}}
       additionalProperties: false
       required: [id, version, role, serving, ready, reason, draining, clustered, durable, leader, term, uptime_ms, appliance]
-      properties: {id: {type: string}, version: {type: string}, role: {type: string, enum: [single, leader, follower, candidate, nonvoter, removed, waiting, stopped]}, serving: {type: boolean}, ready: {type: boolean}, reason: {type: string, description: "why the node is not ready"}, draining: {type: boolean}, clustered: {type: boolean}, durable: {type: boolean, description: "locks survive a restart"}, leader: {$ref: "#/components/schemas/Peer"}, term: {type: integer}, uptime_ms: {type: integer}, appliance: {type: boolean, description: "the node accepts updates of the appliance"}}
+      properties: {id: {type: string}, version: {type: string}, role: {type: string, enum: [single, leader, follower, candidate, nonvoter, removed, waiting, stopped]}, serving: {type: boolean}, ready: {type: boolean}, reason: {type: string, description: "why the node is not ready"}, outage: {type: string, description: "why the node can't show locks; absent if it can"}, draining: {type: boolean}, clustered: {type: boolean}, durable: {type: boolean, description: "locks survive a restart"}, leader: {$ref: "#/components/schemas/Peer"}, term: {type: integer}, uptime_ms: {type: integer}, appliance: {type: boolean, description: "the node accepts updates of the appliance"}}
     Limit:
       description: "an admission limit. The server rejects new acquires when in_use reaches reject_at, and accepts them again when it falls below accept_below"
       type: object
@@ -642,7 +645,8 @@ components:
       type: object
       patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
-      required: [node, health, members, locks, limits, connections, rates, wait_ms, contended, longest_waits, longest_held]
+      description: "A node that is out of service sends only the required fields. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
+      required: [node, health, members, connections]
       properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     NamespaceList:
       type: object

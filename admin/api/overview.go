@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"net/http"
 	"time"
 
@@ -36,6 +37,7 @@ type nodeForm struct {
 	Term      uint64      `json:"term"`
 	Uptime    int64       `json:"uptime_ms"`
 	Appliance bool        `json:"appliance"`
+	Outage    string      `json:"outage,omitempty"` // why it can't show locks; see node.State.Outage
 }
 
 func (a *API) nodeForm() nodeForm {
@@ -47,6 +49,9 @@ func (a *API) nodeForm() nodeForm {
 	}
 	if err := a.Ready(); err != nil {
 		f.Ready, f.Why = false, err.Error()
+	}
+	if err := st.Outage(); err != nil {
+		f.Outage = err.Error()
 	}
 	return f
 }
@@ -111,13 +116,30 @@ type Overview struct {
 	Jobs         jobs.Counts    `json:"jobs,omitempty"`
 }
 
-func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
-	p, err := a.Table.Page(table.Query{Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", hottestRows)
-	if err != nil {
-		return err
+// MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
+func (o Overview) MarshalJSON() ([]byte, error) {
+	type allFields Overview
+	if o.Node.Ready || o.Node.Outage == "" {
+		return json.Marshal(allFields(o))
 	}
+	return json.Marshal(struct {
+		Node        nodeForm       `json:"node"`
+		Health      Health         `json:"health"`
+		Members     []Member       `json:"members"`
+		Connections connectionsNow `json:"connections"`
+	}{o.Node, o.Health, o.Members, o.Connections})
+}
+
+func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	members := a.members()
-	f := Overview{Stats: a.Stats(), Members: members, Contended: forms(p), LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	f := Overview{Stats: a.Stats(), Members: members, Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	if f.Node.Outage == "" { // else the table would copy the empty view, and keep it for a moment after the outage
+		p, err := a.Table.Page(table.Query{Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", hottestRows)
+		if err != nil {
+			return err
+		}
+		f.Contended = forms(p)
+	}
 	st := a.Node.State()
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)

@@ -74,14 +74,6 @@ func (a *API) eachSelected(s selection, each func(*service.Key)) {
 	})
 }
 
-// checkServing returns an error on a node that sees no locks, so that it doesn't report that none match.
-func (a *API) checkServing() error {
-	if st := a.Node.State(); st.Clustered && !st.Serving {
-		return lockProblem(service.ErrNotServing)
-	}
-	return nil
-}
-
 func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	s, err := parseSelection(v.Get("prefix"), v.Get("client"), v.Get("cooldowns"))
@@ -102,9 +94,6 @@ func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
 			p.Renewed++
 		}
 	})
-	if err := a.checkServing(); err != nil {
-		return err
-	}
 	p.UsageSummary, p.UpToToken = tally.Summary(), decimal(highest)
 	answer.JSON(w, p)
 	return nil

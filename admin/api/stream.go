@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 const (
@@ -15,7 +14,7 @@ const (
 	beatTime = 15 * time.Second
 	// stallTime is how long a client may accept no data.
 	stallTime = 10 * time.Second
-	// leaderLook is how often a stream checks that this node is still the leader.
+	// leaderLook is how often a stream checks that this node still serves.
 	leaderLook = time.Second
 )
 
@@ -52,8 +51,8 @@ func (a *API) events(w http.ResponseWriter, r *http.Request) error {
 		case <-beat.C:
 			err = s.tell(beatForm{"heartbeat"})
 		case <-look.C:
-			// Only the leader knows the events, so the client has to reconnect.
-			if st := a.Node.State(); !local && st.Clustered && st.Role != replica.Leader {
+			// Only a serving node has events. The client reconnects, and finds the leader or the reason.
+			if !local && a.checkServing() != nil {
 				return nil
 			}
 		case <-ended:

@@ -87,6 +87,9 @@ func (c *console) write(ended <-chan struct{}) (reason string) {
 				return byeRequest
 			}
 		case <-flush.C:
+			if _, _, serving := c.hub.config.State(); !serving {
+				return byeLeader // before the emptied table reaches the console
+			}
 			if err = c.flush(); err == nil {
 				err = c.sendEvents()
 			}
@@ -94,9 +97,6 @@ func (c *console) write(ended <-chan struct{}) (reason string) {
 				return byeDrain
 			}
 		case <-stats.C:
-			if _, _, serving := c.hub.config.State(); !serving {
-				return byeLeader
-			}
 			if c.view != nil {
 				err = c.send(statsFrame{"stats", c.hub.config.Table.Now(), c.hub.config.Stats()})
 			}

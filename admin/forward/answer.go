@@ -93,7 +93,7 @@ func (f *Forwarder) streamHandler(local http.Handler) http.Handler {
 			refuse(w, problem)
 		case k == localKind:
 			refuse(w, &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "this request cannot be forwarded", Hint: "Send it to the node itself."})
-		case !leads(st):
+		case !st.Leads():
 			refuse(w, notLeader(st))
 		default:
 			f.answer(w, strip(r), k, who, local)

@@ -24,11 +24,16 @@ func refuse(w http.ResponseWriter, p *answer.Problem) {
 
 // noLeader is the error if no leader is known.
 func noLeader(st node.State) *answer.Problem {
-	return &answer.Problem{
+	p := &answer.Problem{
 		Status: http.StatusServiceUnavailable, Code: answer.NoLeader,
 		Message: "no leader known to node " + st.ID,
 		Hint:    "An election takes about a second. If there is still no leader, most voters are down or cannot reach each other: start them, or check the network.",
 	}
+	if st.Reason != "" && st.Reason != replica.ReasonNoLeader { // the others may have a leader
+		p.Code, p.Message = answer.Unavailable, st.Outage().Error()
+		p.Hint = `Use another node. "ticketing status" says what to do about this one.`
+	}
+	return p
 }
 
 // leaderHint says how to reach the leader directly.

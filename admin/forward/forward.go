@@ -241,12 +241,9 @@ func (f *Forwarder) checkLeader() {
 	if f.route == nil {
 		return
 	}
-	if st := f.config.Node.State(); leads(st) || !f.route.isTo(st.Leader) {
+	if st := f.config.Node.State(); st.Leads() || !f.route.isTo(st.Leader) {
 		f.log.Debug("console feeds closed: the leader changed", "previous", f.route.leader.ID, "leader", st.Leader.ID)
 		f.route.retire()
 		f.route = nil
 	}
 }
-
-// leads reports whether a node answers all requests itself.
-func leads(st node.State) bool { return !st.Clustered || st.Role == replica.Leader }

@@ -25,9 +25,9 @@ func (f *Forwarder) Handler(local http.Handler) http.Handler {
 		st := f.config.Node.State()
 		k := kindOf(r)
 		switch who := f.config.User(r); {
-		case k != localKind && !leads(st) && isForwarded(r.Context()):
+		case k != localKind && !st.Leads() && isForwarded(r.Context()):
 			refuse(w, notLeader(st))
-		case k == localKind || leads(st) || who.Role == "" || who.Role == RoleNone:
+		case k == localKind || st.Leads() || who.Role == "" || who.Role == RoleNone:
 			answeredBy(w, st.ID)
 			local.ServeHTTP(w, r)
 		case !knowsLeader(st):

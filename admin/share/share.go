@@ -96,8 +96,8 @@ func Run(ctx context.Context, c Config) {
 // step copies one part and returns the pause before the next one.
 func (c *copier) step(ctx context.Context) time.Duration {
 	st := c.State()
-	leads := !st.Clustered || st.Role == replica.Leader
-	if leads {
+	leads := st.Leads()
+	if st.Outage() == nil {
 		c.History.Serving()
 	}
 	if leads != c.leads {

@@ -170,6 +170,9 @@ func statusText(o *api.Overview) string {
 		b.WriteString("\n")
 	}
 	printNumbers(&b, o)
+	if o.Node.Outage != "" {
+		return b.String()
+	}
 	printNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces)
 	if len(o.Contended) == 0 {
 		b.WriteString("\nno waiters\n")
@@ -196,6 +199,10 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 		name = fmt.Sprintf("node %s (%s), term %d", n.ID, n.Role, n.Term)
 	}
 	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", printable(name), rounded(n.Uptime), printable(n.Version))
+	if n.Outage != "" {
+		fmt.Fprint(t, "locks\tunknown: they may still be held\n")
+		return
+	}
 	fmt.Fprintf(t, "locks\t%d held%s, %d waiters, longest queue %d, oldest wait %s\n",
 		o.Locks.Held, coolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, rounded(o.Locks.OldestWait))
 	if len(o.Jobs) > 0 {

@@ -53,7 +53,7 @@ type State struct {
 	Role      replica.Role   // Single on a single server
 	Leader    replica.Member // zero if unknown, and on a single server
 	Term      uint64         // raft's current term
-	Serving   bool           // it handles requests itself; false while it drains
+	Serving   bool           // it handles requests itself; false while it drains. See Outage
 	LastTerm  uint64         // term of the last log entry
 	// GracePeriod is the remaining time without grants after a restore or a recovery.
 	GracePeriod time.Duration
@@ -61,6 +61,8 @@ type State struct {
 	Level uint32
 	// ReloadFailed means that the node has rejected its last configuration.
 	ReloadFailed bool
+	// Reason is why the node is out of service. It is empty if it serves, or follows a leader.
+	Reason string
 }
 
 // State returns the current state. It doesn't contact other nodes.
@@ -70,13 +72,15 @@ func (n *Node) State() State {
 		return State{Role: Single, Serving: serving, ReloadFailed: failed}
 	}
 	st := n.cluster.replica.Status()
+	reason := n.whyOutOfService(&st)
+	serving = serving && reason == ""
 	if n.cluster.single {
-		return State{Role: Single, Durable: true, Serving: serving && st.Ready, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
+		return State{Role: Single, Durable: true, Serving: serving, Reason: reason, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
 	}
 	role := st.Role
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
-		Serving: serving && role == replica.Leader && st.Ready, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
+		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
 	}
 }
 

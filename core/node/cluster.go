@@ -179,7 +179,11 @@ func (c *cluster) awaitReady() bool {
 }
 
 func (c *cluster) ready() error {
-	st := c.replica.Status()
+	return c.notReady(new(c.replica.Status()))
+}
+
+// notReady returns why a status is not ready, or nil.
+func (c *cluster) notReady(st *replica.Status) error {
 	switch {
 	case st.Ready:
 		return nil

@@ -25,6 +25,9 @@ const (
 	Stopped   Role = "stopped" // raft does not run
 )
 
+// ReasonNoLeader is the Status.Reason of a node that lacks nothing but a leader.
+const ReasonNoLeader = "no leader"
+
 // Status is what a node reports about itself to the other nodes.
 type Status struct {
 	Self     Member   `json:"node"` // as configured
@@ -150,7 +153,7 @@ func (g *generation) describe(st *Status) {
 	case id == "" && st.Tail == TailTorn:
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
-		st.Reason = "no leader"
+		st.Reason = ReasonNoLeader
 	case st.Leader.Client == "":
 		st.Reason = "the leader's client address is not known yet"
 	default:

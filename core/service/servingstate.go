@@ -74,6 +74,9 @@ func (s *Service) Retire() {
 	s.stopServing(following, leader)
 }
 
+// Serves reports whether the service decides requests. Otherwise all keys look free.
+func (s *Service) Serves() bool { return s.currentState() == serving }
+
 func (s *Service) currentState() servingState {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -37,10 +37,13 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 	if read := s.metrics.sources.Load().Jobs; read != nil {
 		st = read()
 	}
+	s.messages(ch, float64(st.Delivered), "delivered")
+	s.messages(ch, float64(st.Dropped), "dropped")
+	if !s.metrics.knowsLocks() {
+		return
+	}
 	for state, n := range jobs.Count(st.Records, time.Now()) {
 		s.jobs(ch, float64(n), string(state))
 	}
 	s.deadlocks(ch, float64(st.Deadlocks))
-	s.messages(ch, float64(st.Delivered), "delivered")
-	s.messages(ch, float64(st.Dropped), "dropped")
 }

@@ -65,6 +65,14 @@ type Sources struct {
 	Jobs         func() Jobs
 	ConfigHash   func() string
 	Namespaces   func() []service.NamespaceUse
+	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
+	OutOfService func() bool
+}
+
+// knowsLocks reports whether the gauges of locks, waiters and jobs would be true.
+func (m *Metrics) knowsLocks() bool {
+	outOfService := m.sources.Load().OutOfService
+	return outOfService == nil || !outOfService()
 }
 
 // Tracing has the totals of the tracer since the start.

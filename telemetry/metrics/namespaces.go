@@ -156,7 +156,7 @@ func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
 	if read == nil {
 		return
 	}
-	current := read()
+	current, known := read(), s.metrics.knowsLocks()
 	for i, c := range s.metrics.NamespaceCounts(current) {
 		n := current[i]
 		label := n.Prefix + "*" // Prometheus drops an empty label
@@ -167,8 +167,10 @@ func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
 		for j, operation := range operations {
 			s.denials(ch, float64(c.denials[j]), label, operation)
 		}
-		s.use(ch, float64(n.Locks), label, "locks")
-		s.use(ch, float64(n.Waiters), label, "waiters")
+		if known {
+			s.use(ch, float64(n.Locks), label, "locks")
+			s.use(ch, float64(n.Waiters), label, "waiters")
+		}
 		if n.MaxLocks > 0 {
 			s.quota(ch, float64(n.MaxLocks), label, "locks")
 		}

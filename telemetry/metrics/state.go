@@ -92,18 +92,17 @@ func (s *serviceState) Collect(ch chan<- prometheus.Metric) {
 	if read := s.metrics.sources.Load().Service; read != nil {
 		st = read()
 	}
-	s.held(ch, float64(st.Held))
-	s.cooling(ch, float64(st.Cooling))
-	s.overdue(ch, st.Overdue.Seconds())
-	s.waiters(ch, float64(st.Waiters))
-	s.observers(ch, float64(st.Observers))
-	s.longest(ch, float64(st.LongestQueue))
-	s.oldest(ch, st.OldestWait.Seconds())
+	known := s.metrics.knowsLocks()
+	if known {
+		s.collectLocks(ch, &st)
+	}
 	for _, g := range gates {
 		gate := st.Gates[g]
 		s.state(ch, boolValue(gate.Closed), g.String())
 		s.limit(ch, float64(gate.Limit), g.String())
-		s.use(ch, float64(gate.Use), g.String())
+		if known {
+			s.use(ch, float64(gate.Use), g.String())
+		}
 	}
 	s.closeAt(ch, service.RejectPercent/100.)
 	s.openAt(ch, service.AcceptPercent/100.)
@@ -112,6 +111,16 @@ func (s *serviceState) Collect(ch chan<- prometheus.Metric) {
 	s.inFlightLimit(ch, float64(st.Limits.Acquires), "acquire")
 	s.inFlightLimit(ch, float64(st.Limits.Releases), "release")
 	s.draining(ch, boolValue(st.Draining))
+}
+
+func (s *serviceState) collectLocks(ch chan<- prometheus.Metric, st *service.Stats) {
+	s.held(ch, float64(st.Held))
+	s.cooling(ch, float64(st.Cooling))
+	s.overdue(ch, st.Overdue.Seconds())
+	s.waiters(ch, float64(st.Waiters))
+	s.observers(ch, float64(st.Observers))
+	s.longest(ch, float64(st.LongestQueue))
+	s.oldest(ch, st.OldestWait.Seconds())
 	s.collectLongestHeld(ch)
 }
 

@@ -28,10 +28,12 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	case req.Method != http.MethodGet && req.Method != http.MethodHead:
 		h.Set("Allow", "GET, HEAD")
 		a = failure(codeMethod, "use GET")
-	case s.Node.Ready() != nil:
-		a = failure(codeNoLeader, "the node knows no leader, or is draining")
-	default:
+	case s.Node.Ready() == nil:
 		a = success(map[string]bool{"ready": true})
+	case s.local:
+		a = s.outOfService().reply()
+	default: // this route needs no token, and the reason can name files and nodes
+		a = failure(codeNoLeader, `this node is out of service: "ticketing status" shows the reason`)
 	}
 	h.Set("Content-Type", "application/json")
 	if forwarded {

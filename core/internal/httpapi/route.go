@@ -41,16 +41,33 @@ type router struct {
 }
 
 func (s *Server) leader() Leader {
-	if s.Cluster == nil {
+	if s.Cluster == nil && !s.Durable {
 		return Leader{Self: true}
 	}
 	r := &s.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if time.Since(r.looked) >= leaderAge {
-		r.leader, r.looked = s.Cluster.Leader(), time.Now()
+	if r.leader == (Leader{}) || time.Since(r.looked) >= leaderAge {
+		r.leader, r.looked = s.findLeader(), time.Now()
 	}
 	return r.leader
+}
+
+// findLeader returns a zero Leader if there is none. A single server that drains still accepts releases.
+func (s *Server) findLeader() Leader {
+	if s.Cluster != nil {
+		return s.Cluster.Leader()
+	}
+	return Leader{Self: s.Node.Ready() == nil || s.Node.Draining()}
+}
+
+// outOfService is the answer of a node without a leader.
+func (s *Server) outOfService() problem {
+	reason := "no leader"
+	if err := s.Node.Ready(); err != nil {
+		reason = err.Error()
+	}
+	return problem{Code: codeNoLeader, Message: "this node is out of service (" + reason + "): repeat the request, at another node if possible"}
 }
 
 // uplinkTo returns the stream to a leader. It replaces one that has failed, but at most once in retryPause.
@@ -78,7 +95,7 @@ func (s *Server) route(ctx context.Context, from client, c *call, r *request) (a
 		case leader.ID != "":
 			a, forwarded = s.uplinkTo(leader).forward(ctx, *c, r), true
 		default:
-			a = problem{Code: codeNoLeader, Message: "this node knows no leader: repeat the request, at another node if possible"}.stamped(c.Stamp)
+			a = s.outOfService().stamped(c.Stamp)
 		}
 		if a.Code != codeNoLeader || r.op != wire.OpAcquire || c.Crowded {
 			return a, forwarded

@@ -154,7 +154,7 @@ func (c *console) build(i *Instance) {
 		Table: c.table, Events: c.events, Stats: func() any { return c.api.Stats() }, Attend: c.access.Attend, Logger: i.Logger,
 		State: func() (self, leader string, serving bool) {
 			st := n.State()
-			return st.ID, st.Leader.ID, st.Serving || !st.Clustered
+			return st.ID, st.Leader.ID, st.Outage() == nil
 		},
 		CheckOrigin: func(r *http.Request) bool {
 			_, passed := forward.ForwardedBy(r.Context()) // the node that forwarded it has already checked

@@ -37,7 +37,7 @@ func withForwardedUser(ctx context.Context, who forward.User) context.Context {
 func sampleOf(t *telemetry.Telemetry, n *node.Node) charts.Sample {
 	c, st, state := t.Counts(), n.ServiceStats(), n.State()
 	return charts.Sample{
-		Serving: state.Serving || !state.Clustered,
+		Serving: state.Outage() == nil,
 		Granted: c.Acquires[service.AcquireGranted], Timeout: c.Acquires[service.AcquireTimedOut],
 		Busy: c.Acquires[service.AcquireBusy], Unknown: c.Acquires[service.AcquireUnknown],
 		Released: c.Released, Renewed: c.Renewed, Expired: c.Expired, Waits: c.Waits, Bounds: c.Bounds,

@@ -100,6 +100,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		Namespaces:   n.Service().Namespaces,
+		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: func() []metrics.Certificate { return *i.certificates.Load() },
 	}

@@ -52,7 +52,8 @@ func (n *notifier) stop() {
 
 func (i *Instance) jobMetrics() metrics.Jobs {
 	m := metrics.Jobs{Delivered: i.notifier.counts.Delivered.Load(), Dropped: i.notifier.counts.Dropped.Load()}
-	if st, s := i.node.State(), i.node.Service(); st.Serving || !st.Clustered {
+	if i.node.State().Outage() == nil {
+		s := i.node.Service()
 		m.Records, m.Deadlocks = s.Jobs(), len(s.Deadlocks())
 	}
 	return m

@@ -85,7 +85,7 @@ func Run(ctx context.Context, c Config) {
 		case <-tick.C:
 		}
 		to, st := c.URL(), c.State()
-		leads := st.Serving || !st.Clustered && !st.Durable
+		leads := st.Outage() == nil
 		// A leader without a successor continues, because no other node would report the outage.
 		if s != nil && (to != s.url || !leads && st.Leader.ID != "" && st.Leader.ID != st.ID) {
 			s = nil

@@ -1,0 +1,134 @@
+//go:build e2e
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+)
+
+// smallDisk mounts a file system with room for two segments of the log.
+func smallDisk(t *testing.T) string {
+	t.Helper()
+	needsRoot(t)
+	disk := t.TempDir()
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=160m"); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := syscall.Unmount(disk, syscall.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+	return disk
+}
+
+// askHTTP sends a GET, or a POST if there is a body. It returns the status code and the answer.
+func askHTTP(t *testing.T, url, body string) (int, string) {
+	t.Helper()
+	client := &http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	send := func() (*http.Response, error) { return client.Get(url) }
+	if body != "" {
+		send = func() (*http.Response, error) { return client.Post(url, "application/json", strings.NewReader(body)) }
+	}
+	resp, err := send()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp.StatusCode, string(answer)
+}
+
+// While its disk is full, a single server must never call a held lock free.
+func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
+	const reason = "no space left on device"
+	disk, other, ports := smallDisk(t), t.TempDir(), freePorts(t, 2)
+	adminAddr, httpAddr := ports[0], ports[1]
+	config := writeFile(t, "ticketing.toml", fmt.Sprintf("data_dir = %q\n[admin]\nlisten = %q\naudit_file = %q\n[http]\nlisten = %q\n",
+		filepath.Join(disk, "data"), adminAddr, filepath.Join(other, "audit.jsonl"), httpAddr))
+	s := startServer(t, "--config", config)
+	s.log.await("serving console")
+	operate := func(line string) result { return ticketing(t, nil, append(strings.Fields(line), "--config", config)...) }
+	token := acquireToken(t, s.env(), "cart/1", "--lease", "250s")
+	backup := filepath.Join(other, "before.snapshot")
+	if r := operate("snapshot save " + backup); r.code != exitOK {
+		t.Fatal(r)
+	}
+
+	filler := filepath.Join(disk, "filler")
+	if err := fill(filler); err != nil {
+		t.Fatal(err)
+	}
+	load := &testCluster{t: t, nodes: []*clusterNode{{client: s.addr, cmd: s.cmd}}}
+	load.loadUntil(s.log, "node is out of service until the disk recovers")
+
+	var commands sync.WaitGroup // each one waits a few seconds for the server
+	for _, line := range []string{
+		"locks show cart/1", "locks list", "locks list --match cart/ --json", "locks usage",
+		"locks release cart/1 --reason test --token " + token, "locks end-cooldown cart/1 --reason test",
+		"locks release-all --prefix cart/", "locks release-all --prefix cart/ --reason test --up-to-token " + token,
+		"jobs", "jobs nightly", "jobs reset nightly --reason test", "jobs forget nightly --reason test",
+		"history", "watch", "upgrade finalize",
+		"snapshot save " + filepath.Join(other, "during.snapshot"), "snapshot restore " + backup,
+	} {
+		commands.Go(func() {
+			r := operate(line)
+			if r.code != exitError || r.stdout != "" || !strings.Contains(r.stderr, "out of service") || !strings.Contains(r.stderr, reason) {
+				t.Errorf("%s: %v", line, r)
+			}
+		})
+	}
+	for line, figure := range map[string]string{"status": "0 held", "status --json": `"held"`} {
+		if r := operate(line); r.code != exitError || !strings.Contains(r.stdout, reason) || strings.Contains(r.stdout, figure) {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+	for _, line := range []string{"holder cart/1", "acquire cart/2 --wait 1s", "renew cart/1 " + token} {
+		commands.Go(func() {
+			r := ticketing(t, s.env(), strings.Fields(line)...)
+			t.Log(line, r)
+			if r.code == exitOK || r.stdout != "" {
+				t.Errorf("%s: %v", line, r)
+			}
+		})
+	}
+	for path, body := range map[string]string{
+		"ready": "", "holders": `{"key": "cart/1"}`, "acquire": `{"key": "cart/2", "lease": "10s"}`, "release": `{"key": "cart/1", "token": "` + token + `"}`,
+	} {
+		if status, answer := askHTTP(t, "http://"+httpAddr+"/v1/"+path, body); status != http.StatusServiceUnavailable || !strings.Contains(answer, reason) {
+			t.Errorf("/v1/%s: got %d %s", path, status, answer)
+		}
+	}
+	_, metrics := askHTTP(t, "http://"+adminAddr+"/metrics", "")
+	if !strings.Contains(metrics, "\nticketing_ready 0") {
+		t.Error("the metrics don't say that the server is not ready")
+	}
+	for _, name := range []string{"ticketing_keys_held", "ticketing_waiters", "ticketing_jobs{"} {
+		if strings.Contains(metrics, "\n"+name) {
+			t.Errorf("the metrics have %s", name)
+		}
+	}
+	commands.Wait()
+
+	if err := os.Remove(filler); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the server serves again", func() bool {
+		r := operate("locks show cart/1")
+		if r.code == exitOK && !strings.Contains(r.stdout, token) {
+			t.Fatalf("the lock is not shown: %v", r)
+		}
+		return r.code == exitOK
+	})
+}
