@@ -1,9 +1,12 @@
 package browser
 
 import (
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/need"
 )
 
 // After the leader was killed, the page shows stale data, then recovers without a reload. The
@@ -103,6 +106,40 @@ func TestLostQuorumIsShown(t *testing.T) {
 	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {
 		t.Errorf("got %d actions, want none without a leader", n)
 	}
+}
+
+// A server that can't write to its disk shows why, instead of empty lists, and continues when the disk has room.
+func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
+	disk := t.TempDir()
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=1m"); err != nil {
+		need.Missing(t, "the right to mount a file system: %v", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
+	file, tokens := makeCredentials(t)
+	s := &server{t: t, name: "the server", client: freeAddr(t), admin: freeAddr(t)}
+	s.args = []string{"serve", "--listen", s.client, "--admin-listen", s.admin, "--admin-credentials-file", file, "--data-dir", filepath.Join(disk, "data")}
+	s.start()
+	t.Cleanup(s.stop)
+	eventually(t, "the console answers", func() bool { return s.get(tokens["admin"], "/node", new(any)) == nil })
+	w := openTab(t)
+	w.expects("503", "WebSocket", "Failed to load resource", "/api/v1/session")
+	w.open("http://" + s.admin + "/") // signIn would wait for the feed
+	w.fill(`input[name="token"]`, tokens["admin"])
+	w.click(`button[type="submit"]`)
+	w.await("document.querySelector('.strip')?.innerText.includes('out of service')")
+	w.inspect("outage-overview", "")
+	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/namespaces", "/admission", "/keys"} {
+		w.to(page)
+		w.await("document.querySelector('.outage')?.innerText.includes('no space left on device') && !document.querySelector('main table')")
+	}
+	w.inspect("outage-keys", "")
+
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", syscall.MS_REMOUNT, "size=160m"); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the server is ready", s.ready)
+	acquire(t, connect(t, s.client), "held", 250*time.Second)
+	w.await(`document.querySelector('tr[data-key="held"]')`)
 }
 
 // If the console's node fails, the page links to the same page on the other nodes.

@@ -2,11 +2,11 @@
 import { render } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import '../vendor/signals.mjs';
-import { html, Badge } from './ui.js';
+import { html, Badge, Title } from './ui.js';
 import { Dialog } from './dialog.js';
 import { clock, count, duration } from './format.js';
-import { Notices } from './health.js';
-import { session, feed, feedState, lastUpdate, thisNode, overview, stale, serverProblem, notice, currentPage, href, loadSession } from './state.js';
+import { Notices, Outage } from './health.js';
+import { session, feed, feedState, lastUpdate, thisNode, overview, outage, stale, serverProblem, notice, currentPage, href, loadSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Overview } from './pages/overview.js';
@@ -41,6 +41,9 @@ const pages = [
 
 /** Detail pages for the items that another page lists. @type {Record<string, {page: any, of: string}>} */
 const detailPages = { '/job': { page: JobPage, of: '/jobs' }, '/key': { page: KeyPage, of: '/keys' }, '/client': { page: ClientPage, of: '/connections' } };
+
+/** The pages that work without a serving node. All others show the outage instead. */
+const alwaysShown = ['/', '/connections', '/cluster', '/traces', '/audit', '/deploy'];
 
 /** How many pages the navigation of a phone always shows. The others are below "More". */
 const tabPages = 4;
@@ -94,6 +97,7 @@ function Strip() {
   const state = found && states[found.warnings && found.state === 'healthy' ? 'degraded' : found.state];
   let health = html`<${Badge}>connecting</${Badge}>`;
   if (serverProblem.value?.code === 'no_leader') health = html`<${Badge} kind="bad">no leader</${Badge}>`;
+  else if (serverProblem.value && thisNode.value?.ready === false) health = html`<${Badge} kind="bad">out of service</${Badge}>`;
   else if (stale.value) health = html`<${Badge} kind="bad">${lastUpdate.value ? `stale since ${clock(lastUpdate.value)}` : 'disconnected'}</${Badge}>`;
   else if (state) health = html`<${Badge} kind=${state[0]}>${state[1]}</${Badge}>`;
   return html`<header class="strip"><dl><dt class="wide">Health</dt><dd>${health}</dd></dl>
@@ -110,7 +114,9 @@ function Announcer() {
   useEffect(() => {
     const timer = setInterval(() => {
       const o = overview.value?.data;
-      setText(stale.value ? 'Connection lost. The data shown is out of date.' : o ? `${states[o.health.state][1]}, ${count(o.locks.held)} locks held, ${count(o.locks.waiters)} waiters` : '');
+      if (outage.value) setText(outage.value);
+      else if (stale.value) setText('Connection lost. The data shown is out of date.');
+      else setText(o ? `${states[o.health.state][1]}, ${count(o.locks.held)} locks held, ${count(o.locks.waiters)} waiters` : '');
     }, 5000);
     return () => clearInterval(timer);
   }, []);
@@ -127,6 +133,10 @@ function Page() {
   const { path, query } = currentPage();
   const page = detailPages[path]?.page ?? pages.find((p) => p.path === path)?.page;
   if (!page) return html`<div class="card"><div class="empty"><h2>Page not found</h2><a href="#/">Go to the overview</a></div></div>`;
+  if (outage.value && !alwaysShown.includes(path)) {
+    const name = pages.find((p) => p.path === (detailPages[path]?.of ?? path))?.name;
+    return html`<${Title} title=${name} question=""/><${Outage}/>`;
+  }
   // Each key and client gets a new component, so that no state is left from the previous one.
   return html`<${page} key=${detailPages[path] ? `${path} ${query.get('key') ?? query.get('name')}` : path}/>`;
 }

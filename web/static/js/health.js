@@ -1,7 +1,7 @@
 // The notice above every page if there is a problem, with hints and links to other consoles.
-import { html, Key, Trouble } from './ui.js';
+import { html, Empty, Key, Trouble } from './ui.js';
 import { clock, keyText } from './format.js';
-import { lastUpdate, thisNode, overview, currentPage, route, stale, serverProblem } from './state.js';
+import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
 
 /** The maximum number of problems in the notice. The page Cluster shows all members. */
@@ -15,6 +15,13 @@ export function Notices() {
   const deadlocks = health.deadlocks ?? [], problems = health.problems.slice(0, health.problems.length - deadlocks.length).concat(health.warnings ?? []);
   return html`${problems.length > 0 && html`<${Problems} of=${{ ...health, problems }}/>`}${deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks}/>`}
     ${serverProblem.value?.code === 'no_feed' && trouble}`;
+}
+
+/** Takes the place of locks, jobs and queues while they are unknown. */
+export function Outage() {
+  return html`<div class="card outage"><${Empty} title="Locks and jobs can't be shown now">
+    <p>Locks may still be held. This page continues by itself when the service is back.</p>
+    <p class="muted">${outage.value}</p></${Empty}></div>`;
 }
 
 /** @param {{of: {state: string, problems: {message: string, hint: string}[]}}} props */

@@ -12,6 +12,8 @@ export const feedState = signal('connecting');
 export const thisNode = signal(/** @type {any} */ (null));
 /** The last response of GET /overview and its time. It comes from the leader, or from this node if there is none. */
 export const overview = signal(/** @type {{data: any, at: number} | null} */ (null));
+/** Why there is no true view of the locks, or ''. */
+export const outage = computed(() => overview.value?.data.node.outage ?? '');
 /** When the feed last sent data. */
 export const lastUpdate = signal(/** @type {Date | null} */ (null));
 /** Increases when the feed's rows change. */
@@ -100,7 +102,10 @@ async function refreshHealth() {
   if (!session.value) return;
   try {
     thisNode.value = await get('/node');
-    overview.value = { data: await get('/overview'), at: performance.now() };
+    const data = await get('/overview');
+    const resumed = outage.value && !data.node.outage;
+    overview.value = { data, at: performance.now() };
+    if (resumed && feed.state !== 'open' && session.value) feed.start(); // its next attempt can be 15 s away
   } catch {
     // The page shows the lost connection.
   }

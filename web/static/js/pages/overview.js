@@ -2,9 +2,10 @@ import { useState, useEffect, useMemo } from '../../vendor/hooks.mjs';
 import { html, Title, Badge, Key, KeyState, Who, Answer, Empty, Loading, usePoll, TimeLeft } from '../ui.js';
 import { Chart } from '../chart.js';
 import { count, rate, duration } from '../format.js';
+import { Outage } from '../health.js';
 import { JobsCard } from '../jobs.js';
 import { timed } from '../table.js';
-import { feed, overview } from '../state.js';
+import { feed, overview, outage } from '../state.js';
 import { MemberTable, Upgrade } from './cluster.js';
 
 /** The number of rows in the lists. With more, the charts below wouldn't be visible. */
@@ -16,10 +17,10 @@ export function Overview() {
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   const o = overview.value;
   // Only the leader knows the queues. All cards show the same response, so that they are consistent.
-  const led = o && (o.data.node.serving || !o.data.node.clustered);
+  const led = o && !outage.value;
   return html`<${Title} title="Overview" question="Jobs, load, contention and admission limits"/>
     <${Upgrade}/>
-    ${!o ? html`<${Loading}/>` : !led ? html`<div class="grid"><${MemberTable} members=${o.data.members} by=${o.data.node.id}/></div>` : html`<div class="grid data">
+    ${!o ? html`<${Loading}/>` : !led ? html`<${Unled} of=${o.data}/>` : html`<div class="grid data">
       <${Figures} of=${o.data}/>
       <${JobsCard} counts=${o.data.jobs}/>
       <${Contended} of=${o.data} at=${o.at}/>
@@ -27,6 +28,12 @@ export function Overview() {
     </div>`}
     <${Charts} of=${history} span=${span} onSpan=${setSpan}/>
     ${led && html`<${Gates} gates=${o.data.limits}/>`}`;
+}
+
+/** Takes the place of the figures while no node serves. @param {{of: any}} props */
+function Unled({ of }) {
+  if (!of.node.clustered) return html`<${Outage}/>`;
+  return html`<div class="grid"><${MemberTable} members=${of.members} by=${of.node.id}/></div>`;
 }
 
 /** @param {{of: any}} props */
