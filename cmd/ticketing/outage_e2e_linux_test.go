@@ -59,7 +59,9 @@ func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 		filepath.Join(disk, "data"), adminAddr, filepath.Join(other, "audit.jsonl"), httpAddr))
 	s := startServer(t, "--config", config)
 	s.log.await("serving console")
-	operate := func(line string) result { return ticketing(t, nil, append(strings.Fields(line), "--config", config)...) }
+	operate := func(line string) result {
+		return ticketing(t, nil, append(strings.Fields(line), "--config", config)...)
+	}
 	token := acquireToken(t, s.env(), "cart/1", "--lease", "250s")
 	backup := filepath.Join(other, "before.snapshot")
 	if r := operate("snapshot save " + backup); r.code != exitOK {
