@@ -3,6 +3,7 @@ package coretest
 import (
 	"context"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,14 +15,19 @@ const (
 	maxClockCalm = maxCooldown / 4
 )
 
-// wallClock returns the node's time of day. A restart doesn't correct it.
-func (n *Node) wallClock() time.Time { return time.Now().Add(time.Duration(n.clockSkew.Load())) }
+// wallClock is a node's time of day. A restart doesn't correct it.
+type wallClock struct {
+	skew atomic.Int64 // how far it is ahead, in nanoseconds
+}
+
+// Now returns the time of day.
+func (c *wallClock) Now() time.Time { return time.Now().Add(time.Duration(c.skew.Load())) }
 
 // stepClocks steps the wall clocks of random nodes, forward and back, until ctx ends.
 func (c *Cluster) stepClocks(ctx context.Context, random *rand.Rand) {
 	for ctx.Err() == nil {
 		skew := upTo(random, 2*maxClockSkew) - maxClockSkew
-		pick(random, c.Nodes()).clockSkew.Store(int64(skew))
+		pick(random, c.Nodes()).clock.skew.Store(int64(skew))
 		c.Network.events.count("steps of a wall clock")
 		pause(ctx, upTo(random, maxClockCalm))
 	}

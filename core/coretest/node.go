@@ -26,7 +26,7 @@ type Node struct {
 	founders  *[]replica.Member // the members at the first start; none for a node that was added
 	stopped   atomic.Bool       // by the operator: Start does nothing
 	destroyed atomic.Bool
-	clockSkew atomic.Int64 // how far its wall clock is ahead, in nanoseconds
+	clock     wallClock
 	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
 	mu     sync.Mutex
@@ -88,7 +88,7 @@ func (n *Node) Start() {
 		panic("coretest: " + err.Error()) // only real files could fail
 	}
 	r.replica = made
-	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: n.wallClock})
+	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: &n.clock})
 	r.service.SetNamespaces(n.cluster.config.namespaces())
 	n.run = r
 	made.Start(r.service)

@@ -7,19 +7,22 @@ import "time"
 // was interrupted between two readings.
 const wallJump = time.Millisecond
 
+// wallClock is the type of Config.WallClock.
+type wallClock = interface{ Now() time.Time }
+
 // clock measures the time since its start, including the time that the machine is suspended. Go's
 // monotonic clock stops then, but leases must not, because holders on other machines keep counting.
 type clock struct {
 	start      time.Time
-	wallClock  func() time.Time     // nil for time.Now
+	wallClock  wallClock            // nil for time.Now
 	suspended  func() time.Duration // returns the time suspended since boot
 	before     time.Duration        // suspended before the start
 	slept      time.Duration        // suspended since the start
 	wallOffset time.Duration        // how far the wall clock was ahead when slept was updated
 }
 
-func newClock(suspended func() time.Duration, wallClock func() time.Time) clock {
-	return clock{start: time.Now(), wallClock: wallClock, suspended: suspended, before: suspended()}
+func newClock(suspended func() time.Duration, wall wallClock) clock {
+	return clock{start: time.Now(), wallClock: wall, suspended: suspended, before: suspended()}
 }
 
 // now is called with the service's lock held. Calling suspended is slow, because it makes system
@@ -30,7 +33,7 @@ func (c *clock) now() time.Duration {
 	t := time.Now()
 	awake := t.Sub(c.start)
 	if c.wallClock != nil {
-		t = c.wallClock()
+		t = c.wallClock.Now()
 	}
 	wall := time.Duration(t.UnixNano()-c.start.UnixNano()) - awake
 	if (wall - c.wallOffset).Abs() >= wallJump {

@@ -169,8 +169,8 @@ type Config struct {
 	Clustered bool
 	// Durable allows jobs with a period without Clustered, for a server that never restarts.
 	Durable bool
-	// WallClock returns the time of day, for a simulation of clock steps. nil means time.Now.
-	WallClock func() time.Time
+	// WallClock tells the time of day, for a simulation of clock steps. nil means time.Now.
+	WallClock interface{ Now() time.Time }
 }
 
 // New starts a service. Close stops it.

@@ -9,11 +9,15 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
+type skewedClock time.Duration
+
+func (c skewedClock) Now() time.Time { return time.Now().Add(time.Duration(c)) }
+
 // setWall makes the wall clock wrong by skew from now on.
 func (w *world) setWall(skew time.Duration) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
-	w.s.clock.wallClock = func() time.Time { return time.Now().Add(skew) }
+	w.s.clock.wallClock = skewedClock(skew)
 }
 
 // laggingProposer is a table whose time is behind that of the service.
