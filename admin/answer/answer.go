@@ -72,3 +72,9 @@ func write(w http.ResponseWriter, status int, v any) {
 	w.WriteHeader(status)
 	_, _ = w.Write(append(data, '\n')) // the client may have disconnected
 }
+
+// A request with the header "Prefer: processing" asks for "102 Processing" while a restore lasts.
+const (
+	PreferHeader     = "Prefer"
+	PreferProcessing = "processing"
+)

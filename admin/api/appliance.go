@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
 
@@ -134,10 +134,9 @@ func (a *API) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 			Message: "backup not found: " + quoted(body.ID), Hint: "List the backups with: ticketing appliance backups",
 		}
 	}
-	if err := allowTime(w, node.SnapshotTime); err != nil {
-		return err
-	}
-	out := &download{w: w}
+	t, r := transfer.Begin(w, r)
+	defer t.End()
+	out := &download{w: t}
 	err = a.perform(r, "download-backup", body, func(context.Context) error {
 		file, err := a.Appliance.Backups().Open(body.ID + backupSuffix)
 		if err != nil {

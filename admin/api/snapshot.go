@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
-// allowTime extends the deadlines of a request that transfers a file.
-func allowTime(w http.ResponseWriter, transfer time.Duration) error {
-	c, until := http.NewResponseController(w), time.Now().Add(transfer+stallTime)
+// allowTime extends the deadlines of a request that brings a file to an appliance.
+func allowTime(w http.ResponseWriter, upload time.Duration) error {
+	c, until := http.NewResponseController(w), time.Now().Add(upload+stallTime)
 	err := errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until))
 	if errors.Is(err, http.ErrNotSupported) {
 		return nil
@@ -32,20 +33,18 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := allowTime(w, node.SnapshotTime); err != nil {
-		return err
-	}
-	body := http.MaxBytesReader(w, r.Body, node.MaxBackup)
+	t, r := transfer.Begin(w, r)
+	defer t.End()
+	body := http.MaxBytesReader(t, r.Body, node.MaxBackup)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
 	level := a.Node.State().Level
 	err = a.perform(r, "restore-snapshot", restore, func(context.Context) error {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), node.SnapshotTime)
-		defer cancel()
-		return a.Node.RestoreSnapshot(ctx, body, waive)
+		ctx := context.WithoutCancel(r.Context()) // the node ends a restore that makes no progress
+		return t.ReportWhile(func() error { return a.Node.RestoreSnapshot(ctx, body, waive) })
 	})
 	if err == nil {
-		answer.JSON(w, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
+		answer.JSON(t, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
 	}
 	return err
 }
@@ -63,11 +62,11 @@ func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := allowTime(w, node.SnapshotTime); err != nil {
-		return err
-	}
-	out := &download{w: w}
+	t, r := transfer.Begin(w, r)
+	defer t.End()
+	out := &download{w: t}
 	err = a.perform(r, "snapshot", body, func(context.Context) error {
+		// The context limits only the wait for the first byte.
 		ctx, cancel := context.WithTimeout(r.Context(), node.SnapshotTime)
 		defer cancel()
 		return a.Node.SaveSnapshot(ctx, out)

@@ -80,7 +80,7 @@ func (f *Forwarder) streamHandler(local http.Handler) http.Handler {
 		k := kindOf(r)
 		who, problem := f.userOf(r)
 		if problem == nil && who.Via != "" {
-			if k != feed && setDeadlines(w, time.Now().Add(k.bound())) != nil {
+			if k != feed && setDeadlines(w, time.Now().Add(answerTime)) != nil {
 				return // the connection has ended
 			}
 			own.ServeHTTP(w, r.WithContext(f.config.WithUser(r.Context(), who)))
@@ -157,13 +157,13 @@ func (f *Forwarder) answer(w http.ResponseWriter, r *http.Request, k kind, who U
 			return // the stream has ended
 		}
 		out = feeding
-	} else {
-		bounded, cancel := context.WithTimeout(ctx, k.bound())
+	} else if setDeadlines(w, time.Now().Add(answerTime)) != nil { // the handler of a snapshot replaces them
+		return
+	}
+	if k == ordinary {
+		bounded, cancel := context.WithTimeout(ctx, answerTime)
 		defer cancel()
 		ctx = bounded
-		if setDeadlines(w, time.Now().Add(k.bound())) != nil {
-			return
-		}
 	}
 	r = r.WithContext(ctx)
 	if !uploads(r) {

@@ -3,13 +3,14 @@ package forward
 import (
 	"bufio"
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"sync"
 	"time"
 )
 
-// silentConn is a stream with a read timeout: it fails if nothing arrives for the time silence.
+// silentConn is a stream with a read timeout: it fails if nothing arrives or leaves for the time silence.
 type silentConn struct{ net.Conn }
 
 func (c silentConn) Read(b []byte) (int, error) {
@@ -18,6 +19,35 @@ func (c silentConn) Read(b []byte) (int, error) {
 	}
 	return c.Conn.Read(b)
 }
+
+// Write extends the read that waits for the answer. Older leaders send nothing during an upload.
+func (c silentConn) Write(b []byte) (int, error) {
+	if err := c.SetReadDeadline(time.Now().Add(silence)); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(b)
+}
+
+// relayWriter is the response that a ReverseProxy gets for a snapshot. The proxy clears the header after each
+// interim answer, so it gets a header of its own, which only the final answer adds to this node's.
+type relayWriter struct {
+	http.ResponseWriter
+	header http.Header
+}
+
+// Header returns the leader's header.
+func (w relayWriter) Header() http.Header { return w.header }
+
+// WriteHeader sends a status.
+func (w relayWriter) WriteHeader(status int) {
+	if status >= http.StatusOK {
+		maps.Copy(w.ResponseWriter.Header(), w.header)
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap lets http.ResponseController use the original response.
+func (w relayWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // feedWriter is a response without a time limit. It fails if the client accepts no data for
 // stallTime, or when a context ends.

@@ -18,12 +18,10 @@ const (
 	// answerTime is the timeout of a request, including its answer. It is slightly longer than a
 	// change of the cluster may take.
 	answerTime = node.ChangeTime + 5*time.Second
-	// snapshotTime is the timeout of a request for a snapshot.
-	snapshotTime = node.SnapshotTime + 10*time.Second
 	// stallTime is how long the client of a feed may accept no data.
 	stallTime = 10 * time.Second
-	// silence is how long the leader may send nothing. A feed sends statistics every second, and an
-	// event stream a heartbeat every 15 s.
+	// silence is how long the leader may send nothing. A feed sends statistics every second, an
+	// event stream a heartbeat every 15 s, and a restore an interim answer every 20 s.
 	silence = time.Minute
 
 	headerTime = 5 * time.Second  // to receive the header from another node

@@ -86,6 +86,8 @@ type member struct {
 	ended   chan struct{}    // closed to end the users' sessions
 	extra   http.HandlerFunc // handles paths below /api/v1/x/; may be nil
 
+	snapshots http.HandlerFunc // saves and restores; may be nil
+
 	mu       sync.Mutex
 	state    node.State
 	dials    int
@@ -179,6 +181,10 @@ func (m *member) local() http.Handler {
 	mux.HandleFunc("GET /api/v1/feed", m.echo)
 	mux.HandleFunc("GET /api/v1/events", m.events)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if m.snapshots != nil && kindOf(r) == snapshot {
+			m.snapshots(w, r)
+			return
+		}
 		body, err := io.ReadAll(r.Body)
 		from, _ := ForwardedBy(r.Context())
 		one := request{whoOf(r.Context()), r.Method, r.URL.RequestURI(), string(body), r.Header, from}

@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/node"
 )
@@ -15,7 +14,7 @@ type kind uint8
 const (
 	localKind kind = iota // this node answers it
 	ordinary              // the leader answers it, within answerTime
-	snapshot              // the leader answers it, within snapshotTime
+	snapshot              // the leader answers it, for as long as data moves
 	feed                  // the leader answers it, without a time limit
 )
 
@@ -39,17 +38,6 @@ func kindOf(r *http.Request) kind {
 		return feed
 	}
 	return ordinary
-}
-
-// bound returns the timeout of a request, or 0 if there is none.
-func (k kind) bound() time.Duration {
-	switch k {
-	case feed:
-		return 0
-	case snapshot:
-		return snapshotTime
-	}
-	return answerTime
 }
 
 // changes reports whether a request may change something.

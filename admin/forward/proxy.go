@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
@@ -71,14 +72,22 @@ func (f *Forwarder) forward(w http.ResponseWriter, r *http.Request, k kind, who 
 	ctx, cancel := f.bounded(r, k, to)
 	defer cancel()
 	out := w
-	if k == feed {
+	switch k {
+	case feed:
 		feeding := newFeedWriter(w, ctx, false)
 		if feeding.unbounded() != nil {
 			return // the connection has ended
 		}
 		out = feeding
-	} else if setDeadlines(w, time.Now().Add(k.bound()+stallTime)) != nil {
-		return
+	case snapshot:
+		var t *transfer.Transfer
+		t, r = transfer.Begin(w, r)
+		defer t.End()
+		w, out = t, relayWriter{t, http.Header{}}
+	default:
+		if setDeadlines(w, time.Now().Add(answerTime+stallTime)) != nil {
+			return
+		}
 	}
 	r = r.WithContext(ctx)
 	if r.Body != nil {
@@ -113,15 +122,19 @@ func (f *Forwarder) begin(k kind) (leave func(), problem *answer.Problem) {
 	}, nil
 }
 
-// bounded returns the context of a forwarded request. It ends after the timeout and with the
-// Forwarder. For a feed, it ends with the user's session and after a change of leader.
+// bounded returns the context of a forwarded request. It ends with the Forwarder, and for an ordinary
+// request after answerTime. For a feed, it ends with the user's session and after a change of leader.
 func (f *Forwarder) bounded(r *http.Request, k kind, to *route) (context.Context, context.CancelFunc) {
-	if k != feed {
-		ctx, cancel := context.WithTimeout(r.Context(), k.bound())
+	if k == ordinary {
+		ctx, cancel := context.WithTimeout(r.Context(), answerTime)
 		forget := context.AfterFunc(f.ctx, cancel)
 		return ctx, func() { forget(); cancel() }
 	}
 	ctx, cancel := context.WithCancel(r.Context())
+	if k == snapshot {
+		forget := context.AfterFunc(f.ctx, cancel)
+		return ctx, func() { forget(); cancel() }
+	}
 	forget := context.AfterFunc(to.ctx, cancel)
 	var ended <-chan struct{}
 	if f.config.Ended != nil {
@@ -154,6 +167,9 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.Host = "http", to.leader.ID, ""
 			p.Out.Header = forwardHeaders(p.Out.Header, who)
+			if kindOf(r) == snapshot { // this node needs interim answers, even if its client wants none
+				p.Out.Header.Set(answer.PreferHeader, answer.PreferProcessing)
+			}
 			p.Out.Trailer = nil
 			p.Out = p.Out.WithContext(httptrace.WithClientTrace(p.Out.Context(), &httptrace.ClientTrace{
 				GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },

@@ -54,7 +54,7 @@ func fetchSnapshot(ctx context.Context, p *program, c *call, action string, of f
 	if err != nil {
 		return err
 	}
-	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Timeout: adminclient.TransferTimeout}
+	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Transfer: true}
 	var result snapshotJSON
 	if name := c.args[0]; name == standardStream {
 		result, err = printSnapshot(ctx, c.remote, request, c.stdout)
@@ -263,7 +263,7 @@ feature level if necessary, which ends the rollback of an upgrade.`,
 			query.Set("without_grace_period", "1")
 		}
 		err = c.Ask(ctx, &adminclient.Request{
-			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: adminclient.TransferTimeout,
+			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Transfer: true,
 		}, adminclient.Decode(&result))
 		if err != nil {
 			return err

@@ -31,7 +31,7 @@ const (
 	// ChangeTime limits a membership change or a leadership transfer. An entry counts as
 	// unknown after 5 s, and a transfer takes two elections at most.
 	ChangeTime = 15 * time.Second
-	// SnapshotTime limits the transfer of a snapshot to or from a client.
+	// SnapshotTime is how long the transfer of a snapshot to or from a client may make no progress.
 	SnapshotTime = 2 * time.Minute
 	// MaxBackup is the maximum size of a snapshot in bytes.
 	MaxBackup = lock.MaxBackup

@@ -19,6 +19,8 @@ const (
 	GracePeriod = 250 * time.Second
 	// MaxSnapshot is enough bytes for a snapshot without job records. The limit is lock.MaxBackup.
 	MaxSnapshot = 64 << 20
+	// restoreStartTimeout limits the time from the receipt of a backup until its first part is proposed.
+	restoreStartTimeout = 2 * time.Minute
 )
 
 // SaveSnapshot writes a snapshot that contains everything acknowledged before the call. It
@@ -47,6 +49,8 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 //
 // It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if the cluster has ever
 // granted a lock, and ErrNotLeader if this node does not serve.
+//
+// Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
 func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive bool) error {
 	file, err := lock.ReadBackup(from)
 	if err != nil {
@@ -60,6 +64,8 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	if err := r.checkFresh(); err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, restoreStartTimeout)
+	defer cancel()
 	if err := r.raiseLevel(ctx, max(file.Level(), lock.RecoveryLevel)); err != nil {
 		return err
 	}

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { get, post, Problem } from '../static/js/api.js';
+import { download, get, post, Problem } from '../static/js/api.js';
 
 // Pages continue polling only after a Problem.
 test('an incomplete response is reported like a missing one', async () => {
@@ -14,4 +14,35 @@ test('an incomplete response is reported like a missing one', async () => {
 test('an action without a response is not reported as failed', async () => {
   globalThis.fetch = () => Promise.reject(new TypeError('network error'));
   await assert.rejects(post('/actions/drain', {}), (err) => err instanceof Problem && /may have been carried out/.test(err.hint));
+});
+
+test('a download fails only if nothing arrives', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.method(AbortSignal, 'timeout', (ms) => { // the original ignores fake time
+    const timeout = new AbortController();
+    setTimeout(() => timeout.abort(), ms);
+    return timeout.signal;
+  });
+  let server;
+  globalThis.fetch = async (_, { signal }) => {
+    const body = new ReadableStream({ start: (c) => { server = c; } });
+    signal.onabort = () => server.error(signal.reason);
+    return new Response(body);
+  };
+  const pass = async (ms) => {
+    await new Promise(setImmediate);
+    t.mock.timers.tick(ms);
+  };
+
+  const slow = download('/actions/snapshot', {});
+  for (let i = 0; i < 10; i++) {
+    await pass(139000);
+    server.enqueue(new Uint8Array(3));
+  }
+  server.close();
+  assert.equal((await slow).size, 30);
+
+  const stalled = download('/actions/snapshot', {});
+  await pass(140000);
+  await assert.rejects(stalled, Problem);
 });

@@ -12,8 +12,8 @@ export class Problem extends Error {
   }
 }
 
-/** Timeouts in milliseconds, for requests and for uploaded files. */
-const answerTime = 20000, uploadTime = 600000;
+/** Timeouts in milliseconds, for requests, for uploaded files, and for a download that receives nothing. */
+const answerTime = 20000, uploadTime = 600000, silenceTime = 140000;
 
 const unreachable = { code: 'unreachable', message: 'the server is unreachable', hint: 'Retrying automatically.' };
 const unanswered = { code: 'unanswered', message: 'no response from the server', hint: 'The action may have been carried out. Check before you try again.' };
@@ -21,12 +21,13 @@ const unanswered = { code: 'unanswered', message: 'no response from the server',
 /**
  * @template T
  * @param {string} method @param {string} path @param {(response: Response) => T | Promise<T>} read @param {object} [body]
- * @param {Record<string, string>} [headers] for a request without a body
+ * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options] headers of a request without a body; a signal instead of the timeout
  * @returns {Promise<T>}
  */
-async function ask(method, path, read, body, headers) {
+async function ask(method, path, read, body, { headers, signal } = {}) {
+  signal ??= AbortSignal.timeout(body instanceof Blob ? uploadTime : answerTime);
   /** @type {RequestInit} */
-  const init = { method, headers, credentials: 'same-origin', cache: 'no-store', signal: AbortSignal.timeout(body instanceof Blob ? uploadTime : answerTime) };
+  const init = { method, headers, credentials: 'same-origin', cache: 'no-store', signal };
   if (body instanceof Blob) {
     init.body = body;
     init.headers = { 'Content-Type': 'application/octet-stream' };
@@ -63,9 +64,23 @@ export async function post(path, body) {
   return ask('POST', path, (r) => r.json(), body);
 }
 
-/** @param {string} path @param {object} body */
+/** Returns a file. That may take any time, and fails if nothing arrives for silenceTime. @param {string} path @param {object} body */
 export async function download(path, body) {
-  return ask('POST', path, (r) => r.blob(), body);
+  const silence = new AbortController();
+  const watch = () => setTimeout(() => silence.abort(), silenceTime);
+  let timer = watch();
+  const watched = new TransformStream({
+    transform(part, to) {
+      clearTimeout(timer);
+      timer = watch();
+      to.enqueue(part);
+    },
+  });
+  try {
+    return await ask('POST', path, (r) => new Response(r.body?.pipeThrough(watched), r).blob(), body, { signal: silence.signal });
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 const blocked = {
@@ -78,7 +93,7 @@ const blocked = {
  * to a failed handshake, so this sends a plain request. Status 400 means that only the upgrade is missing.
  */
 export async function probeFeed() {
-  const err = await ask('GET', '/feed', () => null, undefined, { 'Ticketing-Origin': location.origin }).catch((e) => e);
+  const err = await ask('GET', '/feed', () => null, undefined, { headers: { 'Ticketing-Origin': location.origin } }).catch((e) => e);
   if (!(err instanceof Problem) || !err.status) return null;
   const { message, hint } = err.status === 400 ? blocked : err;
   return new Problem(0, { code: 'no_feed', message: `no live updates: ${message}`, hint });

@@ -32,7 +32,8 @@ const (
 	RetryInterval = 500 * time.Millisecond
 	// RequestTimeout is longer than the 15 s that a server allows for an action.
 	RequestTimeout = 20 * time.Second
-	// TransferTimeout is the timeout for requests that transfer a snapshot.
+	// TransferTimeout is how long a request that transfers a snapshot may make no progress. It is
+	// longer than the server's limit, so that the server's error arrives first.
 	TransferTimeout = node.SnapshotTime + RequestTimeout
 	// ContinueTimeout is how long an upload waits for the server's consent before it begins anyway.
 	ContinueTimeout = 5 * time.Second
@@ -75,6 +76,8 @@ type Request struct {
 	Kind    string        // content type of the body; the default is JSON
 	Change  bool          // the request changes something, so it must not be repeated if its result is unknown
 	Timeout time.Duration // 0 means none
+	// Transfer means that the request carries a snapshot. It fails if nothing moves for TransferTimeout.
+	Transfer bool
 }
 
 // Get decodes the response to a GET request into v.
@@ -194,7 +197,11 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	if q.Kind != "" { // or a rejected credential would break the upload, and look like an unknown result
 		req.Header.Set("Expect", "100-continue")
 	}
-	resp, err := s.Transport.RoundTrip(req)
+	transport := s.Transport
+	if q.Transfer {
+		transport = transferTransport{transport}
+	}
+	resp, err := transport.RoundTrip(req)
 	switch {
 	case err != nil && !connected.Load():
 		return &RequestError{s.Name, false, fmt.Errorf("%w: %w", ErrUnreachable, err)}
