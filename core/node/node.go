@@ -249,6 +249,16 @@ func (n *Node) Ready() error {
 // Opened reports whether the node's data is open. A cluster's node can wait for the others then.
 func (n *Node) Opened() bool { return n.cluster == nil || n.cluster.replica.Opened() }
 
+// Opening returns a number that changes while the node gets on with opening its data. ok is false if an
+// attempt has failed: further attempts repeat its work, which is no progress.
+func (n *Node) Opening() (progress uint64, ok bool) {
+	if n.cluster == nil {
+		return 0, true
+	}
+	st := n.cluster.replica.Status()
+	return st.Progress, st.Role != replica.Stopped
+}
+
 // errNotListening is returned shortly before serveWhenReady opens the client port.
 var errNotListening = errors.New("the client port is not open yet")
 

@@ -48,3 +48,28 @@ func TestFallbackOnlyToVersionsThatOpenTheData(t *testing.T) {
 		}
 	}
 }
+
+func TestFallbackWaitsOnlyForTheFirstStart(t *testing.T) {
+	// The fake systemctl reports the state until the script has slept 20 times, and then a running server.
+	const systemctl = `#!/bin/sh
+if [ "$3" = NRestarts ]; then echo "$RESTARTS"; elif [ "$(wc -l < "$SLEPT")" -lt 20 ]; then echo "$STATE"; else echo running; fi`
+	for _, c := range []struct {
+		state, restarts string
+		sleeps          int
+	}{{"start", "0", 21}, {"start", "1", 1}, {"auto-restart", "0", 1}, {"dead", "0", 1}} {
+		bin := t.TempDir()
+		for name, content := range map[string]string{"systemctl": systemctl, "sleep": "#!/bin/sh\necho >> \"$SLEPT\"", "slept": ""} {
+			if err := os.WriteFile(filepath.Join(bin, name), []byte(content), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		script := exec.Command("files/usr/lib/appliance/fallback", "wait")
+		script.Env = append(os.Environ(), "DESTDIR="+bin, "PATH="+bin+":"+os.Getenv("PATH"), "SLEPT="+bin+"/slept", "STATE="+c.state, "RESTARTS="+c.restarts)
+		if out, err := script.CombinedOutput(); err != nil {
+			t.Fatalf("%+v: %v\n%s", c, err, out)
+		}
+		if slept, _ := os.ReadFile(bin + "/slept"); len(slept) != c.sleeps {
+			t.Errorf("%+v: slept %d times", c, len(slept))
+		}
+	}
+}

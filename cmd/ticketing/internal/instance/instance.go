@@ -137,6 +137,9 @@ func (i *Instance) fullVersion() string {
 // Opened reports whether the server's data is open.
 func (i *Instance) Opened() bool { return i.node.Opened() }
 
+// Opening returns the progress of opening the data, and false after an attempt has failed.
+func (i *Instance) Opening() (progress uint64, ok bool) { return i.node.Opening() }
+
 // Ping returns if the server works. It blocks if the server hangs.
 func (i *Instance) Ping() {
 	i.node.State()

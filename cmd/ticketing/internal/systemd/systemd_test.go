@@ -7,13 +7,19 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
 type server struct {
 	opened atomic.Bool
 	hangs  chan struct{} // closed when the server works again
+
+	progress atomic.Uint64
+	failed   bool
 }
+
+func (s *server) Opening() (uint64, bool) { return s.progress.Load(), !s.failed }
 
 func (s *server) Opened() bool { return s.opened.Load() }
 func (s *server) Ping()        { <-s.hangs }
@@ -41,7 +47,7 @@ const quiet = 300 * time.Millisecond
 
 func TestTheServerIsReadyWhenItsDataIsOpen(t *testing.T) {
 	next := listen(t)
-	s := &server{}
+	s := &server{failed: true}
 	done := make(chan struct{})
 	go func() { defer close(done); Supervise(t.Context(), s, slog.Default()) }()
 	if got := next(quiet); got != "" {
@@ -76,4 +82,44 @@ func TestAServerThatHangsStopsNotifyingTheWatchdog(t *testing.T) {
 	}
 	cancel()
 	<-done
+}
+
+func TestASlowStartAsksSystemdForMoreTime(t *testing.T) {
+	next := listen(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	go func() { defer close(done); Supervise(ctx, &server{}, slog.Default()) }()
+	if got := next(10 * time.Second); got != "EXTEND_TIMEOUT_USEC=300000000" {
+		t.Errorf("got %q", got)
+	}
+	cancel()
+	<-done
+}
+
+func TestAStartLastsAsLongAsItMakesProgress(t *testing.T) {
+	for name, c := range map[string]struct {
+		step   uint64
+		failed bool
+		killed bool
+	}{
+		"progress":        {step: 1},
+		"no progress":     {killed: true},
+		"failed attempts": {step: 1, failed: true, killed: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &server{failed: c.failed}
+			ctx, kill := context.WithCancel(t.Context())
+			timeout := time.AfterFunc(90*time.Second, kill) // systemd's default
+			opened := make(chan bool)
+			go func() { opened <- awaitOpened(ctx, s, func() { timeout.Reset(startSilence) }) }()
+			for range 5 {
+				time.Sleep(startSilence - 2*extendInterval)
+				s.progress.Add(c.step)
+			}
+			s.opened.Store(true)
+			if killed := !<-opened; killed != c.killed {
+				t.Errorf("%s: killed is %t", name, killed)
+			}
+		})
+	}
 }
