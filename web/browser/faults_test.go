@@ -130,7 +130,7 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	w.inspect("outage-overview", "")
 	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/namespaces", "/admission", "/keys"} {
 		w.to(page)
-		w.await("document.querySelector('.outage')?.innerText.includes('no space left on device') && !document.querySelector('main table')")
+		w.await("document.querySelector('.outage') && document.querySelector('main').innerText.includes('no space left on device') && !document.querySelector('main table')")
 	}
 	w.inspect("outage-keys", "")
 

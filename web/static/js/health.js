@@ -19,9 +19,10 @@ export function Notices() {
 
 /** Takes the place of locks, jobs and queues while they are unknown. */
 export function Outage() {
+  const explained = overview.value?.data.health.state === 'unavailable'; // by the notice above
   return html`<div class="card outage"><${Empty} title="Locks and jobs can't be shown now">
-    <p>Locks may still be held. This page continues by itself when the service is back.</p>
-    <p class="muted">${outage.value}</p></${Empty}></div>`;
+    <p>Locks may still be held. This page resumes by itself.</p>
+    ${!explained && html`<p>Reason: ${outage.value}</p>`}</${Empty}></div>`;
 }
 
 /** @param {{of: {state: string, problems: {message: string, hint: string}[]}}} props */
