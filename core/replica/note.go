@@ -46,7 +46,7 @@ type note struct {
 	LongTail bool `json:"long_tail,omitempty"`
 	// Lossless is true if Tail is not TailIntact, but this node has lost nothing that it acknowledged, and
 	// has not joined an election of nodes that may have. Only the return to TailIntact lets it rise again.
-	Lossless bool `json:"lossless_tail,omitempty"`
+	Lossless bool `json:"-"` // see storedNote
 	// Skipped is how many tokens were skipped when this node last began to serve.
 	Skipped *uint64 `json:"skipped,omitempty"`
 	// Salvaging is true while Salvage replaces the files.
@@ -56,7 +56,10 @@ type note struct {
 // storedNote is a note with its checksum. Older versions write none.
 type storedNote struct {
 	note
-	Checksum *string `json:"checksum,omitempty"`
+	// LosslessTail replaces Tail if the node is lossless. An older version then takes the node for intact, which
+	// it is. If that version records a loss, it must write the file, and so drops this field.
+	LosslessTail Tail    `json:"lossless_tail,omitempty"`
+	Checksum     *string `json:"checksum,omitempty"`
 }
 
 var errBadNote = errors.New("invalid content or wrong checksum")
@@ -129,11 +132,18 @@ func readNote(from Notes) (n note, err error) {
 	if stored.Checksum == nil && strict.Decode(new(note)) != nil || stored.Checksum != nil && *stored.Checksum != sum {
 		return n, errBadNote
 	}
+	if stored.LosslessTail != TailIntact {
+		stored.Tail, stored.Lossless = stored.LosslessTail, true
+	}
 	return stored.note, nil
 }
 
 func (n note) encode() ([]byte, error) {
-	data, err := json.Marshal(n)
+	stored := storedNote{note: n}
+	if n.Lossless {
+		stored.Tail, stored.LosslessTail = TailIntact, n.Tail
+	}
+	data, err := json.Marshal(stored)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +151,8 @@ func (n note) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return json.MarshalIndent(storedNote{n, &sum}, "", "  ")
+	stored.Checksum = &sum
+	return json.MarshalIndent(stored, "", "  ")
 }
 
 func (n note) write(to Notes) error {

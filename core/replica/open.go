@@ -51,7 +51,7 @@ func (g *generation) openFiles() (*Stores, error) {
 func (r *Replica) storeOptions(damaged func(error)) store.Options {
 	return store.Options{
 		Dir: r.opts.DataDir, SegmentSize: r.opts.segmentSize, Logger: r.log, RaftLogger: newRaftLogger(r.log),
-		Torn: r.recordTorn, Damaged: damaged,
+		Torn: r.recordTorn, Damaged: damaged, Verified: func() { r.progress.Add(1) },
 	}
 }
 

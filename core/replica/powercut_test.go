@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"hash/crc32"
 	"os"
 	"runtime"
@@ -221,4 +222,22 @@ func TestATornNodeVotesOnlyWhenItHasTheLeadersLog(t *testing.T) {
 		open := o.Transport
 		o.Transport = func(g Guard) (Transport, error) { t, err := open(g); return starved{t, &slow}, err }
 	})
+}
+
+// Release 0.2.0 writes the note only if one of its own fields changes.
+func TestAnOlderVersionCannotLeaveALosslessNoteBehind(t *testing.T) {
+	for _, tail := range []Tail{TailTorn, TailRecovering} {
+		notes, want := new(memoryNotes), note{NodeID: "a", Tail: tail, Lossless: true}
+		if err := want.write(notes); err != nil {
+			t.Fatal(err)
+		}
+		data, _ := notes.Read()
+		var older struct{ Tail Tail }
+		if err := json.Unmarshal(data, &older); err != nil || older.Tail != TailIntact {
+			t.Errorf("an older version reads the tail %q (%v), so a loss would change nothing", older.Tail, err)
+		}
+		if got, err := readNote(notes); got != want || err != nil {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
+		}
+	}
 }

@@ -29,7 +29,11 @@ func (l *replayLog) GetLog(index uint64, entry *raft.Log) error {
 		return err
 	}
 	g := l.g
-	if !g.started() || index > g.raft.CommitIndex() {
+	if !g.started() { // raft looks for configurations
+		g.r.progress.Add(1)
+		return nil
+	}
+	if index > g.raft.CommitIndex() {
 		return nil
 	}
 	if index > l.highest.Load() {

@@ -72,11 +72,12 @@ func (n note) candidacy() string {
 
 // recordTorn records durably that this node has lost the end of its log.
 func (r *Replica) recordTorn(loss store.Loss) error {
+	noteLost := r.currentNote().NodeID == "" // it may have recorded an earlier loss
 	return r.updateNote(func(n *note) {
 		if bootstrapping := n.Prepared != "" && !n.HadState; bootstrapping {
 			return
 		}
-		n.Lossless = n.whole() && loss == store.UnsyncedBatch
+		n.Lossless = n.whole() && !noteLost && loss == store.UnsyncedBatch
 		n.LongTail = n.LongTail || loss == store.LastSegment
 		n.Tail = cmp.Or(n.Tail, TailTorn)
 	})

@@ -107,6 +107,9 @@ func (l *logFiles) verify(state types.PersistentState, log *Log) (s scan, err er
 		if s, err = scanSegment(l.dir, info, s.data); err != nil {
 			return s, err
 		}
+		if l.Verified != nil {
+			l.Verified()
+		}
 		from, to := s.MinIndex-s.BaseIndex, uint64(len(s.sums))
 		if !isTail {
 			to = s.MaxIndex + 1 - s.BaseIndex

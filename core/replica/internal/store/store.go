@@ -55,6 +55,8 @@ type Options struct {
 	Torn func(Loss) error
 	// Damaged is called for a damaged snapshot that is found after Open. Raft only logs such errors.
 	Damaged func(error)
+	// Verified is called for each segment that Open has read. It may be nil.
+	Verified func()
 }
 
 // Store is an open data directory.
