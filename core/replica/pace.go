@@ -12,6 +12,9 @@ const (
 	voteWrites = 3
 	// maxElectionTimeout limits the adapted timeout. Raft adds up to 100 %.
 	maxElectionTimeout = 5 * time.Second
+	// adoptPause lets raft adopt a new timeout before it sees a granted pre-vote. If both are waiting, it picks
+	// one at random.
+	adoptPause = 2 * time.Millisecond
 	// voteStart is how soon after a granted pre-vote raft begins to write, if it has a majority.
 	voteStart = 20 * time.Millisecond
 )
@@ -90,6 +93,7 @@ func (t pacedTransport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, a
 		return err
 	}
 	g.setElectionTimeout(max(maxElectionTimeout, g.r.opts.Timers.Election))
+	time.Sleep(adoptPause)
 	time.AfterFunc(voteStart, func() { // without a majority, no write follows
 		if !g.pace.writing.Load() {
 			g.adaptElection()
