@@ -485,7 +485,7 @@ paths:
   /actions/restore-snapshot:
     post:
       summary: "Replace the state of a cluster that has granted no locks yet with a snapshot"
-      description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1."
+      description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
       x-role: admin
       parameters:
         - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}

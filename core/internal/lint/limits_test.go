@@ -14,6 +14,7 @@ import (
 // limitSections are the sections of docs/limits.md in which each figure of a table is a constant.
 var limitSections = []string{
 	"Locks and connections", "Clusters, clients and users", "Files and uploads", "Requests and answers", "Nesting and counts in TOML and JSON",
+	"Time for backups and for a start",
 }
 
 // limitRows has the figures of each row in their order, by the row's first cell. A figure is an expression
@@ -91,6 +92,11 @@ var limitRows = map[string]string{
 	"an answer from another node":                   "control.maxResponse, forward.maxAnswer",
 	"a line of the audit log":                       "audit.maxLine",
 	"a record in the history file":                  "history.recordMax",
+
+	"a server waits for a client to send or accept the next part of a backup":     "node.SnapshotTime",
+	"a command waits for the next part, or for a sign that the restore continues": "adminclient.TransferTimeout",
+	"a node that forwards a backup or a restore waits for the leader":             "forward.silence",
+	"systemd waits for a server that opens its data":                              "systemd.startSilence",
 
 	"levels: the keys and list positions on the way to a value":                "bounded.maxDepth, bounded.maxDepth",
 	"length of the keys on that way, together":                                 "bounded.maxSettingsKeyBytes, bounded.maxRecordsKeyBytes",
