@@ -1,0 +1,158 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+var tailStates = []tailState{intactTail, tornWithLoss, tornWithoutLoss, recoveringWithLoss, recoveringLossless}
+
+// candidacies are the marks in the vote requests of the nodes that may campaign.
+var candidacies = map[tailState]string{intactTail: "", recoveringWithLoss: recoveringCandidate, recoveringLossless: losslessCandidate}
+
+func voteRequest(term uint64, candidacy string) raft.RPC {
+	//lint:ignore SA1019 see recoveringCandidate
+	return raft.RPC{Command: &raft.RequestVoteRequest{Term: term, Candidate: []byte(candidacy)}}
+}
+
+// yesVoter grants every vote.
+type yesVoter struct {
+	Transport
+	candidacy string // of the last request
+	preVotes  int
+}
+
+func (v *yesVoter) RequestVote(_ raft.ServerID, _ raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	v.candidacy = string(args.Candidate) //lint:ignore SA1019 see recoveringCandidate
+	resp.Granted = true
+	return nil
+}
+
+func (v *yesVoter) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, _ *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	v.preVotes++
+	resp.Granted = true
+	return nil
+}
+
+// canvass asks a node for its pre-vote and its vote, after it has reported the state of its tail.
+func (g *generation) canvass(term uint64, state tailState) (voter *yesVoter, preVote, vote bool) {
+	voter = new(yesVoter)
+	g.r.recordAnswer(answer{member: Member{ID: "x"}, status: Status{Tail: state.tail, Lossless: state.lossless}}, 0)
+	var preVoted raft.RequestPreVoteResponse
+	var voted raft.RequestVoteResponse
+	_ = campaign{voter, g}.RequestPreVote("x", "x:1", &raft.RequestPreVoteRequest{Term: term}, &preVoted)
+	_ = campaign{voter, g}.RequestVote("x", "x:1", &raft.RequestVoteRequest{Term: term}, &voted)
+	return voter, preVoted.Granted, voted.Granted
+}
+
+func TestANodeVotesOnlyForCandidatesWithItsOwnDuty(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		g := s.nodes[0].running(s.t)
+		for _, own := range tailStates {
+			g.r.setTail(s.t, own)
+			for candidate, candidacy := range candidacies {
+				if got := MayVote(g, voteRequest(9, candidacy)); got != (own == candidate) {
+					s.t.Errorf("%+v votes for %+v: got %t", own, candidate, got)
+				}
+			}
+			if got := MayVote(g, raft.RPC{Command: new(raft.RequestPreVoteRequest)}); got != (own.tail != TailTorn) {
+				s.t.Errorf("%+v gives a pre-vote: got %t", own, got)
+			}
+			if got := MayVote(g, raft.RPC{Command: new(raft.TimeoutNowRequest)}); got != (own == intactTail) {
+				s.t.Errorf("%+v takes over the leadership: got %t", own, got)
+			}
+		}
+	})
+}
+
+// An older version would grant any request.
+func TestACandidateAsksOnlyNodesWithItsOwnDuty(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		g, term := s.nodes[0].running(s.t), uint64(9)
+		for _, own := range tailStates {
+			g.r.setTail(s.t, own)
+			for _, other := range tailStates {
+				term++
+				want := own == intactTail || own.tail == TailRecovering && own == other
+				voter, preVote, vote := g.canvass(term, other)
+				if preVote != want || vote != want || vote && voter.candidacy != candidacies[own] {
+					s.t.Errorf("%+v asks %+v: got pre-vote %t, vote %t, mark %q", own, other, preVote, vote, voter.candidacy)
+				}
+				if heard := voter.preVotes > 0; heard != (own.tail != TailTorn) {
+					s.t.Errorf("%+v makes itself known to %+v: got %t", own, other, heard)
+				}
+			}
+		}
+	})
+}
+
+// Otherwise, the winner's duty would be on the disks of less than a majority.
+func TestACandidateWhoseDutyChangesNeedsANewTerm(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		g, term := s.nodes[0].running(s.t), uint64(9)
+		for _, c := range []struct{ before, after tailState }{
+			{intactTail, recoveringWithLoss},
+			{intactTail, recoveringLossless},
+			{recoveringLossless, recoveringWithLoss},
+			{recoveringLossless, intactTail},
+			{recoveringWithLoss, intactTail},
+		} {
+			term += 2
+			g.r.setTail(s.t, c.before)
+			_, _, first := g.canvass(term, c.before)
+			g.r.setTail(s.t, c.after)
+			_, _, sameTerm := g.canvass(term, c.after)
+			_, _, nextTerm := g.canvass(term+1, c.after)
+			if !first || sameTerm || !nextTerm {
+				s.t.Errorf("%+v: got votes %t, %t in the same term, and %t in the next", c, first, sameTerm, nextTerm)
+			}
+		}
+	})
+}
+
+// The winner of that election may have replaced entries, and not yet committed its recovery.
+func TestALeaderFromBeforeAnElectionDoesNotEndItsDuty(t *testing.T) {
+	for name, takePart := range map[string]func(g *generation){
+		"as a voter":     func(g *generation) { MayVote(g, voteRequest(9, recoveringCandidate)) },
+		"as a candidate": func(g *generation) { g.canvass(9, recoveringWithLoss) },
+	} {
+		onSite(t, 1, func(s *site) {
+			g := s.nodes[0].running(s.t)
+			g.r.setTail(s.t, recoveringWithLoss)
+			takePart(g)
+			MayVote(g, voteRequest(7, recoveringCandidate)) // arrives late
+			s.must(g.mendTail(8))
+			if got := g.r.tailState(); got != recoveringWithLoss {
+				s.t.Errorf("%s: got %+v", name, got)
+			}
+			s.must(g.mendTail(9))
+			if got := g.r.tailState(); got != intactTail {
+				s.t.Errorf("%s: got %+v under the winner", name, got)
+			}
+		})
+	}
+}
+
+// The next election would spoil the one that the node is writing for.
+func TestANodeGivesNoPreVoteWhileItWritesAVote(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		g := s.nodes[0].running(s.t)
+		s.must(g.timeWrite(func() error {
+			if MayVote(g, raft.RPC{Command: new(raft.RequestPreVoteRequest)}) {
+				s.t.Error("got a pre-vote")
+			}
+			return nil
+		}))
+	})
+}
+
+type refusingGuard struct{ Guard }
+
+func (refusingGuard) MayVote() bool { return false }
+
+func TestAnotherGuardDecidesAloneAboutVotes(t *testing.T) {
+	if MayVote(refusingGuard{}, voteRequest(9, recoveringCandidate)) {
+		t.Error("got a vote")
+	}
+}
