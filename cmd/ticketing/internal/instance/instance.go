@@ -100,6 +100,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		Namespaces:   n.Service().Namespaces,
+		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: func() []metrics.Certificate { return *i.certificates.Load() },
 	}
@@ -135,6 +136,9 @@ func (i *Instance) fullVersion() string {
 
 // Opened reports whether the server's data is open.
 func (i *Instance) Opened() bool { return i.node.Opened() }
+
+// Opening returns the progress of opening the data, and false after an attempt has failed.
+func (i *Instance) Opening() (progress uint64, ok bool) { return i.node.Opening() }
 
 // Ping returns if the server works. It blocks if the server hangs.
 func (i *Instance) Ping() {
