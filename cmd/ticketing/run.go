@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -188,9 +187,9 @@ func (r *runner) run(ctx context.Context) error {
 
 	r.signals = make(chan os.Signal, signalQueue)
 	signals.Catch(r.signals, job.PassedOn)
-	defer signal.Stop(r.signals)
 	// A signal cancels the acquire. Once the lock is acquired, signals go to the command.
 	ctx, stop := signals.CancelOn(ctx, r.signals)
+	defer signals.Restore(ctx, r.signals)
 	stop = sync.OnceFunc(stop)
 	defer stop()
 	stopReaping := job.ReapOrphans()

@@ -35,9 +35,19 @@ func Interruptible(ctx context.Context) (context.Context, func()) {
 	ctx, stop := CancelOn(ctx, signals)
 	context.AfterFunc(ctx, func() { time.AfterFunc(SameSignal, func() { signal.Stop(signals) }) })
 	return ctx, func() {
-		signal.Stop(signals)
 		stop()
+		Restore(ctx, signals)
 	}
+}
+
+// Restore stops the delivery of signals to c. If a signal has ended ctx, that happens only after SameSignal:
+// its second copy must not end the program before it has printed its error.
+func Restore(ctx context.Context, c chan<- os.Signal) {
+	if _, interrupted := errors.AsType[Interrupted](context.Cause(ctx)); interrupted {
+		time.AfterFunc(SameSignal, func() { signal.Stop(c) })
+		return
+	}
+	signal.Stop(c)
 }
 
 // SameSignal is the time within which a repeated signal counts as one. timeout(1), for example, signals
