@@ -42,22 +42,8 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest(err.Error())
 	}
-	for i := range list.Rows {
-		a.blameOutage(&list.Rows[i])
-	}
 	answer.JSON(w, list)
 	return nil
-}
-
-// blameOutage keeps a node without a leader from blaming the job's machines.
-func (a *API) blameOutage(j *jobs.Job) {
-	if j.State != jobs.Late {
-		return
-	}
-	st := a.Node.State()
-	if !st.Serving && st.Leader.ID == "" {
-		j.BlameOutage()
-	}
 }
 
 func (a *API) job(w http.ResponseWriter, r *http.Request) error {
@@ -70,7 +56,6 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		return noJob(key)
 	}
 	j := jobs.Describe(record, time.Now())
-	a.blameOutage(&j)
 	if left := a.Locks.Key(key).Cooldown; left > 0 {
 		j.CooldownUntil = j.Now.Add(left).Truncate(time.Millisecond)
 	}

@@ -69,18 +69,6 @@ func TestJobsAreListedResetAndForgotten(t *testing.T) {
 	}
 }
 
-func TestANodeWithoutALeaderBlamesTheOutageForALateJob(t *testing.T) {
-	w := newWorld(t)
-	for leader, blames := range map[string]bool{"": true, "n2": false} {
-		w.node.state.Serving, w.node.state.Leader.ID = false, leader
-		j := jobs.Job{State: jobs.Late, Text: "no machine asked"}
-		w.api.blameOutage(&j)
-		if strings.HasPrefix(j.Text, "the server is unavailable") != blames {
-			t.Errorf("with the leader %q: %s", leader, j.Text)
-		}
-	}
-}
-
 func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.ID = "n2" // so no other member has a problem

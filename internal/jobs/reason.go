@@ -75,10 +75,3 @@ func (f *Job) awaitsRun(success lock.Run, now time.Time) bool {
 	}
 	return !end.IsZero() && now.After(end)
 }
-
-// BlameOutage names an outage that still lasts as the reason why a job is late. A record has only those that have ended.
-func (f *Job) BlameOutage() {
-	if f.State == Late {
-		f.Text = "the server is unavailable, so no request can arrive; " + f.Text
-	}
-}
