@@ -23,6 +23,9 @@ type DoneError struct {
 	SucceededAt time.Time
 	SucceededBy string // chosen by that client: escape it before you display it
 
+	// CanRunAgain reports whether the server's feature level allows HoldOptions.Again.
+	CanRunAgain bool
+
 	// Doubt is zero if the skip is certainly intended: the same job has succeeded for the same period, and
 	// a run with a Schedule has started in time. Otherwise, a run may be lost, so report the skip.
 	Doubt Warning
@@ -46,6 +49,7 @@ func (h *holder) explainSkip(err error) {
 		return // the server skipped a run without a period
 	}
 	done := DoneError{Until: h.timeOf(h.answer.periodEnd), SucceededBy: h.answer.SucceededBy}
+	done.CanRunAgain = h.answer.level >= wire.ScheduleLevel
 	if h.answer.SucceededAt != 0 {
 		done.SucceededAt = h.timeOf(h.answer.SucceededAt)
 	}

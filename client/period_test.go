@@ -126,7 +126,7 @@ func TestAnOlderServersSkipIsJudgedByItsEnd(t *testing.T) {
 			h := l.holdKeys(b, hourly, "k")
 			p.send(extended(answer(wire.OpDone, p.next()), wire.Fields{Options: wire.Options{PeriodEnd: uint64(end.UnixMilli())}}))
 			h.wantError("done")
-			if done, _ := errors.AsType[DoneError](h.err); done.Doubt.Kind != doubt || !done.Until.Equal(end) {
+			if done, _ := errors.AsType[DoneError](h.err); done.Doubt.Kind != doubt || done.CanRunAgain || !done.Until.Equal(end) {
 				l.Errorf("until %s: got %+v", until, done)
 			}
 		})

@@ -136,9 +136,9 @@ func (h *holder) otherPeriod() Warning {
 	switch a := &h.answer; {
 	case h.options.OncePer == 0:
 	case a.OtherSchedule != "":
-		return warningf(WarnOtherPeriod, "this run has the period %s, but %q uses the key with the schedule %q", brief(h.options.OncePer), a.OtherHolder, a.OtherSchedule)
+		return warningf(WarnOtherPeriod, "this run has the period %s, while %q uses the key with the schedule %q", brief(h.options.OncePer), a.OtherHolder, a.OtherSchedule)
 	case a.OtherPeriod != 0:
-		return warningf(WarnOtherPeriod, "this run has the period %s, but the key was last used with the period %s", brief(h.options.OncePer), brief(a.OtherPeriod))
+		return warningf(WarnOtherPeriod, "this run has the period %s, while the key was last used with the period %s", brief(h.options.OncePer), brief(a.OtherPeriod))
 	}
 	return Warning{}
 }

@@ -35,15 +35,17 @@ func (r *runner) reportSkip(err error) {
 
 func skipLine(key string, done client.DoneError) string {
 	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
-	anyway := "To run it anyway, add --again."
-	if done.SucceededAt.IsZero() { // an older server, which has no --again either
+	if done.SucceededAt.IsZero() { // an older server
 		line = fmt.Sprintf("skipped: %q has a success that counts until %s", key, done.Until.Format(time.RFC3339))
-		anyway = `To run it anyway, first run "ticketing jobs reset KEY".`
 	}
 	if done.Doubt.Kind != 0 {
 		line += ", but " + done.Doubt.Message
 	}
-	line += ". " + anyway
+	if done.CanRunAgain {
+		line += ". To run it anyway, add --again."
+	} else {
+		line += `. To run it anyway, first run "ticketing jobs reset KEY".`
+	}
 	if cure := cures[done.Doubt.Kind]; cure != "" {
 		line += " " + cure
 	}

@@ -135,5 +135,5 @@ pub(crate) fn other_period(period: &Period, answer: &JobAnswer) -> Option<Warnin
     } else {
         return None;
     };
-    Some(Warning::new(WarningKind::OtherPeriod, format!("this run has the period {length:?}, but {other}")))
+    Some(Warning::new(WarningKind::OtherPeriod, format!("this run has the period {length:?}, while {other}")))
 }
