@@ -97,10 +97,10 @@ type Cluster struct {
 	Key               string        `toml:"key" value:"FILE" reload:"true" help:"private key for cluster.cert, PEM"`
 	CA                string        `toml:"ca" value:"FILE" reload:"true" help:"CA certificate that signs the certificates of all nodes, PEM"`
 	Heartbeat         time.Duration `toml:"heartbeat_timeout" value:"DURATION" help:"time without contact with the leader after which a follower starts an election, 50ms to 5s; use the same value on all nodes"`
-	Election          time.Duration `toml:"election_timeout" value:"DURATION" help:"minimum time that a candidate waits for votes before it starts another election, cluster.heartbeat_timeout to 5s; use the same value on all nodes"`
+	Election          time.Duration `toml:"election_timeout" value:"DURATION" help:"minimum time that a candidate waits for votes before it starts another election, cluster.heartbeat_timeout to 5s; slow disks raise it; use the same value on all nodes"`
 	LeaderLease       time.Duration `toml:"leader_lease_timeout" value:"DURATION" help:"time without contact with a majority after which the leader steps down, 25ms to cluster.heartbeat_timeout"`
 	SnapshotInterval  time.Duration `toml:"snapshot_interval" value:"DURATION" help:"how often a node checks whether a snapshot is due, 1s to 10m"`
-	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a snapshot is due, 64 to 100000; a restart replays the entries since the last snapshot"`
+	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a snapshot is due, 64 to 100000; large entries make one due earlier; a restart replays the entries since the last snapshot"`
 }
 
 // Trace configures the tracing of acquires.
