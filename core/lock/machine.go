@@ -34,6 +34,7 @@ type Machine struct {
 	overdue   time.Duration // set by KindOverdue for the rest of its entry
 	changes   []Change      // of the current entry
 	staged    []byte        // the parts of a backup so far
+	decoded   *Machine      // staged, if DecodeStaged has read it; else nil
 }
 
 // grant is a row of the lock table. Snapshots share it with the machine, so it never
@@ -78,7 +79,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Changes, m.changes = m.changes, nil
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)
-		m.staged, out.Now = nil, m.clock.now
+		m.staged, m.decoded, out.Now = nil, nil, m.clock.now
 	}
 }
 

@@ -2,6 +2,7 @@ package lock
 
 import (
 	"bytes"
+	"io"
 	"time"
 )
 
@@ -105,15 +106,25 @@ func (m *Machine) stage(part string) Status {
 	if len(m.staged)+len(part) > MaxBackup {
 		return Refused
 	}
-	m.staged = append(m.staged, part...)
+	m.staged, m.decoded = append(m.staged, part...), nil
 	return Done
+}
+
+// DecodeStaged does the long part of a KindRestore in advance, and changes no result. It reads the staged
+// backup through the reader that watch returns. Others may read the machine meanwhile.
+func (m *Machine) DecodeStaged(watch func(io.Reader) io.Reader) {
+	m.decoded, _ = read(watch(bytes.NewReader(m.staged))) // restore finds the error again
 }
 
 // restore adopts the staged backup. It refuses one above the level even if this version can read
 // it, so that all versions decide alike.
 func (m *Machine) restore(r *Recovery) Status {
-	backup, err := read(bytes.NewReader(m.staged))
-	m.staged = nil
+	backup := m.decoded
+	var err error
+	if backup == nil {
+		backup, err = read(bytes.NewReader(m.staged))
+	}
+	m.staged, m.decoded = nil, nil
 	if err != nil || backup.level > m.level || m.HasGranted() {
 		return Refused
 	}

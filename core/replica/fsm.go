@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,6 +40,7 @@ func newFSM(o Observer, broken func(error), changed func()) *fsm {
 // Apply applies one entry. It returns a *lock.Outcome, or an error if this node can't
 // apply the entry.
 func (f *fsm) Apply(l *raft.Log) any {
+	f.prepareRestore(l)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	response := f.apply(l)
@@ -46,6 +48,22 @@ func (f *fsm) Apply(l *raft.Log) any {
 	f.progress.Add(1)
 	f.growth.add(l)
 	return response
+}
+
+// prepareRestore decodes the staged backup if the entry adopts it. That takes as long as reading a snapshot,
+// so it must count as progress, and must not block those who ask for the node's status. It needs no lock,
+// because only this goroutine changes the machine.
+func (f *fsm) prepareRestore(l *raft.Log) {
+	if !f.machine.Restoring() {
+		return
+	}
+	var e lock.Entry
+	if lock.DecodeEntry(l.Data, &e) != nil {
+		return // apply reports the error
+	}
+	if slices.ContainsFunc(e.Commands, func(c lock.Command) bool { return c.Kind == lock.KindRestore }) {
+		f.machine.DecodeStaged(func(r io.Reader) io.Reader { return progressReader{r, f.progress} })
+	}
 }
 
 // ApplyBatch applies entries that were committed together. It unlocks the machine after each, so that the
