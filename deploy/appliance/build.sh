@@ -17,8 +17,9 @@ BUILD=$(mktemp -d)
 export VERSION BUILD
 trap 'rm -rf "$BUILD"' EXIT
 
-# Sizes in MiB. The data partition grows to the end of a larger disk.
-boot=256 slot=256 data=1024
+# Sizes in MiB. The data partition grows to the end of a larger disk. It has room for a node at its
+# limits (docs/limits.md), the journal and an update.
+boot=256 slot=256 data=2048
 
 packages=(
   systemd systemd-sysv systemd-resolved systemd-timesyncd systemd-boot udev dbus nftables rsyslog ca-certificates

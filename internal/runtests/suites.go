@@ -39,7 +39,7 @@ var longest = []string{"internal/librarytest", "internal/pythontest", "core/node
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
 	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
-	"cmd/ticketing":          "root, ip, curl, prometheus, cargo, python3, mvn",
+	"cmd/ticketing":          "root, ip, mkfs.ext4, curl, prometheus, cargo, python3, mvn",
 	"core/internal/lint":     "shellcheck",
 	"core/node":              "python3-venv",
 	"dashboards":             "prometheus, npm",
