@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
+	"io"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -75,12 +75,14 @@ a container, because a restart doesn't help a node that waits for the others.`,
 }
 
 // showAlive fails if the server that the flags name doesn't respond. Any response counts, even that a
-// credential is missing.
+// credential is missing. It asks for /livez, because an overview of many locks can outlast a health check.
 func showAlive(ctx context.Context, c *call) error {
 	if err := c.KeepNamedServer(); err != nil {
 		return usageFault(c.cmd, err)
 	}
-	err := c.Get(ctx, "/overview", url.Values{"local": {"1"}}, new(api.Overview))
+	c.Once = true
+	request := &adminclient.Request{Path: "/livez", Outside: true, Timeout: adminclient.RequestTimeout}
+	err := c.Ask(ctx, request, func(io.Reader) error { return nil })
 	if err != nil && !errors.As(err, new(*answer.Problem)) {
 		return err
 	}

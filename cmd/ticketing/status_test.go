@@ -116,9 +116,13 @@ members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { i
 		if r := f.run("status", "--alive"); r.code != exitError {
 			t.Errorf("only another node responds: %v", r)
 		}
-		f.node("a").fail(noLeader)
+		own := f.node("a")
+		own.fail(noLeader)
 		if r := f.run("status", "--alive"); r.code != exitOK || r.stdout != "alive: the server responds\n" {
 			t.Errorf("no leader: %v", r)
+		}
+		if got := own.calls(); len(got) != 1 || got[0] != "/livez" {
+			t.Errorf("requests: %q, want only one that doesn't depend on the number of locks", got)
 		}
 	})
 }
