@@ -160,6 +160,22 @@ func (l lonely) meet(peers ...peer) {
 	})
 }
 
+// impersonate returns a transport and a header with which the test sends the requests of another voter.
+func (l lonely) impersonate() (Transport, raft.RPCHeader) {
+	other := meshMember(l.others[0])
+	return l.mesh.join(other.Raft), raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(other.ID), Addr: []byte(other.Raft)}
+}
+
+// heartbeats returns a function that sends the node the heartbeat of a leader.
+func (l lonely) heartbeats() func() {
+	leader, header := l.impersonate()
+	self := l.r.Self()
+	return func() {
+		beat := &raft.AppendEntriesRequest{RPCHeader: header, Term: l.raft.CurrentTerm()}
+		_ = leader.AppendEntries(raft.ServerID(self.ID), raft.ServerAddress(self.Raft), beat, new(raft.AppendEntriesResponse))
+	}
+}
+
 // A node joins the cheapest election that has a quorum, after waiting for absent voters that could make it cheaper.
 func TestWhichElectionANodeJoinsAndWhen(t *testing.T) {
 	const never = bootTimeout + time.Second
@@ -290,6 +306,16 @@ func TestARecoveringNodeLetsANewerLogCampaignFirst(t *testing.T) {
 				t.Errorf("%s: it still waits", name)
 			}
 		}
+
+		l.r.setTail(t, tornWithLoss)
+		l.meet(recoveringWithLoss.peer, newerPeer)
+		time.Sleep(askPause)
+		l.r.setTail(t, recoveringWithLoss)
+		l.meet(recoveringWithLoss.peer)
+		time.Sleep(askPause)
+		if !asks() {
+			t.Error("it waits for a voter that is gone")
+		}
 	})
 }
 
@@ -333,9 +359,7 @@ func TestAHalfRemovedNodeCampaignsWithTheDutyOfItsTail(t *testing.T) {
 // It may have led and committed its removal meanwhile. As a leader, it would then never step down.
 func TestAHalfRemovedNodeDoesNotCampaignOnAnswersFromAnEarlierTerm(t *testing.T) {
 	halfRemoved(t, func(t *testing.T, l lonely, lacking peer) {
-		other := meshMember(l.others[0])
-		rival := l.mesh.join(other.Raft)
-		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(other.ID), Addr: []byte(other.Raft)}
+		rival, header := l.impersonate()
 		self := l.r.Self()
 		l.meet(lacking, lacking.and(func(*Status) {
 			request := &raft.RequestVoteRequest{RPCHeader: header, Term: l.raft.CurrentTerm() + 1}
@@ -354,18 +378,13 @@ func TestAHalfRemovedNodeDoesNotCampaignOnAnswersFromAnEarlierTerm(t *testing.T)
 // Time under a leader is no time of waiting for absent voters.
 func TestTheWaitForAbsentVotersStartsAgainAfterALeader(t *testing.T) {
 	alone(t, 3, nil, func(t *testing.T, l lonely) {
-		other, self := meshMember(l.others[0]), l.r.Self()
-		leader := l.mesh.join(other.Raft)
-		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(other.ID), Addr: []byte(other.Raft)}
+		beat := l.heartbeats()
 		for own, voter := range map[tailState]peer{intactTail: losslessPeer, tornWithoutLoss: intactPeer} {
 			l.r.setTail(t, own)
 			l.meet(voter)
 			time.Sleep(intactTimeout / 2)
 			for range 20 {
-				beat := &raft.AppendEntriesRequest{RPCHeader: header, Term: l.raft.CurrentTerm()}
-				if err := leader.AppendEntries(raft.ServerID(self.ID), raft.ServerAddress(self.Raft), beat, new(raft.AppendEntriesResponse)); err != nil {
-					t.Fatal(err)
-				}
+				beat()
 				time.Sleep(askPause / 10)
 			}
 			time.Sleep(intactTimeout - askPause)
@@ -374,6 +393,17 @@ func TestTheWaitForAbsentVotersStartsAgainAfterALeader(t *testing.T) {
 			}
 			l.meet()
 			time.Sleep(2 * askPause)
+		}
+	})
+}
+
+func TestANodeThatFindsALeaderWhileItAsksJoinsNoRecovery(t *testing.T) {
+	alone(t, 3, nil, func(t *testing.T, l lonely) {
+		beat := l.heartbeats()
+		l.meet(lossyPeer, lossyPeer.and(func(*Status) { beat() }))
+		time.Sleep(5 * askPause)
+		if got := l.r.tailState(); got != intactTail {
+			t.Errorf("got %+v", got)
 		}
 	})
 }

@@ -107,6 +107,7 @@ func TestWhatTheEndOfALogMayHaveLost(t *testing.T) {
 		"a kill, and the mark's batch is cut off":       {[]fact{killed, markAhead, truncated}, LastBatch},
 		"a kill, and the only batch is deleted":         {[]fact{killed, missing, markAhead}, damage},
 		"a kill, and batches that the mark lacks":       {[]fact{killed, markBehind, halfBatch}, LastBatch},
+		"a failed write, a stop, and a reboot":          {[]fact{closed, halfBatch}, NoLoss},
 		"a stop, and batches that the mark lacks":       {[]fact{closed, markBehind, halfBatch}, LastBatch},
 		"an older version, after a stop":                {[]fact{closed, older, halfBatch}, LastBatch},
 		"an older version, and a file without its size": {[]fact{noMark, empty, truncated}, LastSegment},

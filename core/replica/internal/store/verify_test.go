@@ -40,18 +40,18 @@ func TestAnImpossibleListOfSegmentsIsDamage(t *testing.T) {
 	sound := disk.meta
 	type list = types.PersistentState
 	for name, change := range map[string]func(l *list){
-		"another codec":             func(l *list) { l.Segments = []types.SegmentInfo{l.Segments[1]}; l.Segments[0].Codec++ },
-		"no size":                   func(l *list) { l.Segments[1].SizeLimit = 0 },
-		"entry 0":                   func(l *list) { l.Segments = l.Segments[1:]; l.Segments[0].BaseIndex, l.Segments[0].MinIndex = 0, 0 },
-		"a start before the file":   func(l *list) { l.Segments[0].MinIndex = 0 },
-		"a start behind the file":   func(l *list) { l.Segments[0].MinIndex = l.Segments[0].MaxIndex + 1 },
-		"an end behind the file":    func(l *list) { l.Segments[0].MaxIndex++; l.Segments[1].BaseIndex++; l.Segments[1].MinIndex++ },
-		"a sealed last segment":     func(l *list) { l.Segments[1].SealTime = time.Unix(1, 0) },
-		"an open first segment":     func(l *list) { l.Segments[0].SealTime = time.Time{} },
-		"a lost last segment":       func(l *list) { l.NextSegmentID++ },
-		"a gap between segments":    func(l *list) { l.Segments[0].MaxIndex-- },
-		"a gap in the last segment": func(l *list) { l.Segments[1].MinIndex++ },
-		"another index":             func(l *list) { l.Segments[0].IndexStart += frameHeaderLen },
+		"a new file of another codec": func(l *list) { l.Segments[1].Codec++; l.Segments[1].ID++; l.NextSegmentID++ },
+		"no size":                     func(l *list) { l.Segments[1].SizeLimit = 0 },
+		"entry 0":                     func(l *list) { l.Segments = l.Segments[1:]; l.Segments[0].BaseIndex, l.Segments[0].MinIndex = 0, 0 },
+		"a start before the file":     func(l *list) { l.Segments[0].MinIndex = 0 },
+		"a start behind the file":     func(l *list) { l.Segments[0].MinIndex = l.Segments[0].MaxIndex + 1 },
+		"an end behind the file":      func(l *list) { l.Segments[0].MaxIndex++; l.Segments[1].BaseIndex++; l.Segments[1].MinIndex++ },
+		"a sealed last segment":       func(l *list) { l.Segments[1].SealTime = time.Unix(1, 0) },
+		"an open first segment":       func(l *list) { l.Segments[0].SealTime = time.Time{} },
+		"a lost last segment":         func(l *list) { l.NextSegmentID++ },
+		"a gap between segments":      func(l *list) { l.Segments[0].MaxIndex-- },
+		"a gap in the last segment":   func(l *list) { l.Segments[1].MinIndex++ },
+		"another index":               func(l *list) { l.Segments[0].IndexStart += frameHeaderLen },
 		"a sealed segment without an index": func(l *list) {
 			l.Segments[1].SealTime, l.Segments[1].MaxIndex = time.Unix(1, 0), l.Segments[1].BaseIndex
 			next := l.Segments[1]
@@ -155,7 +155,8 @@ func TestATornBatchIsErasedWhateverFails(t *testing.T) {
 				disk, end := tornSegment(t, intact)
 				disk.arm(n, how)
 				log, err := disk.open()
-				if failed = disk.ops >= n; failed == (err == nil) {
+				failed = disk.ops >= n
+				if failed == (err == nil) {
 					t.Fatalf("%d intact, operation %d of %d %s: got %v", intact, n, disk.ops, how, err)
 				}
 				if failed {
@@ -199,5 +200,46 @@ func TestTheLossOfASegmentOfAnOlderVersionIsReportedAsLong(t *testing.T) {
 	check(must(Open(o)).Close())
 	if got != LastSegment {
 		t.Errorf("got loss %d", got)
+	}
+}
+
+// An older version goes on after a failed sync, and keeps no mark.
+func TestEveryBatchBehindTheMarkIsWrittenAgain(t *testing.T) {
+	disk := newFaultyDisk(t)
+	log := must(disk.open())
+	appendEntries(log, 1)
+	file := disk.cached(filepath.Base(disk.segmentPath(0)))
+	stored, marked := file.stored, log.mark.get().Batch
+	appendEntries(log, 22) // several sectors
+	want := must(read(log))
+	check(log.mark.commit(func(m *mark) { m.Batch = marked }), log.Close())
+	file.stored = stored
+	check(must(disk.open()).Close())
+	disk.cutPower()
+	log = must(disk.open())
+	defer log.Close()
+	if got := must(read(log)); len(got) != len(want) {
+		t.Errorf("got %d entries, want %d", len(got), len(want))
+	}
+}
+
+func TestAStartThatFinishesAChangeOfSegmentIgnoresNoFailure(t *testing.T) {
+	for n, failed := 1, true; failed; n++ {
+		disk := newFaultyDisk(t)
+		log := must(disk.open())
+		before := disk.meta
+		last := fillSegment(t, log)
+		check(log.DeleteRange(last+1, last+1), log.Close()) // waits for the change
+		check(os.Remove(disk.segmentPath(1)))
+		disk.meta = before
+		disk.arm(n, fault{})
+		log, err := disk.open()
+		failed = disk.ops >= n
+		if failed == (err == nil) {
+			t.Errorf("operation %d of %d: got %v", n, disk.ops, err)
+		}
+		if err == nil {
+			check(log.Close())
+		}
 	}
 }
