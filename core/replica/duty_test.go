@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -94,6 +95,7 @@ func TestATornNodeIsMendedOnlyWhenItHasAppliedTheLeadersLastEntry(t *testing.T) 
 		time.Sleep(time.Second)
 		torn.setTail(t, tornWithoutLoss)
 		time.Sleep(2 * askPause)
+		synctest.Wait()
 		if st := torn.Status(); st.Tail != TailTorn || st.Last != st.Applied+1 {
 			t.Errorf("got %+v", st)
 		}

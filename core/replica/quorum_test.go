@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -225,6 +226,7 @@ func TestWhichElectionANodeJoinsAndWhen(t *testing.T) {
 					t.Errorf("%s: got %+v before %v", name, got, c.after)
 				}
 				time.Sleep(2*askPause + time.Millisecond)
+				synctest.Wait()
 				if got := l.r.tailState(); got != c.want {
 					t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 				}

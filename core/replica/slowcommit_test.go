@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -32,6 +33,7 @@ func TestASlowCommitEndsTheEpoch(t *testing.T) {
 			outcome := make(chan error, 1)
 			leader.service.ProposeCommand(lock.Command{Kind: lock.KindGrant, Key: "x", Lease: GracePeriod}, func(_ lock.Result, err error) { outcome <- err })
 			time.Sleep(outcomeTimeout + progressCheck)
+			synctest.Wait()
 			if len(outcome) == 0 || <-outcome == nil || leader.serving.Load() {
 				t.Fatalf("with steps of %d: the leader still serves, or the caller has no error", step)
 			}
