@@ -166,7 +166,9 @@ func liveThrough(c *quietCluster, random *rand.Rand, schedule string, log *tickL
 
 	checkLate := func() {
 		job := c.describe()
-		isLate, blamesServer := job.State == "late", strings.Contains(job.Text, "server")
+		log.mu.Lock()
+		defer log.mu.Unlock()
+		isLate, blamesServer := job.State == jobs.Late, strings.Contains(job.Text, "server")
 		if isLate == log.asked || isLate && blamesServer != isOutage {
 			c.t.Errorf("tick %v, asked: %t, outage: %t: at %v, the job is %s: %s", log.tick, log.asked, isOutage, time.Now(), job.State, job.Text)
 		}
