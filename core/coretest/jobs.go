@@ -48,7 +48,7 @@ func tickOf(o *wire.Options) time.Duration {
 		return 0
 	}
 	start, gap := time.Duration(o.Start)*time.Millisecond, gaps[o.Schedule]
-	if !o.Scheduled {
+	if !o.Scheduled && !o.Again {
 		start += gap / 10
 	}
 	return start.Truncate(gap)

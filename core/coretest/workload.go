@@ -87,6 +87,9 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			if options.Start != 0 && release.Token == o.Token {
 				release.options.Outcome = randomOutcome(random)
 			}
+			if options.Again && isSuccess(release.options.Outcome) { // whether it counts depends on which schedule asked last
+				release.options.Outcome = wire.OutcomeFailed
+			}
 			c.do(ctx, release)
 		}
 		if random.IntN(20) == 0 {

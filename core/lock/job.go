@@ -178,7 +178,7 @@ func (j *Job) isDone(r *Run, earliest time.Duration) bool {
 		return r.For < j.PeriodEnd
 	}
 	done := j.Done()
-	canBeEarly := done.PlanID == 0 && !done.Chosen
+	canBeEarly := done.PlanID == 0 && !done.Chosen && !done.Again
 	if canBeEarly {
 		return done.Token != 0 && done.For >= earliest
 	}
@@ -189,6 +189,9 @@ func (j *Job) isDone(r *Run, earliest time.Duration) bool {
 // same period, and the start is no surprise.
 func (j *Job) Expects(s *Schedule) bool {
 	done := j.Done()
+	if done.Again { // its author may have meant an earlier period
+		return false
+	}
 	if s.Plan.ID == 0 {
 		return done.Period == s.Period && done.PeriodEnd == s.End
 	}

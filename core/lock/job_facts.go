@@ -74,7 +74,7 @@ func (j *Job) Impossible(now time.Duration) time.Duration {
 		return latest
 	}
 	longest := maxNominalPeriod
-	if j.Plan.ID != 0 || done.PlanID != 0 {
+	if j.Plan.ID != 0 {
 		longest = MaxTickPeriod
 	}
 	if j.PeriodEnd > now+maxAhead+longest {

@@ -85,10 +85,12 @@ func (j *Job) noteEnd(run Run) {
 	}
 }
 
-// complete makes the period of a successful run done. The repeat of a period that was done changes nothing.
+// complete makes the period of a successful run done. A run with Again changes nothing if its period was done.
+// Neither does one with another period or schedule than the job's: its period would cover others.
 func (m *Machine) complete(j *Job, run Run) {
-	isRepeat := run.Again && j.isDone(&run, run.earliest())
-	if run.PeriodEnd == 0 || isRepeat {
+	isOwn := run.PlanID != 0 && run.PlanID == j.Plan.ID || run.PlanID == 0 && run.Period == j.Period
+	isExtra := run.Again && (!isOwn || j.isDone(&run, run.earliest()))
+	if run.PeriodEnd == 0 || isExtra {
 		return
 	}
 	j.PeriodEnd = max(j.PeriodEnd, run.PeriodEnd)

@@ -21,6 +21,9 @@ type jobRun struct {
 	// from there, so the repeat of an old day doesn't make the days after it late.
 	fromNow lock.Plan
 
+	ticks  *schedule.Schedule // nil without a schedule
+	period schedule.Period
+
 	info wire.JobInfo // how it differs from the record, as that was when it arrived
 }
 
@@ -46,7 +49,7 @@ func (o *options) setTick(x *wire.Options) error {
 		return err
 	}
 	periodOf := ticks.PeriodOfStart
-	if x.Scheduled {
+	if x.Scheduled || x.Again {
 		periodOf = ticks.PeriodAt
 	}
 	period, err := periodOf(time.UnixMilli(int64(x.Start)))
@@ -64,6 +67,7 @@ func (o *options) setTick(x *wire.Options) error {
 
 	plan := lock.Plan{ID: ticks.ID(clock), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: cmp.Or(x.LateAfter, wire.DefaultLateAfter)}
 	o.Plan, o.run.fromNow = askedFor(plan, ticks, period), askedFor(plan, ticks, latest)
+	o.run.ticks, o.run.period = ticks, period
 	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))
 	return nil
 }
@@ -109,10 +113,7 @@ func (s *Service) prepareRun(a *arrival) {
 	}
 	j := s.job(a.Key)
 	if o.Plan.ID != 0 {
-		if j == nil || !o.Plan.Same(&j.Plan) {
-			o.Plan = o.run.fromNow
-		}
-		o.Plan.Holder = cmp.Or(a.session.holder.Name, a.session.holder.Addr)
+		o.Plan = o.planFor(j, a.session.holder)
 		o.Plan.Since = s.wall() - a.waited()
 		if !o.Again {
 			a.Wait = min(a.Wait, max(o.End-o.clock, 0))
@@ -121,6 +122,20 @@ func (s *Service) prepareRun(a *arrival) {
 	if j != nil {
 		o.run.info = differences(j, &o.Schedule, s.wall())
 	}
+}
+
+// planFor returns the plan with which a client asks a record. j may be nil.
+func (o *options) planFor(j *lock.Job, client lock.Holder) lock.Plan {
+	p := o.Plan
+	switch {
+	case j == nil || !p.Same(&j.Plan):
+		p = o.run.fromNow
+	case o.Again: // it is typed by hand, so it says nothing about the job's machines and their delay
+		p.LateAfter, p.Holder = j.Plan.LateAfter, j.Plan.Holder
+		return askedFor(p, o.run.ticks, o.run.period)
+	}
+	p.Holder = cmp.Or(client.Name, client.Addr)
+	return p
 }
 
 // differences says how a request differs from the record, before that adopts it.

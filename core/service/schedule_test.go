@@ -328,3 +328,44 @@ func TestNothingOfASchedulesLevelIsProposedBelowIt(t *testing.T) {
 		}
 	})
 }
+
+func TestARepeatLosesNoLaterRunInSilence(t *testing.T) {
+	repeated := func(x wire.Fields) wire.Fields {
+		x.Again = true
+		return x
+	}
+	withMachines(t, func(w *world, a, b *machine) { // meant for yesterday
+		b.succeed(repeated(oncePer(24 * time.Hour)))
+		if got := a.ask(oncePer(24*time.Hour), Skipped).Ext; got.Expected {
+			t.Errorf("got %+v", got.JobInfo)
+		}
+	})
+	withMachines(t, func(w *world, a, b *machine) { // with another period
+		a.succeed(oncePer(time.Hour))
+		w.sleep(time.Hour)
+		b.succeed(repeated(oncePer(24 * time.Hour)))
+		b.succeed(repeated(cron("@monthly")))
+		a.succeed(oncePer(time.Hour))
+	})
+	withMachines(t, func(w *world, a, b *machine) { // moments before a tick
+		w.sleep(57 * time.Second)
+		b.succeed(repeated(cron("* * * * *")))
+		a.succeed(cron("* * * * *"))
+	})
+}
+
+func TestARepeatLeavesTheWatchAsItIs(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		staggered := cron("*/2 * * * *")
+		staggered.LateAfter = time.Minute
+		a.succeed(staggered)
+		for _, tick := range []time.Duration{0, 2 * time.Minute} {
+			x := cron("*/2 * * * *")
+			x.Again, x.Start = true, at(tick)
+			b.succeed(x)
+			if p := w.s.Job("k").Plan; p.LateAfter != time.Minute || p.Holder != "web-1" || milliseconds(p.LateAt) != at(tick+3*time.Minute) {
+				t.Errorf("got %+v", p)
+			}
+		}
+	})
+}
