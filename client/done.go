@@ -76,6 +76,8 @@ func (h *holder) doubtOfTick() Warning {
 		return h.laterSuccess()
 	case delay > cmp.Or(h.options.LateAfter, wire.DefaultLateAfter):
 		return warningf(WarnOffSchedule, "this run started %s after its tick, %s", brief(delay.Round(time.Second)), tick.Format(time.RFC3339))
+	case a.SucceededAgain:
+		return repeatedSuccess
 	}
 	return warningf(WarnOtherPeriod, "that run had another schedule or period")
 }
@@ -95,9 +97,13 @@ func (h *holder) doubtOfPeriod() Warning {
 		return h.otherPeriod()
 	case a.SucceededFor >= ownEnd:
 		return h.laterSuccess()
+	case a.SucceededAgain:
+		return repeatedSuccess
 	}
 	return warningf(WarnOtherPeriod, "that run's period was not this run's")
 }
+
+var repeatedSuccess = Warning{Kind: WarnLaterPeriod, Message: "that run was a repeat, which may have been meant for an earlier period"}
 
 func (h *holder) laterSuccess() Warning {
 	return warningf(WarnLaterPeriod, "that run was for %s, so this run's earlier period may have no success", h.timeOf(h.answer.SucceededFor).Format(time.RFC3339))

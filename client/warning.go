@@ -19,7 +19,8 @@ const (
 	// WarnOtherPeriod means that the key is, or was, used with another period or schedule. The success
 	// of one can skip the other, so each job needs its own key.
 	WarnOtherPeriod WarningKind = iota + 1
-	// WarnLaterPeriod means that a run was skipped because a later period has a success. Use Again.
+	// WarnLaterPeriod means that a run was skipped because a later period has a success, or because a
+	// repeat has completed its period. Use Again.
 	WarnLaterPeriod
 	// WarnEarlyStart means that a run with OncePer was skipped moments before the next period, for which
 	// it was probably meant. Use Schedule.

@@ -181,7 +181,7 @@ func (s *Service) explainSkip(x *wire.Fields, key string, request *lock.Schedule
 	}
 	done := j.Done()
 	x.SucceededAt, x.SucceededBy, x.SucceededFor = milliseconds(done.End), done.Holder, milliseconds(done.For)
-	x.Expected = j.Expects(request)
+	x.Expected, x.SucceededAgain = j.Expects(request), done.Again
 	if request.Period == 0 {
 		return
 	}

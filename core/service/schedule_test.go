@@ -336,7 +336,7 @@ func TestARepeatLosesNoLaterRunInSilence(t *testing.T) {
 	}
 	withMachines(t, func(w *world, a, b *machine) { // meant for yesterday
 		b.succeed(repeated(oncePer(24 * time.Hour)))
-		if got := a.ask(oncePer(24*time.Hour), Skipped).Ext; got.Expected {
+		if got := a.ask(oncePer(24*time.Hour), Skipped).Ext; got.Expected || !got.SucceededAgain {
 			t.Errorf("got %+v", got.JobInfo)
 		}
 	})

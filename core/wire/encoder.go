@@ -22,7 +22,8 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.number(138, x.Count).text(139, string(x.Holders))
 	e = e.flag(140, x.Scheduled).flag(141, x.NoOverdue)
 	e = e.number(142, x.Tick).number(143, x.SucceededAt).text(144, x.SucceededBy).number(145, x.SucceededFor).flag(146, x.Expected)
-	dst = e.duration(147, x.OtherPeriod).text(148, x.OtherSchedule).text(149, x.OtherZone).text(150, x.OtherHolder).flag(151, x.Conflict)
+	e = e.duration(147, x.OtherPeriod).text(148, x.OtherSchedule).text(149, x.OtherZone).text(150, x.OtherHolder).flag(151, x.Conflict)
+	dst = e.flag(152, x.SucceededAgain)
 	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
 	return append(dst, '\n')
 }

@@ -32,6 +32,7 @@ type extensionVector struct {
 		SucceededAt                                uint64        `json:"succeeded_at"`
 		SucceededBy                                string        `json:"succeeded_by"`
 		SucceededFor                               uint64        `json:"succeeded_for"`
+		SucceededAgain                             uint64        `json:"succeeded_again"`
 		OtherPeriod                                time.Duration `json:"other_period"`
 		OtherSchedule                              string        `json:"other_schedule"`
 		OtherZone                                  string        `json:"other_zone"`
@@ -72,6 +73,7 @@ func (v *extensionVector) body() body {
 	b.JobInfo = JobInfo{
 		Tick: f.Tick, SucceededAt: f.SucceededAt, SucceededBy: f.SucceededBy, SucceededFor: f.SucceededFor, Expected: f.Expected == 1,
 		OtherPeriod: f.OtherPeriod * ms, OtherSchedule: f.OtherSchedule, OtherZone: f.OtherZone, OtherHolder: f.OtherHolder, Conflict: f.Conflict == 1,
+		SucceededAgain: f.SucceededAgain == 1,
 	}
 	for _, token := range Tokens(holding).List() {
 		b.Holding = b.Holding.With(token)

@@ -81,6 +81,7 @@ var fields = [...]field{
 	{149, "other_zone", "", MaxZone},
 	{150, "other_holder", "", MaxKey},
 	{151, "conflict", "", 1},
+	{152, "succeeded_again", "", 1},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -176,6 +177,8 @@ func (b *body) value(tag byte) any {
 		return &b.OtherHolder
 	case 151:
 		return &b.Conflict
+	case 152:
+		return &b.SucceededAgain
 	}
 	panic("wire: a field has no value")
 }

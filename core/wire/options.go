@@ -85,9 +85,10 @@ type JobInfo struct {
 	Tick uint64 // with a schedule: the tick to which the start belongs
 
 	// Only OpDone has these. They describe the success that belongs to the latest tick or start.
-	SucceededAt  uint64 // when it ended, by the leader's clock
-	SucceededBy  string // its holder
-	SucceededFor uint64 // its tick, or its start if it had no schedule
+	SucceededAt    uint64 // when it ended, by the leader's clock
+	SucceededBy    string // its holder
+	SucceededFor   uint64 // its tick, or its start if it had no schedule
+	SucceededAgain bool   // it had Again, so the skip is never Expected
 	// Expected means that the success had the same period or schedule, and belongs to the same period. With a
 	// schedule, the start is also within LateAfter of its tick. Only such a skip may be silent.
 	Expected bool

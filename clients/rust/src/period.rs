@@ -110,6 +110,7 @@ pub(crate) struct JobAnswer {
     pub other_zone: String,
     pub other_holder: String,
     pub conflict: bool,
+    pub succeeded_again: bool,
 }
 
 impl JobAnswer {
@@ -128,6 +129,7 @@ impl JobAnswer {
             other_zone: reply.other_zone.split(' ').next().unwrap_or_default().into(),
             other_holder: reply.other_holder.into(),
             conflict: reply.conflict != 0,
+            succeeded_again: reply.succeeded_again != 0,
         }
     }
 }

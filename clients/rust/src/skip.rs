@@ -77,6 +77,8 @@ fn doubt_of_tick(period: &Period, answer: &JobAnswer) -> Option<Warning> {
     } else if delay > period.timing.late_after.unwrap_or(DEFAULT_LATE_AFTER) {
         let found = format!("this run started {delay:.0?} after its tick, {}", period.calendar.format(answer.tick));
         Some(Warning::new(WarningKind::OffSchedule, found))
+    } else if answer.succeeded_again {
+        Some(repeated_success())
     } else {
         Some(Warning::new(WarningKind::OtherPeriod, "that run had another schedule or period"))
     }
@@ -94,9 +96,15 @@ fn doubt_of_period(period: &Period, length: Duration, end: u64, answer: &JobAnsw
         Some(other)
     } else if answer.succeeded_for >= end {
         Some(later_success(period, answer))
+    } else if answer.succeeded_again {
+        Some(repeated_success())
     } else {
         Some(Warning::new(WarningKind::OtherPeriod, "that run's period was not this run's"))
     }
+}
+
+fn repeated_success() -> Warning {
+    Warning::new(WarningKind::LaterPeriod, "that run was a repeat, which may have been meant for an earlier period")
 }
 
 fn later_success(period: &Period, answer: &JobAnswer) -> Warning {

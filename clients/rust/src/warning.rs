@@ -15,7 +15,7 @@ use crate::{
 pub enum WarningKind {
     /// The key is, or was, used with another period or schedule. The success of one can skip the other.
     OtherPeriod,
-    /// A run was skipped because a later period has a success.
+    /// A run was skipped because a later period has a success, or because a repeat has completed its period.
     LaterPeriod,
     /// A run with `once_per` was skipped moments before the next period, for which it was probably meant.
     EarlyStart,

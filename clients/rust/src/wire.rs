@@ -322,6 +322,7 @@ mod tests {
             expected: number("expected"),
             other_period: number("other_period"),
             conflict: number("conflict"),
+            succeeded_again: number("succeeded_again"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -111,6 +111,7 @@ async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
         (at(nightly(&broker), 0), tick, Some(OtherPeriod)),
         (at(nightly(&broker), HOUR), tick, Some(OffSchedule)),
         (at(nightly(&broker), 0), Frame { succeeded_for: MIDNIGHT + DAY, ..tick }, Some(LaterPeriod)),
+        (at(nightly(&broker), 0), Frame { succeeded_again: 1, ..tick }, Some(LaterPeriod)),
         (at(daily(&broker), HOUR), Frame { expected: 1, ..done }, None),
         (at(daily(&broker), DAY - 1000), Frame { expected: 1, ..done }, Some(EarlyStart)),
         (at(daily(&broker), 0), Frame { other_period: HOUR, ..done }, Some(OtherPeriod)),

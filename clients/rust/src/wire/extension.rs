@@ -98,6 +98,7 @@ pub(crate) struct Frame<'a> {
     pub other_zone: &'a str,
     pub other_holder: &'a str,
     pub conflict: u64,
+    pub succeeded_again: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -153,6 +154,7 @@ impl<'a> Frame<'a> {
         field(out, 149, text(self.other_zone));
         field(out, 150, text(self.other_holder));
         field(out, 151, number(self.conflict));
+        field(out, 152, number(self.succeeded_again));
         let length = (out.len() - start - 3) as u16;
         out[start + 1..start + 3].copy_from_slice(&length.to_be_bytes());
         out.push(b'\n');
@@ -233,6 +235,7 @@ impl<'a> Frame<'a> {
                 149 => self.other_zone = text()?,
                 150 => self.other_holder = text()?,
                 151 => self.conflict = number()?,
+                152 => self.succeeded_again = number()?,
                 _ => {}
             }
         }
