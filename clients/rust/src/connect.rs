@@ -60,7 +60,7 @@ pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool
         Ok((stream, token_hint(&String::from_utf8_lossy(&token))))
     })
     .await?;
-    let waiting = "the server is not ready; a cluster node waits until it knows the leader";
+    let waiting = "the server is not ready: it is out of service, or a cluster node waits until it knows the leader";
     let ready = within(READY_TIME, waiting, read_ready(&mut stream, &mut input)).await.map_err(|err| match hint {
         Some(hint) if err.is(ErrorKind::AuthenticationFailed) => {
             Error::new(err.kind(), format!("{}; check the client token: {hint}", err.why()))
