@@ -132,9 +132,11 @@ func (h *holder) conflict() Warning {
 		h.b.cfg.Name, h.options.Schedule, h.zone, a.OtherHolder, a.OtherSchedule, otherZone)
 }
 
-// otherPeriod warns a run with OncePer. A new schedule replaces the old one without a loss, so it gets no warning.
+// otherPeriod warns a run with OncePer, and a repeat. A new schedule replaces the old one without a loss, so it gets no warning.
 func (h *holder) otherPeriod() Warning {
 	switch a := &h.answer; {
+	case h.options.Again && h.options.Schedule != "" && a.OtherSchedule != "":
+		return warningf(WarnOtherPeriod, "this repeat completes no tick, because the job has the schedule %q in %q", a.OtherSchedule, a.OtherZone)
 	case h.options.OncePer == 0:
 	case a.OtherSchedule != "":
 		return warningf(WarnOtherPeriod, "this run has the period %s, while %q uses the key with the schedule %q", brief(h.options.OncePer), a.OtherHolder, a.OtherSchedule)

@@ -112,7 +112,20 @@ func (c *quietCluster) describe() (job jobs.Job) {
 
 // The next methods implement service.Proposer and service.Summarizer.
 
-func (c *quietCluster) Propose(e *lock.Entry) (*lock.Outcome, bool) { return c.apply(e), true }
+// Propose first makes up for the beats that Summary hides. Only those from the next tick on can matter.
+func (c *quietCluster) Propose(e *lock.Entry) (*lock.Outcome, bool) {
+	beat := e.Elapsed
+	c.Read(func(m *lock.Machine) {
+		if j := m.Job(yearKey); j != nil {
+			beforeTick := e.Elapsed - time.Since(jobs.Time(j.Plan.Next)) - 2*lock.Beat
+			beat = max(m.Elapsed()+lock.Beat, beforeTick)
+		}
+	})
+	for ; beat < e.Elapsed; beat += lock.Beat {
+		c.apply(&lock.Entry{Elapsed: beat})
+	}
+	return c.apply(e), true
+}
 
 func (c *quietCluster) Read(f func(*lock.Machine)) {
 	c.tables.Lock()

@@ -68,7 +68,11 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 		m.tokens.seed(e.First)
 		m.clock.begin(e.Elapsed)
 	} else {
+		before := m.clock.now
 		m.clock.advance(e.Epoch, e.Elapsed)
+		if m.clock.now-before >= minOutage { // the leader was suspended, or no job has a Plan
+			m.markOutage(before+m.jobs.wallOffset, m.clock.now+m.jobs.wallOffset)
+		}
 	}
 	out.Epoch, out.Now = m.clock.epoch, m.clock.now
 	m.sweep(out)

@@ -25,15 +25,19 @@ func (m *Machine) noteWall(wall time.Duration) {
 	}
 }
 
-// noteOutage runs after the first entry of an epoch, which began at first in Unix microseconds. If the entry
-// before it was long ago, it marks the jobs that have a tick without a request. A grace period prolongs the
-// outage, because it rejects all runs.
+// noteOutage runs after the first entry of an epoch, which began at first in Unix microseconds. A grace period
+// prolongs the outage before it, because it rejects all runs.
 func (m *Machine) noteOutage(first uint64) {
 	now := time.Duration(min(first, uint64(maxTime/time.Microsecond))) * time.Microsecond
 	lastEntry := m.clock.now + m.jobs.wallOffset
 	graceLeft := max(m.clock.graceEnd-m.clock.now, 0)
-	outage := Outage{From: min(max(lastEntry, 0), maxTime), To: min(now+graceLeft, maxTime)}
 	m.noteWall(now)
+	m.markOutage(lastEntry, now+graceLeft)
+}
+
+// markOutage adds a long time without an entry to the jobs that have a tick without a request.
+func (m *Machine) markOutage(from, to time.Duration) {
+	outage := Outage{From: min(max(from, 0), maxTime), To: min(max(to, 0), maxTime)}
 	if m.jobs.planned == 0 || outage.To-outage.From < minOutage {
 		return
 	}

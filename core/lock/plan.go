@@ -20,7 +20,7 @@ const (
 // Plan is a cron schedule, with the instants that the leader has computed from it. The machine never
 // reads the text. Times are Unix times.
 type Plan struct {
-	ID        uint64 // never 0; the same for all spellings of a schedule, and for zones with the same offsets
+	ID        uint64 // never 0; the same for all spellings of a schedule, and for zones with the same rules
 	Text      string // as the client sent it
 	Zone      string // a name, such as "Europe/Berlin"
 	LateAfter time.Duration
@@ -35,7 +35,7 @@ type Plan struct {
 	Rival bool
 }
 
-// Same reports whether two plans have the same schedule and zone. A zone's offsets can change, and with them the ID.
+// Same reports whether two plans have the same schedule and zone. A zone's rules can change, and with them the ID.
 func (p *Plan) Same(other *Plan) bool {
 	return p.ID == other.ID || p.Text == other.Text && p.Zone == other.Zone
 }

@@ -290,7 +290,9 @@ func TestAnOutageMarksTheJobsThatWereDue(t *testing.T) {
 	wantRun(t, m, ticking("daily", day, day), Succeeded)
 	wantRun(t, m, ticking("hourly", time.Hour, day), Succeeded)
 	elect := func(served, at time.Duration) {
-		m.Apply(&Entry{Epoch: m.Epoch(), Elapsed: served}, &Outcome{})
+		for m.Elapsed() < served {
+			m.Apply(&Entry{Epoch: m.Epoch(), Elapsed: min(m.Elapsed()+Beat, served)}, &Outcome{})
+		}
 		m = decoded(t, encoded(t, m))
 		m.Apply(&Entry{First: uint64(at.Microseconds())}, &Outcome{})
 	}
@@ -318,6 +320,17 @@ func TestAnOutageMarksTheJobsThatWereDue(t *testing.T) {
 		elect(0, (2+i)*day)
 	}
 	if got := m.Job("hourly").Outages; len(got) != MaxOutages || got[MaxOutages-1].To != 9*day {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestASuspendedLeaderIsAnOutage(t *testing.T) {
+	m := machineAt(t, Level)
+	wantRun(t, m, ticking("a", time.Minute, day), Succeeded)
+	for _, elapsed := range []time.Duration{Beat, 2 * Beat, 3 * Beat, 10 * Beat} {
+		m.Apply(&Entry{Epoch: 1, Elapsed: elapsed}, &Outcome{})
+	}
+	if got := m.Job("a").Outages; !slices.Equal(got, []Outage{{day + 3*Beat, day + 10*Beat}}) {
 		t.Errorf("got %v", got)
 	}
 }

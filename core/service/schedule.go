@@ -65,7 +65,7 @@ func (o *options) setTick(x *wire.Options) error {
 		}
 	}
 
-	plan := lock.Plan{ID: ticks.ID(clock), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: cmp.Or(x.LateAfter, wire.DefaultLateAfter)}
+	plan := lock.Plan{ID: ticks.ID(), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: cmp.Or(x.LateAfter, wire.DefaultLateAfter)}
 	o.Plan, o.run.fromNow = askedFor(plan, ticks, period), askedFor(plan, ticks, latest)
 	o.run.ticks, o.run.period = ticks, period
 	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))

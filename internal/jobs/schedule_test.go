@@ -66,7 +66,7 @@ func (w *table) addTick(s *lock.Schedule, q request, now time.Time) {
 	}
 	s.Tick, s.End, s.Earliest = unix(period.Tick), unix(period.Next), unix(ticks.Earliest(period.Tick))
 	s.Plan = lock.Plan{
-		ID: ticks.ID(now), Text: q.text, Zone: "UTC", LateAfter: 5 * time.Minute, Holder: q.host + " job[1]", Since: unix(now),
+		ID: ticks.ID(), Text: q.text, Zone: "UTC", LateAfter: 5 * time.Minute, Holder: q.host + " job[1]", Since: unix(now),
 		Tick: s.Tick, Next: s.End, LateAt: min(s.End+5*time.Minute, unix(ticks.Next(period.Next))),
 	}
 }

@@ -120,6 +120,12 @@ func pending(r *lock.Run, now time.Time) bool {
 	return r.Ending == lock.Missed && now.Before(Time(r.End))
 }
 
+// stalled reports whether a tick has waited for longer than its schedule allows, although the job isn't running. Its
+// client may have given up, and the end of its period can be a year away.
+func stalled(j *lock.Job, waiting *lock.Run, now time.Time) bool {
+	return waiting.PlanID != 0 && j.Running.Token == 0 && now.After(Time(waiting.Start+j.Plan.LateAfter))
+}
+
 // lastRuns returns the run that decides the job's state, and the last period that was missed after its start.
 // Both may be zero.
 //
@@ -130,7 +136,7 @@ func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
 		r := &j.Runs[i]
 		switch {
-		case pending(r, now):
+		case pending(r, now) && !stalled(j, r, now):
 		case makesUp(r, latest):
 			passedOver = true
 		case r.Ending != lock.Missed:
@@ -175,9 +181,12 @@ func makesUp(r *lock.Run, latest time.Duration) bool {
 // LastSetback returns the failure or the missed period that has ended last. It may be zero.
 func LastSetback(j *lock.Job, now time.Time) lock.Run {
 	last := j.LastFailure
-	for i := range j.Runs {
-		if r := &j.Runs[i]; r.Ending == lock.Missed && !pending(r, now) && r.End > last.End {
-			last = *r
+	for _, r := range j.Runs {
+		if pending(&r, now) && stalled(j, &r, now) {
+			r.End = r.Start + j.Plan.LateAfter
+		}
+		if r.Ending == lock.Missed && !pending(&r, now) && r.End > last.End {
+			last = r
 		}
 	}
 	return last

@@ -6,17 +6,24 @@ import (
 	"time"
 )
 
-// ID returns a number that is the same for all spellings of a schedule, and for zones with the same offsets in
-// January and July of t's year. It is never 0. Job records store it, so it must stay the same in later versions.
-func (s *Schedule) ID(t time.Time) uint64 {
-	offset := func(m time.Month) int64 {
-		return int64(offsetAt(time.Date(t.UTC().Year(), m, 1, 0, 0, 0, 0, time.UTC), s.zone) / time.Second)
+// ID returns a number that is the same for all spellings of a schedule, and for zones with the same rules.
+// It is never 0. Job records store it, so it must stay the same in later versions.
+func (s *Schedule) ID() uint64 {
+	const year = 2040 // a fixed one, because the days of the changes move from year to year
+	newYear := time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC)
+	offsets := map[int]int64{} // in seconds, by the day from which they hold
+	var previous time.Duration
+	for i := range 366 {
+		offset := offsetAt(newYear.Add(time.Duration(i)*day), s.zone)
+		if i == 0 || offset != previous {
+			offsets[i] = int64(offset / time.Second)
+		}
+		previous = offset
 	}
-	january, july := offset(time.January), offset(time.July)
-	followsChanges := !s.fixedTime && january != july
+	followsChanges := !s.fixedTime && len(offsets) > 1
 
 	v, h := s.sets(), fnv.New64a()
-	fmt.Fprintln(h, v.minutes, v.hours, v.days, v.months, v.weekdays, v.eitherDay, followsChanges, january, july)
+	fmt.Fprintln(h, v.minutes, v.hours, v.days, v.months, v.weekdays, v.eitherDay, followsChanges, offsets)
 	return max(h.Sum64(), 1)
 }
 

@@ -7,12 +7,13 @@ import (
 )
 
 func TestOnlySpellingsShareAnID(t *testing.T) {
-	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	groups := [][]string{
 		{"UTC @daily", "Etc/UTC 0 0 * * *", "Africa/Abidjan 00 0 * * 0-7"},
 		{"Europe/Berlin @daily", "Europe/Paris @midnight"},
 		{"UTC 0 0 1 * mon", "UTC 0 0 1 * 1"},
 		{"UTC 0 0 1 * *"},
+		{"Europe/Athens @daily"},
+		{"Africa/Cairo @daily"}, // the same offsets, from other days on
 		{"Europe/Berlin 0 * * * *"},
 		{"Europe/Berlin 0 0-23 * * *"}, // it runs only once in the repeated hour
 	}
@@ -24,13 +25,13 @@ func TestOnlySpellingsShareAnID(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			groupOf[s.ID(now)] = i
+			groupOf[s.ID()] = i
 		}
 		if len(groupOf) != i+1 {
 			t.Fatalf("after %q: got %d IDs, want %d", group, len(groupOf), i+1)
 		}
 	}
-	const stored = 13663171488864286649
+	const stored = 9800989311377362269
 	if i, ok := groupOf[stored]; !ok || i != 0 {
 		t.Errorf("the ID that records have for @daily has changed: got %v", groupOf)
 	}

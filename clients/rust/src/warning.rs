@@ -125,8 +125,15 @@ fn conflict(period: &Period, answer: &JobAnswer) -> Option<Warning> {
     Some(Warning::new(WarningKind::Conflict, found))
 }
 
-/// Warns a run with `once_per`. A new schedule replaces the old one without a loss, so it gets no warning.
+/// Warns a run with `once_per`, and a repeat. A new schedule replaces the old one without a loss, so it gets no warning.
 pub(crate) fn other_period(period: &Period, answer: &JobAnswer) -> Option<Warning> {
+    let JobAnswer { other_schedule, other_zone, .. } = answer;
+    if period.timing.again && period.timing.schedule.is_some() && !other_schedule.is_empty() {
+        let found = format!(
+            "this repeat completes no tick, because the job has the schedule {other_schedule:?} in {other_zone:?}"
+        );
+        return Some(Warning::new(WarningKind::OtherPeriod, found));
+    }
     let length = period.timing.once_per?;
     let other = if !answer.other_schedule.is_empty() {
         format!("{:?} uses the key with the schedule {:?}", answer.other_holder, answer.other_schedule)
