@@ -969,6 +969,7 @@ components:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
         text: {type: string, description: "the reason for the state, for people"}
+        advice: {type: string, description: "how a bad state ends, for people; one step per line"}
         schedule: {$ref: "#/components/schemas/JobSchedule"}
         conflict: {$ref: "#/components/schemas/JobSchedule", description: "another machine's schedule, while they disagree"}
         period_ms: {type: integer, description: "nominal length of its period; absent with a schedule"}

@@ -24,8 +24,8 @@ func newJobs(p *program) *cobra.Command {
 		Long: `List the jobs, those in a bad state first. A job is a key that runs with --schedule, --once-per,
 --cooldown or --overdue. HOST and DURATION are those of its last run.
 
-With KEY, show the job's schedule, its recent runs, and why a period had no success. For a key that is
-named "list" or like a subcommand, write: ticketing jobs -- KEY`,
+With KEY, show the job's schedule, its recent runs, why a period had no success, and how a bad
+state ends. For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
   ticketing jobs --state failing --json
   ticketing jobs nightly-report`,
@@ -67,7 +67,7 @@ func jobStateNamed(name string) (jobs.State, error) {
 			return s, nil
 		}
 	}
-	return "", fmt.Errorf("invalid --state %q: use one of %s", name, jobs.States)
+	return "", fmt.Errorf("invalid --state %q: use one of %s", name, jobs.StateNames())
 }
 
 // listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
@@ -99,8 +99,9 @@ func newJobsReset(p *program) *cobra.Command {
 		Long: `Let a job run again in a period in which it has succeeded, or in another time zone. This also ends
 a conflict, and removes the times in the future that a wrong clock has stored.
 
-It doesn't start the job, and keeps its schedule and past runs. A cooldown continues: see
-"locks end-cooldown". To repeat a single run, "run --again" needs no reset.
+It doesn't start the job, and keeps its schedule and past runs. So a failing job stays failing:
+"jobs KEY" says how its state ends. A cooldown continues: see "locks end-cooldown".
+To repeat a single run, "run --again" needs no reset.
 
 If the job is running or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs reset nightly-report --reason "run it again with the right input"`,
@@ -109,17 +110,30 @@ If the job is running or unknown, the exit code is 7.`,
 		action: "reset-job",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
 		done:   `reset "{key}": it can run again in this period`,
-		caveat: func(ctx context.Context, c *call) string {
-			var k api.KeyDetails
-			if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
-				return ", unless its key is cooling down"
-			}
-			if k.Row.Cooldown == 0 {
-				return ""
-			}
-			return ", but only after its cooldown (" + rounded(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
-		},
+		caveat: func(ctx context.Context, c *call) string { return cooldownCaveat(ctx, c) + stateCaveat(ctx, c) },
 	})
+}
+
+// cooldownCaveat says what still delays the run of a job that was reset.
+func cooldownCaveat(ctx context.Context, c *call) string {
+	var k api.KeyDetails
+	if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
+		return ", unless its key is cooling down"
+	}
+	if k.Row.Cooldown == 0 {
+		return ""
+	}
+	return ", but only after its cooldown (" + rounded(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
+}
+
+// stateCaveat names a bad state that a reset has not ended.
+func stateCaveat(ctx context.Context, c *call) string {
+	var j jobs.Job
+	err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j)
+	if err != nil || !j.State.Bad() {
+		return ""
+	}
+	return "\nIts state is still " + jobStateText(j.State) + ". To see how that ends: ticketing jobs KEY"
 }
 
 func newJobsForget(p *program) *cobra.Command {
@@ -128,6 +142,8 @@ func newJobsForget(p *program) *cobra.Command {
 		Short: "Remove the record of a job that no longer runs",
 		Long: `Remove a job's record, with its past runs, its schedule and its --overdue limit. If a machine still
 starts the job, it runs, even in a period in which it has succeeded.
+
+This also ends the state "failing" of a job whose runs report no outcome, as with ShedLock.
 
 If the job is running or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,

@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +61,20 @@ func TestOutputOfAJobWithASchedule(t *testing.T) {
 	}
 	j := jobs.Describe(record, jobs.Time(4*day+9*time.Hour))
 	golden(t, "console/job-schedule", jobDetailsText(&j, time.UTC))
+}
+
+func TestAResetNamesTheBadStateThatRemains(t *testing.T) {
+	for _, state := range []jobs.State{jobs.Failing, jobs.Succeeded} {
+		withCluster(t, func(t *testing.T, f *fakeCluster) {
+			a := f.node("a")
+			a.answers["/actions/reset-job"] = struct{}{}
+			a.answers["/job?key=report"] = jobs.Job{State: state}
+			r := f.run("jobs", "reset", "report", "--reason", "a test", "--node", "a.example:5226")
+			if r.code != exitOK || strings.Contains(r.String(), "Its state is still") != state.Bad() {
+				t.Errorf("%s: got %v", state, r)
+			}
+		})
+	}
 }
 
 func TestAStateCanBeNamedAsTheListShowsIt(t *testing.T) {

@@ -20,7 +20,15 @@ var runMarks = map[string]string{
 }
 
 const runLegend = "runs, oldest first:  + succeeded  X failed  i interrupted  ! cut short  o result unknown\n" +
-	"                     m missed  . not asked  > running  w waiting"
+	"                     m missed  L late  . not asked  > running  w waiting"
+
+// runMark returns the character of a run. A tick without a request is a problem, unlike a period.
+func runMark(r *jobs.Run) string {
+	if r.Outcome == jobs.OutcomeNotAsked && !r.Tick.IsZero() {
+		return "L"
+	}
+	return cmp.Or(runMarks[r.Outcome], "X")
+}
 
 func jobStateText(s jobs.State) string {
 	text := printable(s.Words())
@@ -71,17 +79,20 @@ func jobListText(list *jobs.List) string {
 			}
 		}
 		if r := j.LastRun; r != nil {
-			host, took = shortened(printable(r.Host), maxClient), rounded(r.Duration)
+			host, took = shortened(printable(r.Host), maxClient), roundedToMillis(r.Duration)
 		}
 		details = cmp.Or(jobReasonText(&j), details)
 		var strip strings.Builder
 		for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
-			strip.WriteString(cmp.Or(runMarks[r.Outcome], "X"))
+			strip.WriteString(runMark(&r))
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(j.Key), jobStateText(j.State), success, host, took, strip.String(), details)
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d jobs; in total: %s\n%s", len(list.Rows), list.Total, jobCountsText(list.States), runLegend)
+	if list.States.Bad() > 0 {
+		b.WriteString("\nTo see how a bad state ends: ticketing jobs KEY")
+	}
 	return b.String()
 }
 
@@ -92,6 +103,12 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 			return "-"
 		}
 		return t.In(zone).Format(time.DateTime)
+	}
+	withZone := func(t time.Time) string {
+		if t.IsZero() {
+			return "-"
+		}
+		return at(t) + t.In(zone).Format(" MST")
 	}
 	ended := func(r *jobs.Run) string {
 		if r == nil {
@@ -109,10 +126,11 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
-		fmt.Fprintf(t, "next tick\t%s, late after %s\n", at(s.NextTick), jobs.Brief(millis(s.LateAfter)))
+		fmt.Fprintf(t, "next tick\t%s, late after %s\n", withZone(s.NextTick), jobs.Brief(millis(s.LateAfter)))
 	}
 	if s := j.Conflict; s != nil {
-		fmt.Fprintf(t, "conflict\t%s has that schedule, but %s has: %s\n", printable(j.Schedule.Host), printable(s.Host), scheduleText(s))
+		fmt.Fprintf(t, "last used by\t%s\n", printable(j.Schedule.Client))
+		fmt.Fprintf(t, "in conflict with\t%s, last used by %s\n", scheduleText(s), printable(s.Client))
 	}
 	if j.Period > 0 {
 		fmt.Fprintf(t, "once per\t%s, in %s\n", jobs.Brief(millis(j.Period)), printable(cmp.Or(j.Zone, "the zone of its next run")))
@@ -128,15 +146,21 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), jobs.Brief(millis(j.Overdue)))
 	}
 	t.Flush()
+	if j.Advice != "" {
+		b.WriteString("\n")
+		for step := range strings.SplitSeq(j.Advice, "\n") {
+			b.WriteString(printable(step) + "\n")
+		}
+	}
 	periodTitle := "PERIOD ENDS"
 	if j.Schedule != nil {
 		periodTitle = "TICK"
 	}
 	fmt.Fprintf(t, "\nSTARTED\t%s\tCLIENT\tDURATION\tOUTCOME\n", periodTitle)
 	for _, r := range slices.Backward(j.Runs) {
-		took := "-"
+		started, took := "-", "-"
 		if r.Token != "" {
-			took = rounded(r.Duration)
+			started, took = at(r.Start), roundedToMillis(r.Duration)
 		}
 		period, outcome := r.PeriodEnd, printable(r.Text)
 		if j.Schedule != nil {
@@ -145,11 +169,9 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 		if r.Again {
 			outcome += " (--again)"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", at(r.Start), at(period), printable(cmp.Or(r.Client, "-")), took, outcome)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", started, at(period), printable(cmp.Or(r.Client, "-")), took, outcome)
 	}
 	t.Flush()
-	if j.Schedule != nil {
-		b.WriteString("\nTimes without a zone are in this machine's.\n")
-	}
+	fmt.Fprintf(&b, "\nTimes without a zone are in this machine's time zone, now %s.\n", j.Now.In(zone).Format("MST"))
 	return b.String()
 }

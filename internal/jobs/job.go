@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +14,8 @@ import (
 type Job struct {
 	Key         string    `json:"key"`
 	State       State     `json:"state"`
-	Text        string    `json:"text"` // the reason for the state
+	Text        string    `json:"text"`             // the reason for the state
+	Advice      string    `json:"advice,omitempty"` // how a bad state ends, one step per line
 	Schedule    *Schedule `json:"schedule,omitempty"`
 	Conflict    *Schedule `json:"conflict,omitempty"` // the schedule of another machine
 	Period      int64     `json:"period_ms,omitempty"`
@@ -36,6 +36,7 @@ type Job struct {
 
 // Describe returns a record as the API shows it.
 func Describe(j *lock.Job, now time.Time) Job {
+	j = withStalledTicks(j, now)
 	f := Job{
 		Key: j.Key, State: StateOf(j, now), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
 		LastRun: RunOf(lastRun(j), now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
@@ -59,6 +60,7 @@ func Describe(j *lock.Job, now time.Time) Job {
 		f.Conflict = parsePlan(rival).describe(now)
 	}
 	f.Text = f.reason(j, now)
+	f.Advice = advice(j, f.State, now)
 	return f
 }
 
@@ -123,7 +125,7 @@ func Select(all []*lock.Job, q Query, now time.Time) (List, error) {
 	state, key, _ := strings.Cut(q.After, ":")
 	switch {
 	case q.State != "" && !slices.Contains(States, q.State):
-		return List{}, fmt.Errorf("state must be one of %s", States)
+		return List{}, errors.New("state must be one of " + StateNames())
 	case q.After != "" && !slices.Contains(States, State(state)):
 		return List{}, errors.New("after must be the field next of the previous page")
 	}

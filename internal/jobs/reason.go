@@ -25,6 +25,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return RunOf(ran, now).Text + "; a later run reported no outcome"
 	case f.State == Succeeded && f.awaitsRun(ran, now):
 		return "no run yet in this period"
+	case f.State == Succeeded:
+		return successReason(j, ran, now)
 	case f.State == Missed:
 		return RunOf(missed, now).Text
 	case f.State == Running:
@@ -37,13 +39,26 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	return "has not run yet"
 }
 
-// conflictReason names the two machines, or the two programs if they are on one machine.
-func conflictReason(a, b *Schedule) string {
-	nameA, nameB := a.Host, b.Host
-	if nameA == nameB {
-		nameA, nameB = a.Client, b.Client
+// successReason mentions what a success would hide: a failed repeat of an earlier period, or a start so far from
+// its tick that the schedule or the zone may be wrong.
+func successReason(j *lock.Job, success lock.Run, now time.Time) string {
+	if j.Failing() {
+		return "a run for an earlier period did not succeed: " + RunOf(j.LastFailure, now).Text
 	}
-	return fmt.Sprintf("%s has '%s' in %s, but %s has '%s' in %s: both run until the machines agree", nameA, a.Text, a.Zone, nameB, b.Text, b.Zone)
+	startedByCron := success.PlanID != 0 && !success.Chosen && !success.Again
+	delay := success.Start - success.For
+	if startedByCron && delay > j.Plan.LateAfter {
+		return "started " + Brief(delay.Round(time.Second)) + " after its tick"
+	}
+	return RunOf(success, now).Text
+}
+
+// conflictReason names the two machines. One machine may have two jobs with one key, or a corrected crontab.
+func conflictReason(a, b *Schedule) string {
+	if a.Host == b.Host {
+		return fmt.Sprintf("%s has started it with '%s' in %s, then with '%s' in %s, then with the first again", a.Host, a.Text, a.Zone, b.Text, b.Zone)
+	}
+	return fmt.Sprintf("%s has '%s' in %s, but %s has '%s' in %s: both run until the machines agree", a.Host, a.Text, a.Zone, b.Host, b.Text, b.Zone)
 }
 
 func (f *Job) lateReason() string {

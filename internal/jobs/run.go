@@ -17,6 +17,9 @@ const (
 	OutcomeNotAsked = "not_asked" // one or more periods without a request
 )
 
+// exitNotStarted is what "ticketing run" reports if it can't start the command. A command can exit with it too.
+const exitNotStarted = 125
+
 // Run is a run of a job, or the reason why a period had none.
 type Run struct {
 	Outcome   string    `json:"outcome"`
@@ -60,7 +63,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	if r.Ending == lock.Missed {
 		why := "a client asked, but didn't get the lock"
 		if f.Behind = r.Holder; f.Behind != "" {
-			why = "the key was taken by " + f.Behind
+			why = "the key was held by " + f.Behind
 		}
 		if f.Text = "missed: " + why; pending(&r, now) {
 			f.Outcome, f.Text, f.End = OutcomeWaiting, "not started yet: "+why, time.Time{}
@@ -72,6 +75,8 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	switch {
 	case r.Ending == 0:
 		f.Outcome, f.Text, f.Duration = OutcomeRunning, "running", max(0, now.Sub(f.Start).Milliseconds())
+	case r.Ending == lock.Failed && r.Code == exitNotStarted:
+		f.Text = fmt.Sprintf("failed with exit code %d, which usually means that its command could not be started", r.Code)
 	case r.Ending == lock.Failed && r.Code != 0:
 		f.Text = fmt.Sprintf("failed with exit code %d", r.Code)
 	case r.Ending == lock.Signalled && r.Code != 0:

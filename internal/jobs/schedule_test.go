@@ -35,7 +35,8 @@ type request struct {
 	repeats    string // the time that a run with --again is for
 }
 
-func (w *table) run(q request, at string, ending lock.Ending) {
+// command returns the acquire of a request.
+func (w *table) command(q request, at string) lock.Command {
 	now := w.time(at)
 	start := now
 	if q.repeats != "" {
@@ -47,7 +48,22 @@ func (w *table) run(q request, at string, ending lock.Ending) {
 	} else {
 		w.addTick(&s, q, now)
 	}
-	token := w.apply(lock.Command{Kind: lock.KindRun, Lease: time.Second, Wall: unix(now), Holder: lock.Holder{Name: q.host + " job[1]"}, Options: &lock.Options{Job: true, Schedule: s}})
+	return lock.Command{Kind: lock.KindRun, Lease: time.Second, Wall: unix(now), Holder: lock.Holder{Name: q.host + " job[1]"}, Options: &lock.Options{Job: true, Schedule: s}}
+}
+
+// ask notes a request that doesn't get the key.
+func (w *table) ask(q request, at string) {
+	c := w.command(q, at)
+	c.Kind = lock.KindAsk
+	w.apply(c)
+}
+
+func (w *table) run(q request, at string, ending lock.Ending) {
+	w.end(w.apply(w.command(q, at)), at, ending)
+}
+
+func (w *table) end(token uint64, at string, ending lock.Ending) {
+	now := w.time(at)
 	end := lock.Command{Kind: lock.KindFinish, Token: token, Report: lock.Report{Ending: ending}, Wall: unix(now) + time.Second}
 	if ending == lock.Finished {
 		end = lock.Command{Kind: lock.KindRelease, Token: token}
@@ -120,10 +136,33 @@ func TestAJobIsLateOnlyAfterATick(t *testing.T) {
 	w.want("4 02:06", Late, "succeeded not_asked", "no machine asked for the tick of 2027-01-04 02:00 UTC")
 	w.want("6 02:04", Late, "succeeded not_asked", "no machine asked for 2 ticks since 2027-01-04 02:00 UTC")
 	w.run(weekdays, "6 09:00", lock.Succeeded)
-	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "succeeded")
+	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "started 7h after its tick")
 	if j.Runs[1].Periods != 2 || UnaskedReason(w.record(), j.Now) != j.Runs[1].Text {
 		t.Errorf("got %+v", j.Runs[1])
 	}
+}
+
+func TestATickWhoseMachineGaveUpIsMissedBeforeItsPeriodEnds(t *testing.T) {
+	w := newTable(t)
+	w.run(nightly, "1 02:00", lock.Succeeded)
+	w.ask(nightly, "2 02:03")
+	w.want("2 02:08", Succeeded, "succeeded waiting", "no run yet")
+	j := w.want("2 02:09", Missed, "succeeded missed", "missed")
+	if StateOf(w.record(), j.Now) != Missed || LastSetback(w.record(), j.Now).Ending != lock.Missed {
+		t.Error("the metrics or the webhook don't see the missed tick")
+	}
+	w.want("2 02:08", Succeeded, "succeeded waiting", "") // the record is unchanged
+	w.run(nightly, "2 09:00", lock.Succeeded)
+	w.want("2 09:01", Succeeded, "succeeded succeeded", "")
+}
+
+func TestATickMayWaitForTheRunOfAnEarlierOne(t *testing.T) {
+	w := newTable(t)
+	token := w.apply(w.command(nightly, "1 02:00"))
+	w.ask(nightly, "2 02:00")
+	w.want("2 03:00", Running, "running waiting", "")
+	w.end(token, "2 03:00", lock.Succeeded)
+	w.want("2 03:01", Missed, "succeeded missed", "missed: the key was held by a job[1]")
 }
 
 func TestAFrequentJobIsLateByItsNextTick(t *testing.T) {
@@ -184,7 +223,7 @@ func TestAConflictNamesBothMachinesAndEndsByItself(t *testing.T) {
 
 	other.host = nightly.host
 	w.run(other, "2 05:07", lock.Succeeded)
-	w.want("2 06:00", Conflict, "", "a job[1] has '0 5 * * *' in UTC, but a job[1] has")
+	w.want("2 06:00", Conflict, "", "a has started it with '0 5 * * *' in UTC, then with '0 2 * * *' in UTC, then with the first again")
 }
 
 func TestARepeatOfAnEarlierPeriodDoesNotChangeTheState(t *testing.T) {
@@ -192,7 +231,7 @@ func TestARepeatOfAnEarlierPeriodDoesNotChangeTheState(t *testing.T) {
 		w := newTable(t)
 		w.run(q, "20 02:00", lock.Succeeded)
 		w.run(q.again("3 02:00"), "20 09:00", lock.Failed)
-		j := w.want("20 12:00", Succeeded, "succeeded failed", "")
+		j := w.want("20 12:00", Succeeded, "succeeded failed", "a run for an earlier period did not succeed: failed")
 		if !j.LastRun.Again {
 			t.Errorf("the last run is %+v", j.LastRun)
 		}

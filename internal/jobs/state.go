@@ -19,7 +19,7 @@ const (
 	Overdue    State = "overdue"    // no success for longer than its limit
 	Late       State = "late"       // no client asked in time for a tick of its schedule
 	Failing    State = "failing"    // the last run failed, was interrupted, or lost its lock
-	Missed     State = "missed"     // a client asked in a period that has passed without a run
+	Missed     State = "missed"     // a client asked, but no run started in time
 	Conflict   State = "conflict"   // its clients disagree about the schedule
 	CutShort   State = "cut_short"  // the last run succeeded, but its children had to be stopped
 	Running    State = "running"
@@ -30,6 +30,15 @@ const (
 
 // States lists all states, the most urgent first.
 var States = []State{Impossible, Overdue, Late, Failing, Missed, Conflict, CutShort, Running, Idle, Succeeded, Finished}
+
+// StateNames lists the States for an error message.
+func StateNames() string {
+	var names []string
+	for _, s := range States {
+		names = append(names, string(s))
+	}
+	return strings.Join(names, ", ")
+}
 
 // badStates are those in which an operator must act.
 var badStates = States[:slices.Index(States, CutShort)]
@@ -47,6 +56,7 @@ func (s State) Words() string {
 
 // StateOf returns the state of a job.
 func StateOf(j *lock.Job, now time.Time) State {
+	j = withStalledTicks(j, now)
 	ran, missed := lastRuns(j, now)
 	switch {
 	case j.Impossible(unix(now)) != 0:
@@ -120,12 +130,6 @@ func pending(r *lock.Run, now time.Time) bool {
 	return r.Ending == lock.Missed && now.Before(Time(r.End))
 }
 
-// stalled reports whether a tick has waited for longer than its schedule allows, although the job isn't running. Its
-// client may have given up, and the end of its period can be a year away.
-func stalled(j *lock.Job, waiting *lock.Run, now time.Time) bool {
-	return waiting.PlanID != 0 && j.Running.Token == 0 && now.After(Time(waiting.Start+j.Plan.LateAfter))
-}
-
 // lastRuns returns the run that decides the job's state, and the last period that was missed after its start.
 // Both may be zero.
 //
@@ -136,7 +140,7 @@ func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
 		r := &j.Runs[i]
 		switch {
-		case pending(r, now) && !stalled(j, r, now):
+		case pending(r, now):
 		case makesUp(r, latest):
 			passedOver = true
 		case r.Ending != lock.Missed:
@@ -180,13 +184,11 @@ func makesUp(r *lock.Run, latest time.Duration) bool {
 
 // LastSetback returns the failure or the missed period that has ended last. It may be zero.
 func LastSetback(j *lock.Job, now time.Time) lock.Run {
+	j = withStalledTicks(j, now)
 	last := j.LastFailure
-	for _, r := range j.Runs {
-		if pending(&r, now) && stalled(j, &r, now) {
-			r.End = r.Start + j.Plan.LateAfter
-		}
-		if r.Ending == lock.Missed && !pending(&r, now) && r.End > last.End {
-			last = r
+	for i := range j.Runs {
+		if r := &j.Runs[i]; r.Ending == lock.Missed && !pending(r, now) && r.End > last.End {
+			last = *r
 		}
 	}
 	return last

@@ -6,7 +6,7 @@ import { href } from './state.js';
 /** @typedef {{outcome: string, text: string, token?: string, client?: string, host?: string, start: string, end?: string, duration_ms: number, tick?: string, period_end?: string, again?: boolean}} Run */
 /** @typedef {{text: string, words: string, zone: string, next_tick?: string, late_after_ms: number, host: string}} Schedule */
 /**
- * @typedef {{key: string, state: string, text: string, schedule?: Schedule, conflict?: Schedule, period_ms?: number, zone?: string, done_until?: string, overdue_ms?: number, overdue_at?: string,
+ * @typedef {{key: string, state: string, text: string, advice?: string, schedule?: Schedule, conflict?: Schedule, period_ms?: number, zone?: string, done_until?: string, overdue_ms?: number, overdue_at?: string,
  *   last_run?: Run, last_success?: Run, last_failure?: Run, runs: Run[], cooldown_until?: string, now: string}} Job
  */
 
@@ -85,7 +85,8 @@ export function Runs({ of }) {
 }
 
 export function RunLegend() {
-  return html`<footer class="run-legend">${Object.keys(outcomes).map((o) => html`<span><${Mark} of=${o}/>${o === 'failed' ? 'failed or lost' : words(o)}</span>`)}</footer>`;
+  return html`<footer class="run-legend">${Object.keys(outcomes).map((o) => html`<span><${Mark} of=${o}/>${o === 'failed' ? 'failed or lost' : words(o)}</span>`)}
+    <span>Times without a zone are in your browser's time zone.</span></footer>`;
 }
 
 /** The card of the overview. @param {{counts?: Record<string, number>}} props */

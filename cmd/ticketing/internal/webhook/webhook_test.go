@@ -126,7 +126,7 @@ func TestEachProblemOfAJobIsPostedOnce(t *testing.T) {
 		w.want(time.Minute, "it has recovered since")
 		w.run("b", lock.Missed)
 		w.want(time.Minute)
-		w.want(jobPause, "missed: the key was taken by db-1")
+		w.want(jobPause, "missed: the key was held by db-1")
 		w.run("```<!channel>", lock.Failed)
 		w.want(time.Minute, `\x60\x60\x60\x3c!channel>`)
 	})

@@ -47,12 +47,19 @@ function ScheduleFacts({ of: j }) {
     <dt>Late</dt><dd>if no machine asks within ${setting(s.late_after_ms)} of a tick, or by the next one</dd>`;
 }
 
+/** A step of the advice, which may end with a command or flags to copy. @param {{of: string}} props */
+function Step({ of }) {
+  const [text, command] = of.split(/(?<=:) (?=ticketing |--)/);
+  return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
+}
+
 /** @param {{of: Job}} props */
 function Facts({ of: j }) {
   /** @param {import('../jobs.js').Run} [r] */
   const ended = (r) => (r ? keyText(`${at(j, r.end)} (${ago(j, r.end)}) on ${r.host}${r.outcome === 'succeeded' ? '' : `: ${r.text}`}`) : 'none');
   const skips = Date.parse(j.done_until ?? '') > Date.parse(j.schedule?.next_tick ?? j.now);
   return html`<section class="card"><p class="job-states job-verdict"><${JobState} of=${j.state}/>${reason(j)}</p>
+    ${j.advice && html`<ul class="job-advice" aria-label="What to do">${j.advice.split('\n').map((step) => html`<${Step} of=${step}/>`)}</ul>`}
     <dl class="facts"><dt>Last success</dt><dd>${ended(j.last_success)}</dd><dt>Last failure</dt><dd>${ended(j.last_failure)}</dd>
       <${ScheduleFacts} of=${j}/>
       ${j.period_ms && html`<dt>Period</dt><dd>${schedule(j)}, in ${keyText(j.zone ?? 'the zone of its next run')}</dd>`}

@@ -1,0 +1,100 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// storedJobs adds records to a lock service.
+type storedJobs struct {
+	Locks
+	jobRecords
+	records []*lock.Job
+}
+
+func (s storedJobs) Jobs() []*lock.Job { return s.records }
+
+func (s storedJobs) Job(key string) *lock.Job {
+	for _, j := range s.records {
+		if j.Key == key {
+			return j
+		}
+	}
+	return nil
+}
+
+// eventfulJobs returns records that together have every field of a job.
+func eventfulJobs(now time.Duration) []*lock.Job {
+	const day = 24 * time.Hour
+	tick := now.Truncate(day) - 3*day
+	var runs []lock.Run
+	for ending := lock.Succeeded; ending <= lock.Interrupted; ending++ {
+		runs = append(runs, lock.Run{
+			Report: lock.Report{Ending: ending, Code: 15}, Token: uint64(ending), Holder: "db-1 report[7]",
+			Start: tick, End: tick + time.Minute, For: tick, PeriodEnd: tick + day, PlanID: 1, Again: ending == lock.Failed,
+		})
+	}
+	late := lock.Job{
+		Key: "late", Runs: runs, LastSuccess: runs[0], LastFailure: runs[1],
+		Plan:     lock.Plan{ID: 1, Text: "@daily", Zone: "UTC", Holder: "db-1 report[7]", LateAfter: time.Minute, Tick: tick, Next: tick + day, LateAt: tick + day + time.Minute},
+		Replaced: []lock.Plan{{ID: 2, Text: "@weekly", Zone: "Asia/Tokyo", Holder: "db-2 report[8]", LateAt: now + day, Rival: true}},
+		Outages:  []lock.Outage{{From: tick + day, To: tick + day + time.Hour}},
+	}
+	conflict := lock.Job{Key: "conflict", Plan: late.Plan, Replaced: late.Replaced}
+	conflict.Plan.LateAt = now + day
+	return []*lock.Job{
+		&late, &conflict,
+		{Key: "impossible", Created: now + day},
+		{Key: "overdue", Created: tick, Period: day, PeriodEnd: now + day, Overdue: time.Hour},
+	}
+}
+
+// addFields adds the name of each field in a JSON value to a set.
+func addFields(set map[string]bool, v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, one := range v {
+			addFields(set, one)
+		}
+	case map[string]any:
+		for name, one := range v {
+			set[name] = true
+			addFields(set, one)
+		}
+	}
+}
+
+func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
+	w, d := newWorld(t), readDescription(t)
+	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
+	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
+	seen := map[string]bool{"cooldown_until": true} // it is not in a record
+	check := func(path, query string) {
+		var got any
+		w.get(path+query, &got)
+		addFields(seen, got)
+		for _, fault := range d.check(path+query, d.Paths[path]["get"].Responses["200"].Content["application/json"].Schema, got) {
+			t.Error(fault)
+		}
+	}
+	check("/jobs", "")
+	for _, j := range records {
+		check("/job", "?key="+j.Key)
+		state := jobs.StateOf(j, time.Now())
+		if string(state) != j.Key {
+			t.Errorf("the job %q is %s", j.Key, state)
+		}
+	}
+
+	for _, name := range []string{"Job", "JobSchedule", "JobRun"} {
+		properties := d.Components.Schemas[name].(map[string]any)["properties"].(map[string]any)
+		for field := range properties {
+			if !seen[field] {
+				t.Errorf("no answer has %s.%s", name, field)
+			}
+		}
+	}
+}
