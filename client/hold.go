@@ -47,6 +47,9 @@ type HoldOptions struct {
 	// A tick's period lasts until the next tick. After a success, Hold returns ErrDone for the rest of it.
 	// Until then it waits, at most to the end of the period, and takes over if another run fails. Work can
 	// run again if its process dies before the report, or after a restore. It needs exactly one key.
+	//
+	// Only a server knows the next tick. If none answers, only Wait and ctx end the wait, and work can start
+	// after its period. So set Wait to at most the time between two ticks.
 	Schedule string
 	// LateAfter marks a job with a Schedule for operators if no process calls Hold for this long after a
 	// tick. The default is 5 minutes.

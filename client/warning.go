@@ -128,6 +128,10 @@ func (h *holder) conflict() Warning {
 		return Warning{}
 	}
 	otherZone, _, _ := strings.Cut(a.OtherZone, " ")
+	bothUTC := otherZone == "UTC" && period.Alike(h.timeOf(h.terms.Start), time.UTC, h.zone)
+	if bothUTC { // the server stores Etc/UTC as UTC, and two names would look like the cause
+		return warningf(WarnConflict, "schedules in conflict: %q has %q, but %q has %q", h.b.cfg.Name, h.options.Schedule, a.OtherHolder, a.OtherSchedule)
+	}
 	return warningf(WarnConflict, "schedules in conflict: %q has %q in %q, but %q has %q in %q",
 		h.b.cfg.Name, h.options.Schedule, h.zone, a.OtherHolder, a.OtherSchedule, otherZone)
 }

@@ -127,7 +127,7 @@ var outcomes = []outcome{
 		advice{"The work may be incomplete.", "Start the job again, unless another machine has taken over."},
 		advice{}},
 	{client.ErrSchedule, "schedule", exitUsage, runError,
-		advice{"The command was not started.", "Check --schedule and the time zone. Put the five fields in quotes: --schedule '0 2 * * 1-5'"},
+		advice{"The command was not started.", "Check --schedule and the time zone."},
 		advice{}},
 	{client.ErrZone, "zone", exitError, runError,
 		advice{"The command was not started.", "Use the same time zone on all machines of a job. --zone sets it by name."},

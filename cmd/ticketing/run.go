@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
 // jobEnv are the environment variables that run sets for its command.
@@ -25,6 +26,7 @@ var jobEnv = []envVar{
 	{"TICKETING_KEY", "key of the lock"},
 	{"TICKETING_FENCE", "fencing token, a decimal number"},
 	{"TICKETING_DEADLINE", "with --timeout: time at which run stops the command, RFC 3339 in UTC"},
+	{"TICKETING_TICK", "with --schedule: tick that the run counts for, RFC 3339 in the schedule's zone"},
 	{holdingEnv, "tokens of this run and the enclosing ones, for deadlock detection"},
 }
 
@@ -53,10 +55,11 @@ repeat its schedule in --schedule:
 
 One machine runs the job. The others wait, and one takes over if the job fails or its machine
 dies. After a success, they exit with 0. If the next tick comes first, they fail. If no server
-takes the request, run warns, and fails after 15 minutes unless --wait is given. The job is
-late if no machine starts it within --late-after of a tick. It can run again if its machine
-dies between its work and its report, or after a restore. run reports how COMMAND ended, but
-never its arguments or output: see "ticketing jobs".
+takes the request, run warns, and fails at the next tick or, without --wait, after 15 minutes.
+The job is late if no machine starts it within --late-after of a tick, and a later start prints
+the tick that it counts for. A job can run again if its machine dies between its work and its
+report, or after a restore. run reports how COMMAND ended, but never its arguments or output:
+see "ticketing jobs".
 
 The time zone must be the one in which cron starts the job. Debian's cron always uses the
 machine's, even if the crontab sets CRON_TZ or TZ. Without a cron schedule, use --once-per: a
@@ -83,6 +86,7 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
   TICKETING_FENCE     the fencing token; your storage should reject writes with a token
                       smaller than the last one it saw
   TICKETING_DEADLINE  with --timeout: time at which run stops the command (RFC 3339)
+  TICKETING_TICK      with --schedule: the tick that the run counts for (RFC 3339)
   TICKETING_HOLDING   tokens of this run and the enclosing ones, for deadlock detection
 
 run does not pass TICKETING_TOKEN on. If COMMAND uses locks itself, use TICKETING_TOKEN_FILE.
@@ -120,6 +124,10 @@ Exit codes:
   ticketing run scheduler --lease 5s -- ./scheduler    # a standby takes over in 5s
   ticketing run deploy --wait 10m -- make deploy`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			oneField := len(strings.Fields(flags.schedule)) == 1 && !strings.HasPrefix(flags.schedule, "@")
+			if oneField && cmd.ArgsLenAtDash() > 1 {
+				return usageFault(cmd, errors.New("invalid arguments: expected KEY -- COMMAND. Put the five fields in quotes: --schedule '0 2 * * 1-5'"))
+			}
 			if cmd.ArgsLenAtDash() != 1 || len(args) < 2 {
 				return usageFault(cmd, errors.New("invalid arguments: expected KEY -- COMMAND"))
 			}
@@ -131,6 +139,9 @@ Exit codes:
 				return usageFault(cmd, err)
 			}
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
+			if err := r.findTick(); err != nil {
+				return err
+			}
 			// Check this first, so that other clients don't wait for a misspelled command.
 			if _, err := job.LookPath(args[1]); err != nil {
 				r.recordNotStarted(cmd.Context())
@@ -156,7 +167,8 @@ type runner struct {
 	flags     runFlags
 	key       string
 	argv      []string
-	startedAt time.Time // before anything that can be slow
+	startedAt time.Time       // before anything that can be slow
+	period    schedule.Period // zero without --schedule
 	broker    *client.Broker
 	signals   chan os.Signal
 	dials     dialErrors
@@ -208,6 +220,7 @@ func (r *runner) run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		begun = true
+		r.reportTick()
 		stopReaping()
 		result = r.runUnder(lock)
 		return nil
@@ -224,6 +237,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 	o.Minimum, o.Record = r.flags.minimum, r.flags.cooldown > 0
 	o.Shared, o.Note = r.flags.shared, r.flags.note
 	o.Warn = r.warnOfJob
+	r.limitWait(&o)
 	if !o.Shared {
 		o.Slots = r.flags.slots
 	}
@@ -307,6 +321,9 @@ func (r *runner) jobEnviron(lock *client.Ticket) []string {
 		"TICKETING_KEY=" + lock.Key(),
 		"TICKETING_FENCE=" + token,
 		holdingEnv + "=" + strings.Join(append(slices.Clip(r.holding), token), ","),
+	}
+	if r.flags.schedule != "" {
+		env = append(env, "TICKETING_TICK="+r.tick())
 	}
 	if r.flags.timeout > 0 {
 		env = append(env, "TICKETING_DEADLINE="+time.Now().Add(r.flags.timeout).UTC().Format(deadlineFormat))

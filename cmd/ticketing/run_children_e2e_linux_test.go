@@ -24,7 +24,7 @@ func TestRunStopsProcessesInOtherSessions(t *testing.T) {
 		"timeout":   {"--timeout=3s", func(*server, *startedRun) {}, runTooLong, "timed out"},
 		"lost lock": {"--lease=4s", func(s *server, _ *startedRun) { s.signal(unix.SIGKILL) }, runLost, "was lost"},
 		"TERM":      {"--try", func(_ *server, r *startedRun) { r.signal(unix.SIGTERM) }, 143, "killed processes"},
-		"kill -9":   {"--try", func(_ *server, r *startedRun) { r.signal(unix.SIGKILL) }, 137, "run was killed"},
+		"kill -9":   {"--try", func(_ *server, r *startedRun) { r.signal(unix.SIGKILL) }, 137, `run was killed while it held "k"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

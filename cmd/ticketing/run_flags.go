@@ -82,7 +82,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	f.client.add(cmd)
 }
 
-// setSchedule leaves the syntax to the server. An empty text, as from an unset variable, must not turn the
+// setSchedule leaves the syntax to findTick. An empty text, as from an unset variable, must not turn the
 // job into a plain lock.
 func (f *runFlags) setSchedule(text string) error {
 	f.schedule = input.Trim(text)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // stopsCleanly is a job that exits with 0 after a signal, although its work is incomplete.
@@ -81,9 +82,10 @@ func TestASignalToAllProcessesInterruptsTheRun(t *testing.T) {
 func TestASignalThatDoesNotStopTheWorkLeavesASuccess(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
+	onTime := fmt.Sprintf(" --schedule @yearly --zone UTC --scheduled-at %d-01-01T00:00:00Z ", time.Now().UTC().Year())
 	for sig, flags := range map[syscall.Signal]string{syscall.SIGTERM: "--finishes-on-term", syscall.SIGHUP: ""} {
 		key := fmt.Sprint("k", int(sig))
-		r := startRun(t, c.asServer(), append(strings.Fields(key+" --schedule @yearly "+flags+" -- sh -c"), stopsCleanly)...)
+		r := startRun(t, c.asServer(), append(strings.Fields(key+onTime+flags+" -- sh -c"), stopsCleanly)...)
 		r.announced("pid")
 		r.signal(sig)
 		if code := r.wait(); code != 0 || r.stderr.String() != "" {

@@ -149,7 +149,7 @@ func (r *runner) lostWhileRunning(err error) *fault {
 	f := &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
 		advice{"Another client may have held the lock at the same time. Check the work.", forgottenAdvice}}
 	if r.flags.periodic() {
-		f.todo = `No success was recorded, so the job may run again. To see why: ticketing jobs KEY`
+		f.todo = r.withKey("No success was recorded, so the job may run again. To see why: ticketing jobs KEY")
 	}
 	return f
 }

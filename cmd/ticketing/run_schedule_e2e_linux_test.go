@@ -76,7 +76,7 @@ func TestALateStartDoesNotUseUpTheNextDay(t *testing.T) {
 	t.Parallel()
 	m, midnight := startCluster(t, 1, 0).cronMachine(), daysAgo(3, 0)
 	const job = "--schedule=57 23 * * *"
-	m.runs("k", job, midnight.Add(time.Minute))
+	m.runs("k", job, midnight.Add(time.Minute), "counts for the tick of "+midnight.Add(-3*time.Minute).Format(time.RFC3339))
 	m.skips("k", job, midnight.Add(90*time.Second))
 	m.runs("k", job, midnight.Add(23*time.Hour+57*time.Minute))
 }
@@ -115,7 +115,7 @@ func TestMachinesThatDisagreeRunBothTicksAndWarn(t *testing.T) {
 	m, day := c.cronMachine(), daysAgo(3, 0)
 	m.runs("k", "--schedule=0 2 * * *", day.Add(2*time.Hour))
 	m.runs("k", "--schedule=0 3 * * *", day.Add(3*time.Hour))
-	m.runs("k", "--schedule=0 2 * * *", day.Add(26*time.Hour), "conflict", `has "0 2 * * *"`, `has "0 3 * * *"`)
+	m.runs("k", "--schedule=0 2 * * *", day.Add(26*time.Hour), "conflict", `has "0 2 * * *", but`, `has "0 3 * * *"`, "ticketing jobs reset k\n")
 }
 
 func TestAChangedScheduleLosesNoTick(t *testing.T) {
@@ -123,7 +123,7 @@ func TestAChangedScheduleLosesNoTick(t *testing.T) {
 	m, day := startCluster(t, 1, 0).cronMachine(), daysAgo(5, 2*time.Hour)
 	m.runs("k", "--once-per=week", day)
 	m.runs("k", "--schedule=0 2 * * *", day.AddDate(0, 0, 1))
-	m.runs("yearly", "--schedule=@yearly", day)
+	m.runs("yearly", "--schedule=@yearly", day, "is not a tick")
 	m.runs("yearly", "--schedule=0 2 * * *", day.AddDate(0, 0, 1))
 }
 
@@ -141,7 +141,7 @@ func TestTheZoneOfASchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		job := "--schedule=0 2 * * *" + zone.flag
-		m.runs(key, job, tick.Add(-time.Second))
+		m.runs(key, job, tick.Add(-time.Second), "the tick of "+tick.AddDate(0, 0, -1).Format(time.RFC3339))
 		m.runs(key, job, tick)
 	}
 	tokyo := c.cronMachine("CRON_TZ=Asia/Tokyo")
@@ -185,6 +185,9 @@ func TestAStandbyWaitsPastMidnight(t *testing.T) {
 		t.Fatal(err)
 	}
 	standby.stdout.await("finished")
+	if code := standby.wait(); code != 0 || standby.stderr.String() != "" {
+		t.Errorf("exit code %d, stderr %q", code, standby.stderr)
+	}
 }
 
 func TestASkipIsNeverSilentOnATerminal(t *testing.T) {
@@ -199,6 +202,32 @@ func TestASkipIsNeverSilentOnATerminal(t *testing.T) {
 	}
 	const cooldown = "ticketing run cooldown --try --cooldown 1h -- true; "
 	onTerminal(t, c.asServer(), "sh", "-c", cooldown+"printf '<'; "+cooldown+"echo $?").await("<0")
+}
+
+// farFromNow returns a daily schedule whose latest tick was about 12 hours ago, and that tick.
+func farFromNow() (schedule, tick string) {
+	at := time.Now().UTC().Add(-12 * time.Hour).Truncate(time.Hour)
+	return fmt.Sprintf("0 %d * * *", at.Hour()), at.Format(time.RFC3339)
+}
+
+func TestARunFarFromItsTickNamesIt(t *testing.T) {
+	t.Parallel()
+	m := startCluster(t, 1, 0).cronMachine()
+	schedule, tick := farFromNow()
+	r := programResult(t, m.env, "run", "k", "--schedule", schedule, "--", "printenv", "TICKETING_TICK")
+	m.want(r, tick+"\n", []string{"counts for the tick of " + tick + ", but", "--zone"})
+	if strings.Count(r.stderr, "\n") != 1 {
+		t.Errorf("not one line: %v", r)
+	}
+}
+
+func TestAStartByHandIsNotBlamedForItsTime(t *testing.T) {
+	t.Parallel()
+	schedule, tick := farFromNow()
+	line := "ticketing run k --zone UTC --schedule '" + schedule + "' -- true; "
+	screen := onTerminal(t, startCluster(t, 1, 0).asServer(), "sh", "-c", line+line+`echo "exit $?."`)
+	screen.await("counts for the tick of " + tick + ".\r\n")
+	screen.await(`]". This run counts for the tick of ` + tick + ". To run it anyway, add --again.\r\nexit 0.")
 }
 
 func TestOverdueCanBeImpossibleOrRemoved(t *testing.T) {

@@ -51,6 +51,8 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 		return nil
 	}
 	f := runFault(ctx, err)
+	f.todo = r.withKey(f.todo)
+	periodOver := r.waitEndsAtTick() && !time.Now().Before(r.period.Next)
 	switch {
 	case errors.Is(err, client.ErrDone):
 		r.reportSkip(err)
@@ -61,8 +63,15 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 		return r.notSharedAtOnce(ctx)
 	case outage != nil:
 		return outage
+	case f.exit == runUnavailable && periodOver:
+		f.err = fmt.Errorf("the period of the tick of %s is over: %w", r.tick(), f.err)
 	}
 	return f
+}
+
+// onTerminal reports whether a person may have started run, or is watching it.
+func (r *runner) onTerminal() bool {
+	return isTerminalStream(r.p.stdin) || isTerminalStream(r.p.stdout) || isTerminalStream(r.p.stderr)
 }
 
 func isTerminalStream(stream any) bool {

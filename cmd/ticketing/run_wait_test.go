@@ -13,17 +13,23 @@ import (
 	"github.com/ticketing-io/ticketing/internal/period"
 )
 
+// brokerWithoutServer returns a broker whose connections all fail, without touching the network.
+func brokerWithoutServer(t *testing.T) *client.Broker {
+	broker, err := client.New(client.Config{Addrs: []string{defaultAddr}, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("connection refused")
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { broker.Close() })
+	return broker
+}
+
 func TestAJobWithoutAServerWarnsOnceAndGivesUp(t *testing.T) {
 	t.Setenv("TZ", "") // an unknown zone would be an error
 	for wait, want := range map[time.Duration]time.Duration{waitForever: outageLimit, time.Hour: time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
-			broker, err := client.New(client.Config{Addrs: []string{defaultAddr}, Dial: func(context.Context, string, string) (net.Conn, error) {
-				return nil, errors.New("connection refused")
-			}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer broker.Close()
+			broker := brokerWithoutServer(t)
 			var stderr strings.Builder
 			r := &runner{p: &program{stderr: &stderr}, key: "k", broker: broker, flags: runFlags{oncePer: period.Week, wait: wait, waitGiven: wait != waitForever}}
 			began := time.Now() // a Friday or Saturday

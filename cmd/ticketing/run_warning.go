@@ -3,40 +3,52 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/display"
 )
 
 // cures has the advice for each warning about a job.
 var cures = map[client.WarningKind]string{
-	client.WarnOtherPeriod:  "If these are two jobs, give each its own key. To change a job's period without a loss, use --schedule.",
-	client.WarnEarlyStart:   "If it was meant for that period, use --schedule, which accepts an early start.",
-	client.WarnOffSchedule:  "If cron started it, check --schedule and --zone, or raise --late-after.",
-	client.WarnConflict:     "The ticks of both run. Use the same --schedule and --zone on all machines, or give each job its own key.",
+	client.WarnOtherPeriod: "If these are two jobs, give each its own key. To change a job's period without a loss, use --schedule.",
+	client.WarnEarlyStart:  "If it was meant for that period, use --schedule, which accepts an early start.",
+	client.WarnOffSchedule: "If cron started it, check --schedule and --zone, or raise --late-after.",
+	client.WarnConflict: "The ticks of both run. Use the same --schedule and --zone on all machines, or give each job its own key.\n" +
+		"The conflict ends when a tick of the other schedule passes without a start. To end it now, and forget the last success: ticketing jobs reset KEY",
 	client.WarnCronTZ:       "If your cron follows CRON_TZ, use --schedule, or give the same name to --zone. Debian's cron ignores it: remove it there.",
 	client.WarnShortOverdue: "Use an --overdue that is longer than the period. With --schedule, the job is watched without it.",
 	client.WarnOverdueKept:  `Upgrade all nodes, then run "ticketing upgrade finalize".`,
 }
 
 func (r *runner) warnOfJob(w client.Warning) {
-	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), advice{todo: cures[w.Kind]})
+	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), advice{todo: r.withKey(cures[w.Kind])})
+}
+
+// withKey puts the key into the commands that an advice names.
+func (r *runner) withKey(todo string) string {
+	return strings.ReplaceAll(todo, " KEY", " "+display.ShellWord(r.key))
 }
 
 // reportSkip prints one line about a run whose period is done, unless its silence is certainly intended.
 func (r *runner) reportSkip(err error) {
 	done, _ := errors.AsType[client.DoneError](err)
-	watched := isTerminalStream(r.p.stdin) || isTerminalStream(r.p.stdout) || isTerminalStream(r.p.stderr)
-	if done.Doubt.Kind == 0 && !watched {
+	if done.Doubt.Kind == 0 && !r.onTerminal() {
 		return
 	}
-	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(skipLine(r.key, done)))
+	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(r.skipLine(done)))
 }
 
-func skipLine(key string, done client.DoneError) string {
-	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
+func (r *runner) skipLine(done client.DoneError) string {
+	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", r.key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
 	if done.SucceededAt.IsZero() { // an older server
-		line = fmt.Sprintf("skipped: %q has a success that counts until %s", key, done.Until.Format(time.RFC3339))
+		line = fmt.Sprintf("skipped: %q has a success that counts until %s", r.key, done.Until.Format(time.RFC3339))
+	}
+	startedByHand := done.Doubt.Kind == client.WarnOffSchedule && r.onTerminal()
+	if startedByHand {
+		line += ". This run counts for the tick of " + r.tick()
+		done.Doubt = client.Warning{}
 	}
 	if done.Doubt.Kind != 0 {
 		line += ", but " + done.Doubt.Message
@@ -44,7 +56,7 @@ func skipLine(key string, done client.DoneError) string {
 	if done.CanRunAgain {
 		line += ". To run it anyway, add --again."
 	} else {
-		line += `. To run it anyway, first run "ticketing jobs reset KEY".`
+		line += r.withKey(`. To run it anyway, first run "ticketing jobs reset KEY".`)
 	}
 	if cure := cures[done.Doubt.Kind]; cure != "" {
 		line += " " + cure

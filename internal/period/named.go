@@ -19,7 +19,15 @@ func Load(name string) (*time.Location, error) {
 			return loc, nil
 		}
 	}
-	return nil, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin, and install the time zone database (tzdata)", name)
+	return nil, fmt.Errorf("unknown time zone %q: %s", name, zoneAdvice())
+}
+
+// zoneAdvice returns what to do about an unknown zone.
+func zoneAdvice() string {
+	if _, err := time.LoadLocation("Europe/Berlin"); err != nil {
+		return "use a name such as Europe/Berlin, and install the time zone database (tzdata)"
+	}
+	return "use a name such as Europe/Berlin or UTC, with its capital letters"
 }
 
 // OfSchedule returns the zone of a schedule: chosen, or if that is nil, the one in CRON_TZ, in TZ, or the

@@ -19,7 +19,7 @@ func checkLoaded(local *time.Location, tz string) error {
 	if local == time.UTC || local.String() != "UTC" || name == "" || name == systemZone || utcName.MatchString(name) {
 		return nil
 	}
-	return fmt.Errorf("unknown time zone TZ=%q: use a name such as Europe/Berlin, and install the time zone database (tzdata)", tz)
+	return fmt.Errorf("unknown time zone TZ=%q: %s", tz, zoneAdvice())
 }
 
 // systemZone is the zone without TZ. If it is missing, the machine uses UTC.

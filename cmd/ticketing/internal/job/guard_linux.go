@@ -117,7 +117,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	runEnded := bootTime() < kill.at
 	w.family.end(never)
 	if runEnded {
-		fmt.Fprintln(stderr, "ticketing run: run was killed, so all processes of its command were killed too. Their work may be incomplete.")
+		fmt.Fprintf(stderr, "ticketing run: run was killed while it held %q, so all processes of its command were killed too. Their work may be incomplete.\n", os.Getenv("TICKETING_KEY"))
 	}
 	return ExitLost, nil
 }

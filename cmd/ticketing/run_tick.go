@@ -1,0 +1,100 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/schedule"
+)
+
+// shortestTickWait is the least that must be left of a period to wait in it. A run that starts later tries
+// without waiting, so that it has the time to reach a server.
+const shortestTickWait = 250 * time.Millisecond
+
+// findTick sets the period of a run with a schedule, by the server's rules. The server's result decides
+// which run is done. This one is known without a server.
+func (r *runner) findTick() error {
+	f := &r.flags
+	if f.schedule == "" {
+		return nil
+	}
+	const notStarted = "The command was not started."
+	start := cmp.Or(f.scheduledAt, r.startedAt)
+	zone, err := period.OfSchedule(f.zone, start)
+	if err != nil {
+		return &fault{runError, err, advice{notStarted, "Give the name of the scheduler's time zone to --zone."}}
+	}
+	zoneName, _, _ := strings.Cut(period.Zone(start, zone), " ")
+	ticks, err := schedule.Parse(f.schedule, zoneName)
+	if err != nil {
+		return &fault{runError, err, advice{means: notStarted}}
+	}
+
+	canBeEarly := f.scheduledAt.IsZero() && !f.again
+	if canBeEarly {
+		r.period, err = ticks.PeriodOfStart(start)
+	} else {
+		r.period, err = ticks.PeriodAt(start)
+	}
+	if err != nil {
+		return &fault{runError, err, advice{means: notStarted}}
+	}
+	return nil
+}
+
+// waitEndsAtTick reports whether the next tick ends the wait.
+func (r *runner) waitEndsAtTick() bool { return r.flags.schedule != "" && !r.flags.again }
+
+// limitWait ends the wait at the next tick. Hold learns that tick from a server, so during an outage the
+// runs of many periods would pile up, and all start afterwards.
+func (r *runner) limitWait(o *client.HoldOptions) {
+	if !r.waitEndsAtTick() {
+		return
+	}
+	left := time.Until(r.period.Next)
+	if left < shortestTickWait {
+		o.Try = true
+		return
+	}
+	o.Wait = min(o.Wait, left)
+}
+
+// tick returns the run's tick in RFC 3339, with the offset of the schedule's zone.
+func (r *runner) tick() string { return r.period.Tick.Format(time.RFC3339) }
+
+// tickLine returns a line that names the run's tick, or "" if that is certainly the intended one. It goes
+// by the start of run, not of the command, so a standby that takes over is silent.
+func (r *runner) tickLine() string {
+	f := &r.flags
+	if f.schedule == "" {
+		return ""
+	}
+	line := fmt.Sprintf("this run of %q counts for the tick of %s", r.key, r.tick())
+	chosen := !f.scheduledAt.IsZero()
+	inTime := r.startedAt.Sub(r.period.Tick) <= cmp.Or(f.lateAfter, wire.DefaultLateAfter)
+	switch {
+	case chosen && f.scheduledAt.Equal(r.period.Tick):
+		return ""
+	case chosen:
+		given := f.scheduledAt.In(r.period.Tick.Location()).Format(time.RFC3339)
+		return fmt.Sprintf("%s, because --scheduled-at %s is not a tick. If you meant another, check the offset and --zone.", line, given)
+	case inTime:
+		return ""
+	case f.again || r.onTerminal(): // started by hand
+		return line + "."
+	}
+	started := r.startedAt.In(r.period.Tick.Location()).Format(time.RFC3339)
+	return fmt.Sprintf("%s, but started at %s. %s", line, started, cures[client.WarnOffSchedule])
+}
+
+// reportTick prints the tickLine, if there is one.
+func (r *runner) reportTick() {
+	if line := r.tickLine(); line != "" {
+		fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(line))
+	}
+}

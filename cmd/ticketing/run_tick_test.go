@@ -1,0 +1,82 @@
+package main
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestWithoutAServerTheWaitEndsAtTheNextTick(t *testing.T) {
+	const tryLimit, lastAttempt = 30 * time.Second, 10 * time.Second
+	start := time.Date(2000, 1, 1, 0, 1, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		flags runFlags
+		took  time.Duration
+		text  string
+	}{
+		"default":      {runFlags{wait: waitForever}, 4 * time.Minute, "tick of 2000-01-01T00:00:00Z is over"},
+		"forever":      {runFlags{wait: waitForever, waitGiven: true}, 4 * time.Minute, "is over"},
+		"shorter wait": {runFlags{wait: time.Minute, waitGiven: true}, time.Minute, "refused"},
+		"again":        {runFlags{wait: time.Hour, waitGiven: true, again: true}, time.Hour, "refused"},
+		"past period":  {runFlags{wait: waitForever, scheduledAt: start.Add(-time.Hour)}, tryLimit, "is over"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(start))
+			c.flags.schedule, c.flags.zone = "*/5 * * * *", time.UTC
+			r := &runner{p: &program{stderr: new(strings.Builder)}, key: "k", broker: brokerWithoutServer(t), flags: c.flags, startedAt: start}
+			if err := r.findTick(); err != nil {
+				t.Fatal(err)
+			}
+			f, _ := errors.AsType[*fault](r.hold(t.Context(), nil))
+			took := time.Since(start).Truncate(lastAttempt)
+			if f == nil || f.exit != runUnavailable || took != c.took || !strings.Contains(f.Error(), c.text) {
+				t.Errorf("%s: after %v: %v", name, took, f)
+			}
+		})
+	}
+}
+
+func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
+	tick := time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
+	const counts = `this run of "k" counts for the tick of `
+	for name, c := range map[string]struct {
+		flags runFlags
+		delay time.Duration
+		want  string // the line's beginning
+	}{
+		"punctual":     {runFlags{}, 5 * time.Minute, ""},
+		"early":        {runFlags{}, -time.Second, ""},
+		"staggered":    {runFlags{lateAfter: time.Hour}, time.Hour, ""},
+		"chosen tick":  {runFlags{scheduledAt: tick.In(time.FixedZone("", 3600))}, 99 * time.Hour, ""},
+		"wrong zone":   {runFlags{}, 9 * time.Hour, counts + "2026-03-01T02:00:00Z, but started at 2026-03-01T11:00:00Z. If cron"},
+		"early repeat": {runFlags{again: true}, -time.Second, counts + "2026-02-28T02:00:00Z."},
+		"wrong offset": {runFlags{scheduledAt: tick.Add(-time.Hour), again: true}, 0, counts + "2026-02-28T02:00:00Z, because --scheduled-at 2026-03-01T01:00:00Z is not a tick."},
+	} {
+		c.flags.schedule, c.flags.zone = "0 2 * * *", time.UTC
+		r := &runner{p: &program{}, key: "k", flags: c.flags, startedAt: tick.Add(c.delay)}
+		if err := r.findTick(); err != nil {
+			t.Fatal(err)
+		}
+		got := r.tickLine()
+		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// The command doesn't exist, and --try keeps run from recording that, so no case contacts a server.
+func TestAMistakeInAScheduleGetsItsOwnAdvice(t *testing.T) {
+	for flags, c := range map[string]struct{ want, wrong string }{
+		"--zone=UTC|--schedule=0 25 * * *":       {`run: invalid schedule "0 25 * * *"`, "quotes"},
+		"--zone=UTC|--schedule|0|2|*|*|*":        {"in quotes", "invalid schedule"},
+		"--zone=UTC|--schedule|@daily|extra":     {"expected KEY", "quotes"},
+		"--zone=europe/berlin|--schedule=@daily": {"capital letters", "tzdata"},
+	} {
+		r := ticketing(t, nil, strings.Split("run|k|--try|"+flags+"|--|no-such-command", "|")...)
+		if r.code != runError || !strings.Contains(r.stderr, c.want) || strings.Contains(r.stderr, c.wrong) {
+			t.Errorf("%s: %v", flags, r)
+		}
+	}
+}
