@@ -164,6 +164,13 @@ func TestAgainMakesUpForAMissedDay(t *testing.T) {
 	}
 }
 
+func TestARepeatInAnotherZoneNamesTheCure(t *testing.T) {
+	t.Parallel()
+	m, tick := startCluster(t, 1, 0).cronMachine(), daysAgo(2, 0)
+	m.runs("k", "--schedule=0 9 * * *, --zone=Asia/Tokyo", tick)
+	m.runs("k", "--schedule=0 9 * * *, --again", tick.Add(9*time.Hour), "completes no tick", "Asia/Tokyo", "its zone to --zone")
+}
+
 func TestStaggeredMachinesRaiseLateAfter(t *testing.T) {
 	t.Parallel()
 	m, tick := startCluster(t, 1, 0).cronMachine(), daysAgo(2, 0)

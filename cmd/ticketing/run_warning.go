@@ -23,7 +23,12 @@ var cures = map[client.WarningKind]string{
 }
 
 func (r *runner) warnOfJob(w client.Warning) {
-	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), advice{todo: r.withKey(cures[w.Kind])})
+	cure := r.withKey(cures[w.Kind])
+	repeatsTick := r.flags.again && r.flags.schedule != ""
+	if repeatsTick && w.Kind == client.WarnOtherPeriod {
+		cure = "To complete a tick, give the job's own schedule to --schedule, and its zone to --zone."
+	}
+	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), advice{todo: cure})
 }
 
 // withKey puts the key into the commands that an advice names.
