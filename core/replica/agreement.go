@@ -160,7 +160,7 @@ func (g *generation) confirmState() error {
 // confirms waits until a member has applied the entry at index, and reports whether it has this
 // node's state. An older version can't tell, and counts as a confirmation.
 //
-// A member that still replays its log when ctx ends is no reason to give way: any leader would wait for it.
+// This node does not give way for a member that still replays its log when ctx ends: any leader would wait for it.
 func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool {
 	var behind []uint64 // its progress in each status that lacked the entry
 	for wait := confirmPause; ctx.Err() == nil; wait *= 2 {
