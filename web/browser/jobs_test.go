@@ -65,7 +65,7 @@ func (j *pastJob) requests(t testing.TB, now time.Duration) []lock.Schedule {
 	at := time.Unix(0, int64(now))
 	for i := range slices.Backward(list) {
 		tick, next := unix(ticks.Latest(at)), unix(ticks.Next(at))
-		plan := lock.Plan{ID: ticks.ID(at), Text: j.schedule, Zone: "UTC", LateAfter: 15 * time.Minute, Since: tick, Tick: tick, Next: next, LateAt: next + 15*time.Minute}
+		plan := lock.Plan{ID: ticks.ID(), Text: j.schedule, Zone: "UTC", LateAfter: 15 * time.Minute, Since: tick, Tick: tick, Next: next, LateAt: next + 15*time.Minute}
 		list[i] = lock.Schedule{Plan: plan, Start: tick, Tick: tick, Earliest: tick, End: next}
 		at = time.Unix(0, int64(tick-time.Second))
 	}
