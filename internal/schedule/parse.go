@@ -100,6 +100,18 @@ func parse(text string) (*Schedule, error) {
 	return s, checkGaps(s.calendar)
 }
 
+// fieldCountError names the likely cause of a wrong number of fields.
+func fieldCountError(found int) error {
+	advice := "write all five"
+	switch {
+	case found == 1:
+		advice = "write it in quotes"
+	case found > len(fields):
+		advice = "leave out seconds, a year and the command"
+	}
+	return fmt.Errorf("expected 5 fields (minute, hour, day of month, month, day of week), found %d: %s, such as '0 2 * * 1-5'", found, advice)
+}
+
 // columnsOf returns the five fields that the words of a schedule stand for.
 func columnsOf(words []string) ([]string, error) {
 	isShortcut := len(words) == 1 && strings.HasPrefix(words[0], "@")
@@ -107,7 +119,7 @@ func columnsOf(words []string) ([]string, error) {
 	case len(words) == len(fields):
 		return words, nil
 	case !isShortcut:
-		return nil, fmt.Errorf("expected 5 fields (minute, hour, day of month, month, day of week), found %d: write it in quotes, such as '0 2 * * 1-5'", len(words))
+		return nil, fieldCountError(len(words))
 	case words[0] == "@reboot":
 		return nil, errors.New("@reboot names no time, so it has no ticks: run the job without a schedule")
 	case shortcuts[words[0]] == "":

@@ -82,6 +82,8 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                         "expected 5 fields",
 		"0":                        "write it in quotes",
+		"0 0 2 * * 1":              "leave out seconds",
+		"0 2 1":                    "write all five",
 		"0 0 2 * * *":              "found 6",
 		"TZ=UTC 0 2 * *":           `invalid minute "TZ=UTC"`,
 		"0 2 * * *\n":              "invalid day of week",
