@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 	"unicode"
 
 	"github.com/spf13/cobra"
@@ -152,7 +153,7 @@ func loadConfig(p *program, file string) (config.Config, error) {
 }
 
 // connectLocal returns a client for the server on this machine with this admin port. It uses the
-// server's Unix socket. If the socket doesn't exist, or there is a credential and the socket can't be
+// server's Unix socket. If no server listens on it, or there is a credential and the socket can't be
 // used, it connects to the port.
 func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
 	addr := net.JoinHostPort("127.0.0.1", port)
@@ -162,7 +163,8 @@ func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
 	}
 	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
 		c, err := access.DialLocal(ctx, port)
-		if err == nil || !errors.Is(err, fs.ErrNotExist) && r.Header == nil {
+		noServer := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) // a killed server leaves its socket
+		if err == nil || !noServer && r.Header == nil {
 			return c, err
 		}
 		var d net.Dialer
