@@ -267,7 +267,7 @@ func TestErrorsSayWhatConnectedServerDidNotSend(t *testing.T) {
 					l.node(testAddr).auto = test.server
 					b := l.broker(func(c *Config) { c.TLS.Mode = test.tls })
 					ready := l.begin(func(ctx context.Context, a *attempt) {
-						ctx, cancel := context.WithTimeout(ctx, wait)
+						ctx, cancel := context.WithTimeout(ctx, wait-time.Millisecond) // not at the instant of a new dial
 						defer cancel()
 						a.err = b.WaitReady(ctx)
 					})
