@@ -100,7 +100,7 @@ func TestCrashDuringAVoteLosesNoGrant(t *testing.T) {
 			c.Run(2 * time.Second)
 
 			const writeTime = 10 * time.Millisecond
-			voter.Disk.Slow(writeTime)
+			voter.Disk.Slow(writeTime / syncs[valueWrite])
 			voter.Disk.mu.Lock()
 			voter.Disk.random = rand.New(allOnes{})
 			voter.Disk.mu.Unlock()
