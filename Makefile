@@ -43,11 +43,11 @@ appliance-test: build ## boot the appliance's disk image in qemu, as root, for u
 		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./deploy/appliance $(ARGS)
 
 test: ## run the quick tests, and list the skipped ones
-	@go run ./internal/runtests quick
+	@go run ./internal/test/runtests quick
 
 # "make test test-all" runs no test twice.
 test-all: ## run the quick and the slow tests, including lint
-	@go run ./internal/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
+	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
 # The race detector can crash if timers of testing/synctest fire on two processors at once
 # (golang/go#78156). So packages that use it get one processor. The packages that only check or render
@@ -57,7 +57,7 @@ test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' .
 # By default, each process sleeps for a second before it exits.
 race: export GORACE ?= atexit_sleep_ms=50
 race: ## run the tests with the race detector
-	go test -race -vet=off -timeout 30m -cpu 1 -parallel 4 $$($(test-imports) | sed -n '/internal.compat /d; s| .*testing/synctest.*||p')
+	go test -race -vet=off -timeout 30m -cpu 1 -parallel 4 $$($(test-imports) | sed -n '/internal.test.compat /d; s| .*testing/synctest.*||p')
 	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
@@ -65,7 +65,7 @@ sim: ## simulate RUNS (100) clusters with random faults in fake time, starting w
 	SEED=$(or $(SEED),$$(date +%s)) RUNS=$(or $(RUNS),100) HISTORIES=$(HISTORIES) go test -count=1 -v -timeout 1h -run '^TestSimulations$$' ./core/coretest
 
 evidence: ## test the promises of docs/guarantees.md for 25 minutes; PARTS selects parts
-	go run ./internal/evidence
+	go run ./internal/test/evidence
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	for f in $$(grep -rlE '^func Fuzz' --include='*_test.go' .); do \

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // Prometheus scrapes three nodes under load with the provisioned configuration. Every panel has

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // The columns of tiles. No client is connected in any of them.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 func TestGoExampleCompiles(t *testing.T) {

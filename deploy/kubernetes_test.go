@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // fakeKubectl answers restart.sh for three outdated pods. The pods in $DOWN are not ready until they are deleted.

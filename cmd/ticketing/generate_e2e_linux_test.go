@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // commandsOf returns the commands in a section of a README. It joins continued lines.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // Leases in seconds. The long one outlasts each timeout, so a stranded grant fails the test.

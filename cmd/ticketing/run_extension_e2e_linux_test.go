@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // startGatedRun starts a job that runs until finish is called, which checks that it succeeded.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // These tests run the same shell line under flock(1) and under run. $LOCK is either of the two.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // cronMachine starts the jobs of a test as cron does: without a terminal. Its zone is UTC.

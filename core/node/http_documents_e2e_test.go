@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // noProxy keeps the requests of tools on this machine.

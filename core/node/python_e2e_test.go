@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // pythonPackage is the client of another project. It uses the same handshake and, except for one header, the

@@ -21,7 +21,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 func forRecordings(t *testing.T, test func(t *testing.T, rec released.Recording)) {
@@ -75,7 +75,7 @@ func checkRecordedLocks(t *testing.T, n *meshNode, list []byte, want []string) {
 	})
 }
 
-// recordedFeatures is what use_level in internal/released/testdata/record.sh adds at each level, in the words
+// recordedFeatures is what use_level in internal/test/released/testdata/record.sh adds at each level, in the words
 // of featuresOf.
 var recordedFeatures = [][]string{
 	lock.ClaimLevel: {

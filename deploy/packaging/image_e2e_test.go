@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // podman runs containers. It consists of the arguments for all calls.

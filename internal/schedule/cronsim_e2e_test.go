@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // cronsim 2.8 is wrong for a star in the minute or hour where a change skips midnight, or isn't by whole hours at a

@@ -8,7 +8,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // loadAxe returns the source of axe-core, or "" if npm is not installed.

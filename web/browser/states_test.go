@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // inspect checks the current page in light, dark and on a phone, and saves screenshots.

@@ -20,11 +20,8 @@ var ownLimits = map[string]string{
 	"core/replica/recover.go":                   "a peers file has 64 KiB and flat fields",
 	"core/replica/internal/store":               "it reads its own metadata, and reports anything else as damage",
 
-	"cmd/peers":         "not part of the product",
-	"internal/compat":   "not part of the product",
-	"internal/evidence": "not part of the product",
-	"internal/released": "not part of the product",
-	"internal/runtests": "not part of the product",
+	"cmd/peers":     "not part of the product",
+	"internal/test": "not part of the product",
 }
 
 func checkDecoders(p parsed) (found []finding) {

@@ -71,6 +71,7 @@ var onlyIn = map[string][]string{
 	"github.com/prometheus/client_golang": {"telemetry"},
 	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser
 	module + "/core/coretest":             {"core/coretest"},
+	module + "/internal/test":             {"internal/test"},
 }
 
 // pkg is the output of go list for a package.
@@ -228,6 +229,9 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"admin", "github.com/prometheus/client_golang/prometheus", 1},
 		{"cmd/ticketing", "github.com/gorilla/websocket", 1},
 		{"cmd/ticketing", module + "/core/coretest", 1},
+		{"cmd/ticketing", module + "/internal/test/testenv", 1},
+		{"internal/bounded", module + "/internal/test/need", 1},
+		{"internal/test/testenv", module + "/internal/test/need", 0},
 		{"core/coretest", "github.com/hashicorp/raft", 0},
 		{"core/coretest", "github.com/hashicorp/raft-wal", 1},
 	} {

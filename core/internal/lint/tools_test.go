@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // staticcheckAt is the version of staticcheck. It is installed separately, so that go.mod doesn't

@@ -1,4 +1,4 @@
-//! With the real server that `TEST_ADDR` names. internal/librarytest starts it and runs these tests.
+//! With the real server that `TEST_ADDR` names. internal/test/librarytest starts it and runs these tests.
 
 use std::{env, time::SystemTime};
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** The real server that TEST_URL names. internal/librarytest starts it and runs these tests. */
+/** The real server that TEST_URL names. internal/test/librarytest starts it and runs these tests. */
 final class Server {
     static final Duration TIMEOUT = Duration.ofSeconds(40);
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // savedHistory has the events and holders of a history, without today's types.

@@ -34,23 +34,23 @@ var quickSuites = []suite{
 const lintSuite = "core/internal/lint"
 
 // longest are the slow suites that start first, the last one at once. So none runs alone at the end.
-var longest = []string{"internal/librarytest", "internal/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "cmd/ticketing", lintSuite}
+var longest = []string{"internal/test/librarytest", "internal/test/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "cmd/ticketing", lintSuite}
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
-	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
-	"cmd/ticketing":          "root, ip, mkfs.ext4, curl, prometheus, cargo, python3, mvn",
-	"core/internal/lint":     "shellcheck",
-	"core/node":              "python3-venv",
-	"dashboards":             "prometheus, npm",
-	"deploy":                 "cargo",
-	"deploy/packaging":       "root, podman, runc, gcc",
-	"internal/compat":        "the git history, python3, a JDK, Maven",
-	"internal/librarytest":   "a JDK, Maven, cargo",
-	"internal/pythontest":    "python3-venv, git, openssl, PostgreSQL",
-	"internal/released":      "the git history, python3, a JDK, Maven",
-	"web":                    "npm",
-	"web/browser":            "chromium, npm, nginx",
+	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo",
+	"cmd/ticketing":             "root, ip, mkfs.ext4, curl, prometheus, cargo, python3, mvn",
+	"core/internal/lint":        "shellcheck",
+	"core/node":                 "python3-venv",
+	"dashboards":                "prometheus, npm",
+	"deploy":                    "cargo",
+	"deploy/packaging":          "root, podman, runc, gcc",
+	"internal/test/compat":      "the git history, python3, a JDK, Maven",
+	"internal/test/librarytest": "a JDK, Maven, cargo",
+	"internal/test/pythontest":  "python3-venv, git, openssl, PostgreSQL",
+	"internal/test/released":    "the git history, python3, a JDK, Maven",
+	"web":                       "npm",
+	"web/browser":               "chromium, npm, nginx",
 }
 
 // goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // root is the project's root, relative to this package.
-const root = "../.."
+const root = "../../.."
 
 // releases are the released commits, the oldest first.
 var releases = []string{released.First, released.Second, released.Third}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/released"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // withLibraries are the releases that have libraries for Python and Java.

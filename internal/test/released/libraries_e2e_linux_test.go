@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/released"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The HTTP API rejects unknown fields. So a new library must send an old server only those that it knows.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 const (
@@ -107,7 +107,7 @@ func Venv(t testing.TB, requirements ...string) string {
 	if err != nil {
 		need.Missing(t, "python3-venv: %v", err)
 	}
-	constraints := filepath.Join(Root(t), "internal/testenv/constraints.txt")
+	constraints := filepath.Join(Root(t), "internal/test/testenv/constraints.txt")
 	pinned, err := os.ReadFile(constraints)
 	if err != nil {
 		t.Fatal(err)

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // If this fails, plant the bug in the changed code, and replace the patch's hunks by those of "git diff -U0".
 func TestPlantedBugsStillApply(t *testing.T) {
 	need.Tool(t, "patch")
-	t.Chdir("../..")
+	t.Chdir("../../..")
 	bugs, err := readBugs("*")
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,7 @@
 # Records what a release stores and offers, in testdata/COMMIT. Run it once for each new release, with
 # the program of that release, and add it and the printed hashes to harness_test.go.
 #
-#   internal/compat/record.sh COMMIT PROGRAM
+#   internal/test/compat/record.sh COMMIT PROGRAM
 set -euo pipefail
 commit=$1 program=$(realpath "$2")
 here=$(realpath "$(dirname "$0")")

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // The commits that count as released.

@@ -14,7 +14,7 @@ import (
 
 // bugsDir has a patch for each planted bug. It changes one file. Its first line describes the bug, and the
 // second names a directed test: "Test: DIRECTORY NAME".
-const bugsDir = "internal/evidence/testdata"
+const bugsDir = "internal/test/evidence/testdata"
 
 var patchHead = regexp.MustCompile(`^(.+)\nTest: (\S+) (\S+)\n\n--- a/(\S+)\n`)
 

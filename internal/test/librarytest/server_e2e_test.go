@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const (

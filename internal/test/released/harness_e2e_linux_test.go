@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(home)
 	current = filepath.Join(home, "current")
-	if out, err := exec.Command("go", "build", "-o", current, "../../cmd/ticketing").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", current, "../../../cmd/ticketing").CombinedOutput(); err != nil {
 		panic(fmt.Sprintf("%v\n%s", err, out))
 	}
 	m.Run()

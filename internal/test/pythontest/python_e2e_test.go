@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestPythonLibrary(t *testing.T) {

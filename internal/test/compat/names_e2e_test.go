@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. CHANGELOG.md

@@ -66,7 +66,7 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 }
 
 func TestNeedsNameSlowSuites(t *testing.T) {
-	t.Chdir("../..")
+	t.Chdir("../../..")
 	slow, err := slowSuites()
 	if err != nil {
 		t.Fatal(err)

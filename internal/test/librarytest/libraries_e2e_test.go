@@ -7,15 +7,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/need"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestRustLibrary(t *testing.T) {
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
 	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, t.TempDir(), "--data-dir=data").Listen)
-	out := testenv.Run(t, "../../clients/rust", env, cargo, "test", "--locked", "--lib", "tests::server::", "--", "--ignored")
+	out := testenv.Run(t, "../../../clients/rust", env, cargo, "test", "--locked", "--lib", "tests::server::", "--", "--ignored")
 	if !strings.Contains(out, " 4 passed") {
 		t.Errorf("want 4 tests:\n%s", out)
 	}
@@ -48,7 +48,7 @@ func TestJavaLibrary(t *testing.T) {
 		dir := t.TempDir()
 		saveCertificate(t, dir)
 		env := append(clientEnv, "TICKETING_CA=cert.pem", "TICKETING_URL="+serve(t, dir, "--tls-cert=cert.pem", "--tls-key=key.pem").HTTP)
-		_, program, _ := strings.Cut(load(t, "../../docs/java-library.md"), "```java\n")
+		_, program, _ := strings.Cut(load(t, "../../../docs/java-library.md"), "```java\n")
 		program, _, _ = strings.Cut(program, "```")
 		out := testenv.Run(t, dir, env, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/*:"+target+"/lib/*", save(t, dir, "Import.java", program))
 		if !strings.Contains(out, "importing with token ") {

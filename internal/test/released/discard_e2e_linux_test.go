@@ -9,13 +9,13 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/released"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // machine prepares a shell to run the real scripts on the directory $1 as if it were the root. Commands that
 // would reach beyond it do nothing.
 const machine = `
-deploy=$PWD/../../deploy ticketing=$2
+deploy=$PWD/../../../deploy ticketing=$2
 cd "$1"
 export DESTDIR=$1 DPKG_ROOT=$1 rootmnt=$1 PATH=$1/bin:$PATH
 mkdir bin

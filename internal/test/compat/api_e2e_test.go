@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/released"
-	"github.com/ticketing-io/ticketing/internal/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // apidiffAt is the version of apidiff. It is installed separately, so that go.mod doesn't depend on it.
