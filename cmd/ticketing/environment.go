@@ -23,8 +23,12 @@ var foreignEnv = regexp.MustCompile(`^TICKETING_(` +
 	// A bundle's compose.yaml and the project's tests read these.
 	`|UID=|GID=|TEST_)`)
 
-// knownEnv returns the variables that any command reads or sets. Commands often share an environment.
-func knownEnv() (names []string) {
+// libraryEnv are the variables that the libraries read besides those of the commands.
+var libraryEnv = []string{"TICKETING_URL", "TICKETING_POLL", "TICKETING_CLIENT_CERT", "TICKETING_CLIENT_KEY"}
+
+// knownEnv returns the variables that any command or library reads or sets. They often share an environment.
+func knownEnv() []string {
+	names := slices.Clone(libraryEnv)
 	for _, k := range config.Keys() {
 		names = append(names, k.Env)
 	}
