@@ -47,6 +47,8 @@ var layers = map[string][]string{
 
 	"core/internal/httpapi": {"core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
 	"internal/jobs":         {"core/lock"},
+
+	"internal/test/testcluster": {"deploy"},
 }
 
 // allowed returns what a package may import under an entry of layers. The root internal/ reads clocks
