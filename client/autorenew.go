@@ -2,14 +2,15 @@ package client
 
 import (
 	"container/heap"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Hold renews each lock after a third of its lease, so two renewals can fail before the lock
-// is lost. The locks need no goroutines or timers of their own. The sweeper sends all due
+// By default, Hold renews each lock after a third of its lease, so two renewals can fail before the
+// lock is lost. The locks need no goroutines or timers of their own. The sweeper sends all due
 // renewals in one batch, which costs the server one read and a cluster one commit.
 
 // renewalBatchInterval is the time between two batches, for leases of 3 s and more.
@@ -21,33 +22,45 @@ const maxSessions = 4
 
 // autoRenewal is the schedule by which Hold renews a lock.
 type autoRenewal struct {
-	ticket *Ticket
-	lease  uint8         // in seconds
-	margin time.Duration // the context of the work ends this long before the lease
-	at     time.Duration // in Broker.upcoming: time of the next renewal; in Broker.urgent: end of the lease
-	heap   *renewalHeap  // the heap that contains it; nil while a renewal is pending
-	index  int
+	ticket   *Ticket
+	lease    uint8         // in seconds
+	interval time.Duration // between two renewals
+	margin   time.Duration // the context of the work ends this long before the lease
+	at       time.Duration // in Broker.upcoming: time of the next renewal; in Broker.urgent: end of the lease
+	heap     *renewalHeap  // the heap that contains it; nil while a renewal is pending
+	index    int
 
 	rejected *fault // the answer to the last renewal if it was F, or nil
 }
 
-// interval returns the time between two renewals.
-func (k *autoRenewal) interval() time.Duration { return time.Duration(k.lease) * time.Second / 3 }
+// renewalInterval returns the time between two renewals of a lease, for the option RenewAfter.
+func renewalInterval(lease, renewAfter time.Duration) (time.Duration, *fault) {
+	lease = time.Duration(seconds(lease)) * time.Second
+	shortest, longest := lease/20, lease/3
+	switch {
+	case renewAfter == 0:
+		return longest, nil
+	case renewAfter < shortest || renewAfter > longest:
+		why := fmt.Sprintf("RenewAfter must be a twentieth to a third of the lease of %s, not %s", lease, renewAfter)
+		return 0, &fault{kind: ErrUnsupportedDuration, detail: why}
+	}
+	return renewAfter, nil
+}
 
 // startRenewing starts to renew t. The first renewal has a random delay, so that locks that
 // were acquired together are not always renewed together. Callers hold b.mu, as for all
 // functions below.
-func (b *Broker) startRenewing(t *Ticket, lease uint8, now time.Duration) {
-	k := &autoRenewal{ticket: t, lease: lease, margin: time.Duration(lease) * time.Second / 20}
+func (b *Broker) startRenewing(t *Ticket, lease uint8, interval, now time.Duration) {
+	k := &autoRenewal{ticket: t, lease: lease, interval: interval, margin: time.Duration(lease) * time.Second / 20}
 	t.renewal = k
 	left := time.Duration(t.endMono.Load()) - now
-	first := k.interval() - (time.Duration(lease)*time.Second - left) // minus the time since the lease started
+	first := k.interval - (time.Duration(lease)*time.Second - left) // minus the time since the lease started
 	b.renewAt(k, now+max(first, 0)*time.Duration(30+rand.IntN(71))/100)
 }
 
 // renewAt schedules the next renewal.
 func (b *Broker) renewAt(k *autoRenewal, at time.Duration) {
-	grid := min(renewalBatchInterval, k.interval()/10)
+	grid := min(renewalBatchInterval, k.interval/10)
 	k.at = at - at%grid
 	b.upcoming.add(k)
 	b.sweepBy(k.at)
@@ -77,7 +90,7 @@ func (b *Broker) renewDue(now time.Duration) {
 		c.op, c.purpose, c.key, c.token, c.lease, c.ticket = wire.OpRenew, forHold, k.ticket.key, k.ticket.token, k.lease, k.ticket
 		c.began, c.deadline = now, k.at
 		b.admit(c, now)
-		b.sweepBy(now + k.interval())
+		b.sweepBy(now + k.interval)
 	}
 	if len(b.upcoming) > 0 {
 		b.sweepBy(b.upcoming[0].at)
@@ -94,10 +107,10 @@ func (b *Broker) afterHoldRenewal(c *call, now time.Duration) {
 	case k == nil || b.closed:
 	case c.fault == nil:
 		k.rejected = nil
-		b.renewAt(k, c.sentAt.mono+k.interval()*time.Duration(90+rand.IntN(11))/100)
+		b.renewAt(k, c.sentAt.mono+k.interval*time.Duration(90+rand.IntN(11))/100)
 	case now < c.deadline: // rejected with F: the lease still runs, and the rules may change again
 		k.rejected = c.fault
-		b.renewAt(k, now+k.interval()/4)
+		b.renewAt(k, now+k.interval/4)
 	case now < time.Duration(c.ticket.endMono.Load()):
 		b.renewAt(k, now)
 	}
@@ -115,7 +128,7 @@ func (b *Broker) replaceSilent(s *session, c *call, now time.Duration) {
 		b.sweepBy(now + redialInterval) // the attempt may fail
 		return
 	}
-	at := max(c.sentAt.mono, s.lastRead) + k.interval()
+	at := max(c.sentAt.mono, s.lastRead) + k.interval
 	if at = max(at, s.replacedAt+redialInterval); now < at {
 		b.sweepBy(at)
 		return

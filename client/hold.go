@@ -12,10 +12,6 @@ import (
 // most this long for its locks.
 const DefaultHoldLease = 15 * time.Second
 
-// WaitingForKey is the reason that HoldOptions.Waiting gets in a normal wait. Any other means that no
-// server takes the acquire.
-const WaitingForKey = "another client holds the lock, or the key is cooling down"
-
 // HoldOptions configure Hold. With the zero value, Hold waits for the locks until the
 // context ends.
 type HoldOptions struct {
@@ -32,6 +28,11 @@ type HoldOptions struct {
 	// Waiting, if set, is called with the reason after Hold has waited for 5 s, and then
 	// once a minute. It must return quickly, because Hold waits for it.
 	Waiting func(reason string)
+	// OnWait is like Waiting, for programs that act on the state of the wait.
+	OnWait func(WaitStatus)
+	// RenewAfter is how much of the lease may pass before Hold renews it: a twentieth to a third. The
+	// default is a third. Work that needs long to stop can renew earlier, to survive the same outages.
+	RenewAfter time.Duration
 	// Cooldown is how long nobody can acquire the keys after work has returned nil, up to
 	// 7 days. With Try, it keeps a machine with a late clock from running a job again.
 	// After an error or a panic, the keys are free at once.

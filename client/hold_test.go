@@ -81,6 +81,55 @@ func TestHoldRenewsUntilWorkReturns(t *testing.T) {
 	})
 }
 
+func TestRenewAfterShortensTheTimeBetweenRenewals(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		for _, invalid := range []time.Duration{-time.Second, 700 * time.Millisecond, 6 * time.Second} {
+			err := b.Hold(context.Background(), []string{"job"}, HoldOptions{RenewAfter: invalid}, nil)
+			wantText(l, err, "RenewAfter must be a twentieth to a third of the lease of 15s")
+		}
+		h := l.holdKeys(b, HoldOptions{RenewAfter: 2 * time.Second}, "job")
+		p.send(grant(p.acquire("job"), 7))
+		<-h.started
+		// One every 1.7 to 2 seconds.
+		if n := l.answerRenewals(p, time.Minute); n < 30 || n > 36 {
+			l.Fatalf("renewals in a minute: got %d, want 30 to 36", n)
+		}
+		h.finish <- nil
+		p.send(answer(wire.OpRelease, p.release("job", 7)))
+		wantKinds(l, h.join().err)
+	})
+}
+
+func TestReportOutlastsAnOutageAndEndsWithItsContext(t *testing.T) {
+	for _, limit := range []time.Duration{12 * time.Second, time.Minute} {
+		inLab(t, func(l *lab) {
+			b, n, p := l.open()
+			h := l.holdKeys(b, HoldOptions{Lease: time.Minute}, "job")
+			p.send(grant(p.acquire("job"), 7))
+			<-h.started
+			n.set(func(n *fakeNode) { n.refuse = true })
+			p.c.Close()
+			l.sleep(time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), limit)
+			defer cancel()
+			result := make(chan error, 1)
+			go func() { result <- h.locks[0].Report(ctx, ReleaseOptions{}) }()
+			l.sleep(20 * time.Second)
+			if ctx.Err() != nil {
+				wantText(l, <-result, "connection refused")
+			} else {
+				n.set(func(n *fakeNode) { n.refuse = false })
+				next := n.session(singleReady)
+				next.send(answer(wire.OpRelease, next.release("job", 7)))
+				wantKinds(l, <-result)
+			}
+			h.finish <- nil
+			h.join()
+		})
+	}
+}
+
 func TestWorkContextDerivesFromCallersContext(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
@@ -370,6 +419,7 @@ func TestHoldReportsWhyItWaits(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
 		var reasons []string
+		var queued []bool
 		n := l.node(testAddr)
 		b := l.broker()
 		p := n.session(singleReady)
@@ -377,6 +427,10 @@ func TestHoldReportsWhyItWaits(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			reasons = append(reasons, reason)
+		}, OnWait: func(status WaitStatus) {
+			mu.Lock()
+			defer mu.Unlock()
+			queued = append(queued, status.Queued)
 		}}, "job")
 		l.answerProbes(p, 90*time.Second)
 		n.set(func(n *fakeNode) { n.refuse = true })
@@ -388,6 +442,9 @@ func TestHoldReportsWhyItWaits(t *testing.T) {
 		defer mu.Unlock()
 		if len(reasons) != 3 || !strings.Contains(reasons[0], "holds the lock, or the key is cooling down") || !strings.Contains(reasons[2], "connection refused") {
 			l.Fatalf("reasons: got %q", reasons)
+		}
+		if !slices.Equal(queued, []bool{true, true, false}) {
+			l.Fatalf("queued: got %v", queued)
 		}
 	})
 }

@@ -24,11 +24,6 @@ const (
 	// holdRetryLongest.
 	holdRetryFirst   = 100 * time.Millisecond
 	holdRetryLongest = time.Second
-	// firstReport is when HoldOptions.Waiting is called first. It is short, so that users
-	// notice soon that the server is not running.
-	firstReport = 5 * time.Second
-	// reportInterval is the time between later calls.
-	reportInterval = time.Minute
 )
 
 // holder acquires and releases the locks for one call of Hold.
@@ -37,6 +32,7 @@ type holder struct {
 	keys     []string // in the order in which they are acquired
 	options  HoldOptions
 	lease    time.Duration
+	interval time.Duration // between two renewals
 	deadline time.Duration // end of the wait
 	gaveBack bool          // it has started again, and the server may still have its earlier locks
 
@@ -74,6 +70,10 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 	if o.Wait < 0 {
 		f = &fault{kind: ErrUnsupportedDuration, detail: "Wait must not be negative: " + o.Wait.String()}
 	}
+	if f != nil {
+		return nil, invalid(h.keys[0], f)
+	}
+	h.interval, f = renewalInterval(h.lease, o.RenewAfter)
 	if f != nil {
 		return nil, invalid(h.keys[0], f)
 	}
@@ -173,7 +173,7 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		}
 		h.voidable[t] = k
 	}
-	b.startRenewing(t, uint8(seconds(h.lease)), now)
+	b.startRenewing(t, uint8(seconds(h.lease)), h.interval, now)
 	return t, nil
 }
 
@@ -279,53 +279,6 @@ func (b *Broker) pause(ctx context.Context, d, deadline time.Duration, sentOn *s
 		b.mu.Lock()
 	}
 	return min(2*d, longest)
-}
-
-func (h *holder) setReason(reason string) {
-	h.mu.Lock()
-	h.reason = reason
-	h.mu.Unlock()
-}
-
-// waitingReason returns what Hold is waiting for.
-func (h *holder) waitingReason() string {
-	h.mu.Lock()
-	reason := h.reason
-	h.mu.Unlock()
-	b := h.b
-	b.mu.Lock()
-	defer b.unlock()
-	switch {
-	case b.serving == nil && b.disconnected == nil:
-		text, kind := b.whyNotServingLocked()
-		return fmt.Sprintf("%s: %s", kind, text)
-	case reason != "":
-		return reason
-	}
-	return WaitingForKey
-}
-
-// reportWaiting calls HoldOptions.Waiting from time to time until stop is called.
-func (h *holder) reportWaiting() (stop func()) {
-	if h.options.Waiting == nil {
-		return func() {}
-	}
-	done := make(chan struct{})
-	var reporter sync.WaitGroup
-	reporter.Go(func() {
-		timer := time.NewTimer(firstReport)
-		defer timer.Stop()
-		for {
-			select {
-			case <-timer.C:
-				h.options.Waiting(h.waitingReason())
-				timer.Reset(reportInterval)
-			case <-done:
-				return
-			}
-		}
-	})
-	return func() { close(done); reporter.Wait() }
 }
 
 // release releases all held locks concurrently. Locks whose release gets no

@@ -64,15 +64,41 @@ func (h *holder) mustRecord(with ReleaseOptions) bool {
 	return with.Outcome == Succeeded && h.options.scheduled()
 }
 
-// report releases t. If the outcome must be recorded, it tries again until ReportTimeout or the end of ctx.
-func (h *holder) report(ctx context.Context, t *Ticket, with ReleaseOptions) error {
-	for tried := releaseTimeout; ; tried += releaseTimeout {
-		err := t.ReleaseWith(context.WithoutCancel(ctx), with)
-		unanswered := errors.Is(err, ErrTimeout) || errors.Is(err, ErrIndeterminate) && !errors.Is(err, ErrNotCurrent)
-		if !unanswered || !h.mustRecord(with) || tried >= ReportTimeout || ctx.Err() != nil {
-			return err
+// Report is [Ticket.ReleaseWith] for a release that must arrive, such as the success of a job. Where
+// ReleaseWith gives up after 5 s, Report tries until a server answers or ctx ends. So give ctx a deadline.
+func (t *Ticket) Report(ctx context.Context, options ReleaseOptions) error {
+	return t.releaseUntilAnswered(ctx, ctx, options)
+}
+
+// releaseUntilAnswered repeats a release while no server answers. It starts no attempt after the end of
+// repeat, and gives up an attempt at the end of ctx.
+func (t *Ticket) releaseUntilAnswered(ctx, repeat context.Context, options ReleaseOptions) error {
+	err := t.ReleaseWith(ctx, options)
+	for unanswered(err) && repeat.Err() == nil {
+		next := t.ReleaseWith(ctx, options)
+		if errors.Is(next, ErrCancelled) {
+			return err // it says why no server answered
 		}
+		err = next
 	}
+	return err
+}
+
+// unanswered reports whether a release ended without a server's decision.
+func unanswered(err error) bool {
+	decided := errors.Is(err, ErrNotCurrent) || errors.Is(err, ErrUnsupported)
+	return !decided && (errors.Is(err, ErrTimeout) || errors.Is(err, ErrIndeterminate))
+}
+
+// report releases t, also if ctx has ended. If the outcome must be recorded, it tries again until
+// ReportTimeout or the end of ctx.
+func (h *holder) report(ctx context.Context, t *Ticket, with ReleaseOptions) error {
+	if !h.mustRecord(with) {
+		return t.ReleaseWith(context.WithoutCancel(ctx), with)
+	}
+	repeat, cancel := context.WithTimeout(ctx, ReportTimeout-releaseTimeout/2) // the last attempt ends on time
+	defer cancel()
+	return t.releaseUntilAnswered(context.WithoutCancel(ctx), repeat, with)
 }
 
 // unconfirmed returns the error of Hold for a release that no server has confirmed, or nil if that does no

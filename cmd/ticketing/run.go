@@ -237,6 +237,9 @@ func (r *runner) holdOptions() client.HoldOptions {
 	o.Minimum, o.Record = r.flags.minimum, r.flags.cooldown > 0
 	o.Shared, o.Note = r.flags.shared, r.flags.note
 	o.Warn = r.warnOfJob
+	// The default of a third is too late to survive an outage of half a lease, because run needs the last
+	// fifth to stop the command.
+	o.RenewAfter = wholeSeconds(r.flags.lease) / 4
 	r.limitWait(&o)
 	if !o.Shared {
 		o.Slots = r.flags.slots
@@ -277,35 +280,12 @@ func (r *runner) runUnder(lock *client.Ticket) error {
 			unkillableFault(left, advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}).print(r.p.stderr, "ticketing run")
 		},
 	}
-	stopRenewing := renewEarly(lock, wholeSeconds(r.flags.lease))
 	end, err := j.Run()
-	stopRenewing()
 	r.end = end
 	stopReaping := job.ReapOrphans()
 	defer stopReaping()
 	defer r.reportChildren(end) // after the release, because a write can block
 	return r.finish(lock, end, plan, err)
-}
-
-// renewEarly renews the lock whenever a quarter of its lease has passed, until stop is called. Hold renews
-// after a third. That is too late to survive an outage of half a lease, because run needs the last fifth to
-// stop the command.
-func renewEarly(lock *client.Ticket, lease time.Duration) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var renewer sync.WaitGroup
-	renewer.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(max(lock.Remaining()-lease*3/4, lease/20)):
-				if lock.Remaining() <= lease*3/4 {
-					_ = lock.Renew(ctx, lease) // job.Run sees a failure in the remaining time
-				}
-			}
-		}
-	})
-	return func() { cancel(); renewer.Wait() }
 }
 
 // withoutClientToken removes the client token from an environment, because the command would pass it

@@ -86,11 +86,11 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) 
 	with.Cooldown = r.flags.cooldown
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := untilAnswered(ctx, func() error { return lock.ReleaseWith(ctx, with) })
+	err := lock.Report(ctx, with)
 	key, token := lock.Detach()
 	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.cooldown <= maxLease && !r.flags.scheduled()
 	if renewal {
-		err = untilAnswered(ctx, func() error { return r.broker.Renew(ctx, key, token, r.flags.cooldown) })
+		err = r.broker.Renew(ctx, key, token, r.flags.cooldown)
 	}
 	switch {
 	case err == nil && renewal && wholeSeconds(r.flags.cooldown) < wholeSeconds(r.flags.lease):
@@ -105,21 +105,6 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) 
 	}
 	return &exitCodeError{code: 0, warning: &fault{0, fmt.Errorf("cooldown: %w", err),
 		advice{"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A machine that starts this job more than %s later may run it again.", r.flags.lease)}}}
-}
-
-// untilAnswered repeats a release or renewal, which tries for 5 s, until it has a result or ctx ends.
-func untilAnswered(ctx context.Context, call func() error) error {
-	var last error
-	for {
-		err := call()
-		if last != nil && errors.Is(err, client.ErrCancelled) {
-			return last // it says why no server answered
-		}
-		if last = err; ctx.Err() != nil || errors.Is(err, client.ErrNotCurrent) || errors.Is(err, client.ErrUnsupported) ||
-			!errors.Is(err, client.ErrTimeout) && !errors.Is(err, client.ErrIndeterminate) {
-			return err
-		}
-	}
 }
 
 // ended returns the result for a command that ended by itself. held reports whether the lease had not

@@ -27,23 +27,23 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 	began := time.Now()
 	outageBegan, warned := began, false // zero while the acquire is in a queue
 	var outage *fault
-	o.Waiting = func(reason string) {
+	o.OnWait = func(status client.WaitStatus) {
 		warn := false
 		switch {
 		case !periodic:
-		case reason == client.WaitingForKey:
+		case status.Queued:
 			outageBegan, warned = time.Time{}, false
 		case outageBegan.IsZero(): // perhaps only a change of leader
 			outageBegan = time.Now()
 		case time.Since(outageBegan) >= outageLimit && !r.flags.waitGiven:
-			outage = &fault{runUnavailable, fmt.Errorf("no server took the request for %q for %s: %s", r.key, outageLimit, reason),
+			outage = &fault{runUnavailable, fmt.Errorf("no server took the request for %q for %s: %s", r.key, outageLimit, status.Reason),
 				advice{"The command was not started, and perhaps no other machine runs it.", "Check the servers and --addr. To keep trying until the period ends, use --wait forever."}}
 			giveUp()
 		default:
 			warn, warned = !warned, true
 		}
 		if verbose || warn {
-			fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), printable(reason))
+			fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), printable(status.Reason))
 		}
 	}
 	err := r.broker.Hold(waiting, []string{r.key}, o, func(_ context.Context, locks []*client.Ticket) error { return work(locks[0]) })

@@ -1,0 +1,84 @@
+package client
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	// firstReport is when a wait is reported first. It is short, so that users notice soon that the server
+	// is not running.
+	firstReport = 5 * time.Second
+	// reportInterval is the time between later reports.
+	reportInterval = time.Minute
+)
+
+// WaitingForKey is the reason that HoldOptions.Waiting gets in a normal wait. Any other means that no
+// server takes the acquire.
+const WaitingForKey = "another client holds the lock, or the key is cooling down"
+
+// WaitStatus says why Hold is still waiting.
+type WaitStatus struct {
+	// Queued is true in a normal wait: the acquire is with a server, and the key is not free. Otherwise no
+	// server takes the acquire.
+	Queued bool
+	// Reason is a text for people. Its wording can change.
+	Reason string
+}
+
+func (h *holder) setReason(reason string) {
+	h.mu.Lock()
+	h.reason = reason
+	h.mu.Unlock()
+}
+
+// waitStatus returns what Hold is waiting for.
+func (h *holder) waitStatus() WaitStatus {
+	h.mu.Lock()
+	reason := h.reason
+	h.mu.Unlock()
+	b := h.b
+	b.mu.Lock()
+	defer b.unlock()
+	switch {
+	case b.serving == nil && b.disconnected == nil:
+		text, kind := b.whyNotServingLocked()
+		return WaitStatus{Reason: fmt.Sprintf("%s: %s", kind, text)}
+	case reason != "":
+		return WaitStatus{Reason: reason}
+	}
+	return WaitStatus{Queued: true, Reason: WaitingForKey}
+}
+
+// reportWaiting calls HoldOptions.Waiting and OnWait from time to time until stop is called.
+func (h *holder) reportWaiting() (stop func()) {
+	if h.options.Waiting == nil && h.options.OnWait == nil {
+		return func() {}
+	}
+	done := make(chan struct{})
+	var reporter sync.WaitGroup
+	reporter.Go(func() {
+		timer := time.NewTimer(firstReport)
+		defer timer.Stop()
+		for {
+			select {
+			case <-timer.C:
+				h.reportWait(h.waitStatus())
+				timer.Reset(reportInterval)
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() { close(done); reporter.Wait() }
+}
+
+func (h *holder) reportWait(status WaitStatus) {
+	if h.options.Waiting != nil {
+		h.options.Waiting(status.Reason)
+	}
+	if h.options.OnWait != nil {
+		h.options.OnWait(status)
+	}
+}
