@@ -181,6 +181,8 @@ func (l serviceObserver) GateChanged(g service.Gate, closed bool) {
 	l.gates.Changed(g.String(), closed)
 }
 
+var _ service.DenialObserver = serviceObserver{}
+
 // Denied counts and logs a request that a namespace didn't allow.
 func (l serviceObserver) Denied(d *service.Denial) {
 	l.metrics.Denied(d)

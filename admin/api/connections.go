@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/server"
 )
 
@@ -39,10 +40,15 @@ type ConnectionList struct {
 	Ended []endedForm      `json:"closed"`
 }
 
+// connectionLimiter is the optional part of Connections whose limit includes the HTTP API.
+type connectionLimiter interface{ ConnectionLimit() int }
+
+var _ connectionLimiter = node.Clients{}
+
 func (a *API) connections(w http.ResponseWriter, _ *http.Request) error {
 	open := a.Connections.OpenConnections()
 	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.Connections.Stats().Limit, Ended: []endedForm{}}
-	if all, ok := a.Connections.(interface{ ConnectionLimit() int }); ok { // with those of the HTTP API
+	if all, ok := a.Connections.(connectionLimiter); ok {
 		f.Limit = all.ConnectionLimit()
 	}
 	now := time.Now()

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/display"
@@ -20,16 +21,21 @@ type Deadlock struct {
 	Client string `json:"client"`
 }
 
+// deadlockFinder is the optional part of Locks that finds deadlocks.
+type deadlockFinder interface{ Deadlocks() []service.Deadlock }
+
+var _ deadlockFinder = (*service.Service)(nil)
+
 // addDeadlocks adds the clients' deadlocks to the health. It must follow all problems of the server.
 func (a *API) addDeadlocks(h *Health) {
-	finder, ok := a.Locks.(interface{ Deadlocks() []service.Deadlock })
+	finder, ok := a.Locks.(deadlockFinder)
 	if !ok {
 		return
 	}
 	for _, cycle := range finder.Deadlocks() {
 		d := DeadlockOf(cycle)
 		h.Deadlocks = append(h.Deadlocks, d)
-		h.add(StateDegraded, d.Hint, "%s", d.Message)
+		h.addNotice(StateDegraded, d.Notice)
 	}
 }
 
@@ -40,6 +46,16 @@ func (h *Health) OnlyDeadlocks() bool {
 
 // DeadlockOf describes a cycle. The text stays the same while the cycle lasts.
 func DeadlockOf(cycle service.Deadlock) Deadlock {
+	hidden := slices.Clone(cycle)
+	for i := range hidden {
+		hidden[i].Holds, hidden[i].WaitsFor = hiddenKey, hiddenKey
+	}
+	d := describeCycle(cycle)
+	d.WithoutKeys = new(describeCycle(hidden).Notice)
+	return d
+}
+
+func describeCycle(cycle service.Deadlock) Deadlock {
 	name := func(s service.Step) string { return cmp.Or(s.Holder.Name, s.Holder.Addr) }
 	var steps []string
 	for _, s := range cycle[:min(len(cycle), deadlockSteps)] {

@@ -29,13 +29,23 @@ type Health struct {
 type Notice struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint"`
+	// WithoutKeys is the same notice for a reader who must not see the names of keys. Each notice that
+	// names a key or a prefix must have it: a support archive relies on that.
+	WithoutKeys *Notice `json:"without_keys,omitempty"`
 }
 
+// hiddenKey replaces a key or prefix in Notice.WithoutKeys.
+const hiddenKey = "(removed)"
+
 func (h *Health) add(state, hint, format string, args ...any) {
+	h.addNotice(state, Notice{Message: fmt.Sprintf(format, args...), Hint: hint})
+}
+
+func (h *Health) addNotice(state string, n Notice) {
 	if h.State != StateUnavailable {
 		h.State = state
 	}
-	h.Problems = append(h.Problems, Notice{fmt.Sprintf(format, args...), hint})
+	h.Problems = append(h.Problems, n)
 }
 
 // Health returns the health as this node sees it. Only the leader knows all problems.
@@ -61,8 +71,8 @@ func (a *API) health(s *Stats, members []Member) Health {
 func (a *API) addFailedReloads(h *Health) {
 	warn := func(who string) {
 		h.Warnings = append(h.Warnings, Notice{
-			"the last reload of " + who + " failed: its previous tokens, certificates and rules stay in effect",
-			"Correct the errors in the log of " + who + ", and reload it again. Until then, a restart can fail.",
+			Message: "the last reload of " + who + " failed: its previous tokens, certificates and rules stay in effect",
+			Hint:    "Correct the errors in the log of " + who + ", and reload it again. Until then, a restart can fail.",
 		})
 	}
 	st := a.Node.State()
@@ -86,7 +96,8 @@ func (a *API) addFailedWebhook(h *Health) {
 	}
 	if err := a.WebhookError(); err != nil {
 		h.Warnings = append(h.Warnings, Notice{
-			"the last post to the webhook failed: " + err.Error(), "Repair the receiver, or correct the URL on all nodes and reload them.",
+			Message: "the last post to the webhook failed: " + err.Error(),
+			Hint:    "Repair the receiver, or correct the URL on all nodes and reload them.",
 		})
 	}
 }

@@ -20,6 +20,8 @@ type jobRecords interface {
 	ResetJob(key string, forget bool, done func(error))
 }
 
+var _ jobRecords = (*service.Service)(nil)
+
 func (a *API) allJobs() []*lock.Job {
 	if records, ok := a.Locks.(jobRecords); ok {
 		return records.Jobs()

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -75,10 +76,14 @@ func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 	w.deadlock("a", "-b;c")
 	h := w.api.Health()
 	want := Notice{
-		`deadlock: web holds "-b;c" and waits for "a", while web holds "a" and waits for "-b;c"`,
-		`To end it, stop web, then release its lock: ticketing locks release --token 101 -- '-b;c'`,
+		Message: `deadlock: web holds "-b;c" and waits for "a", while web holds "a" and waits for "-b;c"`,
+		Hint:    `To end it, stop web, then release its lock: ticketing locks release --token 101 -- '-b;c'`,
+		WithoutKeys: &Notice{
+			Message: `deadlock: web holds "(removed)" and waits for "(removed)", while web holds "(removed)" and waits for "(removed)"`,
+			Hint:    `To end it, stop web, then release its lock: ticketing locks release '(removed)' --token 101`,
+		},
 	}
-	if h.State != StateDegraded || !h.OnlyDeadlocks() || h.Problems[0] != want {
+	if h.State != StateDegraded || !h.OnlyDeadlocks() || !reflect.DeepEqual(h.Problems[0], want) {
 		t.Fatalf("got %+v", h)
 	}
 	w.node.state.GracePeriod = time.Second

@@ -938,6 +938,18 @@ components:
         waiting_for: {type: array, items: {type: string}, description: "members that are not upgraded; if none, finalizing is due"}
         message: {type: string}
         hint: {type: string}
+    Notice:
+      description: "a problem, and what to do about it"
+      type: object
+      additionalProperties: false
+      required: [message, hint]
+      properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}}
+    NoticeWithoutKeys:
+      description: "present if the notice can name keys or prefixes: the same texts without them"
+      type: object
+      additionalProperties: false
+      required: [message, hint]
+      properties: {message: {type: string}, hint: {type: string}}
     Health:
       description: "the verdict on a server or a cluster, with everything that needs attention"
       type: object
@@ -945,15 +957,15 @@ components:
       required: [state, problems]
       properties:
         state: {type: string, enum: [healthy, degraded, unavailable]}
-        problems: {type: array, items: {type: object, additionalProperties: false, required: [message, hint], properties: {message: {type: string}, hint: {type: string}}}}
+        problems: {type: array, items: {$ref: "#/components/schemas/Notice"}}
         warnings:
           description: "failed reloads, and a failed post to the webhook. They don't change the state"
           type: array
-          items: {type: object, additionalProperties: false, required: [message, hint], properties: {message: {type: string}, hint: {type: string}}}
+          items: {$ref: "#/components/schemas/Notice"}
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
-          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, key: {type: string}, token: {type: string}, client: {type: string}}}
+          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
     JobState: {type: string, enum: [impossible, overdue, late, failing, missed, conflict, cut_short, running, idle, succeeded, finished], description: "the first that applies. The first six are bad. People see finished as result unknown"}
     JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
     Jobs:

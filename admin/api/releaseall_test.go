@@ -57,6 +57,12 @@ func TestTheAdviceForAFullTableFreesIt(t *testing.T) {
 		w.leak("h shop[3]", "shop/cart/2", 30_000)
 		wantAll(t, w.api.Health(), "keys limit reached (58983 of 65536)", "client 'h shop' has 58982; prefix 'shop/cart/' has 58982",
 			"release-all --prefix 'shop/cart/' --client 'h shop'")
+		problems := w.api.Health().Problems
+		hidden := problems[len(problems)-1].WithoutKeys
+		wantAll(t, hidden, "client 'h shop' has 58982; prefix '(removed)' has 58982", "--prefix '(removed)'")
+		if strings.Contains(fmt.Sprint(hidden), "shop/") {
+			t.Errorf("the form without keys has a prefix: %v", hidden)
+		}
 		var p ReleasePreview
 		if w.get("/release-preview?prefix=shop/cart/&client=h+shop", &p); p.Total != 58981 || w.service.Stats().Held != 58983 {
 			t.Fatalf("got %+v", p)

@@ -23,6 +23,11 @@ const (
 	restartWait = 12 * time.Second
 )
 
+// exempter is the optional part of Locks that frees a session from the rules of namespaces.
+type exempter interface{ Exempt(*service.Session) }
+
+var _ exempter = (*service.Service)(nil)
+
 // takeRestartTurn acquires restartKey for a member. Nothing releases it.
 func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 	of, err := readAction(w, r, "id")
@@ -36,7 +41,7 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		answers := make(turnSink, 2) // an answer, and the end of the session
 		session := a.Locks.Open(answers, lock.Holder{Name: "restart of " + of.ID})
 		defer a.Locks.Leave(session)
-		if s, ok := a.Locks.(interface{ Exempt(*service.Session) }); ok {
+		if s, ok := a.Locks.(exempter); ok {
 			s.Exempt(session)
 		}
 		a.Locks.Acquire(session, service.Acquire{Key: restartKey, Wait: restartWait, Lease: restartLease})

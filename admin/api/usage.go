@@ -5,6 +5,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -128,20 +129,39 @@ func (a *API) addLimits(h *Health, limits []limitForm) {
 		if !g.Rejecting {
 			continue
 		}
-		who, hint := "", "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
-		switch g.Name {
-		case service.GateKeys.String():
-			u := a.currentUsage()
-			who, hint = culpritsOf(u.Locks), releaseHint(&u)
-		case service.GateWaiters.String():
-			who = culpritsOf(a.currentUsage().Waiters)
-			hint = "Stop the client that waits the most, which ends its waits, or find the holder that blocks it: ticketing locks list --contended"
+		var u Usage
+		if g.Name == service.GateKeys.String() || g.Name == service.GateWaiters.String() {
+			u = a.currentUsage()
 		}
-		h.add(StateDegraded, hint, "%s limit reached (%d of %d): new acquires fail as busy%s", g.Name, g.Use, g.Limit, who)
+		n := limitNotice(&g, &u)
+		u.Locks.Prefixes, u.Waiters.Prefixes = withHiddenNames(u.Locks.Prefixes), withHiddenNames(u.Waiters.Prefixes)
+		n.WithoutKeys = new(limitNotice(&g, &u))
+		h.addNotice(StateDegraded, n)
 	}
 }
 
-// culpritsOf names the largest parts. The support command recognizes prefixes by their form.
+// limitNotice describes a limit that rejects acquires.
+func limitNotice(g *limitForm, u *Usage) Notice {
+	who, hint := "", "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
+	switch g.Name {
+	case service.GateKeys.String():
+		who, hint = culpritsOf(u.Locks), releaseHint(u)
+	case service.GateWaiters.String():
+		who = culpritsOf(u.Waiters)
+		hint = "Stop the client that waits the most, which ends its waits, or find the holder that blocks it: ticketing locks list --contended"
+	}
+	return Notice{Message: fmt.Sprintf("%s limit reached (%d of %d): new acquires fail as busy%s", g.Name, g.Use, g.Limit, who), Hint: hint}
+}
+
+func withHiddenNames(prefixes []UsagePart) []UsagePart {
+	hidden := slices.Clone(prefixes)
+	for i := range hidden {
+		hidden[i].Name = hiddenKey
+	}
+	return hidden
+}
+
+// culpritsOf names the largest parts.
 func culpritsOf(s UsageSummary) string {
 	var b strings.Builder
 	name := func(kind string, parts []UsagePart) {

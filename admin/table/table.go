@@ -34,6 +34,8 @@ type SharedLocks interface {
 	Holders(key string, skip, limit int) (list []service.Key, total int)
 }
 
+var _ SharedLocks = (*service.Service)(nil)
+
 // Table is a copy of all active keys. Its methods are safe for concurrent use.
 type Table struct {
 	locks Locks

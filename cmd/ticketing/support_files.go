@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -93,7 +94,7 @@ func (s *supportSource) files() []support.File {
 		file("events.txt", `unusual events of the last 24 hours, as in "ticketing history"`, s.events),
 		file("config-file.txt", "the configuration in the file, with its errors and warnings", s.configFile),
 		file("config-running.txt", "the configuration of the running server", s.runningConfig),
-		file("overview.json", "the data of status.txt, with complete names", s.answer("/overview", nil)),
+		file("overview.json", "the data of status.txt, with complete names", s.overview),
 		file("cluster.json", "the members and the log, as this node sees them", s.answer("/cluster", local)),
 		file("limits.json", "admission limits, and rejected acquires", s.answer("/admission", nil)),
 		file("connections.json", "open and recently closed connections of clients", s.answer("/connections", nil)),
@@ -204,11 +205,31 @@ func (s *supportSource) status(ctx context.Context, to io.Writer) error {
 		return err
 	}
 	addLocalNode(o, r.Servers[0].ID)
+	if s.filter.HashKeys {
+		support.HideKeysOfProblems(o)
+	}
 	if err := s.hideKeys(o); err != nil {
 		return err
 	}
 	_, err = io.WriteString(to, statusText(o))
 	return err
+}
+
+// overview writes the data of the status. With hashed keys, it has only the fields that this version knows.
+func (s *supportSource) overview(ctx context.Context, to io.Writer) error {
+	if !s.filter.HashKeys {
+		return s.answer("/overview", nil)(ctx, to)
+	}
+	var o api.Overview
+	if err := s.get(ctx, "/overview", nil, &o); err != nil {
+		return err
+	}
+	support.HideKeysOfProblems(&o)
+	data, err := json.Marshal(&o)
+	if err != nil {
+		return err
+	}
+	return writeIndented(to, data)
 }
 
 func (s *supportSource) events(ctx context.Context, to io.Writer) error {

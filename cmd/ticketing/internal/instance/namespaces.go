@@ -11,6 +11,8 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
+var _ service.DenialObserver = observers{}
+
 // Denied implements service.DenialObserver.
 func (o observers) Denied(d *service.Denial) { o.telemetry.(service.DenialObserver).Denied(d) }
 

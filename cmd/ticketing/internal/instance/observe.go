@@ -2,7 +2,12 @@
 
 package instance
 
-import "github.com/ticketing-io/ticketing/core/node"
+import (
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/telemetry/metrics"
+)
+
+var _ node.HTTPObserver = (*metrics.Connections)(nil)
 
 // observe sends the node's events to its telemetry.
 func (i *Instance) observe(o node.Options) node.Options {

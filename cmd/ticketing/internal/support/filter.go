@@ -58,13 +58,6 @@ func patterns(format string, words ...string) (list []*regexp.Regexp) {
 // keys match the name of a key in JSON, and in the text format of logs and traces.
 var keys = regexp.MustCompile(`("(?:ticketing\.)?key": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
-// keysInProblems match keys and prefixes in the JSON of health problems: a full table, and a deadlock.
-var keysInProblems = slices.Concat(
-	patterns(`(%s)'[^'"\n]*'`, "prefix "),
-	patterns(`(%s)\\"(?:[^"\\ \n]|\\.)*\\"`, " holds ", " waits for "),
-	patterns(`(%s)(?:[^"\\\n]|\\.)*`, "its lock: ticketing locks release "),
-)
-
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
 	for _, secret := range f.Secrets {
@@ -77,9 +70,6 @@ func (f *Filter) Apply(text []byte) []byte {
 	}
 	if !f.HashKeys {
 		return text
-	}
-	for _, pattern := range keysInProblems {
-		text = pattern.ReplaceAll(text, []byte("${1}"+removed))
 	}
 	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys.FindSubmatch(match)

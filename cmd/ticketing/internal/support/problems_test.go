@@ -9,12 +9,44 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-func TestHashKeysHidesTheKeysOfADeadlock(t *testing.T) {
-	f := Filter{HashKeys: true}
+// withHashedKeys returns an overview as an archive has it.
+func withHashedKeys(t *testing.T, o *api.Overview) string {
+	t.Helper()
+	HideKeysOfProblems(o)
+	text, err := json.Marshal(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text = (&Filter{HashKeys: true}).Apply(text)
+	if !json.Valid(text) {
+		t.Errorf("invalid JSON: %s", text)
+	}
+	return string(text)
+}
+
+func TestHashKeysHidesTheKeysOfADeadlockAndKeepsOtherProblems(t *testing.T) {
 	for _, key := range []string{"order", `-order"'<order\`} {
-		text, err := json.Marshal(api.DeadlockOf(service.Deadlock{{Holds: key, WaitsFor: "order-2"}, {Holds: "order-2", WaitsFor: key}}))
-		if text = f.Apply(text); err != nil || !json.Valid(text) || strings.Contains(string(text), "order") {
-			t.Errorf("got %s, %v", text, err)
+		d := api.DeadlockOf(service.Deadlock{{Holds: key, WaitsFor: "order-2"}, {Holds: "order-2", WaitsFor: key}})
+		problems := []api.Notice{{Message: "node c is unreachable"}, d.Notice}
+		text := withHashedKeys(t, &api.Overview{Health: api.Health{Problems: problems, Deadlocks: []api.Deadlock{d}}})
+		if strings.Contains(text, "order") || !strings.Contains(text, "deadlock: ") || !strings.Contains(text, "unreachable") {
+			t.Errorf("got %s", text)
+		}
+	}
+}
+
+func TestHashKeysWithholdsTheProblemsOfAnOlderServerOnlyIfTheyMayNameKeys(t *testing.T) {
+	for answer, kept := range map[string]bool{
+		`{"health": {"problems": [{"message": "TEXT"}]}}`:                                     true,
+		`{"health": {"problems": [{"message": "TEXT"}], "deadlocks": [{"message": "TEXT"}]}}`: false,
+		`{"health": {"problems": [{"hint": "TEXT"}]}, "limits": [{"rejecting": true}]}`:       false,
+	} {
+		var o api.Overview
+		if err := json.Unmarshal([]byte(answer), &o); err != nil {
+			t.Fatal(err)
+		}
+		if text := withHashedKeys(t, &o); strings.Contains(text, "TEXT") != kept {
+			t.Errorf("%s: got %s", answer, text)
 		}
 	}
 }

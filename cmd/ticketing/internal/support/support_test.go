@@ -119,9 +119,6 @@ func TestFilter(t *testing.T) {
 		}
 	}
 	f.HashKeys = true
-	if got := string(f.Apply([]byte(`prefix 'order-' has 9: --prefix 'order-'`))); strings.Contains(got, "order") {
-		t.Errorf("got %q", got)
-	}
 	const hash = "3bf8b157c4238eef" // as in traces with trace.hash_keys
 	for _, text := range []string{`"key": "order-42",`, `{"ticketing.key":"order-42"}`, `key=order-42 x`, `ticketing.key="order-42" x`, `"key": "order\u002d42"`} {
 		if got := string(f.Apply([]byte(text))); strings.Contains(got, "42\"") || !strings.Contains(got, hash) {
