@@ -133,7 +133,7 @@ var outcomes = []outcome{
 		advice{"The command was not started.", "Use the same time zone on all machines of a job. --zone sets it by name."},
 		advice{}},
 	{client.ErrClock, "clock", exitError, runError,
-		advice{"The command was not started.", "Check the time synchronization of both machines, and --scheduled-at."},
+		advice{"The command was not started.", "Compare the clocks of the servers and of all machines that run the job."},
 		advice{}},
 	{client.ErrJobsFull, "jobs_full", exitError, runError,
 		advice{"The command was not started.", "To see the records: ticketing jobs. A job's key should not contain a date."},

@@ -79,9 +79,6 @@ func runFault(ctx context.Context, err error) *fault {
 		return &fault{signals.ExitBase + int(i.Signal), i, a}
 	}
 	o := outcomeOf(err)
-	if o.err == client.ErrClock && strings.Contains(err.Error(), "jobs reset") {
-		o.acquire.todo = "" // the job's record is wrong, not this clock, and the server has named the cure
-	}
 	return &fault{o.run, err, o.acquire}
 }
 

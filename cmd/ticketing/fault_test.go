@@ -78,14 +78,10 @@ func TestUnknownEndpointAsksForAnUpgrade(t *testing.T) {
 	}
 }
 
-func TestAWrongRecordIsNotBlamedOnThisClock(t *testing.T) {
-	for message, blamed := range map[string]bool{
-		"this machine's clock is 1h ahead of the server's":                      true,
-		`the job's record has a time in the future: run "ticketing jobs reset"`: false,
-	} {
-		f := runFault(t.Context(), fmt.Errorf("%w: %s", client.ErrClock, message))
-		if f.exit != runError || strings.Contains(f.todo, "time synchronization") != blamed {
-			t.Errorf("%s: exit code %d, advice %q", message, f.exit, f.todo)
-		}
+// The wrong clock can be the server's, or that of a machine that has left a future time in the job's record.
+func TestAClockErrorIsNotBlamedOnThisMachine(t *testing.T) {
+	f := runFault(t.Context(), fmt.Errorf("%w: the job's record has a time in the future", client.ErrClock))
+	if f.exit != runError || !strings.Contains(f.todo, "the servers and of all machines") {
+		t.Errorf("exit code %d, advice %q", f.exit, f.todo)
 	}
 }

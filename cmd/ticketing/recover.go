@@ -59,6 +59,7 @@ Exit codes:
   ticketing recover --config ticketing.toml --peers peers.json`,
 		Args: exactArgs(),
 	}
+	markAsAdmin(cmd)
 	textVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped server")
 	textVar(cmd.Flags(), &dataDir, "data-dir", "DIR", "data directory of the stopped single server")
 	textVar(cmd.Flags(), &peers, "peers", "FILE", "new list of voters, JSON")

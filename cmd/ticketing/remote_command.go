@@ -46,6 +46,7 @@ func remoteCommand(p *program, cmd *cobra.Command, run func(ctx context.Context,
 	)
 	flags.add(cmd)
 	jsonFlag(cmd, &asJSON)
+	markAsAdmin(cmd)
 	cmd.Long += "\n\n" + remoteHelp + "\nExit codes:\n" + exitCodeLines(adminExitCodes)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r, err := flags.connect(cmd, p)

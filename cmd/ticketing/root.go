@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 )
 
@@ -58,7 +60,9 @@ func (p *program) execute(ctx context.Context, args []string) int {
 			f.todo = fmt.Sprintf("Did you mean %q?", "ticketing "+similar[0])
 		}
 	}
-	if f.todo == tokenTodo && p.getenv("TICKETING_FENCE") != "" && p.getenv(tokenEnv) == "" && p.getenv("TICKETING_TOKEN_FILE") == "" {
+	tokenRejected := outcomeOf(f.err).err == client.ErrAuthFailed && f.exit != runLost
+	inJobWithoutToken := p.getenv("TICKETING_FENCE") != "" && p.getenv(tokenEnv) == "" && p.getenv("TICKETING_TOKEN_FILE") == ""
+	if tokenRejected && inJobWithoutToken {
 		f.todo = jobTokenTodo
 	}
 	f.print(p.stderr, name)
@@ -120,28 +124,72 @@ token that is greater than all earlier ones.`,
 	root.AddCommand(
 		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newJobs(p), newLocks(p), newConnections(p), newDrain(p), newReload(p), newSupport(p), newRun(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
 		newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newUpgrade(p), newAdmin(p), newAudit(p),
-		exitCodesTopic(), environmentTopic(),
 	)
+	admin := adminCommands(root)
+	root.AddCommand(exitCodesTopic(admin), environmentTopic(admin))
 	acceptOldNames(p, root)
 	return root
 }
 
-// adminCommands are the commands that manage a server or a cluster.
-const adminCommands = "status, watch, history, locks, connections, drain, members, snapshot, recover and admin link"
+// adminMark is the annotation of the commands that manage a server or a cluster.
+const adminMark = "admin"
+
+// markAsAdmin lists cmd among the commands that have adminExitCodes and read adminEnv.
+func markAsAdmin(cmd *cobra.Command) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[adminMark] = "true"
+}
+
+// adminCommands returns the names of the marked commands below parent. A group that has no other commands
+// stands for all of them.
+func adminCommands(parent *cobra.Command) (names []string) {
+	for _, cmd := range parent.Commands() {
+		switch {
+		case cmd.Hidden:
+		case isAllAdmin(cmd):
+			names = append(names, cmd.Name())
+		default:
+			for _, name := range adminCommands(cmd) {
+				names = append(names, cmd.Name()+" "+name)
+			}
+		}
+	}
+	return names
+}
+
+func isAllAdmin(cmd *cobra.Command) bool {
+	if !cmd.HasSubCommands() {
+		return cmd.Annotations[adminMark] != ""
+	}
+	return !slices.ContainsFunc(cmd.Commands(), func(sub *cobra.Command) bool { return !isAllAdmin(sub) })
+}
+
+// namesPerLine keeps a list of commands within the width of the help.
+const namesPerLine = 7
+
+func listOfCommands(names []string) string {
+	var lines []string
+	for line := range slices.Chunk(names, namesPerLine) {
+		lines = append(lines, strings.Join(line, ", "))
+	}
+	return strings.Join(lines, ",\n")
+}
 
 // exitCodesTopic returns the help topic "ticketing help exit-codes".
-func exitCodesTopic() *cobra.Command {
+func exitCodesTopic(admin []string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "exit-codes",
 		Short: "Exit codes of all commands",
-		Long: adminCommands + ":\n\n" + exitCodeLines(adminExitCodes) +
+		Long: listOfCommands(admin) + ":\n\n" + exitCodeLines(adminExitCodes) +
 			"\nrun:\n\n" + exitCodeLines(runExitCodes) +
 			"\nAll other commands:\n\n" + exitCodeLines(exitCodes),
 	}
 }
 
 // environmentTopic returns the help topic "ticketing help environment".
-func environmentTopic() *cobra.Command {
+func environmentTopic(admin []string) *cobra.Command {
 	var b strings.Builder
 	b.WriteString("Flags override these variables.\n\nrun, holder, acquire, renew, release and bench:\n\n")
 	for _, v := range clientEnv {
@@ -151,7 +199,7 @@ func environmentTopic() *cobra.Command {
 	for _, v := range jobEnv {
 		fmt.Fprintf(&b, "  %-22s  %s\n", v.name, v.text)
 	}
-	b.WriteString("\nsupport, " + adminCommands + ":\n\n")
+	b.WriteString("\n" + listOfCommands(append(slices.Clip(admin), "support")) + ":\n\n")
 	for _, v := range adminEnv {
 		fmt.Fprintf(&b, "  %-31s  %s\n", v.name, v.text)
 	}
