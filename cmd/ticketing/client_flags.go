@@ -29,6 +29,8 @@ var clientEnv = []envVar{
 	{"TICKETING_TOKEN_FILE", "file that contains the client token"},
 	{tokenEnv, "client token; ignored if a file is set"},
 	{"TICKETING_CA", "PEM file with the CAs to trust; turns on TLS"},
+	{"TICKETING_CLIENT_CERT", "with TLS: PEM file with the client certificate"},
+	{"TICKETING_CLIENT_KEY", "with TLS: PEM file with the key of that certificate"},
 }
 
 // clientFlags are the connection flags of run, holder, acquire, renew, release and bench.
@@ -49,8 +51,8 @@ func (f *clientFlags) add(cmd *cobra.Command) {
 	textVar(fs, &f.token, "token", "TOKEN", "client token; visible to every user of this machine")
 	fs.BoolVar(&f.tls, "tls", false, "use TLS, and trust the CAs of this system")
 	textVar(fs, &f.ca, "ca", "FILE", "use TLS, and trust only the CAs in this PEM file (or TICKETING_CA)")
-	textVar(fs, &f.cert, "cert", "FILE", "client certificate in PEM, if the server requires one")
-	textVar(fs, &f.key, "key", "FILE", "private key of the client certificate in PEM")
+	textVar(fs, &f.cert, "cert", "FILE", "client certificate in PEM, if the server requires one (or TICKETING_CLIENT_CERT)")
+	textVar(fs, &f.key, "key", "FILE", "private key of the client certificate in PEM (or TICKETING_CLIENT_KEY)")
 	fs.BoolVar(&f.skipVerify, "insecure-skip-verify", false, "use TLS without verifying the server's certificate; for tests only")
 	notBoth(cmd, "token", "token-file")
 	notBoth(cmd, "ca", "insecure-skip-verify")
@@ -100,16 +102,29 @@ func (f *clientFlags) config(p *program) (client.Config, error) {
 	case p.getenv("TICKETING_CA") != "":
 		cfg.TLS.Mode, cfg.TLS.CAFile = client.TLSCA, input.Path(p.getenv("TICKETING_CA"))
 	}
-	if f.cert != "" || f.key != "" {
-		if f.cert == "" || f.key == "" {
-			return cfg, fmt.Errorf("%w: --cert and --key must be used together", client.ErrConfig)
-		}
-		if cfg.TLS.Mode == client.TLSOff {
-			return cfg, fmt.Errorf("%w: --cert requires --tls or --ca", client.ErrConfig)
-		}
-		cfg.TLS.CertFile, cfg.TLS.KeyFile = f.cert, f.key
+	err := f.setCertificate(p, &cfg)
+	return cfg, err
+}
+
+// setCertificate adds the client certificate. Without TLS, it ignores the variables, which may be meant for a
+// library that uses another port.
+func (f *clientFlags) setCertificate(p *program, cfg *client.Config) error {
+	cert, key, names := f.cert, f.key, "--cert and --key"
+	hasFlag := cert != "" || key != ""
+	if !hasFlag && cfg.TLS.Mode != client.TLSOff {
+		cert, key = input.Path(p.getenv("TICKETING_CLIENT_CERT")), input.Path(p.getenv("TICKETING_CLIENT_KEY"))
+		names = "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
 	}
-	return cfg, nil
+	switch {
+	case cert == "" && key == "":
+		return nil
+	case cert == "" || key == "":
+		return fmt.Errorf("%w: %s must be used together", client.ErrConfig, names)
+	case cfg.TLS.Mode == client.TLSOff:
+		return fmt.Errorf("%w: --cert requires --tls or --ca", client.ErrConfig)
+	}
+	cfg.TLS.CertFile, cfg.TLS.KeyFile = cert, key
+	return nil
 }
 
 // inTrace returns a context whose requests belong to the trace of the calling process, if it has one.

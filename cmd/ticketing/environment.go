@@ -24,7 +24,7 @@ var foreignEnv = regexp.MustCompile(`^TICKETING_(` +
 	`|UID=|GID=|TEST_)`)
 
 // libraryEnv are the variables that the libraries read besides those of the commands.
-var libraryEnv = []string{"TICKETING_URL", "TICKETING_POLL", "TICKETING_CLIENT_CERT", "TICKETING_CLIENT_KEY"}
+var libraryEnv = []string{"TICKETING_URL", "TICKETING_POLL"}
 
 // knownEnv returns the variables that any command or library reads or sets. They often share an environment.
 func knownEnv() []string {

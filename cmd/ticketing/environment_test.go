@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -36,6 +37,27 @@ func TestCommandsKnowTheVariablesOfTheLibraries(t *testing.T) {
 			if warnings := p.unknownEnv(); len(warnings) > 0 {
 				t.Errorf("%s reads %s: add it to libraryEnv, or the commands warn: %s", sources, name, warnings[0])
 			}
+		}
+	}
+}
+
+func TestTheClientCertificateComesFromFlagsOrVariables(t *testing.T) {
+	both := []string{"TICKETING_CLIENT_CERT=env.pem", "TICKETING_CLIENT_KEY=env-key.pem"}
+	for name, c := range map[string]struct {
+		flags clientFlags
+		env   []string
+		want  string
+	}{
+		"variables":       {clientFlags{tls: true}, both, "env.pem env-key.pem <nil>"},
+		"flags win":       {clientFlags{tls: true, cert: "a.pem", key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
+		"without TLS":     {clientFlags{}, both, "  <nil>"},
+		"one is missing":  {clientFlags{tls: true}, both[:1], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
+		"half of a flag":  {clientFlags{tls: true, cert: "a.pem"}, both, "--cert and --key must be used together"},
+		"flag, but plain": {clientFlags{cert: "a.pem", key: "a-key.pem"}, nil, "--cert requires --tls or --ca"},
+	} {
+		cfg, err := c.flags.config(&program{env: c.env})
+		if got := fmt.Sprintf("%s %s %v", cfg.TLS.CertFile, cfg.TLS.KeyFile, err); !strings.HasSuffix(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
