@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // maxSignIn is the limit for the body of a sign-in request in bytes.
@@ -60,13 +61,18 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 		Token string `json:"token"`
 	}
 	data, err := io.ReadAll(io.LimitReader(r.Body, maxSignIn))
+	data = jsonbody.Decode(data)
 	if err == nil {
 		err = bounded.Settings.StrictJSON(data, &form)
 	}
 	if err != nil || len(form.Token) > maxToken {
+		message := "invalid sign-in request"
+		if mistake := jsonbody.Check(data); mistake != nil {
+			message += ": " + mistake.Error()
+		}
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusBadRequest, Code: answer.BadRequest,
-			Message: "invalid sign-in request", Hint: `Send {"token":"…"}.`,
+			Message: message, Hint: `Send {"token":"…"}.`,
 		})
 		return
 	}

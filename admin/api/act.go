@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // Limits of an action.
@@ -75,9 +76,10 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 	if err != nil {
 		return nil, badRequest("cannot read the request body")
 	}
+	data = jsonbody.Decode(data)
 	var given map[string]json.RawMessage
 	if err := bounded.Settings.JSON(data, &given); err != nil {
-		return nil, badBody(err, "request body must be a JSON object")
+		return nil, badBody(data, err, "request body must be a JSON object")
 	}
 	for name := range given {
 		if name != "reason" && !slices.Contains(fields, name) {
@@ -97,10 +99,13 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 }
 
 // badBody returns the problem of a body that could not be decoded: the limit that it exceeds, or else
-// the given message.
-func badBody(err error, message string) error {
+// the given message, with the position of a mistake in the JSON.
+func badBody(data []byte, err error, message string) error {
 	if limit, ok := errors.AsType[*bounded.Error](err); ok {
 		return badRequest("invalid request body: " + limit.Text)
+	}
+	if mistake := jsonbody.Check(data); mistake != nil {
+		message += ": " + mistake.Error()
 	}
 	return badRequest(message)
 }

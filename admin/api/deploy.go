@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // maxSpec is the limit for the body of a deploy request in bytes.
@@ -64,8 +65,9 @@ func readSpec(w http.ResponseWriter, r *http.Request) (body specRequest, err err
 	if err != nil {
 		return body, badRequest("cannot read the request body")
 	}
+	data = jsonbody.Decode(data)
 	if err := bounded.Settings.JSON(data, &body); err != nil || body.Spec == nil {
-		return body, badBody(err, "request body must be a JSON object with the field spec")
+		return body, badBody(data, err, "request body must be a JSON object with the field spec")
 	}
 	return body, nil
 }

@@ -128,8 +128,10 @@ func TestBundlesNeedAPrivateConnection(t *testing.T) {
 func TestInvalidBundleRequests(t *testing.T) {
 	w := newDeployWorld(t)
 	for body, want := range map[string]string{
-		``:                                       "must be a JSON object",
-		`[]`:                                     "must be a JSON object",
+		``:           "must be a JSON object",
+		`[]`:         "must be a JSON object",
+		`{spec: {}}`: "line 1, column 2: the double quotes are missing",
+		"\ufeff" + `{"spec":{"what":1},"reason":"x"}`: "unknown field",
 		`{}`:                                     "field spec",
 		`{"spec":` + goodSpec + `}`:              "reason",
 		`{"spec":` + goodSpec + `,"reason":" "}`: "reason",
