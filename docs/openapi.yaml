@@ -57,7 +57,7 @@ paths:
         content: {application/json: {schema: {$ref: "#/components/schemas/Release"}}}
       responses:
         "200":
-          description: The lock is released.
+          description: The lock is released, by this request or by an earlier copy with a name.
           content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
@@ -140,6 +140,7 @@ components:
     Lease: {type: string, format: ticketing-duration, default: 30s, description: 1ms to 250s.}
     Validity: {type: integer, format: int64, minimum: 1, description: The lock is yours until this many milliseconds after you sent this request.}
     Tick: {type: string, format: date-time, description: "With schedule: the tick to which the run belongs."}
+    PeriodEnd: {type: string, format: date-time, description: "With schedule or once_per: when the run's period ends."}
     Warning: {type: string, description: The job's record has another period or schedule. Show it to the job's author.}
     Acquire:
       type: object
@@ -215,6 +216,7 @@ components:
         exclusive: {type: boolean, description: Only the token of an exclusive lock can fence.}
         durable: {type: boolean, description: Tokens increase across restarts of the server.}
         tick: {$ref: "#/components/schemas/Tick"}
+        period_end: {$ref: "#/components/schemas/PeriodEnd"}
         warning: {$ref: "#/components/schemas/Warning"}
     Renewed:
       type: object
@@ -255,7 +257,8 @@ components:
         reason: {type: string, description: "With busy: the limit."}
         stamp: {$ref: "#/components/schemas/Stamp"}
         cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
-        period_end: {type: string, format: date-time, description: With done and period_over.}
+        known_ms: {type: integer, format: int64, minimum: 0, description: "With not_current of a release that has a name: no copy sent within this time took effect."}
+        period_end: {$ref: "#/components/schemas/PeriodEnd"}
         tick: {$ref: "#/components/schemas/Tick"}
         warning: {$ref: "#/components/schemas/Warning"}
         success: {$ref: "#/components/schemas/Success"}

@@ -55,7 +55,7 @@ func (n *Node) HTTPAddr() net.Addr {
 // Leader implements httpapi.Cluster.
 func (c *cluster) Leader() httpapi.Leader {
 	st := c.replica.Status()
-	return httpapi.Leader{ID: st.Leader.ID, Addr: st.Leader.Raft, Self: st.Role == replica.Leader}
+	return httpapi.Leader{ID: st.Leader.ID, Addr: st.Leader.Raft, Self: st.Role == replica.Leader, Term: st.Term}
 }
 
 // Dial implements httpapi.Cluster.

@@ -17,6 +17,9 @@ import (
 const (
 	// answerTime is how long a decision may take after the wait. A commit counts as lost after 5 s.
 	answerTime = 6 * time.Second
+	// afterPoll replaces answerTime after a long poll. A follower adds twice lastAnswerTime, so the answer to a poll
+	// of 10 s comes within 14 s. Many proxies give up after 15 s.
+	afterPoll = 2 * time.Second
 	// linger is how long a claim stays in its queue between two polls.
 	linger = 2 * time.Second
 	// placesKept is for how many absent claims a leader remembers the place at least.
@@ -42,15 +45,24 @@ type exchange struct {
 	token   service.TokenSum
 	service *service.Service
 	session *service.Session
-	stamp   atomic.Pointer[wire.Stamp]
-	queued  chan struct{}       // closed when stamp is set
-	answer  chan service.Answer // the zero Answer means that the outcome is unknown
+	place   atomic.Pointer[wire.Fields] // of the latest answer with a stamp
+	queued  chan struct{}               // closed when place is set
+	answer  chan service.Answer         // the zero Answer means that the outcome is unknown
+
+	// A release is noted before the service can answer a copy of it.
+	release  releaseID
+	releases *releases
 }
 
 // Deliver implements service.Sink.
 func (e *exchange) Deliver(a service.Answer) {
-	if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) && e.stamp.Swap(&a.Ext.Stamp) == nil {
-		close(e.queued)
+	if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) {
+		if earlier := e.place.Swap(a.Ext); earlier == nil {
+			close(e.queued)
+		}
+	}
+	if a.Outcome == service.Released {
+		e.releases.note(e.release, true)
 	}
 	if a.Outcome != service.Queued {
 		e.answer <- a
@@ -58,7 +70,10 @@ func (e *exchange) Deliver(a service.Answer) {
 }
 
 // End implements service.Sink.
-func (e *exchange) End(service.EndReason, string) { e.answer <- service.Answer{} }
+func (e *exchange) End(service.EndReason, string) {
+	e.releases.note(e.release, false)
+	e.answer <- service.Answer{}
+}
 
 // Flush implements service.Sink.
 func (*exchange) Flush() {}
@@ -97,6 +112,7 @@ func (e *exchange) await(ctx context.Context, poll time.Duration) service.Answer
 			e.leave()
 			return e.taken(a)
 		case <-ctx.Done():
+			e.releases.note(e.release, false)
 			return e.leave()
 		case <-pollEnd:
 			return service.Answer{Outcome: service.Queued}
@@ -111,6 +127,7 @@ func (e *exchange) await(ctx context.Context, poll time.Duration) service.Answer
 // submit passes a request to the service. It can block until ctx ends.
 func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Holder, r *request, crowded bool) *exchange {
 	e := &exchange{token: token, service: s.Service, queued: make(chan struct{}), answer: make(chan service.Answer, 2)} // an answer and the end
+	e.release, e.releases = r.release, &s.releases
 	e.session = s.Service.Open(e, who)
 	defer context.AfterFunc(ctx, func() { s.Service.Leave(e.session) })()
 	if r.name != "" {
@@ -138,9 +155,9 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	if r.inComingPeriod != nil && r.isEarly(s.Service.Job(r.key)) {
 		r = *r.inComingPeriod
 	}
-	s.prepare(c, &r)
-	ctx, cancel := context.WithTimeout(ctx, r.open()+answerTime)
+	ctx, cancel := context.WithTimeout(ctx, r.answerLimit()-c.Delay)
 	defer cancel()
+	s.prepare(c, &r)
 	e := s.submit(ctx, from.sum, who, &r, c.Crowded)
 	a := e.await(ctx, r.poll)
 	body := s.bodyOf(c, &r, &a, time.Since(start))
@@ -150,6 +167,7 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 		return success(body)
 	case a.Outcome == service.Queued:
 		p = waiting
+		p.jobInfo = jobInfoOf(&r, e.place.Load())
 		s.background(func() {
 			ctx, cancel := context.WithTimeout(from.valid, linger)
 			defer cancel()
@@ -163,22 +181,23 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 			s.submit(ctx, from.sum, who, &request{op: wire.OpCancel, key: r.key, name: r.name, Fields: wire.Fields{Claim: r.Claim}}, false).await(ctx, 0)
 		})
 	}
-	stamp := e.stamp.Load()
-	if stamp == nil {
+	place := e.place.Load()
+	if place == nil {
 		return p.reply()
 	}
+	stamp := place.Stamp
 	if !claimed {
 		answer := p.reply()
 		answer.Stamp = stamp[:]
 		return answer
 	}
-	s.places.set(r.Claim, *stamp)
+	s.places.set(r.Claim, stamp)
 	return p.stamped(stamp[:])
 }
 
 // prepare adds to a request what its body doesn't say.
 func (s *Server) prepare(c *call, r *request) {
-	r.Trace = traceOf(c.Trace)
+	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(c, r)
 	if r.Claim != (wire.Claim{}) {
 		// A claim is bound to its key, not to a client token: that can be replaced or renamed before a repeat.
 		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key))

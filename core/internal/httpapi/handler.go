@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // serveHTTP answers one request.
@@ -75,6 +76,7 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 	} else if err != nil {
 		return failure(wire.CodeInvalid, "the body is incomplete"), false
 	}
+	c.Body = jsonbody.Decode(c.Body)
 	r, err := operations[name].parse(c.Body, time.Now())
 	if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false

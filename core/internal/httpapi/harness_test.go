@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -60,7 +61,8 @@ type world struct {
 	service  *service.Service
 	nodes    map[string]*testNode
 	leader   atomic.Value
-	acquires sync.Map // the last service.AcquireEvent by key
+	frozen   atomic.Bool // no node answers a new stream
+	acquires sync.Map    // the last service.AcquireEvent by key
 }
 
 func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
@@ -89,6 +91,11 @@ func (n *testNode) Leader() Leader {
 }
 
 func (n *testNode) Dial(ctx context.Context, to Leader) (net.Conn, error) {
+	if n.frozen.Load() {
+		near, far := net.Pipe()
+		go io.Copy(io.Discard, far)
+		return near, nil
+	}
 	return n.nodes[to.ID].link.dial(ctx, "", "")
 }
 

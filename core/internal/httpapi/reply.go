@@ -69,13 +69,13 @@ type reply struct {
 
 // problem is the body of an error.
 type problem struct {
-	Code      string       `json:"code"`
-	Message   string       `json:"message"`
-	Reason    string       `json:"reason,omitempty"`
-	Stamp     string       `json:"stamp,omitempty"`
-	Cooldown  int64        `json:"cooldown_ms,omitempty"`
-	PeriodEnd time.Time    `json:"period_end,omitzero"`
-	Success   *lastSuccess `json:"success,omitempty"`
+	Code     string       `json:"code"`
+	Message  string       `json:"message"`
+	Reason   string       `json:"reason,omitempty"`
+	Stamp    string       `json:"stamp,omitempty"`
+	Cooldown int64        `json:"cooldown_ms,omitempty"`
+	Known    *int64       `json:"known_ms,omitempty"`
+	Success  *lastSuccess `json:"success,omitempty"`
 	jobInfo
 }
 
@@ -89,13 +89,17 @@ type lastSuccess struct {
 
 // jobInfo is what a run with once_per or schedule learns.
 type jobInfo struct {
-	Tick    time.Time `json:"tick,omitzero"`
-	Warning string    `json:"warning,omitempty"`
+	Tick      time.Time `json:"tick,omitzero"`
+	PeriodEnd time.Time `json:"period_end,omitzero"`
+	Warning   string    `json:"warning,omitempty"`
 }
 
 func jobInfoOf(r *request, x *wire.Fields) (info jobInfo) {
 	if x.Tick != 0 {
 		info.Tick = utc(x.Tick)
+	}
+	if end := cmp.Or(x.PeriodEnd, r.PeriodEnd); end != 0 {
+		info.PeriodEnd = utc(end)
 	}
 	switch {
 	case x.Conflict:
@@ -114,6 +118,8 @@ var (
 	draining     = problem{Code: codeNoLeader, Message: "the node has stopped serving: repeat the request, at another node if possible"}
 	waiting      = problem{Code: codeWaiting, Message: "the claim still waits: repeat the request at once, or cancel it"}
 	superseded   = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, sent again later, or granted with other slots"}
+
+	tokenNotCurrent = problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
 )
 
 func busy(reason string) problem {
@@ -185,7 +191,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		if r.op == wire.OpCancel {
 			return release{false}
 		}
-		return problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
+		return s.notCurrent(r.release, r)
 	case service.Observed:
 		h := holders{a.Ext.Version, a.Ext.Count, []holder{}}
 		for _, one := range a.Ext.Holders.List() {
@@ -218,7 +224,6 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 
 func skip(r *request, x *wire.Fields) problem {
 	p := problem{Code: codeDone, Message: "the job has already succeeded in this period: skip this run", jobInfo: jobInfoOf(r, x)}
-	p.PeriodEnd = utc(cmp.Or(x.PeriodEnd, r.PeriodEnd))
 	if x.SucceededAt != 0 {
 		p.Success = &lastSuccess{utc(x.SucceededAt), x.SucceededBy, utc(x.SucceededFor), x.Expected}
 	}
@@ -230,7 +235,7 @@ func timeout(r *request, cooldown, took time.Duration) problem {
 	case took < r.Wait: // it was cancelled, so the key may be free
 		return superseded
 	case r.untilPeriodEnd:
-		return problem{Code: codePeriodOver, Message: "the period has ended without a success, and the key is still locked", PeriodEnd: utc(r.PeriodEnd)}
+		return problem{Code: codePeriodOver, Message: "the period has ended without a success, and the key is still locked"}
 	case cooldown > 0:
 		return problem{Code: codeHeld, Message: "the key is cooling down", Cooldown: (cooldown + time.Millisecond - 1).Milliseconds()}
 	}

@@ -1,18 +1,16 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 const (
@@ -45,7 +43,8 @@ type request struct {
 	key, name string
 	token     uint64
 	wire.Fields
-	poll time.Duration
+	poll    time.Duration
+	release releaseID // set by prepare
 	// untilPeriodEnd means that the end of the period ends the wait.
 	untilPeriodEnd bool
 	// inComingPeriod is the same request for the next period, if the caller may be early for that. Otherwise it is nil.
@@ -54,6 +53,15 @@ type request struct {
 
 // open returns how long the request can stay unanswered on a working server.
 func (r *request) open() time.Duration { return min(r.Wait, cmp.Or(r.poll, r.Wait)) }
+
+// answerLimit returns how long after its arrival the leader gives a request up. One that its caller repeats anyway gets
+// little time after its poll, so that the answer precedes the timeout of a proxy.
+func (r *request) answerLimit() time.Duration {
+	if r.Claim != (wire.Claim{}) || r.op == wire.OpObserve {
+		return max(r.open()+afterPoll, answerTime)
+	}
+	return r.open() + answerTime
+}
 
 // draft has the fields that only make sense together with others.
 type draft struct {
@@ -89,8 +97,8 @@ func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
 
 // decode is stricter than json.Unmarshal, which accepts names in another case, repeated names and null.
 func (o operation) decode(body []byte, d *draft) error {
-	if !json.Valid(body) || !utf8.Valid(body) || bytes.TrimSpace(body)[0] != '{' {
-		return errors.New(`the body must be one JSON object in UTF-8, such as {"key": "order-42"}`)
+	if err := jsonbody.Check(body); err != nil {
+		return fmt.Errorf("the body must be one JSON object: %w", err)
 	}
 	seen := make([]string, 0, 8)
 	for name, raw := range value(body).fields {

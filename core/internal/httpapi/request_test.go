@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -22,7 +23,7 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 var mistakes = map[string]string{
 	``:                                  "one JSON object",
 	`{"key": "k"} {}`:                   "one JSON object",
-	"{\"key\": \"\xff\"}":               "in UTF-8",
+	"{\"key\": \"\xff\"}":               "line 1, column 10: this is neither UTF-8",
 	`{}`:                                `missing field "key"`,
 	`{"Key": "k"}`:                      `unknown field "Key"`,
 	`{"key": "k", "key": "l"}`:          "repeated field",
@@ -81,11 +82,29 @@ func TestRepeatedPollStaysInItsPeriod(t *testing.T) {
 	}
 }
 
+// inUTF16 encodes ASCII as Windows does.
+func inUTF16(text string) string {
+	return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00"
+}
+
+func TestBodiesFromWindowsLockTheSameKey(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		n.post("acquire", "\ufeff"+`{"key": "k"}`).want(200, "key=k")
+		n.post("acquire", inUTF16(`{"key": "k"}`+"\r\n"), "Content-Type", "application/json; charset=utf-16").want(409, "code=held")
+		message := n.post("acquire", `{key: k}`).want(400, "code=invalid")["message"].(string)
+		if !strings.Contains(message, "line 1, column 2: the double quotes are missing") {
+			t.Errorf("got %q", message)
+		}
+	})
+}
+
 func FuzzParse(f *testing.F) {
 	for body := range mistakes {
 		f.Add(body)
 	}
 	f.Add(daily)
+	f.Add("\ufeff" + daily)
+	f.Add(inUTF16(daily))
 	f.Add(`{"key": "k", "token": "7", "outcome": "failed", "exit": 3}`)
 	f.Add("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	f.Fuzz(func(t *testing.T, text string) {
@@ -93,7 +112,7 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("accepted the trace %x", trace)
 		}
 		for name, o := range operations {
-			r, err := o.parse([]byte(text), noon)
+			r, err := o.parse(jsonbody.Decode([]byte(text)), noon)
 			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
 				t.Errorf("%s accepted %+v", name, r)
 			}

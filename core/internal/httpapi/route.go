@@ -22,6 +22,7 @@ const (
 type Leader struct {
 	ID, Addr string
 	Self     bool
+	Term     uint64 // differs if a node leads again
 }
 
 // Cluster leads to the other nodes.
@@ -37,20 +38,41 @@ type router struct {
 	mu     sync.Mutex
 	leader Leader
 	looked time.Time
-	uplink *uplink // the latest; may be nil
+	since  time.Time // when leader was first found
+	uplink *uplink   // the latest; may be nil
 }
 
 func (s *Server) leader() Leader {
-	if s.Cluster == nil && !s.Durable {
-		return Leader{Self: true}
-	}
 	r := &s.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.leader == (Leader{}) || time.Since(r.looked) >= leaderAge {
-		r.leader, r.looked = s.findLeader(), time.Now()
+		found := s.findLeader()
+		r.looked = time.Now()
+		if found != r.leader {
+			r.leader, r.since = found, r.looked
+		}
 	}
 	return r.leader
+}
+
+// watchLeader notices a new leader also while no request arrives, so that leadingFor is not much too short.
+func (s *Server) watchLeader() {
+	for pause(s.running, leaderLook) {
+		s.leader()
+	}
+}
+
+// leadingFor returns a time for which this node has certainly been the leader.
+func (s *Server) leadingFor() time.Duration {
+	s.leader()
+	r := &s.router
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.leader.Self {
+		return 0
+	}
+	return time.Since(r.since)
 }
 
 // findLeader returns a zero Leader if there is none. A single server that drains still accepts releases.
@@ -58,7 +80,7 @@ func (s *Server) findLeader() Leader {
 	if s.Cluster != nil {
 		return s.Cluster.Leader()
 	}
-	return Leader{Self: s.Node.Ready() == nil || s.Node.Draining()}
+	return Leader{Self: !s.Durable || s.Node.Ready() == nil || s.Node.Draining()}
 }
 
 // outOfService is the answer of a node without a leader.

@@ -66,12 +66,13 @@ type Config struct {
 // Server answers HTTP clients, and the calls that other nodes forward.
 type Server struct {
 	Config
-	http   http.Server
-	local  bool // only this machine can reach the listener
-	conns  connections
-	waits  atomic.Int64 // HTTP requests in progress that have a wait
-	places places
-	router router
+	http     http.Server
+	local    bool // only this machine can reach the listener
+	conns    connections
+	waits    atomic.Int64 // HTTP requests in progress that have a wait
+	places   places
+	releases releases
+	router   router
 
 	running, waitable context.Context
 	stop, endWaits    context.CancelFunc
@@ -95,6 +96,11 @@ func New(c Config) *Server {
 		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
 	}
 	s.SetTokens(c.Tokens)
+	s.releases.start = time.Now()
+	s.leader()
+	if c.Cluster != nil {
+		s.background(s.watchLeader)
+	}
 	return s
 }
 

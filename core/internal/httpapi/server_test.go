@@ -189,7 +189,7 @@ func TestForwardedWaitsDoNotBlockARelease(t *testing.T) {
 		n.claim(1, longLease).want(200)
 		up := n.api.uplinkTo(n.Leader())
 		for range streamWorkers + 1 {
-			up.send(&call{ID: up.lastID.Add(1), Operation: "acquire", Body: []byte(`{"key": "k", "wait": "1h"}`), Client: digest(testTokens[0].Secret)})
+			up.queue <- &call{ID: up.lastID.Add(1), Operation: "acquire", Body: []byte(`{"key": "k", "wait": "1h"}`), Client: digest(testTokens[0].Secret)}
 		}
 		n.wantWaiters(streamWorkers + 1)
 		n.release(1)

@@ -125,16 +125,9 @@ func (u *uplink) receive(conn net.Conn) error {
 	}
 }
 
-func (u *uplink) send(c *call) {
-	select {
-	case u.queue <- c:
-	case <-u.ctx.Done():
-	}
-}
-
 // forward returns the leader's reply. When ctx ends, it interrupts the call.
 func (u *uplink) forward(ctx context.Context, c call, r *request) reply {
-	ctx, cancel := context.WithTimeout(ctx, max(r.open()-c.Delay, 0)+answerTime+lastAnswerTime)
+	ctx, cancel := context.WithTimeout(ctx, r.answerLimit()-c.Delay+lastAnswerTime)
 	defer cancel()
 	select {
 	case <-u.connected:
@@ -149,23 +142,35 @@ func (u *uplink) forward(ctx context.Context, c call, r *request) reply {
 	c.ID = u.lastID.Add(1)
 	u.calls.add(c.ID, answer)
 	defer u.calls.take(c.ID)
-	u.send(&c)
-	var giveUp <-chan time.Time
-	for interrupted := ctx.Done(); ; interrupted = nil {
-		select {
-		case a := <-answer:
-			return a
-		case <-interrupted:
-			u.send(&call{ID: c.ID})
-			giveUp = time.After(lastAnswerTime)
-		case <-giveUp:
-			return unknown.stamped(c.Stamp)
-		case <-u.ctx.Done():
-			if len(answer) == 0 {
-				return unknown.stamped(c.Stamp)
-			}
-		}
+	if a, answered := u.ask(ctx, &c, answer); answered {
+		return a
 	}
+
+	last, cancelLast := context.WithTimeout(u.ctx, lastAnswerTime)
+	defer cancelLast()
+	if a, answered := u.ask(last, &call{ID: c.ID}, answer); answered {
+		return a
+	}
+	return unknown.stamped(c.Stamp)
+}
+
+// ask sends a message and waits for the answer, until ctx or the stream ends. The queue is full if the leader is frozen.
+func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply, answered bool) {
+	select {
+	case u.queue <- c:
+	case <-ctx.Done():
+	case <-u.ctx.Done():
+	}
+	select {
+	case a := <-answer:
+		return a, true
+	case <-ctx.Done():
+	case <-u.ctx.Done():
+	}
+	if len(answer) == 0 {
+		return reply{}, false
+	}
+	return <-answer, true
 }
 
 // ServeNodes answers the streams of other nodes in the background. The listener must authenticate them.

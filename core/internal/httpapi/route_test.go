@@ -1,0 +1,52 @@
+package httpapi
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const defaultPoll = `"wait": "1h", "poll": "10s"`
+
+func TestPollIsAnsweredBeforeAProxysTimeoutAlthoughTheLeaderIsFrozen(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.frozen.Store(true)
+		start := time.Now()
+		acquire, observe := n.claim(1, defaultPoll), n.post("holders", `{"key": "k", "wait": "10s"}`)
+		acquire.want(503, "code=unknown")
+		observe.want(503, "code=unknown")
+		if took := time.Since(start); took > 14*time.Second {
+			t.Errorf("answered after %v", took)
+		}
+	})
+}
+
+func TestFollowerGivesAFrozenLeaderUpWhenItKnowsANewOne(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.frozen.Store(true)
+		p := n.claim(1, defaultPoll)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		n.frozen.Store(false)
+		n.leader.Store("c")
+		elected := time.Now()
+		p.want(503, "code=unknown")
+		n.claim(1, defaultPoll).want(200)
+		if took := time.Since(elected); took > 2*leaderLook {
+			t.Errorf("granted after %v", took)
+		}
+	})
+}
+
+func TestGrantAndWaitNameTheEndOfTheirPeriod(t *testing.T) {
+	for _, calendar := range []string{`"once_per": "day"`, `"schedule": "0 0 * * *"`} {
+		at(t, "b", func(t *testing.T, n *testNode) {
+			job := calendar + `, "zone": "UTC", "scheduled_at": "2000-01-01T00:00:00Z", ` + defaultPoll
+			end := n.claim(1, job).want(200)["period_end"]
+			if text, _ := end.(string); text < "2000-01-01T23:59" || text > "2000-01-02T00:00:00Z" {
+				t.Fatalf("%s: the period ends at %v", calendar, end)
+			}
+			n.claim(2, job).want(409, "code=waiting", "period_end="+end.(string))
+		})
+	}
+}
