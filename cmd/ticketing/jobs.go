@@ -143,7 +143,7 @@ func newJobsForget(p *program) *cobra.Command {
 		Long: `Remove a job's record, with its past runs, its schedule and its --overdue limit. If a machine still
 starts the job, it runs, even in a period in which it has succeeded.
 
-This also ends the state "failing" of a job whose runs report no outcome, as with ShedLock.
+This also ends the state "failing" of a job whose runs no longer report an outcome.
 
 If the job is running or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,

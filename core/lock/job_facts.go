@@ -37,8 +37,19 @@ func (j *Job) withPeriod(r Run) Run {
 	return r
 }
 
-// Failing reports whether no success has followed the last failure. A run without an outcome cures nothing.
-func (j *Job) Failing() bool { return j.LastFailure.Token > j.LastSuccess.Token }
+// Failing reports whether the last failure still counts. A success ends it. So does a run without an outcome, if
+// the job can't report more than that.
+func (j *Job) Failing() bool {
+	if j.LastFailure.Token <= j.LastSuccess.Token {
+		return false
+	}
+	finishedLater := func(r Run) bool { return r.Ending == Finished && r.Token > j.LastFailure.Token }
+	return j.NeedsSuccess() || !slices.ContainsFunc(j.Runs, finishedLater)
+}
+
+// NeedsSuccess reports whether only a success ends a failure: the job has reported an outcome before, or has periods,
+// which nothing else completes. The other jobs fail only by losing their lock.
+func (j *Job) NeedsSuccess() bool { return j.HasReported() || j.Period != 0 || j.Plan.ID != 0 }
 
 // HasReported reports whether a run has ever reported an outcome.
 func (j *Job) HasReported() bool {

@@ -224,6 +224,22 @@ func TestARunWithoutAnOutcomeCountsOnlyIfTheJobNeverReports(t *testing.T) {
 	}
 }
 
+func TestNamesWithoutOutcomesDisplaceNoFailingJob(t *testing.T) {
+	m := machineAt(t, Level)
+	wantRun(t, m, hourly("failing", 1), Failed)
+	statuses(m, advisory("recovered", day), Command{Kind: KindRevoke, Key: "recovered", Token: m.NextToken()})
+	if !m.Job("recovered").Failing() {
+		t.Error("the job is not failing after it lost its lock")
+	}
+	wantRun(t, m, advisory("recovered", day), Finished)
+	for i := range MaxJobs {
+		wantRun(t, m, advisory(fmt.Sprint("order-", i), 100*day), Finished)
+	}
+	if m.Job("failing") == nil || m.Job("recovered") != nil {
+		t.Errorf("got %v and %v, want only the failing record", m.Job("failing"), m.Job("recovered"))
+	}
+}
+
 func TestRecordsThatMatterStay(t *testing.T) {
 	m := machineAt(t, ShareLevel)
 	wantRun(t, m, hourly("period", 1), Succeeded)

@@ -48,6 +48,8 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) string {
 	finished := func(r lock.Run) bool { return r.Ending == lock.Finished }
 	neverReports := !j.HasReported() && slices.ContainsFunc(j.Runs, finished)
 	switch {
+	case !j.NeedsSuccess():
+		return "The next run that releases its lock ends this state."
 	case neverReports || finished(lastRun(j)):
 		return "Runs that report no outcome don't end this state.\n" +
 			"Check that the work was done, then remove the record between two runs: ticketing jobs forget KEY"

@@ -54,19 +54,22 @@ func TestOnlyAFailedRepeatNeedsAgainInItsPeriod(t *testing.T) {
 	}
 }
 
-func TestAJobWithoutOutcomesIsToldToBeForgotten(t *testing.T) {
+func TestAJobWithoutOutcomesRecoversWithItsNextRun(t *testing.T) {
 	w := newTable(t)
-	lost := lock.Run{Report: lock.Report{Ending: lock.Lost}, Token: 2}
-	finished := lock.Run{Report: lock.Report{Ending: lock.Finished}, Token: 1}
-	for _, c := range []struct {
-		runs   []lock.Run
-		forget bool
-	}{{[]lock.Run{finished, lost}, true}, {[]lock.Run{lost, finished}, true}, {[]lock.Run{lost}, false}} {
-		j := w.wantOf(&lock.Job{LastFailure: lost, Runs: c.runs}, "1 02:00", Failing, "", "lost")
-		if strings.Contains(j.Advice, "ticketing jobs forget") != c.forget {
-			t.Errorf("%v: got %q", c.runs, j.Advice)
-		}
+	run := func(at string, end lock.Command) {
+		end.Token = w.apply(lock.Command{Kind: lock.KindStart, Lease: time.Second, Wall: unix(w.time(at)), Options: &lock.Options{Job: true}})
+		w.apply(end)
 	}
+	finish, revoke := lock.Command{Kind: lock.KindRelease}, lock.Command{Kind: lock.KindRevoke}
+	run("1 02:00", finish)
+	run("2 02:00", revoke)
+	w.wantAdvice("2 03:00", Failing, "The next run")
+	run("3 02:00", finish)
+	w.want("3 03:00", Finished, "finished revoked finished", "result unknown")
+
+	run("4 02:00", lock.Command{Kind: lock.KindFinish, Report: lock.Report{Ending: lock.Failed}})
+	run("5 02:00", finish)
+	w.wantAdvice("5 03:00", Failing, "ticketing jobs forget")
 }
 
 func TestTheAdviceForAConflictSaysWhenItEnds(t *testing.T) {

@@ -134,7 +134,7 @@ func pending(r *lock.Run, now time.Time) bool {
 // Both may be zero.
 //
 // That is the last run that has ended, with two exceptions. A run that makes up for an earlier period says
-// nothing about the latest one. And a run without an outcome cures no failure.
+// nothing about the latest one. And a run without an outcome hides no failure that still counts.
 func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	latest, passedOver := latestPeriod(j, now), false
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
