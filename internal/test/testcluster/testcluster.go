@@ -30,6 +30,9 @@ const (
 	lowestPort, highestPort = 61000, 65535
 )
 
+// proxyName is in the certificates of all nodes, as the proxies of docs/http-api.md need it.
+const proxyName = "locks.example.com"
+
 // Client is the name of the client whose token Env has.
 const Client = "app"
 
@@ -77,7 +80,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	for _, id := range []string{"n1", "n2", "n3"} {
 		n := deploy.Node{
-			ID: id, Hosts: []string{"127.0.0.1"}, DataDir: "data",
+			ID: id, Hosts: []string{"127.0.0.1"}, SANs: []string{proxyName}, DataDir: "data",
 			ClientPort: freePort(t), RaftPort: freePort(t), AdminPort: freePort(t), HTTPPort: freePort(t),
 		}
 		spec.Nodes = append(spec.Nodes, n)
@@ -114,6 +117,9 @@ func (c *Cluster) read(file string) []byte {
 // Token returns the client's token.
 func (c *Cluster) Token() string { return strings.TrimSpace(string(c.read(c.TokenFile))) }
 
+// AdminToken returns the admin credential.
+func (c *Cluster) AdminToken() string { return strings.TrimSpace(string(c.read(c.AdminTokenFile))) }
+
 // TLSConfig returns what a client needs to connect, or nil without TLS.
 func (c *Cluster) TLSConfig() *tls.Config {
 	if c.CAFile == "" {
@@ -135,8 +141,12 @@ func (c *Cluster) Env() []string {
 	for _, n := range c.Nodes {
 		addrs, urls = append(addrs, n.Addr), append(urls, n.URL)
 	}
+	return c.env(strings.Join(addrs, ","), strings.Join(urls, ","))
+}
+
+func (c *Cluster) env(addrs, urls string) []string {
 	return []string{
-		"TICKETING_ADDR=" + strings.Join(addrs, ","), "TICKETING_URL=" + strings.Join(urls, ","),
+		"TICKETING_ADDR=" + addrs, "TICKETING_URL=" + urls,
 		"TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + c.TokenFile,
 		"TICKETING_CA=" + c.CAFile, "TICKETING_CLIENT_CERT=" + c.CertFile, "TICKETING_CLIENT_KEY=" + c.KeyFile,
 	}
@@ -211,7 +221,7 @@ func (n *Node) Start() {
 	c := n.cluster
 	n.cmd = exec.Command(c.Program, append([]string{"serve", "--config", filepath.Join(n.Dir, "ticketing.toml")}, n.flags...)...)
 	n.cmd.Env = []string{"HOME=" + n.Dir, "XDG_RUNTIME_DIR=" + n.Dir}
-	run(c.t, n.ID, n.cmd, os.Kill)
+	run(c.t, n.ID, n.cmd)
 }
 
 // PID returns the ID of the node's process, for a test in another language that signals it.
@@ -224,8 +234,8 @@ func (n *Node) Kill() {
 	n.cmd, n.frozen = nil, false
 }
 
-// run starts a process, and ends it with the given signal when the test ends.
-func run(t testing.TB, name string, cmd *exec.Cmd, end os.Signal) {
+// run starts a process, and kills it when the test ends.
+func run(t testing.TB, name string, cmd *exec.Cmd) {
 	t.Helper()
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = &log, &log
@@ -233,7 +243,7 @@ func run(t testing.TB, name string, cmd *exec.Cmd, end os.Signal) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		cmd.Process.Signal(end) // it may have ended already
+		cmd.Process.Kill() // it may have ended already
 		cmd.Wait()
 		if t.Failed() {
 			t.Logf("%s logged:\n%s", name, &log)
