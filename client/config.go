@@ -24,7 +24,7 @@ import (
 type Config struct {
 	// Addrs are the server addresses as host:port. The default port is 5225. One address
 	// leads to a single server or to any nodes of one cluster. Two or more lead to one cluster.
-	// With servers up to 35354a9, spell them exactly as in the servers' configuration.
+	// With servers up to 0.1.0, spell them exactly as in the servers' configuration.
 	Addrs []string
 
 	// Token is the client token that the server expects. Set at most one of Token,

@@ -72,7 +72,7 @@
 // unknown or no server was available. Busy and timeout are normal results, not errors.
 //
 // The server's span is a child of the client's. A release whose context has no span continues
-// the trace of its acquire. Servers up to 35354a9 record their spans in separate traces.
+// the trace of its acquire. Servers up to 0.1.0 record their spans in separate traces.
 // To find them, search for the same ticketing.token, which is unique to a grant. For an acquire
 // without a grant, search for ticketing.key, ticketing.owner and the time. Each broker numbers
 // its owners from 1.

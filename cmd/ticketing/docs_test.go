@@ -38,6 +38,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 			heading = "#" + heading // one level deeper
 		}
 		needs("the command "+name, "\n"+heading)
+		needs("an entry in the index", fmt.Sprintf("[`%s`](#%[1]s)", strings.Fields(name)[0]))
 		section := sectionOf(doc, chapter)
 		for shared, flag := range map[string]string{"Client": "addr", "Admin": "credential-file"} {
 			if cmd.Flags().Lookup(flag) != nil {

@@ -25,8 +25,9 @@ key = "server.key"
 
 - **Precedence.** Flags come first, then environment variables, then the file, then the defaults. An empty environment
   variable counts as not set.
-- **Environment.** ` + "`MAX_WAITERS`, `MAX_TOTAL_WAITERS` and `MAX_CONNECTIONS`" + ` also work without the prefix, as in
-  the first release; the prefixed name wins. An unknown ` + "`TICKETING_*`" + ` variable gets a warning with the nearest name.
+- **Environment.** The [variables of the first release](../internal/legacy/names.go), such as ` + "`LISTEN`, `INSECURE` and `TLS_CERT`" + `, also work
+  without the prefix, and override the file; the prefixed name wins. ` + "`ticketing check-config FILE --env`" + ` names those that are set.
+  An unknown ` + "`TICKETING_*`" + ` variable gets a warning with the nearest name.
 - **Durations** need a unit: ` + "`500ms`" + `, ` + "`30s`" + `, ` + "`1 min`" + `, ` + "`1h30m`" + `, ` + "`1d`" + `. A day is 24 hours.
 - **Paths.** Relative paths in the file start at the file's directory. Others start at the working directory.
 - **Lists.** Separate entries with commas in flags and environment variables. Use TOML lists in the file.
