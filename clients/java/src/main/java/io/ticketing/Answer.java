@@ -1,61 +1,109 @@
 package io.ticketing;
 
-import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
-import com.google.gson.annotations.SerializedName;
+import com.google.gson.JsonParser;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
 
-/** The result of one request, with the token of a grant and the end of a granted or renewed lease. */
-record Answer(String code, String message, String stamp, long token, Deadline leaseEnd) {
+/**
+ * The result of one request.
+ *
+ * @param body the server's JSON; empty if no server answered
+ * @param sent a moment before the request was sent, or null if no server answered
+ * @param cause the exception behind a failure, or null
+ */
+record Answer(Kind kind, String code, String message, JsonObject body, Deadline sent, Throwable cause) {
     static final String OK = "ok";
-    /** The request was certainly not sent. */
+    /** The request certainly did not reach a server. */
     static final String UNREACHABLE = "unreachable";
     /** The request may have taken effect. */
     static final String UNKNOWN = "unknown";
 
     private static final Set<String> TEMPORARY = Set.of(UNREACHABLE, UNKNOWN, "no_leader", "busy", "superseded");
-    private static final Gson JSON = new Gson();
 
-    private static final class Body {
-        private String code;
-        private String message;
-        private String stamp;
-        private String token;
-        private Boolean released;
-        @SerializedName("valid_ms")
-        private Long validMillis;
+    /** Where a result comes from. */
+    enum Kind {
+        /** A Ticketing server answered. */
+        SERVER,
+        /** Nothing arrived in time. */
+        SILENCE,
+        /** The connection or a proxy failed, and can work again. */
+        FAILURE,
+        /** The address can't work with these settings. */
+        MISMATCH
     }
 
-    static Answer failure(String code, String message) {
-        return new Answer(code, message, null, 0, null);
+    static Answer failure(Kind kind, String code, String message, Throwable cause) {
+        return new Answer(kind, code, message, new JsonObject(), null, cause);
+    }
+
+    static Answer unknown(String message) {
+        return failure(Kind.FAILURE, UNKNOWN, message, null);
     }
 
     /** Reads a response. Anything that is not of the API, such as the page of a proxy, is an unknown result. */
     static Answer parse(String operation, int status, String text, Deadline sent) {
-        Answer foreign = failure(UNKNOWN, "status " + status + " without an answer of Ticketing; check the address");
+        Answer foreign = unknown("status " + status + " without an answer of Ticketing; check the address");
         try {
-            Body body = JSON.fromJson(text, Body.class);
-            if (body == null) {
+            if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
                 return foreign;
             }
-            if (status != 200) {
-                // Gateways send JSON with a code of their own.
-                boolean error = body.code != null && (status < 500 ? !body.code.equals(OK)
-                        : body.code.equals("no_leader") || body.code.equals(UNKNOWN));
-                return error ? new Answer(body.code, body.message, body.stamp, 0, null) : foreign;
+            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null);
+            if (status == 200) {
+                return success.isComplete(operation) ? success : foreign;
             }
-            if (operation.equals("release") || operation.equals("cancel")) {
-                return body.released == null ? foreign : new Answer(OK, "", null, 0, null);
-            }
-            if (body.validMillis == null || body.validMillis < 0) {
-                return foreign;
-            }
-            long token = operation.equals("acquire") ? Long.parseUnsignedLong(body.token) : 0;
-            return new Answer(OK, "", null, token, sent.plus(Duration.ofMillis(body.validMillis)));
-        } catch (JsonParseException | NumberFormatException e) {
+            // Gateways send JSON with a code of their own.
+            String code = success.text("code").orElse(OK);
+            boolean isError = status < 500 ? code.matches("[a-z_]+") && !code.equals(OK)
+                    : code.equals("no_leader") || code.equals(UNKNOWN);
+            String message = success.text("message").orElse("status " + status);
+            return isError ? new Answer(Kind.SERVER, code, message, body, sent, null) : foreign;
+        } catch (JsonParseException e) {
             return foreign;
         }
+    }
+
+    private boolean isComplete(String operation) {
+        return switch (operation) {
+            case "acquire" -> millis("valid_ms").isPresent() && text("token").orElse("").matches("\\d{1,20}");
+            case "renew" -> millis("valid_ms").isPresent();
+            case "holders" -> text("version").isPresent() && body.has("holders") && body.get("holders").isJsonArray();
+            default -> text("released").isPresent();
+        };
+    }
+
+    /** Returns a string, number or boolean of the body as text. A second name selects a field of an object. */
+    Optional<String> text(String... path) {
+        JsonElement value = body;
+        for (String name : path) {
+            value = value instanceof JsonObject object ? object.get(name) : null;
+        }
+        return Optional.ofNullable(value).filter(JsonElement::isJsonPrimitive).map(JsonElement::getAsString);
+    }
+
+    boolean flag(String... path) {
+        return text(path).orElse("").equals("true");
+    }
+
+    Optional<Instant> time(String... path) {
+        return text(path).map(Instant::parse);
+    }
+
+    Optional<Duration> millis(String name) {
+        return text(name).filter(number -> number.matches("\\d{1,18}")).map(Long::parseLong).map(Duration::ofMillis);
+    }
+
+    long token() {
+        return Long.parseUnsignedLong(text("token").orElseThrow());
+    }
+
+    /** Returns the end of a granted or renewed lease. */
+    Deadline leaseEnd() {
+        return sent.plus(millis("valid_ms").orElseThrow());
     }
 
     boolean is(String other) {
@@ -66,8 +114,12 @@ record Answer(String code, String message, String stamp, long token, Deadline le
         return TEMPORARY.contains(code);
     }
 
+    Answer withMessage(String text) {
+        return new Answer(kind, code, text, body, sent, cause);
+    }
+
     TicketingException exception(String operation, String key) {
-        return new TicketingException(operation, key, code, message);
+        return new TicketingException(operation, key, code, message, cause);
     }
 
     @Override

@@ -33,11 +33,20 @@ record Deadline(long nanos, long wallMillis) {
         return min(left(), Duration.ofMillis(Math.max(0, wallMillis - System.currentTimeMillis())));
     }
 
+    /** Returns the time since this moment on the monotonic clock. */
+    Duration elapsed() {
+        return Duration.ofNanos(System.nanoTime() - nanos);
+    }
+
     boolean passed() {
         return left().isZero();
     }
 
     static Duration min(Duration a, Duration b) {
         return a.compareTo(b) < 0 ? a : b;
+    }
+
+    static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) > 0 ? a : b;
     }
 }

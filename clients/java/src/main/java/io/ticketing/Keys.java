@@ -35,6 +35,14 @@ public final class Keys {
         }
     }
 
+    static String check(String key) {
+        if (!isValid(key)) {
+            throw new IllegalArgumentException("invalid key " + Text.quote(truncate(key, MAX_BYTES))
+                    + ": use 1 to 128 bytes without spaces and line breaks, or call Keys.fromName");
+        }
+        return key;
+    }
+
     static boolean isValid(String key) {
         return !key.isEmpty() && !FORBIDDEN.matcher(key).find() && truncate(key, MAX_BYTES).equals(key);
     }

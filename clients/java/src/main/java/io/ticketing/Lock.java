@@ -1,97 +1,92 @@
 package io.ticketing;
 
-import com.google.gson.JsonObject;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.util.Optional;
 
-/** A held lock, which is renewed in the background until it is closed. It is thread-safe. */
+/**
+ * A held lock, which is renewed in the background until it is closed. It is thread-safe.
+ *
+ * <p>A lock of several keys is lost and closed as a whole. {@link #key} and {@link #token} are those of the first key
+ * in the request, and {@link #forKey} gives access to the others.
+ */
 public final class Lock implements AutoCloseable {
-    /** How far a lease reaches beyond the maximum, so that a living holder ends its lock itself. */
-    private static final Duration OVERHANG = Duration.ofSeconds(3);
-    /** The holder learns of a loss when a twentieth of the lease is left, but not more than this. */
-    private static final Duration MAX_MARGIN = Duration.ofSeconds(1);
-    /** How often the lease is checked against the wall clock. Timers don't count while the machine sleeps. */
-    private static final Duration CHECK_TIME = Duration.ofSeconds(1);
+    private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
 
-    /** The thread that acquired the lock. */
-    final Thread thread = Thread.currentThread();
+    final Hold hold;
+    private final Grant grant;
 
-    private final Locks locks;
-    private final String key;
-    private final long token;
-    private final Duration lease;
-
-    /** Guards the fields below. It is private, so that no application can stop the renewals by holding it. */
-    private final Object state = new Object();
-    private final List<Runnable> listeners = new ArrayList<>();
-    private Deadline leaseEnd;
-    private Deadline nextRenewal;
-    private Deadline maximum;
-    private Answer failedRenewal;
-    /** Why the lock is lost, or null. It never comes back. */
-    private String loss;
-    private boolean timedOut;
-    private boolean closed;
-
-    private Lock(Locks locks, String key, Answer grant, Duration lease, Duration maximum) {
-        this.locks = locks;
-        this.key = key;
-        this.lease = lease;
-        this.maximum = Deadline.after(maximum);
-        token = grant.token();
-        countLease(grant);
-    }
-
-    static Lock start(Locks locks, String key, Answer grant, Duration lease, Duration maximum) {
-        Lock lock = new Lock(locks, key, grant, lease, maximum);
-        locks.held.add(lock);
-        Transport.THREADS.execute(lock::keep);
-        return lock;
-    }
-
-    static Duration leaseWithin(Duration lease, Duration maximum) {
-        return Deadline.min(lease, maximum.plus(OVERHANG));
-    }
-
-    /** Returns the time for which a holder may rely on a lease. */
-    static Duration usable(Deadline leaseEnd, Duration lease) {
-        return leaseEnd.plus(Deadline.min(lease.dividedBy(20), MAX_MARGIN).negated()).leaseLeft();
+    Lock(Hold hold, Grant grant) {
+        this.hold = hold;
+        this.grant = grant;
     }
 
     /** Returns the key. */
     public String key() {
-        return key;
+        return grant.key();
     }
 
     /** Returns the fencing token, which is unsigned: see {@link Long#toUnsignedString(long)}. */
     public long token() {
-        return token;
+        return grant.token();
+    }
+
+    /** Returns all keys, in the order of the request. */
+    public List<String> keys() {
+        return hold.terms.keys();
+    }
+
+    /** Returns the same lock with the key and the token of another of its {@link #keys}. */
+    public Lock forKey(String key) {
+        return new Lock(hold, hold.grant(key));
+    }
+
+    /** Reports whether nobody else can hold the key at the same time. Only then can the token fence. */
+    public boolean exclusive() {
+        return grant.answer.flag("exclusive");
+    }
+
+    /** Reports whether tokens increase across restarts. It is false for a server with its locks in memory. */
+    public boolean durable() {
+        return grant.answer.flag("durable");
+    }
+
+    /** Returns the tick of the {@link LockRequest#schedule} to which this run belongs. */
+    public Optional<Instant> tick() {
+        return grant.answer.time("tick");
+    }
+
+    /** Returns the server's warning that the job also runs with another period or schedule. It was logged too. */
+    public Optional<String> warning() {
+        return grant.answer.text("warning");
     }
 
     /** Reports whether the work may go on. It reads the clock, so it is also right after a pause of the process. */
     public boolean isHeld() {
-        synchronized (state) {
-            if (closed || loss != null) {
-                return false;
-            }
-            if (usable(leaseEnd, lease).isZero()) {
-                lose("the lease was not renewed in time" + (failedRenewal == null ? "" : ": " + failedRenewal));
-            } else if (maximum.passed()) {
-                timedOut = true;
-                lose("its maximum time is over");
-            }
-            return loss == null;
+        return hold.isHeld();
+    }
+
+    /**
+     * Returns if the work may go on.
+     *
+     * @throws TicketingException with the code {@code lost} or {@code closed} if the lock has ended
+     */
+    public void check() {
+        if (!hold.isHeld()) {
+            throw hold.whyEnded(null);
         }
+    }
+
+    /** Returns how long the lock lasts even if no further renewal succeeds. It is zero after the lock has ended. */
+    public Duration remaining() {
+        return hold.remaining();
     }
 
     /** Reports whether the lock has ended because of its {@link LockRequest#maximum}. */
     public boolean isTimedOut() {
-        synchronized (state) {
-            return !isHeld() && timedOut;
-        }
+        return hold.isTimedOut();
     }
 
     /**
@@ -99,30 +94,41 @@ public final class Lock implements AutoCloseable {
      * after {@link #close}, so {@code lock.onLost(Thread.currentThread()::interrupt)} is safe.
      */
     public void onLost(Runnable action) {
-        synchronized (state) {
-            listeners.add(action);
-            if (!isHeld()) {
-                runListeners();
-            }
-        }
+        hold.onLost(Objects.requireNonNull(action));
+    }
+
+    /**
+     * Runs an action when the lock ends for any reason, or at once if it has ended. On a close, it runs before the
+     * release is sent. Use it to stop other threads and child processes. The action must not block.
+     */
+    public void onEnd(Runnable action) {
+        hold.onEnd(Objects.requireNonNull(action));
+    }
+
+    /** Sleeps until the lock ends, but not longer than this time. Returns true if it has ended. */
+    public boolean awaitEnd(Duration time) throws InterruptedException {
+        return hold.awaitEnd(Durations.checkNotNegative("time", time));
     }
 
     /** Replaces the {@link LockRequest#maximum} by this time from now. Returns false if the lock has ended. */
     public boolean extend(Duration time) {
-        synchronized (state) {
-            if (!isHeld()) {
-                return false;
-            }
-            maximum = Deadline.after(LockRequest.checkNotNegative("maximum", time));
-            nextRenewal = Deadline.now();
-            state.notifyAll();
-            return true;
-        }
+        return hold.extend(Durations.checkNotNegative("maximum of \"" + key() + "\"", time));
     }
 
     /**
-     * Releases the lock, within 10 s. If no server answers, it logs a warning, and the lease frees the key. Further
-     * calls do nothing.
+     * Says that another thread will close this lock. The thread that acquired it can then wait for the same key, which
+     * would otherwise fail as {@code nested}.
+     *
+     * @return this lock
+     */
+    public Lock handOff() {
+        hold.owner.handOff();
+        return this;
+    }
+
+    /**
+     * Releases the lock, within about 10 s. If no server answers, it logs a warning, and the lease frees the key.
+     * Further calls do nothing. A run with a period or a schedule counts as failed: see {@link #close(Outcome)}.
      *
      * @throws TicketingException with the code {@code lost} if another holder may have worked at the same time
      */
@@ -132,135 +138,47 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * Like {@link #close}, but the key of an exclusive lock stays unavailable for this time, up to 7 days.
+     * Like {@link #close()}, and reports how the work ended. A success starts the {@link LockRequest#cooldown}. A lost
+     * lock is always reported as failed or timed out.
+     *
+     * @throws TicketingException also with the code {@code not_recorded} if the job has a period, a schedule or
+     *     {@code overdue}, and no server confirmed its success within 30 s
+     */
+    public void close(Outcome outcome) {
+        close(outcome, outcome == Outcome.SUCCEEDED ? hold.terms.cooldown() : Duration.ZERO);
+    }
+
+    /** Combines {@link #close(Outcome)} and {@link #closeWithCooldown}. This cooldown follows any outcome. */
+    public void close(Outcome outcome, Duration cooldown) {
+        hold.close(Objects.requireNonNull(outcome), checkCooldown(cooldown));
+    }
+
+    /**
+     * Like {@link #close()}, but the key of an exclusive lock stays unavailable for this time, up to 7 days.
      *
      * @throws TicketingException also with the code {@code unconfirmed} if no server confirmed the cooldown
      */
     public void closeWithCooldown(Duration cooldown) {
-        LockRequest.check("cooldown", cooldown, Duration.ZERO, LockRequest.MAX_COOLDOWN);
-        JsonObject release = request();
-        String lost;
-        synchronized (state) {
-            if (closed) {
-                return;
-            }
-            if (!isHeld()) {
-                release.addProperty("outcome", timedOut ? "timed_out" : "failed");
-            } else if (!cooldown.isZero()) {
-                release.addProperty("cooldown", Transport.millis(cooldown));
-            }
-            lost = loss;
-            closed = true;
-            state.notifyAll();
-        }
-        locks.held.remove(this);
-        // Also after a loss: a lease stands still while a cluster has no leader.
-        Answer answer = locks.transport.end("release", release);
-        if (lost != null || answer.is("not_current")) {
-            throw new TicketingException("hold", key, "lost", (lost != null ? lost : "the server has ended the lock")
-                    + "; another holder may have worked at the same time");
-        }
-        if (!answer.is(Answer.OK) && !cooldown.isZero()) {
-            throw new TicketingException("release", key, "unconfirmed", "the key may have no cooldown: " + answer);
-        }
-        if (!answer.is(Answer.OK)) {
-            Transport.LOG.log(Level.WARNING, "release \"{0}\": the key may stay locked for a lease: {1}", key, answer);
+        hold.close(hold.terms.period() == null ? null : Outcome.FAILED, checkCooldown(cooldown));
+    }
+
+    /**
+     * Ends the lock as if it had never been granted: its {@link LockRequest#minimum} is void, and the job's record
+     * shows no run. It also works after a loss. It waits for up to 1 s, goes on in the background, and never throws.
+     * After a close it does nothing.
+     */
+    public void cancel() {
+        if (hold.abandon()) {
+            Claim.cancelAll(hold.grants().stream().map(each -> each.claim).toList(), CANCEL_WAIT);
         }
     }
 
-    /** Renews the lock until it ends. */
-    private void keep() {
-        try {
-            while (awaitRenewal()) {
-                renew();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            locks.held.remove(this);
-            synchronized (state) {
-                lose("its renewals have stopped");
-                runListeners(); // before the log, which can block
-                if (loss != null) {
-                    Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", key, loss);
-                }
-            }
-        }
-        if (isTimedOut()) {
-            JsonObject release = request();
-            release.addProperty("outcome", "timed_out");
-            locks.transport.end("release", release); // if this fails, the lease ends it
-        }
+    private Duration checkCooldown(Duration cooldown) {
+        return Durations.check("cooldown of \"" + key() + "\"", cooldown, Duration.ZERO, Terms.MAX_COOLDOWN);
     }
 
-    /** Waits until a renewal is due. Returns false if the lock has ended. */
-    private boolean awaitRenewal() throws InterruptedException {
-        synchronized (state) {
-            while (isHeld() && !nextRenewal.leaseLeft().isZero()) {
-                Duration time = Deadline.min(Deadline.min(nextRenewal.left(), CHECK_TIME), timeLeft());
-                TimeUnit.NANOSECONDS.timedWait(state, time.toNanos());
-            }
-            return isHeld();
-        }
-    }
-
-    private void renew() throws InterruptedException {
-        JsonObject renewal = request();
-        synchronized (state) {
-            renewal.addProperty("lease", Transport.millis(leaseWithin(lease, maximum.left())));
-        }
-        Answer answer = locks.transport.send("renew", renewal, Transport.attemptTime(timeLeft()));
-        synchronized (state) {
-            if (answer.is("not_current")) {
-                lose("the server has ended the lock");
-            }
-            if (!isHeld()) {
-                return;
-            }
-            if (answer.is(Answer.OK)) {
-                countLease(answer);
-                return;
-            }
-            // A rejection is repeated too, because the token file can change. It says more than a later timeout.
-            if (failedRenewal == null || !answer.is(Answer.UNKNOWN)) {
-                failedRenewal = answer;
-            }
-        }
-        Transport.pause(timeLeft());
-    }
-
-    private void countLease(Answer answer) {
-        leaseEnd = answer.leaseEnd();
-        nextRenewal = Deadline.after(usable(leaseEnd, lease).dividedBy(3));
-        failedRenewal = null;
-    }
-
-    private Duration timeLeft() {
-        synchronized (state) {
-            return Deadline.min(usable(leaseEnd, lease), maximum.left());
-        }
-    }
-
-    private void lose(String reason) {
-        if (!closed && loss == null) {
-            loss = reason;
-            state.notifyAll();
-        }
-    }
-
-    private void runListeners() {
-        while (!closed && !listeners.isEmpty()) {
-            try {
-                listeners.remove(0).run();
-            } catch (RuntimeException e) {
-                Transport.LOG.log(Level.ERROR, "hold \"" + key + "\": the action for a lost lock failed", e);
-            }
-        }
-    }
-
-    private JsonObject request() {
-        JsonObject body = locks.transport.request(key);
-        body.addProperty("token", Long.toUnsignedString(token));
-        return body;
+    @Override
+    public String toString() {
+        return "Lock[key=" + key() + ", token=" + Long.toUnsignedString(token()) + ", " + hold.state() + "]";
     }
 }

@@ -2,60 +2,87 @@ package io.ticketing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.lang.System.Logger.Level;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.Set;
+import java.util.function.Consumer;
 
-/** The options of an acquire. Invalid ones cause an {@link IllegalArgumentException}. It is not thread-safe. */
+/**
+ * The options of an acquire. Invalid ones cause an {@link IllegalArgumentException}. A request can be used again and by
+ * several threads, as long as nobody changes it.
+ */
 public final class LockRequest {
-    static final Duration MAX_COOLDOWN = Duration.ofDays(7);
-
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofSeconds(250);
-    private static final Duration MAX_WAIT = Duration.ofDays(365);
+    private static final Duration MAX_OVERDUE = Duration.ofDays(400);
     private static final int MAX_NOTE_BYTES = 256;
-    private static final int MAX_HOLDING = 16;
-    /** The first poll is short, because its answer has the stamp that keeps the place in the queue. */
-    private static final Duration FIRST_POLL = Duration.ofSeconds(1);
-    private static final Duration POLL = Duration.ofSeconds(20);
-    /** How long after its poll a working server answers. */
-    private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
-    private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
-    private static final Duration NEXT_WARNING = Duration.ofMinutes(1);
 
     private final Locks locks;
-    private final String key;
-    private final JsonObject options;
+    private final List<String> keys;
+    /** The options that only the server needs. */
+    private final JsonObject options = new JsonObject();
     private Duration lease = Duration.ofSeconds(15);
+    private Duration minimum = Duration.ZERO;
     private Duration maximum = Deadline.FOREVER;
+    private Duration cooldown = Duration.ZERO;
+    private Duration overdue = Duration.ZERO;
+    private Duration retryTime;
+    private Instant startBy;
+    private Consumer<Duration> onCooldown = left -> { };
+    private Duration oncePer;
+    private ZoneId zone;
+    private Instant scheduledAt;
+    private Instant startedAt;
 
-    LockRequest(Locks locks, String key) {
-        if (!Keys.isValid(key)) {
-            throw new IllegalArgumentException(
-                    "invalid key: use 1 to 128 bytes without spaces and line breaks, or call Keys.fromName");
+    /**
+     * Work under a lock that has a result.
+     *
+     * @param <T> the result
+     * @param <E> the checked exception of the work
+     */
+    @FunctionalInterface
+    public interface Work<T, E extends Exception> {
+        /** Does the work. */
+        T call(Lock lock) throws E, InterruptedException;
+    }
+
+    /**
+     * Work under a lock that has no result.
+     *
+     * @param <E> the checked exception of the work
+     */
+    @FunctionalInterface
+    public interface Task<E extends Exception> {
+        /** Does the work. */
+        void run(Lock lock) throws E, InterruptedException;
+    }
+
+    LockRequest(Locks locks, List<String> keys) {
+        keys.forEach(Keys::check);
+        if (keys.isEmpty() || Set.copyOf(keys).size() < keys.size()) {
+            throw new IllegalArgumentException("invalid keys " + keys + ": name one or more keys, each only once");
         }
         this.locks = locks;
-        this.key = key;
-        options = locks.transport.request(key);
+        this.keys = keys;
+        retryTime = locks.retryTimeOrDefault();
     }
 
     /** Sets how long the lock outlives a dead or cut-off holder: 1 to 250 s. The default is 15 s. */
     public LockRequest lease(Duration time) {
-        lease = check("lease", time, MIN_LEASE, MAX_LEASE);
+        lease = Durations.check(named("lease"), time, MIN_LEASE, MAX_LEASE);
         return this;
     }
 
     /** Lets up to this number of clients hold the key at once. The tokens of such locks can't fence. */
     public LockRequest slots(int slots) {
-        if (slots < 1) {
-            throw new IllegalArgumentException("invalid slots " + slots + ": use 1 or more");
-        }
+        require(slots >= 1, "slots " + slots + " must be 1 or more");
         options.addProperty("slots", slots);
         return this;
     }
@@ -68,38 +95,121 @@ public final class LockRequest {
 
     /** Sets a text of up to 256 bytes for observers, such as the address of this process. */
     public LockRequest note(String note) {
-        if (note.getBytes(UTF_8).length > MAX_NOTE_BYTES) {
-            throw new IllegalArgumentException("note too long: the limit is " + MAX_NOTE_BYTES + " bytes");
-        }
+        require(note.getBytes(UTF_8).length <= MAX_NOTE_BYTES, "note too long: the limit is 256 bytes");
         options.addProperty("note", note);
         return this;
     }
 
     /** Keeps the key unavailable for this time from the grant, up to 7 days, also if this process dies. */
     public LockRequest minimum(Duration time) {
-        options.addProperty("minimum", Transport.millis(check("minimum", time, Duration.ZERO, MAX_COOLDOWN)));
+        minimum = Durations.check(named("minimum"), time, Duration.ZERO, Terms.MAX_COOLDOWN);
+        options.addProperty("minimum", Durations.millis(time));
         return this;
     }
 
     /** Releases the lock this long after the grant, even if the work goes on. The lock then counts as lost. */
     public LockRequest maximum(Duration time) {
-        maximum = checkNotNegative("maximum", time);
+        maximum = Durations.checkNotNegative(named("maximum"), time);
         return this;
     }
 
-    /** Shows the runs of this key on the Jobs page, as <i>finished</i>. */
+    /** Keeps the key unavailable for this time after a success, up to 7 days. It implies {@link #job}. */
+    public LockRequest cooldown(Duration time) {
+        cooldown = Durations.check(named("cooldown"), time, Duration.ZERO, Terms.MAX_COOLDOWN);
+        return time.isZero() ? this : job();
+    }
+
+    /** Shows the runs of this key on the Jobs page. A run without an {@link Outcome} appears as <i>finished</i>. */
     public LockRequest job() {
         options.addProperty("job", true);
+        return this;
+    }
+
+    /** Reports the job to operators when it has had no success for this long, up to 400 days. Zero removes that. */
+    public LockRequest overdue(Duration time) {
+        overdue = Durations.check(named("overdue"), time, Duration.ZERO, MAX_OVERDUE);
+        options.addProperty("overdue", Durations.millis(time));
+        return job();
+    }
+
+    /**
+     * Lets the job succeed once in each period of the calendar. The length is a week, or whole seconds that divide a
+     * day. The wait ends with the period.
+     */
+    public LockRequest oncePer(Duration length) {
+        require(Period.isValid(length),
+                "period " + Durations.show(length) + " must be 7 days, or whole seconds that divide a day");
+        oncePer = length;
+        options.addProperty("once_per", Durations.millis(length));
+        return job();
+    }
+
+    /**
+     * Lets the job succeed once for each tick of a crontab schedule with five fields, such as {@code "0 2 * * 1-5"}.
+     * It starts nothing: call it from a scheduler with the same times. The wait ends at the next tick.
+     */
+    public LockRequest schedule(String crontab) {
+        options.addProperty("schedule", Objects.requireNonNull(crontab));
+        return job();
+    }
+
+    /** Reports a job with a schedule to operators if nobody asks this soon after a tick. The default is 5 minutes. */
+    public LockRequest lateAfter(Duration time) {
+        Durations.check(named("lateAfter"), time, Duration.ofMillis(1), Deadline.FOREVER);
+        options.addProperty("late_after", Durations.millis(time));
+        return this;
+    }
+
+    /** Sets the time zone of the period or schedule. The default is Java's, and for a schedule first CRON_TZ. */
+    public LockRequest zone(ZoneId id) {
+        zone = Objects.requireNonNull(id);
+        return this;
+    }
+
+    /** Chooses the period by the time at which the run was due. If that period is over, the acquire doesn't wait. */
+    public LockRequest scheduledAt(Instant time) {
+        scheduledAt = Objects.requireNonNull(time);
+        return this;
+    }
+
+    /** Chooses the period by this time instead of that of the call, for programs that start slowly. */
+    public LockRequest startedAt(Instant time) {
+        startedAt = Objects.requireNonNull(time);
+        return this;
+    }
+
+    /** Runs the job although its period is done or over. */
+    public LockRequest again() {
+        options.addProperty("again", true);
+        return this;
+    }
+
+    /** Replaces {@link Locks.Builder#retryTime} for this request. */
+    public LockRequest retryTime(Duration time) {
+        retryTime = Durations.checkNotNegative(named("retry time"), time);
+        return this;
+    }
+
+    /** Ends the wait and all retries at this time, with the code {@code too_late}. A later grant is cancelled. */
+    public LockRequest startBy(Instant time) {
+        startBy = Objects.requireNonNull(time);
+        return this;
+    }
+
+    /** Calls an action with the time that is left, if the request gives up because the key is cooling down. */
+    public LockRequest onCooldown(Consumer<Duration> action) {
+        onCooldown = Objects.requireNonNull(action);
         return this;
     }
 
     /**
      * Waits for the lock without limit, also while no server is available.
      *
+     * @throws AlreadyDoneException if the job has succeeded in this period
      * @throws TicketingException if a retry can't help, for example after a denial
      */
     public Lock hold() throws InterruptedException {
-        return tryHold(Deadline.FOREVER).orElseThrow();
+        return acquire(Deadline.FOREVER).orElseThrow();
     }
 
     /** Like {@link #tryHold(Duration)}, but gives up at once if the lock is held. */
@@ -110,120 +220,111 @@ public final class LockRequest {
     /**
      * Waits for the lock for up to this time.
      *
-     * @return empty only if a server answered that the key stayed locked
+     * @return empty only if a server answered that the key stayed locked, or that the period has its success
      * @throws TicketingException for every other failure, such as a denial or an unreachable server
      */
     public Optional<Lock> tryHold(Duration wait) throws InterruptedException {
-        JsonObject body = options.deepCopy();
-        if (!checkNotNegative("wait", wait).isZero()) {
-            body.add("holding", holding());
+        try {
+            return acquire(Durations.checkNotNegative(named("wait"), wait));
+        } catch (AlreadyDoneException e) {
+            return Optional.empty();
         }
-        return new Claim(body).acquire(wait);
     }
 
-    /** Returns the tokens that this thread keeps while it waits, so that the server can show deadlocks. */
-    private JsonArray holding() {
-        List<Lock> own = locks.held.stream().filter(lock -> lock.thread == Thread.currentThread()).toList();
-        if (own.stream().anyMatch(lock -> lock.key().equals(key))) {
-            throw new TicketingException("acquire", key, "nested", "this thread holds it, and locks are not reentrant");
-        }
-        JsonArray tokens = new JsonArray();
-        own.stream().limit(MAX_HOLDING).forEach(lock -> tokens.add(Long.toUnsignedString(lock.token())));
-        return tokens;
+    /**
+     * Waits for the lock as {@link #hold} does, calls the work in this thread, and closes the lock with the work's
+     * {@link Outcome}. If the work returns a {@link java.util.concurrent.Future}, the call also waits for that.
+     *
+     * <p>If the lock ends early, the thread is interrupted, and the call throws a {@link TicketingException} with the
+     * code {@code lost} instead of the effect of that interrupt. Any other exception of the work is thrown as it is,
+     * with the loss as a suppressed exception.
+     */
+    public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
+        Objects.requireNonNull(work);
+        return Runner.call(hold(), work);
     }
 
-    static Duration checkNotNegative(String name, Duration time) {
-        return check(name, Deadline.min(time, Deadline.FOREVER), Duration.ZERO, Deadline.FOREVER);
+    /** Like {@link #call}, without a result. Returns false if the job has already succeeded in this period. */
+    public <E extends Exception> boolean run(Task<E> task) throws E, InterruptedException {
+        return tryRun(Deadline.FOREVER, task);
     }
 
-    static Duration check(String name, Duration time, Duration least, Duration most) {
-        if (time.compareTo(least) < 0 || time.compareTo(most) > 0) {
-            throw new IllegalArgumentException("invalid " + name + " " + time + ": use " + least + " to " + most);
-        }
-        return time;
+    /** Like {@link #run}, but returns false at once if the lock is held. */
+    public <E extends Exception> boolean tryRun(Task<E> task) throws E, InterruptedException {
+        return tryRun(Duration.ZERO, task);
     }
 
-    /** The attempts of one acquire. */
-    private final class Claim {
-        private final String secret = UUID.randomUUID().toString();
-        private final long began = System.nanoTime();
-        private final JsonObject body;
-        /** An attempt may have a grant that no Lock holds. */
-        private boolean mayHold;
+    /** Like {@link #run}, but returns false if the key stays locked for this time. */
+    public <E extends Exception> boolean tryRun(Duration wait, Task<E> task) throws E, InterruptedException {
+        Objects.requireNonNull(task);
+        Optional<Lock> granted = tryHold(wait);
+        if (granted.isEmpty()) {
+            return false;
+        }
+        return Runner.<Boolean, E>call(granted.get(), lock -> {
+            task.run(lock);
+            return true;
+        });
+    }
 
-        Claim(JsonObject body) {
-            this.body = body;
-            body.addProperty("claim", secret);
-            body.addProperty("lease", Transport.millis(Lock.leaseWithin(lease, maximum)));
+    private Optional<Lock> acquire(Duration wait) throws InterruptedException {
+        JsonObject fields = options.deepCopy();
+        Period period = choosePeriod(fields);
+        boolean mustRecord = period != null || !overdue.isZero();
+        Terms terms = new Terms(keys, fields, lease, minimum, maximum, cooldown, period, mustRecord);
+        require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
+        return new Acquisition(locks, terms, Acquisition.Limits.of(wait, retryTime, startBy), onCooldown).acquire();
+    }
+
+    /** Adds the zone and the start to the fields of a periodic job, and returns its period. Other requests get null. */
+    private Period choosePeriod(JsonObject fields) {
+        boolean hasSchedule = fields.has("schedule");
+        require(hasSchedule || !fields.has("late_after"), "lateAfter needs a schedule");
+        if (!hasSchedule && oncePer == null) {
+            require(zone == null && scheduledAt == null && startedAt == null && !fields.has("again"),
+                    "zone, scheduledAt, startedAt and again need oncePer or a schedule");
+            return null;
+        }
+        require(!hasSchedule || oncePer == null, "oncePer and schedule exclude each other");
+        require(keys.size() == 1, "a period or a schedule needs exactly one key");
+        if (oncePer != null && !overdue.isZero() && overdue.compareTo(oncePer) <= 0) {
+            Transport.LOG.log(Level.WARNING, "job \"{0}\": overdue is not longer than the period, "
+                    + "so the job can be reported although no run is missing", keys.get(0));
         }
 
-        Optional<Lock> acquire(Duration wait) throws InterruptedException {
-            try {
-                Answer answer = decide(Deadline.after(wait), Deadline.after(wait.isZero() ? locks.retryTime : wait));
-                mayHold = false;
-                if (answer.is("held")) {
-                    return Optional.empty();
-                }
-                return Optional.of(Lock.start(locks, key, answer, lease, maximum));
-            } finally {
-                if (mayHold) {
-                    cancel();
-                }
-            }
-        }
+        ZoneId calendar = zone != null ? zone : defaultZone(hasSchedule);
+        Instant start = scheduledAt != null ? scheduledAt : Objects.requireNonNullElseGet(startedAt, Instant::now);
+        // Only a schedule tells the two apart, and servers before 0.3.0 know only scheduled_at.
+        boolean mayBeEarly = hasSchedule && scheduledAt == null;
+        fields.addProperty("zone", Period.nameOf(calendar));
+        fields.addProperty(mayBeEarly ? "started_at" : "scheduled_at", Period.format(start));
+        return new Period(oncePer, start, calendar, fields.has("again"));
+    }
 
-        /** Returns a grant or the answer "held". */
-        private Answer decide(Deadline waitEnd, Deadline retryEnd) throws InterruptedException {
-            Duration pause = FIRST_PAUSE;
-            Deadline warning = Deadline.after(FIRST_WARNING);
-            while (true) {
-                Answer answer = attempt(Deadline.min(waitEnd.left(), MAX_WAIT));
-                if (answer.is(Answer.OK) || answer.is("held")) {
-                    return answer;
-                }
-                if (answer.is("waiting")) {
-                    pause = FIRST_PAUSE;
-                    continue;
-                }
-                if (!answer.isTemporary() || retryEnd.passed()) {
-                    throw answer.exception("acquire", key);
-                }
-                if (warning.passed()) {
-                    Transport.LOG.log(Level.WARNING, "acquire \"{0}\": still retrying: {1}", key, answer);
-                    warning = Deadline.after(NEXT_WARNING);
-                }
-                Transport.sleepAbout(Deadline.min(pause, retryEnd.left()));
-                pause = Deadline.min(pause.multipliedBy(2), LONGEST_PAUSE);
-            }
+    private ZoneId defaultZone(boolean hasSchedule) {
+        if (!hasSchedule || locks.cronZone == null) {
+            return ZoneId.systemDefault();
         }
+        try {
+            return ZoneId.of(locks.cronZone);
+        } catch (DateTimeException e) {
+            throw new IllegalArgumentException(
+                    "unknown zone " + Text.quote(locks.cronZone) + " in CRON_TZ: use a name such as Europe/Berlin", e);
+        }
+    }
 
-        private Answer attempt(Duration wait) throws InterruptedException {
-            Duration poll = body.has("stamp") ? POLL : FIRST_POLL;
-            body.addProperty("wait", Transport.millis(wait));
-            body.addProperty("poll", Transport.millis(poll));
-            boolean earlierMayHold = mayHold;
-            mayHold = true;
-            Answer answer = locks.transport.send("acquire", body, Deadline.min(wait, poll).plus(ANSWER_TIME));
-            if (answer.is(Answer.OK) && Lock.usable(answer.leaseEnd(), lease).isZero()) {
-                answer = Answer.failure(Answer.UNKNOWN, "the grant arrived too late; use a longer lease");
-            }
-            mayHold = earlierMayHold || answer.is(Answer.UNKNOWN) || answer.is("waiting") || answer.is("superseded");
-            if (answer.stamp() != null) {
-                body.addProperty("stamp", answer.stamp());
-            }
-            Duration waited = Duration.ofNanos(System.nanoTime() - began);
-            body.addProperty("waited", Transport.millis(Deadline.min(waited, MAX_WAIT)));
-            return answer;
-        }
+    private String named(String option) {
+        return option + " of \"" + String.join("\", \"", keys) + "\"";
+    }
 
-        private void cancel() {
-            JsonObject cancel = locks.transport.request(key);
-            cancel.addProperty("claim", secret);
-            Answer answer = locks.transport.end("cancel", cancel);
-            if (!answer.is(Answer.OK)) {
-                Transport.LOG.log(Level.WARNING,
-                        "cancel \"{0}\": the key may stay locked for its lease or minimum: {1}", key, answer);
-            }
+    private void require(boolean condition, String rule) {
+        if (!condition) {
+            throw new IllegalArgumentException("invalid " + named("options") + ": " + rule);
         }
+    }
+
+    @Override
+    public String toString() {
+        return "LockRequest[keys=" + keys + ", lease=" + Durations.show(lease) + ", options=" + options + "]";
     }
 }

@@ -1,40 +1,55 @@
 package io.ticketing;
 
 import java.net.InetAddress;
-import java.net.URI;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
 
 /**
  * A client of a Ticketing server or cluster. Create one per process and share it. It connects when it is used, and
  * needs no closing.
  *
  * <pre>{@code
- * try (Lock lock = locks.hold("nightly-import")) {
- *     work(lock.token());
- * }
+ * locks.request("nightly-import").run(lock -> work(lock.token()));
  * }</pre>
  */
 public final class Locks {
-    final Transport transport;
-    final Duration retryTime;
-    final Set<Lock> held = ConcurrentHashMap.newKeySet();
+    private static final Duration DEFAULT_RETRY_TIME = Duration.ofSeconds(30);
 
-    private Locks(Transport transport, Duration retryTime) {
+    final Transport transport;
+    final Duration poll;
+    final Duration firstWarning;
+    /** The tokens of the enclosing "ticketing run" commands. */
+    final List<Long> inheritedTokens;
+    /** The value of CRON_TZ, or null. */
+    final String cronZone;
+    /** The keys for which a waiter writes the {@link WaitLog}. */
+    final Set<String> reportedKeys = ConcurrentHashMap.newKeySet();
+
+    private final Duration retryTime;
+
+    private Locks(Transport transport, Builder settings) {
         this.transport = transport;
-        this.retryTime = retryTime;
+        retryTime = settings.retryTime;
+        poll = settings.poll != null ? settings.poll : settings.defaultPoll();
+        firstWarning = settings.firstWarning;
+        inheritedTokens = settings.inheritedTokens();
+        cronZone = settings.variable("CRON_TZ").orElse(null);
     }
 
-    /** Returns a client for TICKETING_URL, TICKETING_TOKEN_FILE or TICKETING_TOKEN, and TICKETING_CA. */
+    /** Returns a client with the settings of the TICKETING_ variables, such as TICKETING_URL. */
     public static Locks fromEnvironment() {
         return builder().build();
     }
@@ -51,39 +66,110 @@ public final class Locks {
 
     /** Starts an acquire with options. A key has 1 to 128 bytes, without spaces and line breaks. */
     public LockRequest request(String key) {
-        return new LockRequest(this, key);
+        return new LockRequest(this, List.of(key));
+    }
+
+    /**
+     * Starts an acquire of several keys, which gets all of them or none. They are acquired in byte order, so two
+     * callers can't deadlock.
+     */
+    public LockRequest requestAll(Collection<String> keys) {
+        return new LockRequest(this, List.copyOf(keys));
+    }
+
+    /** Like {@link #requestAll(Collection)}. */
+    public LockRequest requestAll(String... keys) {
+        return new LockRequest(this, List.of(keys));
+    }
+
+    /**
+     * Returns who holds a key now.
+     *
+     * @throws TicketingException also if no server answers within the {@link Builder#retryTime}
+     */
+    public Holders holders(String key) throws InterruptedException {
+        Answer answer = observe(key).poll(retryTimeOrDefault());
+        if (!answer.is(Answer.OK)) {
+            throw answer.exception("observe", key);
+        }
+        return Holders.of(answer);
+    }
+
+    /** Returns an observer, which reports each change of the holders of a key. */
+    public Observer observe(String key) {
+        return new Observer(this, Keys.check(key));
+    }
+
+    /** Returns the {@link Builder#retryTime} if one was set. */
+    public Optional<Duration> retryTime() {
+        return Optional.ofNullable(retryTime);
+    }
+
+    Duration retryTimeOrDefault() {
+        return retryTime().orElse(DEFAULT_RETRY_TIME);
+    }
+
+    @Override
+    public String toString() {
+        return "Locks" + transport;
     }
 
     /** The settings of a client. Invalid ones cause an {@link IllegalArgumentException}. */
     public static final class Builder {
-        private static final Pattern URL = Pattern.compile("(https?://)?([\\w.:\\[\\]-]+(/[\\w.~%-]+)*)/?");
-        private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127(\\.\\d+){3}|\\[::1]");
-        private static final int MAX_PORT = 65_535;
+        private static final Duration DEFAULT_POLL = Duration.ofSeconds(10);
+        private static final Duration MIN_POLL = Duration.ofMillis(100);
+        private static final Duration MAX_POLL = Duration.ofSeconds(60);
 
         private final Map<String, String> environment;
         private List<String> urls;
         private Supplier<String> token;
+        private SSLContext sslContext;
         private Path ca;
+        private Path certificate;
+        private Path key;
         private String name;
-        private Duration retryTime = Duration.ofSeconds(30);
+        private Duration retryTime;
+        private Duration poll;
+        private Duration firstWarning = Duration.ofSeconds(10);
 
         Builder(Map<String, String> environment) {
             this.environment = environment;
             // The default could be another server than the one at which the other programs lock.
             urls = variable("TICKETING_ADDR").isPresent() ? List.of() : List.of("127.0.0.1:5227");
-            variable("TICKETING_URL").ifPresent(list -> urls(list.split(",")));
+            variable("TICKETING_URL").ifPresent(this::urls);
             variable("TICKETING_TOKEN").ifPresent(this::token);
-            variable("TICKETING_TOKEN_FILE").map(Path::of).ifPresent(this::tokenFile);
-            variable("TICKETING_CA").map(Path::of).ifPresent(this::ca);
+            path("TICKETING_TOKEN_FILE").ifPresent(this::tokenFile);
+            ca = path("TICKETING_CA").orElse(null);
+            certificate = path("TICKETING_CLIENT_CERT").orElse(null);
+            key = path("TICKETING_CLIENT_KEY").orElse(certificate);
         }
 
         private Optional<String> variable(String variable) {
-            return Optional.ofNullable(environment.get(variable)).filter(value -> !value.isBlank());
+            return Optional.ofNullable(environment.get(variable)).map(Text::trim).filter(value -> !value.isEmpty());
         }
 
-        /** Sets the HTTP address of one server or load balancer, or those of the nodes of one cluster. */
+        /** Trims a path, unless a file has exactly this name. */
+        private Optional<Path> path(String variable) {
+            String exact = environment.get(variable);
+            return variable(variable).map(trimmed -> Path.of(exists(exact) ? exact : trimmed));
+        }
+
+        private static boolean exists(String file) {
+            try {
+                return Files.exists(Path.of(file));
+            } catch (IllegalArgumentException e) {
+                return false;
+            }
+        }
+
+        /**
+         * Sets the HTTP address of one server or load balancer, or those of the nodes of one cluster. An argument can
+         * have several, separated by commas.
+         */
         public Builder urls(String... list) {
-            urls = List.of(list);
+            urls = Arrays.stream(list).flatMap(part -> Arrays.stream(part.split(",")))
+                    .filter(url -> !Text.trim(url).isEmpty())
+                    .toList();
             return this;
         }
 
@@ -105,6 +191,22 @@ public final class Locks {
             return this;
         }
 
+        /**
+         * Presents a client certificate from PEM files, which can be the same file. The default is the certificate in
+         * {@code javax.net.ssl.keyStore}.
+         */
+        public Builder clientCertificate(Path certificateFile, Path keyFile) {
+            certificate = Objects.requireNonNull(certificateFile);
+            key = Objects.requireNonNull(keyFile);
+            return this;
+        }
+
+        /** Uses this context for TLS. It replaces {@link #ca}, {@link #clientCertificate} and their variables. */
+        public Builder sslContext(SSLContext context) {
+            sslContext = Objects.requireNonNull(context);
+            return this;
+        }
+
         /** Sets the name that operators see, cut at 128 bytes. The default has the host, program and process. */
         public Builder name(String text) {
             name = text;
@@ -113,7 +215,21 @@ public final class Locks {
 
         /** Sets how long {@link LockRequest#tryHold()} retries while no server decides. The default is 30 s. */
         public Builder retryTime(Duration time) {
-            retryTime = LockRequest.checkNotNegative("retry time", time);
+            retryTime = Durations.checkNotNegative("retry time", time);
+            return this;
+        }
+
+        /**
+         * Sets how long one request of a wait stays open: 0.1 to 60 s. Keep it below the timeout of your proxy. The
+         * default is TICKETING_POLL, or 10 s.
+         */
+        public Builder poll(Duration time) {
+            poll = Durations.check("poll", time, MIN_POLL, MAX_POLL);
+            return this;
+        }
+
+        Builder firstWarning(Duration time) {
+            firstWarning = time;
             return this;
         }
 
@@ -123,32 +239,56 @@ public final class Locks {
                 throw new IllegalArgumentException("no URL: set TICKETING_URL to the server's HTTP API, such as "
                         + "https://HOST:5227; TICKETING_ADDR is for another protocol");
             }
-            List<URI> addresses = urls.stream().map(this::parse).distinct().toList();
+            if (key != null && certificate == null) {
+                throw new IllegalArgumentException("TICKETING_CLIENT_KEY needs TICKETING_CLIENT_CERT");
+            }
+            Tls tls = new Tls(sslContext, ca, certificate, key);
+            List<Address> addresses = urls.stream().map(url -> Address.parse(url, tls.isSet())).distinct().toList();
+            addresses.forEach(address -> checkSafe(address, tls));
             if (token != null) {
                 token.get();
             }
-            var tls = ca == null ? null : Credentials.trustOnly(ca);
-            String shown = Keys.truncate(name == null ? processName() : name, Keys.MAX_BYTES);
-            return new Locks(new Transport(addresses, token, tls, shown.replaceAll("\\p{Cntrl}", "?")), retryTime);
+
+            List<Endpoint> endpoints = new ArrayList<>();
+            for (Address address : addresses) {
+                SSLContext context = address.tls() ? tls.contextFor(address) : null;
+                endpoints.add(new HttpEndpoint(address, context, token, addresses.size() > 1));
+            }
+            return build(endpoints);
         }
 
-        private URI parse(String url) {
-            Matcher parts = URL.matcher(url.strip());
-            if (!parts.matches()) { // the text is not repeated, because it may have a password
-                throw new IllegalArgumentException("invalid URL: use http(s)://HOST[:PORT][/PATH]");
+        Locks build(List<Endpoint> endpoints) {
+            String shown = Keys.truncate(name == null ? processName() : name, Keys.MAX_BYTES);
+            return new Locks(new Transport(endpoints, shown.replaceAll("\\p{Cntrl}", "?")), this);
+        }
+
+        private void checkSafe(Address address, Tls tls) {
+            if (!address.tls() && tls.isSet()) {
+                throw new IllegalArgumentException(
+                        "a CA or a certificate is set, but " + address + " has no TLS: use https://");
             }
-            boolean tls = parts.group(1) == null ? ca != null : parts.group(1).equals("https://");
-            URI address = URI.create((tls ? "https://" : "http://") + parts.group(2));
-            if (address.getHost() == null || address.getPort() > MAX_PORT) {
-                throw new IllegalArgumentException("invalid host or port in the URL " + address);
-            }
-            if (!tls && ca != null) {
-                throw new IllegalArgumentException("a CA is set, but " + address + " has no TLS: use https://");
-            }
-            if (!tls && token != null && !LOOPBACK.matcher(address.getHost()).matches()) {
+            if (!address.tls() && token != null && !address.isLoopback()) {
                 throw new IllegalArgumentException(address + " would expose the client token: use https://");
             }
-            return address;
+        }
+
+        private Duration defaultPoll() {
+            Duration time = variable("TICKETING_POLL").map(text -> Durations.parse("TICKETING_POLL", text))
+                    .orElse(DEFAULT_POLL);
+            return Durations.check("TICKETING_POLL", time, MIN_POLL, MAX_POLL);
+        }
+
+        /** Skips malformed tokens, as the commands do. */
+        private List<Long> inheritedTokens() {
+            List<Long> tokens = new ArrayList<>();
+            for (String text : variable("TICKETING_HOLDING").orElse("").split(",")) {
+                try {
+                    tokens.add(Long.parseUnsignedLong(text));
+                } catch (NumberFormatException e) {
+                    continue;
+                }
+            }
+            return tokens.stream().filter(each -> each != 0).toList();
         }
 
         private String processName() {

@@ -52,6 +52,9 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
             granted.ifPresent(TicketingLockProvider::interruptOnLoss);
             return granted.map(lock -> new Run(configuration, lock, Duration.ZERO));
         } catch (TicketingException e) {
+            if (e.code().equals("nested")) {
+                return Optional.empty();
+            }
             throw new LockException(e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

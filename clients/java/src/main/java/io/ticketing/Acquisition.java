@@ -1,0 +1,223 @@
+package io.ticketing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** One call that waits for the keys of a request. */
+final class Acquisition {
+    /** All libraries acquire in this order, so two callers can't deadlock. */
+    private static final Comparator<String> BYTE_ORDER =
+            Comparator.comparing(key -> key.getBytes(UTF_8), Arrays::compareUnsigned);
+    /** How long a caller that gives up waits for its cancel. A minimum would block the key for longer. */
+    private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
+    private static final Duration CANCEL_WAIT_WITH_MINIMUM = Duration.ofSeconds(5);
+
+    private final Locks locks;
+    private final Terms terms;
+    private final Owner owner = new Owner();
+    private final Limits limits;
+    private final Consumer<Duration> onCooldown;
+    /** The tokens of the locks that can't end before this call does. */
+    private final List<Long> holding = new ArrayList<>();
+    /** Own tokens whose key or server is unknown here. Only the list of holders shows whether they are in the way. */
+    private final List<Long> suspects = new ArrayList<>();
+
+    /**
+     * When a call gives up.
+     *
+     * @param waitEnd the end of the wait for a locked key
+     * @param retryEnd the end of the retries while no server decides
+     * @param graceEnd the same after a silent attempt, which has used up time through no fault of the key
+     * @param startBy ends everything; null if there is none
+     */
+    record Limits(Duration waitTime, Deadline waitEnd, Deadline retryEnd, Deadline graceEnd, Instant startBy) {
+        static Limits of(Duration wait, Duration retryTime, Instant startBy) {
+            Duration retry = wait.isZero() ? retryTime : wait;
+            Duration grace = Deadline.max(retry, wait.plus(Attempts.LONGEST_SILENCE));
+            return new Limits(wait, Deadline.after(wait), Deadline.after(retry), Deadline.after(grace), startBy);
+        }
+
+        boolean isEndless() {
+            return waitTime.equals(Deadline.FOREVER);
+        }
+
+        Duration untilStartBy() {
+            return startBy == null ? Deadline.FOREVER
+                    : Deadline.max(Duration.between(Instant.now(), startBy), Duration.ZERO);
+        }
+    }
+
+    Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown) {
+        this.locks = locks;
+        this.terms = terms;
+        this.limits = limits;
+        this.onCooldown = onCooldown;
+    }
+
+    /**
+     * Returns the lock, or nothing if a key stayed locked.
+     *
+     * @throws AlreadyDoneException if the period has its success
+     */
+    Optional<Lock> acquire() throws InterruptedException {
+        findOwnLocks();
+        while (true) {
+            Hold hold = new Hold(locks, terms, owner);
+            List<Claim> claims = new ArrayList<>();
+            boolean accepted = false;
+            try {
+                if (!acquireKeys(hold, claims)) {
+                    return Optional.empty();
+                }
+                accepted = hold.begin();
+                if (accepted) {
+                    return Optional.of(new Lock(hold, hold.grant(terms.keys().get(0))));
+                }
+                if (limits.retryEnd().passed()) {
+                    throw new TicketingException("acquire", claims.get(0).key, Answer.UNKNOWN,
+                            "a key was lost before the work could start; use a longer lease");
+                }
+            } finally {
+                if (!accepted) {
+                    hold.abandon();
+                    Duration wait = terms.minimum().isZero() ? CANCEL_WAIT : CANCEL_WAIT_WITH_MINIMUM;
+                    Claim.cancelAll(claims, Deadline.min(wait, limits.untilStartBy()));
+                }
+            }
+        }
+    }
+
+    private void findOwnLocks() {
+        holding.addAll(locks.inheritedTokens);
+        suspects.addAll(locks.inheritedTokens);
+        for (Hold outer : Hold.all()) {
+            if (!outer.owner.encloses(owner) || !outer.isHeld()) {
+                continue;
+            }
+            for (Grant grant : outer.grants()) {
+                boolean sameKey = terms.keys().contains(grant.key());
+                // A try for a further slot can succeed, and never waits for its own caller.
+                boolean triesFurtherSlot = limits.waitTime().isZero() && terms.isShared() && outer.terms.isShared();
+                if (outer.locks == locks && sameKey && !triesFurtherSlot) {
+                    throw new TicketingException("acquire", grant.key(), "nested", "this thread holds it, and locks "
+                            + "are not reentrant; if another thread will close it, call handOff()", outer.owner);
+                }
+                if (outer.locks == locks) {
+                    holding.add(grant.token());
+                } else if (sameKey && limits.isEndless()) { // tests use a second client for a limited wait
+                    suspects.add(grant.token());
+                }
+            }
+        }
+    }
+
+    /** Returns false if a key stayed locked. It stops early if an earlier key is lost. */
+    private boolean acquireKeys(Hold hold, List<Claim> claims) throws InterruptedException {
+        List<Long> tokens = new ArrayList<>(holding);
+        for (String key : terms.keys().stream().sorted(BYTE_ORDER).toList()) {
+            checkInTime(key, "no request was sent", null);
+            Claim claim = new Claim(locks, key, terms, tokens);
+            claims.add(claim);
+            Answer answer = decide(claim, hold);
+            answer.text("warning").ifPresent(text -> warn("job \"" + key + "\": " + text));
+            switch (answer.code()) {
+                case Answer.OK -> {
+                    checkInTime(key, "the grant came too late", null);
+                    hold.add(claim, answer);
+                    tokens.add(answer.token());
+                }
+                case "held" -> {
+                    answer.millis("cooldown_ms").ifPresent(onCooldown);
+                    return false;
+                }
+                case "done" -> throw skip(key, answer);
+                case "waiting" -> {
+                    return true;
+                }
+                default -> throw answer.exception("acquire", key);
+            }
+        }
+        return true;
+    }
+
+    /** Repeats a claim until it has a final answer. That is "waiting" only if the hold is lost. */
+    private Answer decide(Claim claim, Hold hold) throws InterruptedException {
+        boolean mayBeOwn = !suspects.isEmpty();
+        try (WaitLog log = new WaitLog(locks, claim.key)) {
+            while (true) {
+                Duration poll = Deadline.min(locks.poll, log.untilNext());
+                Duration limit = Deadline.min(limits.graceEnd().left().plusSeconds(1), limits.untilStartBy());
+                Answer answer = claim.attempt(limits.waitEnd().left(), poll, limit);
+                if (terms.period() != null) {
+                    terms.period().learn(answer);
+                }
+                boolean isWaiting = answer.is("waiting");
+                if (mayBeOwn && (isWaiting || answer.is("held"))) {
+                    mayBeOwn = !isHeldByOthers(claim.key);
+                }
+
+                boolean goesOn = isWaiting ? hold.isHeld() : claim.attempts.canRetry(answer);
+                if (!goesOn) {
+                    return answer;
+                }
+                checkInTime(claim.key, answer.toString(), answer.cause());
+                Deadline retryEnd = claim.attempts.hadSilence() ? limits.graceEnd() : limits.retryEnd();
+                if (!isWaiting && retryEnd.passed()) {
+                    return answer;
+                }
+                log.report(answer);
+                if (!isWaiting) {
+                    claim.attempts.pause(Deadline.min(retryEnd.left(), limits.untilStartBy()));
+                    checkInTime(claim.key, answer.toString(), answer.cause());
+                }
+            }
+        }
+    }
+
+    /** Throws if the caller is in its own way. Returns false if no server says who holds the key. */
+    private boolean isHeldByOthers(String key) throws InterruptedException {
+        Answer answer = new Observer(locks, key).poll(Deadline.min(Attempts.NORMAL, limits.untilStartBy()));
+        if (!answer.is(Answer.OK)) {
+            return false;
+        }
+        for (Holders.Holder holder : Holders.of(answer).list()) {
+            if (suspects.contains(holder.token())) {
+                String who = locks.inheritedTokens.contains(holder.token())
+                        ? "the enclosing \"ticketing run\" holds it" : "this thread holds it through another client";
+                throw new TicketingException("acquire", key, "nested", who + ", and locks are not reentrant");
+            }
+        }
+        return true;
+    }
+
+    /** Throws if it is too late for the work to start. */
+    private void checkInTime(String key, String reason, Throwable cause) {
+        if (limits.untilStartBy().isZero()) {
+            throw new TicketingException("acquire", key, "too_late",
+                    "the work had to start by " + limits.startBy() + ": " + reason, cause);
+        }
+        if (terms.period() != null) {
+            terms.period().check(key, reason, cause);
+        }
+    }
+
+    private AlreadyDoneException skip(String key, Answer answer) {
+        boolean expected = terms.period() != null && terms.period().expects(answer);
+        var done = new AlreadyDoneException(key, answer, expected);
+        Transport.LOG.log(expected ? Level.DEBUG : Level.WARNING, done.getMessage());
+        return done;
+    }
+
+    private static void warn(String message) {
+        Transport.LOG.log(Level.WARNING, message);
+    }
+}

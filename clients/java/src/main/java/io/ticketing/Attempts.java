@@ -1,0 +1,123 @@
+package io.ticketing;
+
+import com.google.gson.JsonObject;
+import io.ticketing.Answer.Kind;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The attempts of one request that is safe to repeat.
+ *
+ * <p>A frozen node looks like a slow one. So the first attempt gets little time, which leaves room for the next address
+ * or a new connection. Each silent attempt doubles that time, so that a slow server gets through too.
+ */
+final class Attempts {
+    /** How long after its poll a working server answers at the latest. */
+    static final Duration LONGEST_SILENCE = Duration.ofSeconds(10);
+    /** The longest pause of a request that must get through before a lease ends. */
+    static final Duration URGENT = Duration.ofMillis(100);
+    static final Duration NORMAL = Duration.ofSeconds(1);
+
+    private static final Duration FIRST_SILENCE = Duration.ofSeconds(1);
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
+    private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(250);
+
+    private final Transport transport;
+    private final int addresses;
+    private final Duration longestPause;
+    private Duration silence = FIRST_SILENCE;
+    private Duration pause = FIRST_PAUSE;
+    private int mismatches;
+    private boolean hadSilence;
+    private boolean hadUnknown;
+    /** The moment before the first attempt that may have arrived, or null. */
+    private Deadline firstSent;
+
+    Attempts(Transport transport, int addresses, Duration longestPause) {
+        this.transport = transport;
+        this.addresses = addresses;
+        this.longestPause = longestPause;
+    }
+
+    /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
+    Answer send(String operation, JsonObject body, String traceparent, Duration poll, Duration limit)
+            throws InterruptedException {
+        Deadline before = Deadline.now();
+        boolean earlierUnknown = hadUnknown;
+        hadUnknown = true; // stays so after an interrupt
+        Answer answer = transport.send(operation, body, traceparent, Deadline.min(poll.plus(silence), limit));
+        hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
+        if (firstSent == null && !answer.is(Answer.UNREACHABLE)) {
+            firstSent = before;
+        }
+
+        if (answer.kind() == Kind.SILENCE) {
+            hadSilence = true;
+            silence = Deadline.min(silence.multipliedBy(2), LONGEST_SILENCE);
+        } else if (answer.kind() == Kind.MISMATCH) {
+            mismatches++;
+        } else if (answer.kind() == Kind.SERVER) {
+            mismatches = 0;
+        }
+        if (answer.is(Answer.OK) || answer.is("waiting")) {
+            pause = FIRST_PAUSE;
+        }
+        return answer;
+    }
+
+    /** Sends an attempt that leaves a part of the time for others. */
+    Answer sendWithin(String operation, JsonObject body, String traceparent, Duration left)
+            throws InterruptedException {
+        Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
+        return send(operation, body, traceparent, Duration.ZERO, share);
+    }
+
+    /** Repeats a request until it is decided or the time is over. An interrupt stays set, and doesn't stop it. */
+    Answer finish(String operation, JsonObject body, String traceparent, Deadline deadline) {
+        boolean interrupted = Thread.interrupted();
+        Answer answer = Answer.unknown("interrupted");
+        do {
+            try {
+                Duration left = Deadline.max(deadline.left(), FIRST_SILENCE);
+                answer = sendWithin(operation, body, traceparent, left);
+                if (canRetry(answer)) {
+                    pause(deadline.left());
+                }
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        } while (canRetry(answer) && !deadline.passed());
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return answer;
+    }
+
+    /** Reports whether another attempt can help. A wrong setting at one address leaves the others. */
+    boolean canRetry(Answer last) {
+        return last.isTemporary() && mismatches < addresses;
+    }
+
+    /** Sleeps before the next attempt, for a random time so that clients don't retry in step. */
+    void pause(Duration limit) throws InterruptedException {
+        long nanos = Deadline.min(pause, limit).toNanos();
+        pause = Deadline.min(pause.multipliedBy(2), longestPause);
+        TimeUnit.NANOSECONDS.sleep(ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1));
+    }
+
+    /** Reports whether an attempt was abandoned. A frozen node can still deliver it. */
+    boolean hadSilence() {
+        return hadSilence;
+    }
+
+    /** Reports whether an attempt may have taken effect without an answer. */
+    boolean hadUnknown() {
+        return hadUnknown;
+    }
+
+    /** Returns the time since the first attempt that may have arrived. */
+    Duration sinceFirstSent() {
+        return firstSent == null ? Duration.ZERO : firstSent.elapsed();
+    }
+}

@@ -1,0 +1,118 @@
+package io.ticketing;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/** The place of one caller in the queue of one key. Its secret makes the acquire safe to repeat. */
+final class Claim {
+    private static final Duration MAX_WAIT = Duration.ofDays(365);
+    private static final int MAX_HOLDING = 16;
+    /** The first poll is short. Its answer shows that the node works, and has the stamp that keeps the place. */
+    private static final Duration FIRST_POLL = Duration.ofMillis(500);
+    private static final Duration SHORTEST_POLL = Duration.ofMillis(1);
+    private static final Duration CANCEL_TIME = Duration.ofSeconds(30);
+    private static final Duration LONGEST_CANCEL_PAUSE = Duration.ofSeconds(5);
+    /** Limits the cancels that go on for the whole time of a minimum. */
+    private static final Semaphore LONG_CANCELS = new Semaphore(256);
+
+    final String key;
+    final Attempts attempts;
+    /** The caller's trace context at the acquire, or null. */
+    final String traceparent = Tracing.traceparent();
+
+    private final String secret = UUID.randomUUID().toString();
+    private final Deadline began = Deadline.now();
+    private final Locks locks;
+    private final Terms terms;
+    private final JsonObject body;
+    private boolean isQueued;
+    private boolean mayHold;
+
+    /** The tokens are those that the caller holds while it waits, so that the server can show deadlocks. */
+    Claim(Locks locks, String key, Terms terms, List<Long> holding) {
+        this.locks = locks;
+        this.key = key;
+        this.terms = terms;
+        attempts = locks.transport.attempts(Attempts.NORMAL);
+        body = request();
+        terms.options().entrySet().forEach(option -> body.add(option.getKey(), option.getValue()));
+        body.addProperty("lease", terms.leaseWithin(terms.maximum()));
+        if (!holding.isEmpty()) {
+            JsonArray tokens = new JsonArray();
+            holding.stream().skip(Math.max(0, holding.size() - MAX_HOLDING))
+                    .forEach(token -> tokens.add(Long.toUnsignedString(token)));
+            body.add("holding", tokens);
+        }
+    }
+
+    /** Asks for the key once. It returns after about the poll, and within the limit. */
+    Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
+        Duration wait = Deadline.min(waitLeft, MAX_WAIT);
+        Duration poll = Deadline.max(isQueued ? longestPoll : Deadline.min(FIRST_POLL, longestPoll), SHORTEST_POLL);
+        body.addProperty("wait", Durations.millis(wait));
+        body.addProperty("poll", Durations.millis(poll));
+        if (terms.period() != null) {
+            terms.period().addClock(body);
+        }
+
+        boolean earlierMayHold = mayHold;
+        mayHold = true; // stays so after an interrupt
+        Answer answer = attempts.send("acquire", body, traceparent, Deadline.min(wait, poll), limit);
+        mayHold = switch (answer.code()) {
+            case Answer.OK, Answer.UNKNOWN, "waiting", "superseded" -> true;
+            case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive
+            default -> earlierMayHold;
+        };
+        isQueued = answer.is("waiting");
+        answer.text("stamp").ifPresent(stamp -> body.addProperty("stamp", stamp));
+        body.addProperty("waited", Durations.millis(Deadline.min(began.elapsed(), MAX_WAIT)));
+
+        if (answer.is(Answer.OK) && terms.usable(answer.leaseEnd()).isZero()) {
+            return Answer.unknown("the grant arrived too late; use a longer lease");
+        }
+        return answer;
+    }
+
+    /** Ends the wait or the grant of this claim in the background, and voids its minimum. */
+    CompletableFuture<Void> cancel() {
+        return mayHold ? CompletableFuture.runAsync(this::sendCancel, Transport.THREADS)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /** Cancels claims, and waits for the answers for up to a time. An interrupt stays set, and doesn't stop it. */
+    static void cancelAll(List<Claim> claims, Duration wait) {
+        CompletableFuture.allOf(claims.stream().map(Claim::cancel).toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, wait.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    private void sendCancel() {
+        boolean isLong = terms.minimum().compareTo(CANCEL_TIME) > 0 && LONG_CANCELS.tryAcquire();
+        try {
+            Deadline deadline = Deadline.after(isLong ? terms.minimum() : CANCEL_TIME);
+            Attempts cancels = locks.transport.attempts(LONGEST_CANCEL_PAUSE);
+            Answer answer = cancels.finish("cancel", request(), null, deadline);
+            if (!answer.is(Answer.OK)) {
+                Transport.LOG.log(Level.WARNING,
+                        "cancel \"{0}\": the key may stay locked for its lease or minimum: {1}", key, answer);
+            }
+        } finally {
+            if (isLong) {
+                LONG_CANCELS.release();
+            }
+        }
+    }
+
+    private JsonObject request() {
+        JsonObject request = locks.transport.request(key);
+        request.addProperty("claim", secret);
+        return request;
+    }
+}

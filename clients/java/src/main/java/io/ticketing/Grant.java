@@ -1,0 +1,105 @@
+package io.ticketing;
+
+import com.google.gson.JsonObject;
+import java.time.Duration;
+import java.util.Objects;
+
+/** The lease on one key. The monitor of its {@link Hold} guards the fields that change. */
+final class Grant {
+    final Claim claim;
+    /** The server's answer to the acquire. */
+    final Answer answer;
+
+    private final Transport transport;
+    private final Terms terms;
+    private volatile Deadline leaseEnd;
+    private Deadline nextRenewal;
+    private Answer failedRenewal;
+
+    Grant(Transport transport, Terms terms, Claim claim, Answer answer) {
+        this.transport = transport;
+        this.terms = terms;
+        this.claim = claim;
+        this.answer = answer;
+        count(answer);
+    }
+
+    String key() {
+        return claim.key;
+    }
+
+    long token() {
+        return answer.token();
+    }
+
+    /** Returns the time for which the holder may rely on the lease. */
+    Duration usable() {
+        return terms.usable(leaseEnd);
+    }
+
+    Duration untilRenewal() {
+        return nextRenewal.leaseLeft();
+    }
+
+    void renewNow() {
+        nextRenewal = Deadline.now();
+    }
+
+    /** Takes the answer to the acquire or to a renewal into account. */
+    void count(Answer latest) {
+        if (latest.is(Answer.OK)) {
+            leaseEnd = latest.leaseEnd();
+            nextRenewal = Deadline.after(usable().dividedBy(3));
+            failedRenewal = null;
+        } else if (failedRenewal == null || !latest.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
+            failedRenewal = latest;
+        }
+    }
+
+    String whyExpired() {
+        return "the lease was not renewed in time" + (failedRenewal == null ? "" : ": " + failedRenewal);
+    }
+
+    JsonObject request() {
+        JsonObject body = transport.request(key());
+        body.addProperty("token", Long.toUnsignedString(token()));
+        return body;
+    }
+
+    /** Releases the key. The outcome may be null. The answer is "not_current" only if the lock was lost. */
+    Answer release(Outcome outcome, Duration cooldown, Deadline deadline) {
+        JsonObject body = request();
+        if (outcome != null) {
+            body.addProperty("outcome", outcome.wireName());
+        }
+        if (!cooldown.isZero()) {
+            body.addProperty("cooldown", Durations.millis(cooldown));
+        }
+        String traceparent = Objects.toString(Tracing.traceparent(), claim.traceparent);
+        Attempts attempts = transport.attempts(Attempts.URGENT);
+        Answer result = attempts.finish("release", body, traceparent, deadline);
+        if (result.is("not_current")) {
+            return explainEnd(result, attempts);
+        }
+
+        // If the server rejects an option, such as the cooldown of a shared lock, the key must still become free.
+        boolean isRejected = !result.is(Answer.OK) && !result.isTemporary();
+        if (isRejected && !body.equals(request())) {
+            attempts.finish("release", request(), traceparent, deadline);
+        }
+        return result;
+    }
+
+    /** Decides whether a lock that is gone was lost, or was ended by an earlier copy of its own release. */
+    private Answer explainEnd(Answer gone, Attempts attempts) {
+        Duration elapsed = attempts.sinceFirstSent();
+        boolean mayBeOwnRelease = gone.millis("known_ms")
+                .map(known -> elapsed.compareTo(known) >= 0)
+                .orElse(attempts.hadUnknown());
+        if (!mayBeOwnRelease) {
+            boolean expiredAfterWork = leaseEnd.leaseLeft().isZero();
+            return expiredAfterWork ? Answer.unknown("the lease expired during the release") : gone;
+        }
+        return Answer.unknown("the lock has ended, probably by this release, but the answer was lost");
+    }
+}

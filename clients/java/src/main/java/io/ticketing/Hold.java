@@ -1,0 +1,298 @@
+package io.ticketing;
+
+import com.google.gson.JsonObject;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The grants of one acquire, which are renewed and end together. Its monitor guards all state. No application can reach
+ * it, so none can stop the renewals by holding that monitor.
+ */
+final class Hold {
+    private static final Set<Hold> ALL = ConcurrentHashMap.newKeySet();
+    /** How often the leases are checked against the wall clock. Timers don't count while the machine sleeps. */
+    private static final Duration CHECK_TIME = Duration.ofSeconds(1);
+    private static final Duration RELEASE_TIME = Duration.ofSeconds(10);
+    /** The time to record a success. It can exceed the lease, which stands still while a cluster has no leader. */
+    private static final Duration REPORT_TIME = Duration.ofSeconds(30);
+
+    final Locks locks;
+    final Terms terms;
+    final Owner owner;
+
+    private final List<Grant> grants = new CopyOnWriteArrayList<>();
+    private final List<Runnable> lossListeners = new ArrayList<>();
+    private final List<Runnable> endListeners = new ArrayList<>();
+    private Deadline maximum = Deadline.after(Deadline.FOREVER);
+    /** Why the lock is lost, or null. It never comes back. */
+    private Loss loss;
+    private boolean closed;
+
+    private record Loss(String key, String reason, boolean isTimeout) {
+        TicketingException exception(Throwable cause) {
+            return new TicketingException("hold", key, "lost",
+                    reason + "; another holder may have worked at the same time", cause);
+        }
+    }
+
+    Hold(Locks locks, Terms terms, Owner owner) {
+        this.locks = locks;
+        this.terms = terms;
+        this.owner = owner;
+    }
+
+    /** Returns the holds of this process that have a grant and have not ended. */
+    static Set<Hold> all() {
+        return ALL;
+    }
+
+    /** Starts to renew another key. */
+    void add(Claim claim, Answer answer) {
+        Grant grant = new Grant(locks.transport, terms, claim, answer);
+        grants.add(grant);
+        ALL.add(this);
+        Transport.THREADS.execute(() -> keep(grant));
+    }
+
+    /** Starts to count the maximum. Returns false if a key is lost already. */
+    synchronized boolean begin() {
+        if (!isHeld()) {
+            return false;
+        }
+        maximum = Deadline.after(terms.maximum());
+        notifyAll();
+        return true;
+    }
+
+    List<Grant> grants() {
+        return grants;
+    }
+
+    Grant grant(String key) {
+        return grants.stream().filter(grant -> grant.key().equals(key)).findFirst().orElseThrow(
+                () -> new IllegalArgumentException("this lock has the keys " + terms.keys() + ", not " + key));
+    }
+
+    synchronized boolean isHeld() {
+        if (closed || loss != null) {
+            return false;
+        }
+        for (Grant grant : grants) {
+            if (grant.usable().isZero()) {
+                lose(new Loss(grant.key(), grant.whyExpired(), false));
+            }
+        }
+        if (maximum.passed()) {
+            lose(new Loss(terms.keys().get(0), "its maximum time is over", true));
+        }
+        return loss == null;
+    }
+
+    synchronized boolean isTimedOut() {
+        return !isHeld() && loss != null && loss.isTimeout();
+    }
+
+    synchronized Duration remaining() {
+        if (!isHeld()) {
+            return Duration.ZERO;
+        }
+        return grants.stream().map(Grant::usable).reduce(maximum.left(), Deadline::min);
+    }
+
+    /** Returns the exception that says why the lock has ended. The cause may be null. */
+    synchronized TicketingException whyEnded(Throwable cause) {
+        return loss != null ? loss.exception(cause)
+                : new TicketingException("hold", terms.keys().get(0), "closed", "the lock has been released", cause);
+    }
+
+    synchronized String state() {
+        if (isHeld()) {
+            return "held";
+        }
+        return loss != null ? "lost" : "closed";
+    }
+
+    synchronized void onLost(Runnable action) {
+        lossListeners.add(action);
+        notifyListeners();
+    }
+
+    synchronized void onEnd(Runnable action) {
+        endListeners.add(action);
+        notifyListeners();
+    }
+
+    synchronized boolean awaitEnd(Duration time) throws InterruptedException {
+        Deadline deadline = Deadline.after(time);
+        while (isHeld() && !deadline.passed()) {
+            TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(deadline.left(), CHECK_TIME).toNanos());
+        }
+        return !isHeld();
+    }
+
+    synchronized boolean extend(Duration time) {
+        if (!isHeld()) {
+            return false;
+        }
+        maximum = Deadline.after(time);
+        grants.forEach(Grant::renewNow);
+        notifyAll();
+        return true;
+    }
+
+    /** Takes note that the server has ended a grant. */
+    synchronized void revoke(String key) {
+        lose(new Loss(key, "the server has ended the lock", false));
+        notifyListeners();
+    }
+
+    /** Ends the renewals without a release. Returns false if the hold was closed before. */
+    synchronized boolean abandon() {
+        if (closed) {
+            return false;
+        }
+        isHeld(); // notices a lease that has just expired
+        closed = true;
+        ALL.remove(this);
+        notifyAll();
+        notifyListeners();
+        return true;
+    }
+
+    /** Releases all keys. The outcome may be null. */
+    void close(Outcome outcome, Duration cooldown) {
+        if (!abandon()) {
+            return;
+        }
+        Loss lost = loss(); // doesn't change after the close
+        if (lost != null) {
+            // A lease stands still while a cluster has no leader, so the server may still have the lock.
+            Deadline deadline = Deadline.after(RELEASE_TIME);
+            Outcome failure = lost.isTimeout() ? Outcome.TIMED_OUT : Outcome.FAILED;
+            grants.forEach(grant -> grant.release(failure, Duration.ZERO, deadline));
+            throw lost.exception(null);
+        }
+
+        boolean mustRecord = outcome == Outcome.SUCCEEDED && terms.mustRecord();
+        Deadline deadline = Deadline.after(mustRecord ? REPORT_TIME : RELEASE_TIME);
+        List<TicketingException> failures = new ArrayList<>();
+        for (Grant grant : grants) {
+            Answer answer = grant.release(outcome, cooldown, deadline);
+            if (answer.is(Answer.OK)) {
+                continue;
+            }
+            String key = grant.key();
+            if (answer.is("not_current")) {
+                failures.add(0, new Loss(key, "the server has ended the lock", false).exception(null));
+            } else if (mustRecord) {
+                failures.add(new TicketingException("release", key, "not_recorded",
+                        "no server confirmed the success, so the job may run again: " + answer, answer.cause()));
+            } else if (!cooldown.isZero()) {
+                failures.add(new TicketingException("release", key, "unconfirmed",
+                        "the key may have no cooldown: " + answer, answer.cause()));
+            } else {
+                Transport.LOG.log(Level.WARNING,
+                        "release \"{0}\": not confirmed; the key is free within a lease: {1}", key, answer);
+            }
+        }
+        if (!failures.isEmpty()) {
+            failures.stream().skip(1).forEach(failures.get(0)::addSuppressed);
+            throw failures.get(0);
+        }
+    }
+
+    /** Renews a grant until the hold ends. */
+    private void keep(Grant grant) {
+        try {
+            while (awaitRenewal(grant)) {
+                renew(grant);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            ALL.remove(this);
+            synchronized (this) {
+                lose(new Loss(grant.key(), "its renewals have stopped", false));
+                notifyListeners();
+            }
+        }
+        Loss lost = loss();
+        if (lost != null && lost.key().equals(grant.key())) {
+            Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", lost.key(), lost.reason());
+        }
+        if (lost != null && lost.isTimeout()) { // if this fails, the lease ends it
+            grant.release(Outcome.TIMED_OUT, Duration.ZERO, Deadline.after(RELEASE_TIME));
+        }
+    }
+
+    /** Waits until a renewal is due. Returns false if the hold has ended. */
+    private synchronized boolean awaitRenewal(Grant grant) throws InterruptedException {
+        while (isHeld() && !grant.untilRenewal().isZero()) {
+            Duration time = Deadline.min(Deadline.min(grant.untilRenewal(), CHECK_TIME), remaining());
+            TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
+        }
+        return isHeld();
+    }
+
+    /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
+    private void renew(Grant grant) throws InterruptedException {
+        Attempts attempts = locks.transport.attempts(Attempts.URGENT);
+        while (isHeld()) {
+            JsonObject renewal = grant.request();
+            synchronized (this) {
+                renewal.addProperty("lease", terms.leaseWithin(maximum.left()));
+            }
+            Answer answer = attempts.sendWithin("renew", renewal, null, remaining());
+            synchronized (this) {
+                if (answer.is("not_current")) {
+                    revoke(grant.key());
+                }
+                if (isHeld()) { // a late success doesn't bring a lock back
+                    grant.count(answer);
+                }
+            }
+            if (answer.is(Answer.OK)) {
+                return;
+            }
+            attempts.pause(remaining());
+        }
+    }
+
+    private synchronized Loss loss() {
+        return loss;
+    }
+
+    private void lose(Loss reason) {
+        if (!closed && loss == null) {
+            loss = reason;
+            notifyAll();
+        }
+    }
+
+    private void notifyListeners() {
+        if (isHeld()) {
+            return;
+        }
+        while (!closed && !lossListeners.isEmpty()) {
+            runListener(lossListeners.remove(0));
+        }
+        while (!endListeners.isEmpty()) {
+            runListener(endListeners.remove(0));
+        }
+    }
+
+    /** A failed action must stop neither the other actions nor the release. */
+    private void runListener(Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException | Error e) {
+            Transport.LOG.log(Level.ERROR, "hold " + terms.keys() + ": the action for the end of the lock failed", e);
+        }
+    }
+}

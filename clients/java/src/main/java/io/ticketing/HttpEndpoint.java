@@ -1,0 +1,179 @@
+package io.ticketing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ticketing.Answer.Kind;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.ProtocolException;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.channels.UnresolvedAddressException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+
+/** The connections to one address. */
+final class HttpEndpoint implements Endpoint {
+    private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
+    /** Has room for 64 holders whose names and notes are escaped completely. */
+    private static final int MAX_ANSWER_BYTES = 256 << 10;
+    /** With these, another program says that it has not passed the request on. */
+    private static final Set<Integer> REFUSALS = Set.of(301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 415, 421);
+    private static final String CHECK_PORT = "check that this is the port of http.listen";
+
+    private final Address address;
+    private final SSLContext tls;
+    private final Supplier<String> token;
+    private final boolean needsCluster;
+    private final AtomicReference<Pool> pool;
+    /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
+    private volatile boolean hasWorked;
+
+    /** Java's client can't close its idle connections, so it is replaced when they may be dead. */
+    private static final class Pool {
+        private final HttpClient http;
+        private volatile boolean mayHaveIdle;
+
+        Pool(SSLContext tls) {
+            var builder = HttpClient.newBuilder()
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .proxy(HttpClient.Builder.NO_PROXY)
+                    .executor(Transport.THREADS)
+                    .connectTimeout(CONNECT_TIME);
+            http = (tls == null ? builder : builder.sslContext(tls)).build();
+        }
+    }
+
+    /** The TLS context and the token may be null. */
+    HttpEndpoint(Address address, SSLContext tls, Supplier<String> token, boolean needsCluster) {
+        this.address = address;
+        this.tls = tls;
+        this.token = token;
+        this.needsCluster = needsCluster;
+        pool = new AtomicReference<>(new Pool(tls));
+    }
+
+    @Override
+    public Answer exchange(String operation, String json, String traceparent) throws InterruptedException {
+        String secret;
+        try {
+            secret = token == null ? null : token.get();
+        } catch (IllegalArgumentException e) { // the file may be in the middle of a rotation
+            return Answer.failure(Kind.FAILURE, Answer.UNREACHABLE, e.getMessage(), e);
+        }
+
+        var text = new ByteArrayOutputStream();
+        var bounded = BodyHandlers.ofByteArrayConsumer(
+                part -> part.filter(bytes -> text.size() < MAX_ANSWER_BYTES).ifPresent(text::writeBytes));
+        Pool used = pool.get();
+        Deadline sent = Deadline.now();
+        try {
+            int status = used.http.send(request(operation, json, secret, traceparent), bounded).statusCode();
+            used.mayHaveIdle = true;
+            Answer answer = read(operation, status, text.toString(UTF_8), sent);
+            boolean isRejected = answer.is("unauthorized") && secret != null;
+            return isRejected ? answer.withMessage("the client token is wrong or revoked" + Credentials.hint(secret))
+                    : answer;
+        } catch (IOException e) {
+            return explain(e);
+        }
+    }
+
+    @Override
+    public void dropConnections() {
+        Pool old = pool.get();
+        if (old.mayHaveIdle) { // otherwise a long outage would leave a client, with its thread, for each attempt
+            old.mayHaveIdle = false;
+            pool.compareAndSet(old, new Pool(tls));
+        }
+    }
+
+    private HttpRequest request(String operation, String json, String secret, String traceparent)
+            throws UnknownHostException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(operation))
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json));
+        if (needsCluster) {
+            request.header("Ticketing-Cluster", "required");
+        }
+        if (secret != null) {
+            request.header("Authorization", "Bearer " + secret);
+        }
+        if (traceparent != null) {
+            request.header("traceparent", traceparent);
+        }
+        return request.build();
+    }
+
+    private Answer read(String operation, int status, String text, Deadline sent) {
+        Answer answer = Answer.parse(operation, status, text, sent);
+        if (answer.kind() == Kind.SERVER) {
+            hasWorked = true;
+            return answer;
+        }
+        if (!REFUSALS.contains(status)) {
+            return answer;
+        }
+        if (!address.tls() && text.contains("HTTPS")) {
+            return mismatch("the port needs TLS: use https://", null);
+        }
+        String message = "status " + status + " without an answer of Ticketing; " + CHECK_PORT;
+        return hasWorked ? unreachable(message, null) : mismatch(message, null);
+    }
+
+    private Answer explain(IOException e) {
+        String reason = Causes.of(e).map(Throwable::toString).reduce((outer, inner) -> inner).orElseThrow();
+        String alert = Causes.of(e).filter(SSLException.class::isInstance).map(Throwable::toString)
+                .findFirst().orElse("");
+        if (has(e, UnknownHostException.class) || has(e, UnresolvedAddressException.class)) {
+            return unreachable("can't connect: unknown host", e);
+        }
+        if (e instanceof ConnectException || e instanceof HttpConnectTimeoutException) {
+            return unreachable("can't connect; check that the server runs and has http.listen set", e);
+        }
+        if (has(e, CertificateException.class)) {
+            return mismatch("the server's certificate is not trusted; check the CA and the host name: " + reason, e);
+        }
+        if (alert.matches("(?s).*fatal alert: .*(certificate|unknown_ca|decrypt_error).*")) {
+            return mismatch("the server needs a valid client certificate; check TICKETING_CLIENT_CERT and "
+                    + "TICKETING_CLIENT_KEY: " + reason, e);
+        }
+        if (alert.matches("(?s).*(Unrecognized (SSL message|record version)|plaintext).*")) {
+            return mismatch("the port has no TLS: use http://, or " + CHECK_PORT, e);
+        }
+        if (has(e, SSLHandshakeException.class)) {
+            return unreachable("the TLS handshake failed: " + reason, e);
+        }
+        if (has(e, ProtocolException.class) && !hasWorked) {
+            return mismatch("the answer is not HTTP; " + CHECK_PORT, e);
+        }
+        return Answer.failure(Kind.FAILURE, Answer.UNKNOWN, "the connection failed: " + reason, e);
+    }
+
+    private static Answer unreachable(String message, Throwable cause) {
+        return Answer.failure(Kind.FAILURE, Answer.UNREACHABLE, message, cause);
+    }
+
+    private static Answer mismatch(String message, Throwable cause) {
+        return Answer.failure(Kind.MISMATCH, Answer.UNREACHABLE, message, cause);
+    }
+
+    private static boolean has(Throwable failure, Class<?> type) {
+        return Causes.of(failure).anyMatch(type::isInstance);
+    }
+
+    @Override
+    public String toString() {
+        return address.toString();
+    }
+}

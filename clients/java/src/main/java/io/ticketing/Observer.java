@@ -1,0 +1,91 @@
+package io.ticketing;
+
+import com.google.gson.JsonObject;
+import java.time.Duration;
+
+/**
+ * Follows the holders of a key, for example to find a leader. It works only during a call of {@link #next}, so it needs
+ * no closing. It is not thread-safe.
+ */
+public final class Observer {
+    private static final Duration LONGEST_POLL = Duration.ofSeconds(5);
+    /** Long enough for a change of leader. */
+    private static final Duration RETRY_TIME = Duration.ofSeconds(5);
+
+    private final Locks locks;
+    private final String key;
+    /** That of the state which the caller has, or null. */
+    private String version;
+    private boolean isCutOff;
+
+    Observer(Locks locks, String key) {
+        this.locks = locks;
+        this.key = key;
+    }
+
+    /**
+     * Returns the current holders at the first call. Later calls wait for a change, and return the newest state.
+     *
+     * @throws TicketingException with the code {@code cut_off} when no server has answered for 5 s, so that the last
+     *     state may be wrong. The next call waits for a server, and returns the current state even if it is the same.
+     */
+    public Holders next() throws InterruptedException {
+        Answer answer = poll(isCutOff ? Deadline.FOREVER : RETRY_TIME);
+        if (answer.is(Answer.OK)) {
+            isCutOff = false;
+            return Holders.of(answer);
+        }
+        version = null;
+        if (!answer.isTemporary() || answer.kind() == Answer.Kind.MISMATCH) {
+            throw answer.exception("observe", key);
+        }
+        isCutOff = true;
+        throw new TicketingException("observe", key, "cut_off", "the holders are unknown: " + answer, answer.cause());
+    }
+
+    /** Returns a new state, or the last failure after the retry time. */
+    Answer poll(Duration retryTime) throws InterruptedException {
+        Attempts attempts = locks.transport.attempts(Attempts.NORMAL);
+        Deadline retryEnd = null; // set while attempts fail
+        while (true) {
+            // After a failure, a request without a wait shows at once whether a server answers.
+            boolean waits = version != null && retryEnd == null;
+            Duration wait = waits ? Deadline.min(locks.poll, LONGEST_POLL) : Duration.ZERO;
+            Answer answer = attempts.send("holders", request(wait), null, wait, Deadline.FOREVER);
+            if (answer.is(Answer.OK)) {
+                String previous = version;
+                version = answer.text("version").orElseThrow();
+                if (!version.equals(previous)) {
+                    return answer;
+                }
+                retryEnd = null;
+                continue;
+            }
+            if (retryEnd == null) {
+                retryEnd = Deadline.after(retryTime);
+            }
+            if (!attempts.canRetry(answer) || retryEnd.passed()) {
+                return answer;
+            }
+            if (answer.is("busy")) { // a crowded server rejects each wait, and answers each look
+                Thread.sleep(Attempts.NORMAL.toMillis());
+            }
+            attempts.pause(retryEnd.left());
+        }
+    }
+
+    private JsonObject request(Duration wait) {
+        JsonObject body = new JsonObject();
+        body.addProperty("key", key);
+        if (!wait.isZero()) {
+            body.addProperty("version", version);
+            body.addProperty("wait", Durations.millis(wait));
+        }
+        return body;
+    }
+
+    @Override
+    public String toString() {
+        return "Observer[key=" + key + "]";
+    }
+}

@@ -1,0 +1,56 @@
+package io.ticketing;
+
+import java.util.Arrays;
+
+/**
+ * The code that acquired a lock, and would deadlock if it waited for it. The stack trace shows where that was.
+ *
+ * <p>The thread alone doesn't identify it: a pool's thread can hand a lock on and start an unrelated task. So the stack
+ * at the acquire is compared with the stack at a later one.
+ */
+final class Owner extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final transient Thread thread = Thread.currentThread();
+    private volatile boolean isScoped;
+    private volatile boolean isHandedOff;
+
+    Owner() {
+        super("the lock was acquired here");
+    }
+
+    /** Says that the lock ends before the acquiring call returns, so the stacks need no comparison. */
+    void scope() {
+        isScoped = true;
+    }
+
+    void handOff() {
+        isHandedOff = true;
+    }
+
+    /** Reports whether a later acquire is part of the same work. */
+    boolean encloses(Owner later) {
+        if (thread != later.thread || isHandedOff) {
+            return false;
+        }
+        return isScoped || isSameTask(getStackTrace(), later.getStackTrace());
+    }
+
+    private static boolean isSameTask(StackTraceElement[] first, StackTraceElement[] later) {
+        // ThreadPoolExecutor, ForkJoinPool and Tomcat's pool all run their tasks from a method of this name.
+        boolean inPool = Arrays.stream(first).anyMatch(frame -> frame.getMethodName().equals("runWorker"));
+        if (!inPool) {
+            return true;
+        }
+        // Within one task, the paths part in a method that has gone on to another line. Otherwise, the same line has
+        // called something anew, as the loop of a pool does.
+        for (int depth = 1; depth <= Math.min(first.length, later.length); depth++) {
+            StackTraceElement a = first[first.length - depth];
+            StackTraceElement b = later[later.length - depth];
+            if (!a.equals(b)) {
+                return a.getClassName().equals(b.getClassName()) && a.getMethodName().equals(b.getMethodName());
+            }
+        }
+        return false;
+    }
+}

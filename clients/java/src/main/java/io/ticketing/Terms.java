@@ -1,0 +1,39 @@
+package io.ticketing;
+
+import com.google.gson.JsonObject;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The checked options of one call of a {@link LockRequest}.
+ *
+ * @param keys in the caller's order
+ * @param options the fields that are the same in each attempt for each key
+ * @param cooldown follows a success
+ * @param period null without a period and a schedule
+ * @param mustRecord whether somebody depends on the record of a success
+ */
+record Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
+        Duration cooldown, Period period, boolean mustRecord) {
+    static final Duration MAX_COOLDOWN = Duration.ofDays(7);
+
+    /** How far a lease reaches beyond the maximum, so that a living holder ends its lock itself. */
+    private static final Duration OVERHANG = Duration.ofSeconds(3);
+    /** The holder learns of a loss when a twentieth of the lease is left, but not more than this. */
+    private static final Duration MAX_MARGIN = Duration.ofSeconds(1);
+
+    /** Reports whether others can hold the keys at the same time. */
+    boolean isShared() {
+        return options.has("shared") || options.has("slots") && options.get("slots").getAsInt() > 1;
+    }
+
+    /** Returns the lease to ask for while this much of the maximum is left. */
+    String leaseWithin(Duration left) {
+        return Durations.millis(Deadline.min(lease, left.plus(OVERHANG)));
+    }
+
+    /** Returns the time for which a holder may rely on a lease. */
+    Duration usable(Deadline leaseEnd) {
+        return leaseEnd.plus(Deadline.min(lease.dividedBy(20), MAX_MARGIN).negated()).leaseLeft();
+    }
+}

@@ -1,0 +1,81 @@
+package io.ticketing;
+
+import com.google.gson.JsonPrimitive;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
+/** Reads files and values as people save and type them, by the same rules as the commands. */
+final class Text {
+    static final String INVISIBLE = "[\\p{IsWhite_Space}\\x{feff}\\x{200b}]";
+    static final String QUOTE = "[\"'`\\x{201c}\\x{201d}\\x{2018}\\x{2019}]";
+
+    private static final Pattern MARGINS = Pattern.compile("\\A" + INVISIBLE + "+|" + INVISIBLE + "+\\z");
+
+    private Text() {
+    }
+
+    /** Removes white space, zero-width spaces and byte order marks around a value. */
+    static String trim(String value) {
+        return MARGINS.matcher(value).replaceAll("");
+    }
+
+    /** Quotes a text of another client, so that it can't forge a line of the log. */
+    static String quote(String text) {
+        return new JsonPrimitive(text).toString();
+    }
+
+    /** Decodes UTF-16 that starts with a byte order mark or with ASCII, or else UTF-8. */
+    static String read(Path file, int limit) throws IOException {
+        byte[] data;
+        try (InputStream in = Files.newInputStream(file)) {
+            data = in.readNBytes(limit + 1);
+        } catch (NoSuchFileException e) {
+            throw new IOException("no such file" + pathHint(file.toString()), e);
+        }
+        if (data.length > limit) {
+            throw new IOException("file too large: the limit is " + limit + " bytes");
+        }
+        Charset charset = charsetOf(data);
+        if (charset.equals(StandardCharsets.UTF_8)) {
+            return new String(data, charset);
+        }
+        try {
+            return charset.newDecoder().decode(ByteBuffer.wrap(data)).toString();
+        } catch (CharacterCodingException e) {
+            throw new IOException("the text is neither UTF-8 nor valid UTF-16; save it as UTF-8", e);
+        }
+    }
+
+    private static Charset charsetOf(byte[] data) {
+        if (data.length > 1 && (data[0] == (byte) 0xff || data[1] == 0)) {
+            return StandardCharsets.UTF_16LE;
+        }
+        if (data.length > 1 && (data[0] == (byte) 0xfe || data[0] == 0)) {
+            return StandardCharsets.UTF_16BE;
+        }
+        return StandardCharsets.UTF_8;
+    }
+
+    /** Names what a shell would have replaced in a path. */
+    private static String pathHint(String name) {
+        String path = "/" + name.replace('\\', '/');
+        if (!trim(name).equals(name)) {
+            return "; the white space around it counts as part of the path: remove it";
+        }
+        if (path.matches("(?s).*" + QUOTE)) {
+            return "; the quotes count as part of the path: remove them";
+        }
+        if (path.contains("/~")) {
+            return "; ~ is not expanded to a home directory: use the full path";
+        }
+        return path.contains("/$") ? "; variables are not expanded: use the full path" : "";
+    }
+}

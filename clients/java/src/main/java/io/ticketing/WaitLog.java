@@ -1,0 +1,69 @@
+package io.ticketing;
+
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+
+/** Logs why an acquire is still waiting, at growing intervals. One waiter of a client reports for each key. */
+final class WaitLog implements AutoCloseable {
+    private static final Duration LONGEST_INTERVAL = Duration.ofMinutes(10);
+
+    private final Locks locks;
+    private final String key;
+    private final Deadline began = Deadline.now();
+    private Duration interval;
+    private Deadline next;
+    private boolean isReporter;
+
+    WaitLog(Locks locks, String key) {
+        this.locks = locks;
+        this.key = key;
+        interval = locks.firstWarning;
+        next = Deadline.after(interval);
+    }
+
+    Duration untilNext() {
+        return next.left();
+    }
+
+    /** Logs the reason for the latest answer, if that is due. */
+    void report(Answer answer) {
+        if (!next.passed()) {
+            return;
+        }
+        interval = Deadline.min(interval.multipliedBy(2), LONGEST_INTERVAL);
+        next = Deadline.after(interval);
+        isReporter = isReporter || locks.reportedKeys.add(key);
+        if (!isReporter) {
+            return;
+        }
+        if (answer.is("waiting")) {
+            Transport.THREADS.execute(this::reportHolders); // the next poll must follow at once
+        } else {
+            log("still retrying", answer.toString());
+        }
+    }
+
+    private void reportHolders() {
+        try {
+            Holders holders = locks.holders(key);
+            log("still waiting", holders + (holders.isEmpty() ? "; the key may be cooling down" : ""));
+        } catch (TicketingException e) {
+            log("still waiting", "the holder is unknown: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void log(String what, String reason) {
+        String waited = Durations.show(began.elapsed().truncatedTo(ChronoUnit.SECONDS));
+        Transport.LOG.log(Level.WARNING, "acquire \"{0}\": {1} after {2}: {3}", key, what, waited, reason);
+    }
+
+    @Override
+    public void close() {
+        if (isReporter) {
+            locks.reportedKeys.remove(key);
+        }
+    }
+}
