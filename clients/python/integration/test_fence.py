@@ -1,84 +1,42 @@
-import glob
-import os
+"""Transactions that the fence begins and commits."""
+
+import importlib
 import re
-import shutil
-import signal
-import sqlite3
-import subprocess
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from types import SimpleNamespace
 from unittest import mock
 
 import psycopg
-import psycopg2
 import pytest
-from conftest import ROOT, TIMEOUT, eventually
+from conftest import ROOT
+from databases import Database
 
 from ticketing_locks import fence
+from ticketing_locks.fence import _guard, _mysql, _postgresql
 
 POSTGRES = ["psycopg", "psycopg autocommit", "psycopg2", "psycopg2 autocommit"]
-SQLITE = ["sqlite", "sqlite autocommit"]
+MYSQL = ["pymysql", "pymysql autocommit", "MySQLdb", "MySQLdb autocommit"]
+SQLITE = ["sqlite3", "sqlite3 autocommit"]
 
 
-@pytest.fixture(scope="module")
-def postgres():
-    initdb = max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=shutil.which("initdb"))
-    if not initdb:
-        pytest.skip("needs PostgreSQL")
-    programs, user = os.path.dirname(initdb), None if os.geteuid() else "nobody"  # it refuses to run as root
-    with tempfile.TemporaryDirectory() as home:
-        if user:
-            shutil.chown(home, user)
-        subprocess.run(
-            [initdb, "-N", "-Atrust", "-Utest", "-EUTF8", "--no-locale", "data"], cwd=home, user=user, check=True
-        )
-        command, dsn = (
-            [programs + "/postgres", "-FDdata", "-h", "", "-k", home],
-            f"host={home} user=test dbname=postgres",
-        )
-        with subprocess.Popen(command, cwd=home, user=user) as process:
-            try:
-                eventually(lambda: psycopg.pq.PGconn.ping(dsn.encode()) == psycopg.pq.Ping.OK)
-                yield dsn
-            finally:
-                process.send_signal(signal.SIGQUIT)
-
-
-@pytest.fixture(params=SQLITE + POSTGRES)
+@pytest.fixture(params=SQLITE + POSTGRES + MYSQL)
 def db(request, tmp_path):
     driver, _, autocommit = request.param.partition(" ")
-    dsn = driver != "sqlite" and request.getfixturevalue("postgres")
+    kind = "postgresql" if request.param in POSTGRES else "mysql" if request.param in MYSQL else "sqlite"
+    database = Database(kind, tmp_path)
+    database.query("CREATE TABLE payments (n integer)")
 
     def connect():
-        if dsn:
-            connection = (psycopg if driver == "psycopg" else psycopg2).connect(dsn)
-            connection.autocommit = bool(autocommit)
-        else:
-            level = None if autocommit else ""
-            connection = sqlite3.connect(
-                tmp_path / "db", timeout=TIMEOUT, isolation_level=level, check_same_thread=False
-            )
-        return stack.enter_context(closing(connection))
+        return stack.enter_context(closing(database.connect(importlib.import_module(driver), bool(autocommit))))
 
-    def query(statement):
-        with closing(connect()) as connection, connection:
-            (cursor := connection.cursor()).execute(statement)
-            return cursor.description and [row[0] for row in cursor.fetchall()]
-
-    with ExitStack() as stack:
-        if dsn:
-            query("DROP TABLE IF EXISTS payments, ticketing_fences")
-        query("CREATE TABLE payments (n integer)")
-        guard, connection = fence.PostgreSQL(connect) if dsn else fence.SQLite(), connect()
-        guard.migrate(connection)
+    with closing(database), ExitStack() as stack:
         yield SimpleNamespace(
-            fence=guard,
+            fence=database.fence,
             connect=connect,
-            connection=connection,
-            query=query,
-            paid=lambda: len(query("SELECT n FROM payments")),
+            connection=connect(),
+            query=database.query,
+            paid=lambda: len(database.query("SELECT n FROM payments")),
         )
 
 
@@ -162,8 +120,36 @@ def test_options(db):
         assert cursor.execute("SHOW idle_in_transaction_session_timeout").fetchone() == ("90s",)
 
 
+@pytest.mark.parametrize("db", ["psycopg2"], indirect=True)
+def test_a_driver_that_is_wrong_about_its_transaction_is_refused(db):
+    db.connection.cursor().execute("COMMIT")  # psycopg2 now sends no BEGIN
+    pytest.raises(ValueError, pay, db.fence.once(db.connection, grant(1))).match("commits each statement")
+    assert not db.query("SELECT token FROM ticketing_fences")
+
+
+@pytest.mark.parametrize("db", ["psycopg"], indirect=True)
+def test_a_pipeline_is_not_reported_as_applied(db):
+    with db.connection.pipeline():
+        pytest.raises(ValueError, pay, db.fence.once(db.connection, grant(1))).match("pipeline")
+    assert not db.query("SELECT token FROM ticketing_fences")
+
+
+@pytest.mark.parametrize("db", MYSQL, indirect=True)
+def test_an_implicit_commit_is_no_success(db):
+    with pytest.raises(fence.Indeterminate), db.fence.once(db.connection, grant(1)) as cursor:
+        cursor.execute("TRUNCATE payments")
+
+
+def test_migrate_leaves_an_open_transaction_alone(db):
+    with db.fence.once(db.connection, grant(1)):
+        pytest.raises(ValueError, db.fence.migrate, db.connection).match("must begin")
+    db.fence.migrate(db.connection)
+    pytest.raises(fence.AlreadyApplied, pay, db.fence.once(db.connection, grant(1)))
+
+
 def test_the_statements_are_those_of_the_go_library():
-    source = re.sub(r"\$\d", "%s", "".join(file.read_text() for file in (ROOT / "client/fence").glob("*.go")))
-    check = fence._CHECK.format("%s, %s", "<")
-    for statement in (fence.PostgreSQL.TABLE, fence.SQLite.TABLE, check, fence._MARK_HOLDER, fence._END_FROZEN):
+    source = re.sub(r"\$\d|\?", "%s", "".join(file.read_text() for file in (ROOT / "client/fence").glob("*.go")))
+    tables = [fence.PostgreSQL.TABLE, fence.MySQL.TABLE, fence.SQLite.TABLE]
+    upserts = [upsert.format(comparison) for upsert in (_guard.UPSERT, _mysql._UPSERT) for comparison in ("<", "<=")]
+    for statement in (*tables, *upserts, _postgresql._MARK_HOLDER, _postgresql._END_FROZEN):
         assert f"`{statement}`" in source

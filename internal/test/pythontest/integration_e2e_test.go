@@ -1,0 +1,52 @@
+//go:build e2e
+
+package pythontest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// TestPythonIntegration runs the fence on real databases, and real applications against a cluster with TLS.
+// The test files run in parallel, and use different keys.
+func TestPythonIntegration(t *testing.T) {
+	t.Parallel()
+	library := filepath.Join(testenv.Root(t), "clients/python")
+	requirements, err := os.ReadFile(filepath.Join(library, "integration/requirements.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := exec.Command("pkg-config", "--exists", "libmariadb").Run(); err != nil {
+		need.Missing(t, "pkg-config and libmariadb-dev, to build mysqlclient: %v", err)
+	}
+	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
+
+	// The applications keep the machine busy, which must not cause elections.
+	timers := []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
+	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: timers})
+	// Without bytecode, each process would compile its framework again.
+	env := append(cluster.Env(), "PYTHONPATH="+library+"/src", "PYTHONDONTWRITEBYTECODE=")
+
+	files, _ := filepath.Glob(filepath.Join(library, "integration/test_*.py"))
+	if len(files) == 0 {
+		t.Fatal("found no tests")
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			out := testenv.Run(t, t.TempDir(), env, bin+"/pytest", "-q", "-rfEs", file)
+			t.Log(out)
+			if skip := regexp.MustCompile(`SKIPPED .*?: (?:needs )?(.*)`).FindStringSubmatch(out); skip != nil {
+				need.Missing(t, "%s", skip[1])
+			}
+		})
+	}
+}
