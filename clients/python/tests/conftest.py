@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from ticketing_locks import Locks
+from ticketing_locks import Locks, _transport
 
 ROOT = Path(__file__).parents[3]
 PROGRAM = os.environ.get("TICKETING_PROGRAM", ROOT / "bin/ticketing")
@@ -30,6 +30,12 @@ def eventually(condition):
         assert time.monotonic() < deadline
         time.sleep(0.005)
     return result
+
+
+def fails(error, hold, match=None):
+    with pytest.raises(error, match=match) as caught, hold:
+        pytest.fail("the block ran")
+    return caught.value
 
 
 def post(address, op, **body):
@@ -73,6 +79,14 @@ def server(tmp_path_factory):
         yield address
 
 
+@pytest.fixture(autouse=True)
+def first_timeout(monkeypatch):
+    """Tests count requests, so a busy machine must not cause more. The function restores the real timeout."""
+    real = _transport.FIRST_TIMEOUT
+    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", _transport.ANSWER_TIMEOUT)
+    return lambda: monkeypatch.setattr(_transport, "FIRST_TIMEOUT", real)
+
+
 @pytest.fixture
 def locks(server):
     return Locks(server)
@@ -98,7 +112,7 @@ class Relay(BaseHTTPRequestHandler):
         op, body = self.path.rpartition("/")[2], self.rfile.read(int(self.headers["Content-Length"]))
         self.server.requests.append((op, json.loads(body or "{}"), self.headers))
         fault = self.server.once.pop(op, None) or self.server.always.get(op, lambda send: send())
-        headers = {"Content-Type": "application/json"}
+        headers = {name: self.headers[name] for name in ("Content-Type", "Authorization") if name in self.headers}
         answer = fault(lambda: forward(self.server.target, f"/v1/{op}", body, headers))
         self.close_connection = not answer
         if answer:

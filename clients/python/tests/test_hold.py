@@ -12,16 +12,10 @@ from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from conftest import TIMEOUT, Proxy, eventually, post, refuse, run_python, swallow
+from conftest import TIMEOUT, Proxy, eventually, fails, post, refuse, run_python, swallow
 
 import ticketing_locks as tl
-from ticketing_locks import _claim
-
-
-def fails(error, hold, match=None):
-    with pytest.raises(error, match=match) as caught, hold:
-        pytest.fail("the block ran")
-    return caught.value
+from ticketing_locks import _claim, _tenure, _turns
 
 
 def test_threads_and_tasks_exclude_each_other(locks, key):
@@ -73,7 +67,7 @@ def test_a_long_wait_keeps_its_claim_and_stamp(proxy, key, other):
 
 
 def test_surplus_waiters_wait_without_a_connection(proxy, key, other, monkeypatch):
-    monkeypatch.setattr(_claim, "MAX_WAITERS", 1)
+    monkeypatch.setattr(_turns, "MAX_WAITERS", 1)
     work = proxy.locks.hold(key)(lambda: 1)
     with ThreadPoolExecutor() as pool:
         first = pool.submit(work)
@@ -183,8 +177,9 @@ def test_an_interrupt_at_any_call_strands_nothing(proxy, key):
         def interrupt(frame, event, arg, calls=calls, position=position):
             if frame.f_code.co_name == "_report":  # the lock is released
                 sys.setprofile(None)
-            # The garbage collector can call _close_idle at any time, and ignores its exceptions.
-            ours = frame.f_globals.get("__package__") == "ticketing_locks" and frame.f_code.co_name != "_close_idle"
+            # The garbage collector can run these at any time, and ignores their exceptions.
+            collected = frame.f_code.co_name in ("_close_idle", "<genexpr>")
+            ours = frame.f_globals.get("__package__") == "ticketing_locks" and not collected
             if ours and event in ("call", "c_return") and next(calls) == position:
                 raise KeyboardInterrupt
 
@@ -272,7 +267,7 @@ def test_a_waiter_that_survives_a_fork_like_a_greenlet_sends_nothing(proxy, key,
 def test_a_job_does_not_fail_in_silence_by_exiting(locks, key, caplog, job, code, warns):
     with pytest.raises(SystemExit), locks.hold(key, job=job):
         sys.exit(code)
-    assert ("counts as failed" in caplog.text) == warns
+    assert ("counts as interrupted" in caplog.text) == warns
 
 
 def test_nested_holds(proxy, key):
@@ -320,7 +315,7 @@ def test_a_job_without_a_server_gives_up_after_a_period(proxy, key, monkeypatch)
 
 
 def test_the_success_of_a_period_gets_more_time_than_a_release(proxy, key, monkeypatch):
-    monkeypatch.setattr(_claim, "RELEASE_WAIT", 0)
+    monkeypatch.setattr(_tenure, "RELEASE_WAIT", 0)
     proxy.once["release"] = refuse(503, "no_leader")
     with proxy.locks.hold(key, once_per="day", zone="UTC"):
         pass
@@ -338,7 +333,7 @@ def test_a_cooldown_needs_a_success_and_a_minimum_does_not(locks, key):
 
 
 def test_an_unconfirmed_success_is_raised_and_delivered_later(proxy, locks, key, monkeypatch):
-    monkeypatch.setattr(_claim, "RELEASE_WAIT", 0.1)
+    monkeypatch.setattr(_tenure, "RELEASE_WAIT", 0.1)
     proxy.always["release"] = refuse(503, "no_leader")
     with pytest.raises(tl.Unconfirmed), proxy.locks.hold(key, cooldown=3600):
         pass

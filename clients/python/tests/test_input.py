@@ -1,3 +1,4 @@
+import contextvars
 import json
 import math
 import random
@@ -8,9 +9,9 @@ import time
 from datetime import datetime
 
 import pytest
-from conftest import ROOT, refuse, run_python, serve
+from conftest import ROOT, Proxy, fails, run_python, serve
 
-from ticketing_locks import Locks, Rejected, Unavailable, key_for
+from ticketing_locks import Held, Locks, Rejected, key_for
 from ticketing_locks._values import local_zone
 
 SECRET = "a-secret-of-more-than-sixteen"
@@ -97,11 +98,26 @@ def test_tls_and_a_rotated_token_from_variables(tmp_path, monkeypatch):
         assert work() == "ran"
 
 
-def test_a_lost_attempt_with_a_former_token_is_not_another_holder(proxy, key, tmp_path):
-    (file := tmp_path / "token").write_text("old")
-    proxy.once["acquire"] = lambda send: file.write_text("new") and None
-    proxy.always["acquire"] = refuse(409, "held")
-    pytest.raises(Unavailable, Locks(proxy.address, token_file=file).hold(key, wait=0)(list))
+def test_a_claim_outlives_its_client_token(tmp_path, key):
+    """So after a rotation, the grant of a lost attempt is found, and `held` still means another holder."""
+    tokens = [SECRET + "-old", SECRET + "-new"]
+    (tmp_path / "tokens").write_text("\n".join(tokens))
+    file = tmp_path / "token"
+    file.write_text(tokens[0])
+
+    def rotate(send):
+        send()
+        file.write_text(tokens[1])
+
+    with serve(tmp_path, "--client-tokens-file", tmp_path / "tokens") as address, Proxy(address) as proxy:
+        locks = Locks(proxy.address, token_file=file)
+        proxy.once["acquire"] = rotate
+        with locks.hold(key, wait=0):
+            file.write_text(tokens[0])
+            proxy.once["acquire"] = rotate
+            assert contextvars.Context().run(fails, Held, locks.hold(key, wait=0)).code == "held"
+        sent = [headers["Authorization"][-3:] for op, _, headers in proxy.requests if op == "acquire"]
+    assert sent == ["old", "new"] * 2
 
 
 def test_the_local_zone_is_never_guessed():

@@ -1,10 +1,14 @@
 """Locks with leases and fencing tokens, from a Ticketing server. Start with `Locks`."""
 
-from ._client import Holder, Locks
+from ._client import Locks
 from ._errors import AlreadyDone, Error, Held, LockLost, Nested, PeriodOver, Rejected, Unavailable, Unconfirmed
-from ._hold import Hold, current_lock
+from ._hold import Hold
 from ._lock import Lock
+from ._nesting import current_lock
+from ._observe import Holder, Observation, Observer
 from ._values import key_for
+
+__version__ = "0.3.0"
 
 __all__ = [
     "AlreadyDone",
@@ -16,6 +20,8 @@ __all__ = [
     "LockLost",
     "Locks",
     "Nested",
+    "Observation",
+    "Observer",
     "PeriodOver",
     "Rejected",
     "Unavailable",

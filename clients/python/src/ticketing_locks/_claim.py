@@ -1,10 +1,7 @@
-"""The requests of one hold: acquire, renew, and then release or cancel."""
+"""The requests for one key of a hold: acquire, renew, and then release or cancel."""
 
-import itertools
 import logging
-import os
 import secrets
-import socket
 import threading
 import time
 from contextlib import suppress
@@ -12,254 +9,302 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
 
-from ._errors import AlreadyDone, Held, LockLost, PeriodOver, Rejected, Unavailable, Unconfirmed
-from ._lock import Lease, Lock
-from ._transport import ANSWER_TIMEOUT, REFUSALS, TEMPORARY, Answer, Transport
-from ._values import DAY, millis, now
+from ._errors import AlreadyDone, Error, Held, Nested, PeriodOver, Rejected, Unavailable
+from ._lease import Lease
+from ._lock import Grant
+from ._observe import Observation, parse_observation
+from ._options import Options
+from ._outcome import FAILED
+from ._transport import TEMPORARY, Answer, Breaker, Request, Transport
+from ._turns import turn
+from ._values import DAY, millis, now, parse_time
 
 log = logging.getLogger("ticketing_locks")
 
 # In seconds.
-FIRST_POLL, POLL = 1, 20  # the first answer brings the stamp, which keeps the place through a change of leader
+FIRST_POLL = 0.25  # the first answer shows that the node works, and brings the stamp that keeps the place
+POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a node can freeze during it
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
-LATE_ANSWER = 5  # how long the caller waits for an answer after the wait
-RELEASE_WAIT = 5  # how long the caller waits for a release
-REPORT_WAIT = 30  # the same if it completes a period, which is lost if the process exits first
-CLEANUP_WAIT = 1  # the same if the result is already an error
+CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
-FIRST_WARNING, NEXT_WARNING = 2, 60
+FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
+FIRST_REPORT, MAX_REPORT_INTERVAL = 10, 3600  # about the holders
+LOOK_TIMEOUT = 1  # for asking who holds the key; the claim keeps its place for 2 s
 
-MAX_WAITERS = 64  # of one client for one key; each needs a connection, and renewals must still get one
+MAX_HOLDING = 16
+MAX_NAMED_HOLDERS = 3
 
 # These answers prove that the claim has no grant.
-VERDICTS = {"held": Held, "done": AlreadyDone, "period_over": PeriodOver}
+VERDICTS: dict[str, type[Error]] = {"held": Held, "done": AlreadyDone, "period_over": PeriodOver}
 
 
 @dataclass(frozen=True)
-class Options:
-    key: str
-    lease: float
-    wait: float
-    cooldown: float
-    period: float  # the nominal length, or infinity
-    fields: dict[str, Any]  # more fields of the acquire
+class Caller:
+    """What the claims of one hold have in common."""
+
+    transport: Transport
+    options: Options
+    name: str
+    trace: str | None
+    began: float
+    started_at: datetime
+    ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
 
 
 class Claim:
     """A thread sends all requests, so no cancellation or signal of the caller can drop an answer."""
 
-    def __init__(self, transport: Transport, options: Options, name: str, trace: str | None) -> None:
-        self.transport, self.key = transport, options.key
-        self.lease = Lease(options.lease)
-        self.lock: Lock | None = None
-        self.timeout = (options.wait or TRY_TIMEOUT) + LATE_ANSWER
-        self._options, self._trace = options, trace
-        self._common = {"key": self.key, "name": name}
+    def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
+        self.key = key
+        self.grant: Grant | None = None
+        self.error: Exception | None = None
+        self.accepted = False  # the work starts, so the claim must never be cancelled
+        self.running = False
+        self.release: Answer | None = None
+        self.breaker = Breaker()  # of the acquire and the renewals
+        self._caller, self._transport, self._options = caller, caller.transport, caller.options
+        self._lease, self._holding = lease, holding
+        self._common = {"key": key, "name": caller.name}
         self._id = secrets.token_hex(16)
-        self._error: Exception | None = None
         self._may_hold = False  # an attempt may have been granted
-        self._accepted = self._succeeded = self._running = False
-        self._release: Answer | None = None
-        self._socket: socket.socket | None = None
-        self._mutex = threading.RLock()  # for _socket
+        self._ancestors_checked = not caller.ancestors or not caller.options.wait
+        self._report_after: float = FIRST_REPORT
+        self._warn_at = caller.began + FIRST_WARNING
 
-    # The caller's side.
+    def start(self) -> None:
+        threading.Thread(target=self._run, name=f"ticketing {self.key}", daemon=True).start()
 
-    def start(self, holding: list[str]) -> None:
-        threading.Thread(target=self._run, args=(holding,), name=f"ticketing {self.key}", daemon=True).start()
-
-    def decided(self) -> bool:
-        return bool(self.lock or self._error or self.lease.ended)
-
-    def accept(self) -> Lock:
-        if not self.lock:
-            raise self._error or Unavailable(self.key, self.lease.obstacle or "no server answered", "unknown")
-        self.lock.check()
-        self._accepted = True
-        return self.lock
-
-    def end(self, succeeded: bool = False) -> None:
-        """Start the release or the cancel. It doesn't block, and can be repeated."""
-        if self.lease.inherited():
-            return
-        with self._mutex:
-            if not self.lease.ended:
-                self._succeeded = succeeded
-            self.lease.end()
-            self._using(self._socket)
-
-    def finished(self) -> bool:
-        return not self._running or self.lease.inherited()
-
-    def finish_timeout(self) -> float:
-        if self._error or self.lease.loss():
-            return CLEANUP_WAIT
-        return REPORT_WAIT if self._succeeded and "once_per" in self._options.fields else RELEASE_WAIT
-
-    def finish(self, succeeded: bool = False) -> None:
-        self.end(succeeded)
-        self.lease.wait(self.finished, self.finish_timeout())
-
-    async def finish_async(self, succeeded: bool = False) -> None:
-        self.end(succeeded)
-        await self.lease.wait_async(self.finished, self.finish_timeout())
-
-    def warn_of_exit(self) -> None:
-        """Report a sys.exit(0). It is not a success, because signal handlers use it to break work off."""
-        if "job" in self._options.fields and not self.lease.inherited():
-            log.warning("lock %r: the job counts as failed and may run again: exit after the block", self.key)
-
-    def check_result(self) -> None:
-        if self.lease.inherited():
-            return
-        answer = self._release or Answer("unknown", self.lease.obstacle or "no server answered")
-        if self.lease.loss() or answer.code == "not_current":
-            raise LockLost(self.key, f"lost: {self.lease.loss() or answer.message}")
-        if answer.code == "ok":
-            return
-        if self._succeeded and (self._options.cooldown or "once_per" in self._options.fields):
-            raise Unconfirmed(self.key, f"the job succeeded, but may run again: {answer.message}", answer.code)
-        if answer.code != "gone":
-            log.warning("lock %r may stay locked until its lease expires: %s", self.key, answer.message)
-
-    # The thread's side.
-
-    def _run(self, holding: list[str]) -> None:
-        self._running = True
+    def _run(self) -> None:
+        lease = self._lease
+        self.running = True
         try:
-            self.lock = self._take_turn(holding)
-            self.lease.notify()
-            self._renew(self.lock)
+            line = (self._transport.config, self.key)
+            with turn(line, lease, self._wait_left()), self._request("acquire") as request:
+                self.grant = self._acquire(request)
+            lease.notify()
+            with self._request("renew") as request:
+                self._renew(request, self.grant)
         except Exception as error:
-            self._error = error
-            self.lease.lose(str(error))
-            self.lease.notify()
+            self.error = error
+            if self.grant:
+                lease.lose(self.key, str(error))
+            lease.notify()
         try:
             # Even a lost lock is released only after the work.
-            self.lease.wait(lambda: self.lease.ended or self.lease.inherited())
-            if self.lock and self._accepted:
-                self._release = self._deliver("release", self._release_fields(self.lock))
+            lease.wait(lambda: lease.ended or lease.inherited())
+            if self.grant and self.accepted:
+                lease.wait(lambda: not lease.watchers, CALLBACK_WAIT)
+                self.release = self._release(self.grant)
             elif self._may_hold:
                 self._deliver("cancel", {"claim": self._id})
         finally:
-            self._running = False
-            self.lease.notify()
+            self.running = False
+            lease.notify()
 
-    def _using(self, sock: socket.socket | None) -> bool:
-        """Note the socket of an acquire or renewal, and break that request off if the caller has ended."""
-        with self._mutex, suppress(OSError):
-            self._socket = sock
-            if sock and self.lease.ended:
-                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # SSLSocket's own would turn encryption off first
-        return self.lease.ended
+    def _request(self, op: str) -> Request:
+        return self._transport.request(op, self.breaker, self._caller.trace if op == "acquire" else None)
 
-    def _take_turn(self, holding: list[str]) -> Lock:
-        began, wait = now(), self._options.wait
-        body = {**self._common, **self._options.fields, "claim": self._id, "lease": millis(self.lease.length)}
-        if holding:
-            body["holding"] = holding
-        if "once_per" in body:
-            body.setdefault("scheduled_at", datetime.now(timezone.utc).isoformat())
-        waiters, me = self.transport.waiters, (os.getpid(), self.key)
-        self.lease.wait(lambda: self.lease.ended or waiters.count(me) < MAX_WAITERS, wait)
-        waiters.append(me)
-        try:
-            return self._acquire(body, began, wait)
-        finally:
-            waiters.remove(me)
+    # Acquire.
 
-    def _acquire(self, body: dict[str, Any], began: float, wait: float) -> Lock:
-        lease, config = self.lease, self.transport.config
-        senders: set[str] = set()  # the client tokens of attempts that may have been granted
-        latest: list[Answer] = []  # the last failures, one for each address
-        failures, warn_at = 0, now() + FIRST_WARNING
+    def _waited(self) -> float:
+        return now() - self._caller.began
+
+    def _wait_left(self) -> float:
+        return max(0, self._options.wait - self._waited())
+
+    def _acquire(self, request: Request) -> Grant:
+        lease, options, body = self._lease, self._options, self._acquire_fields()
+        give_up_after = min(options.wait or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
+        late_failures = 0
         while not lease.over():
-            left = min(max(0, began + wait - now()), MAX_WAIT)
-            poll = POLL if "stamp" in body else FIRST_POLL
-            body.update(wait=millis(left), poll=millis(poll), waited=millis(min(now() - began, MAX_WAIT)))
-            if "once_per" in body:
-                body["clock"] = datetime.now(timezone.utc).isoformat()
-            token, timeout = config.token(), min(left, poll) + ANSWER_TIMEOUT
-            answer = self.transport.post("acquire", body, timeout, token=token, trace=self._trace, using=self._using)
-            code, fields = answer.code, answer.body
-            if "stamp" in fields:
-                body["stamp"] = fields["stamp"]
-            if code in ("ok", "waiting", "unknown", "superseded"):
-                self._may_hold = True
-                senders.add(token)
-
-            if code == "ok" and answer.valid_until - now() > lease.length / 3:
-                lease.extend(answer.valid_until)
-                return Lock(lease, self.key, int(fields["token"]), fields["exclusive"], fields["durable"])
-            if code == "waiting":
-                failures, latest, warn_at, lease.obstacle = 0, [], now() + FIRST_WARNING, ""
+            answer = self._ask(request, body)
+            if answer.code == "ok" and answer.valid_until - now() > lease.length / 3:
+                lease.extend(self.key, answer.valid_until)
+                return self._parse_grant(answer.body)
+            if answer.code == "waiting":
+                lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
+                self._check_ancestors()
+                self._report_holders()
                 continue
-            if code == "held" and senders - {token}:
-                raise Unavailable(self.key, "the holder may be this request with its former client token", "unknown")
-            if code in VERDICTS:
+            if answer.code in VERDICTS:
                 self._may_hold = False
-                raise VERDICTS[code](self.key, answer.message, code)
-            if code == "ok":  # the next attempt renews it
+                if answer.code == "held":
+                    self._check_ancestors()
+                raise self._verdict(answer)
+            if answer.code == "ok":  # the next attempt renews it
                 answer = Answer("unknown", "the grant arrived with too little of its lease left")
-            elif code not in TEMPORARY:
-                raise Rejected(self.key, answer.message, code)
+            elif answer.code not in TEMPORARY:
+                raise Rejected(self.key, answer.message, answer.code)
 
-            failures, latest, lease.obstacle = failures + 1, [*latest, answer][-len(config.urls) :], answer.message
-            if failures >= len(config.urls):
-                reached = [a for a in latest if a.code != "unreachable"]
-                if reached and all(a.code in REFUSALS for a in reached) and token == config.token():
-                    raise Rejected(self.key, reached[-1].message, reached[-1].code)
-                if now() >= began + min(wait or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT)):
-                    raise Unavailable(self.key, answer.message, answer.code)
-            if now() >= warn_at and not lease.ended:
+            lease.obstacle = answer.message
+            if refusal := request.refusal():
+                raise Rejected(self.key, refusal.message, refusal.code)
+            # After the wait, each node gets one more attempt: a silent one may have used up the time.
+            late_failures += self._waited() >= give_up_after
+            if late_failures > request.round:
+                raise Unavailable(self.key, answer.message, answer.code)
+            if now() >= self._warn_at and not lease.ended:
                 log.warning("lock %r: still trying: %s", self.key, answer.message)
-                warn_at = now() + NEXT_WARNING
-            lease.wait(lambda: lease.ended, self.transport.pause(failures, 1))
+                self._warn_at = now() + NEXT_WARNING
+            lease.wait(lease.over, min(request.pause(1), give_up_after - self._waited()))
         raise Unavailable(self.key, lease.loss() or "the wait was cancelled")
 
-    def _renew(self, lock: Lock) -> None:
-        lease, failures = self.lease, 0
-        body = {**self._common, "token": str(lock.token), "lease": millis(lease.length)}
-        due = lease.length * 2 / 3
-        while True:
-            lease.wait(lambda: lease.over() or lease.left() <= due, lease.left() - due)
-            if lease.over():
-                break
-            # A silent node must leave time for the others.
-            timeout = min(max(lease.left() / 3, 0.5), ANSWER_TIMEOUT)
-            answer = self.transport.post("renew", body, timeout, using=self._using)
-            if answer.code == "ok":
-                lease.extend(answer.valid_until)
-                failures = 0
-            elif answer.code == "not_current":
-                lease.lose(answer.message)
-            else:
-                failures, lease.obstacle = failures + 1, answer.message
-                lease.wait(lease.over, self.transport.pause(failures, 0.25))
-        if lease.loss():
-            log.warning("lock %r: lost: %s", self.key, lease.loss())
+    def _acquire_fields(self) -> dict[str, Any]:
+        body = {**self._common, **self._options.fields, "claim": self._id, "lease": millis(self._lease.length)}
+        if self._holding:
+            body["holding"] = [str(token) for token in self._holding[-MAX_HOLDING:]]
+        if self._options.periodic and "scheduled_at" not in body:
+            # Only started_at lets a run be slightly early for its tick. Servers of 0.2.0 know only scheduled_at.
+            body["started_at" if "schedule" in body else "scheduled_at"] = self._caller.started_at.isoformat()
+        return body
 
-    def _release_fields(self, lock: Lock) -> dict[str, str]:
-        fields, succeeded = {"token": str(lock.token)}, self._succeeded and not lock.lost
-        if "job" in self._options.fields:
-            fields["outcome"] = "succeeded" if succeeded else "failed"
-        if succeeded and self._options.cooldown:
-            fields["cooldown"] = millis(self._options.cooldown)
-        return fields
+    def _ask(self, request: Request, body: dict[str, Any]) -> Answer:
+        """Send one attempt, and note its stamp in the body."""
+        waited, left = self._waited(), min(self._wait_left(), MAX_WAIT)
+        useful = min(POLL_GROWTH * waited, self._report_after - waited) if "stamp" in body else 0
+        poll = min(max(useful, FIRST_POLL), self._transport.config.poll)
+        if request.failures:
+            poll = min(poll, FIRST_POLL)
+        body.update(wait=millis(left), poll=millis(poll), waited=millis(min(waited, MAX_WAIT)))
+        if self._options.periodic:
+            body["clock"] = datetime.now(timezone.utc).isoformat()
 
-    def _deliver(self, op: str, fields: dict[str, str]) -> Answer:
-        deadline, unanswered = now() + RELEASE_RETRIES, 0
-        for failures in itertools.count(1):
-            if self.lease.inherited():  # under gevent, this thread survives a fork
-                return Answer("unknown", self.lease.loss())
-            timeout = min(2 + unanswered, ANSWER_TIMEOUT)
-            answer = self.transport.post(op, self._common | fields, timeout, trace=self._trace)
-            if answer.code not in TEMPORARY or now() >= deadline:
-                break
-            unanswered += answer.code == "unknown"
-            self.lease.obstacle = answer.message
-            time.sleep(self.transport.pause(failures, 1))
-        if answer.code == "not_current" and (unanswered or self.lease.left() <= 0):
-            answer.code = "gone"  # after the work, by an earlier attempt or the end of the lease
+        answer = request.send(body, hold=min(left, poll))
+        if "stamp" in answer.body:
+            body["stamp"] = answer.body["stamp"]
+        if answer.code in ("ok", "waiting", "unknown", "superseded"):
+            self._may_hold = True
         return answer
+
+    def _parse_grant(self, fields: dict[str, Any]) -> Grant:
+        tick, period_end = parse_time(fields.get("tick")), parse_time(fields.get("period_end"))
+        return Grant(int(fields["token"]), fields["exclusive"], fields["durable"], tick, period_end, self._warn(fields))
+
+    def _verdict(self, answer: Answer) -> Error:
+        fields = answer.body
+        error = VERDICTS[answer.code](self.key, answer.message, answer.code)
+        error.tick, error.warning = parse_time(fields.get("tick")), self._warn(fields)
+        error.period_end = parse_time(fields.get("period_end"))
+        if isinstance(error, Held):
+            error.cooldown = fields.get("cooldown_ms", 0) / 1000
+        if isinstance(error, AlreadyDone) and (success := fields.get("success")):
+            error.succeeded_at, error.succeeded_for = parse_time(success["at"]), parse_time(success["for"])
+            error.succeeded_by, error.expected = success["by"], success["expected"]
+            if not error.expected:
+                text = "lock %r: skipped, perhaps by mistake: %r succeeded for %s; check the schedule, or pass again"
+                log.warning(text, self.key, error.succeeded_by, success["for"])
+        return error
+
+    def _warn(self, fields: dict[str, Any]) -> str:
+        warning = str(fields.get("warning", ""))
+        if warning:
+            log.warning("lock %r: the job may miss a run: %s", self.key, warning)
+        return warning
+
+    def _look(self) -> Observation | None:
+        with self._request("holders") as request:
+            answer = request.send({"key": self.key}, limit=LOOK_TIMEOUT)
+        with suppress(LookupError, TypeError, ValueError):
+            return parse_observation(answer.body)
+        return None
+
+    def _check_ancestors(self) -> None:
+        """Raise Nested if the wait is for a process that started this one. Only the server knows if it still holds."""
+        seen = None if self._ancestors_checked else self._look()
+        if not seen:
+            return
+        self._ancestors_checked = True
+        theirs = [holder for holder in seen.holders if holder.token in self._caller.ancestors]
+        if theirs and (self._options.slots == 1 or len(theirs) == seen.count):
+            problem = f"{theirs[0].name!r} holds it, and has started this process"
+            raise Nested(self.key, f"{problem}: locks are not reentrant, so hold it only there, or use another key")
+
+    def _report_holders(self) -> None:
+        waited = self._waited()
+        if waited < self._report_after:
+            return
+        self._report_after = waited + min(2 * waited, MAX_REPORT_INTERVAL)
+        log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, _describe(self._look()))
+
+    # Renew.
+
+    def _renew(self, request: Request, grant: Grant) -> None:
+        """Renew until the work ends, even if the hold has lost another of its keys."""
+        lease, key = self._lease, self.key
+        body = {**self._common, "token": str(grant.token), "lease": millis(lease.length)}
+        due = lease.length * 2 / 3
+
+        def stopped() -> bool:
+            return lease.ended or lease.inherited() or lease.left(key) <= 0
+
+        while True:
+            lease.wait(lambda: stopped() or lease.left(key) <= due, lease.left(key) - due)
+            if stopped():
+                break
+            answer = request.send(body, limit=max(lease.left(key) / 4, 0.1))  # leaves time for the other nodes
+            if answer.code == "ok":
+                lease.extend(key, answer.valid_until)
+            elif answer.code == "not_current":
+                lease.lose(key, answer.message)
+                break
+            else:
+                lease.obstacle = answer.message
+                lease.wait(stopped, request.pause(0.25) if answer.code in TEMPORARY else 0.25)
+        if lease.loss() and lease.lost_key == key:
+            log.warning("lock %r: lost: %s", key, lease.loss())
+
+    # Release.
+
+    def _release(self, grant: Grant) -> Answer:
+        ending = FAILED if self._lease.loss() else self._lease.ending
+        fields: dict[str, Any] = {"token": str(grant.token)}
+        if self._options.is_job:
+            fields["outcome"] = ending.outcome
+        if self._options.is_job and ending.exit:
+            fields["exit"] = ending.exit
+        if ending.succeeded and self._options.cooldown:
+            fields["cooldown"] = millis(self._options.cooldown)
+
+        answer = self._deliver("release", fields)
+        if answer.code == "invalid" and fields.get("outcome") == "interrupted":  # unknown to servers of 0.2.0
+            answer = self._deliver("release", fields | {"outcome": "signalled"})
+        return answer
+
+    def _deliver(self, op: str, fields: dict[str, Any]) -> Answer:
+        deadline, unanswered = now() + RELEASE_RETRIES, False
+        with self._transport.request(op, trace=self._caller.trace) as request:
+            while True:
+                if self._lease.inherited():  # under gevent, this thread survives a fork
+                    return Answer("unknown", self._lease.loss())
+                if not unanswered:
+                    first_sent = now()  # of the first attempt that may have arrived
+                answer = request.send(self._common | fields)
+                if answer.code not in TEMPORARY or now() >= deadline:
+                    break
+                unanswered |= answer.code == "unknown"
+                self._lease.obstacle = answer.message
+                time.sleep(request.pause(1))
+        if op == "release" and answer.code == "not_current":
+            return self._explain_not_current(answer, now() - first_sent, unanswered)
+        return answer
+
+    def _explain_not_current(self, answer: Answer, elapsed: float, unanswered: bool) -> Answer:
+        """Tell a loss from a lock that is "gone": it ended after the work, by a copy of this release or by expiry."""
+        known = answer.body.get("known_ms")  # for this long back, no copy has taken effect
+        maybe_by_copy = unanswered if known is None else elapsed * 1000 >= known
+        if not maybe_by_copy and self._lease.left(self.key) > 0:
+            return answer
+        if known is not None and maybe_by_copy and not self._lease.loss():
+            log.warning("lock %r: release not confirmed: the leader changed; the lock is free", self.key)
+        return Answer("gone", answer.message)
+
+
+def _describe(seen: Observation | None) -> str:
+    if not seen:
+        return "no server says who holds it"
+    if not seen.holders:
+        return "it has no holder, so it may be cooling down"
+    named = seen.holders[:MAX_NAMED_HOLDERS]
+    text = ", ".join(f"{holder.name!r} ({holder.note!r})" if holder.note else repr(holder.name) for holder in named)
+    return f"held by {text}" + (f" and {seen.count - len(named)} more" if seen.count > len(named) else "")

@@ -1,46 +1,57 @@
-"""The client, and the checks of its arguments."""
+"""The client."""
 
-import itertools
+import functools
 import math
 import os
 import re
 import socket
 import ssl
 import sys
-import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import Any, Literal
 
-from ._claim import Claim, Options
-from ._config import Config, File
-from ._errors import Rejected, Unavailable
+from ._calls import KeyFunction, Keys
+from ._config import Config
 from ._hold import Hold
-from ._transport import ANSWER_TIMEOUT, CONNECT_TIMEOUT, REFUSALS, TEMPORARY, Transport
-from ._values import DAY, Duration, checked_key, local_zone, millis, now, seconds
+from ._input import File
+from ._observe import Holder, Observer, look
+from ._options import Options, calendar_fields, limit_fields, note_fields, period_length, sharing_fields
+from ._tenure import Tenure
+from ._transport import Transport
+from ._values import DAY, Duration, checked_key, checked_keys, seconds
 
 DEFAULT_LEASE = 15
 MAX_NAME = 128
-MAX_NOTE = 256
-MAX_SLOTS = 2**32 - 1
-PERIODS = {"minute": 60, "hour": 3600, "day": DAY, "week": 7 * DAY}
+
+# While a test has a FakeServer, its function gives each client another transport. The last one counts.
+fakes: list[Callable[[Config], Transport]] = []
 
 
-@dataclass(frozen=True)
-class Holder:
-    """A current grant of a key, as an observer sees it."""
-
-    token: int
-    name: str
-    note: str
+def _current_trace() -> str | None:
+    """Return the context of OpenTelemetry's current span. A program that has not imported its API has none."""
+    get_current_span = getattr(sys.modules.get("opentelemetry.trace"), "get_current_span", None)
+    context = get_current_span().get_span_context() if get_current_span else None
+    if not context or not context.is_valid:
+        return None
+    return f"00-{context.trace_id:032x}-{context.span_id:016x}-{context.trace_flags:02x}"
 
 
 class Locks:
     """A client of one server or cluster. Threads, event loops and forked processes can share it.
 
-    It connects on first use. The defaults come from TICKETING_URL, TICKETING_TOKEN, TICKETING_TOKEN_FILE and
-    TICKETING_CA. `name` is what operators see. `traceparent` returns the caller's W3C trace context.
+    It connects on first use.
+
+    Args:
+        urls: One server, or the nodes of a cluster. Default: TICKETING_URL.
+        token: The client token. Default: TICKETING_TOKEN.
+        token_file: A file with the client token, which may change. Default: TICKETING_TOKEN_FILE.
+        ca: A PEM file with the CAs to trust, or a complete context. Default: TICKETING_CA.
+        client_cert: A PEM file with the client's certificate. Default: TICKETING_CLIENT_CERT.
+        client_key: A PEM file with its private key, unless that is in `client_cert`. Default: TICKETING_CLIENT_KEY.
+        poll: The longest time that one request waits. Keep it below a proxy's timeout. Default: TICKETING_POLL or 10 s.
+        name: What operators see. Default: host, program and process.
+        traceparent: Returns the caller's W3C trace context. Default: that of OpenTelemetry's current span.
     """
 
     def __init__(
@@ -50,17 +61,41 @@ class Locks:
         token: str | None = None,
         token_file: File | None = None,
         ca: File | ssl.SSLContext | None = None,
+        client_cert: File | None = None,
+        client_key: File | None = None,
+        poll: Duration | None = None,
         name: str | None = None,
-        traceparent: Callable[[], str | None] = lambda: None,
+        traceparent: Callable[[], str | None] = _current_trace,
     ) -> None:
         if name and not (name.isprintable() and len(name.encode()) <= MAX_NAME):
             raise ValueError(f"invalid name: use one line of up to {MAX_NAME} bytes")
-        self._transport = Transport(Config(urls, token, token_file, ca))
+        self._arguments: dict[str, Any] = {
+            "urls": urls,
+            "token": token,
+            "token_file": token_file,
+            "ca": ca,
+            "client_cert": client_cert,
+            "client_key": client_key,
+            "poll": poll,
+        }
+        self._real = Transport(Config(**self._arguments))
         self._name, self._traceparent = name, traceparent
+
+    def __repr__(self) -> str:
+        return f"<Locks {','.join(url.geturl() for url in self._real.config.urls)}>"
+
+    def __reduce__(self) -> tuple[Callable[[], "Locks"], tuple[()]]:
+        """Pickle the arguments. The copy uses the same servers, and reads its credentials itself."""
+        if self._arguments["token"]:
+            raise TypeError("cannot pickle Locks with a token, which is secret: use token_file or TICKETING_TOKEN")
+        if isinstance(self._arguments["ca"], ssl.SSLContext):
+            raise TypeError("cannot pickle Locks with an SSLContext: pass files as ca, client_cert and client_key")
+        arguments: dict[str, Any] = self._arguments | {"urls": [url.geturl() for url in self._real.config.urls]}
+        return functools.partial(type(self), **arguments, name=self._name, traceparent=self._traceparent), ()
 
     def hold(
         self,
-        key: str,
+        key: Keys | KeyFunction,
         *,
         wait: Duration | None = None,
         lease: Duration = DEFAULT_LEASE,
@@ -69,8 +104,11 @@ class Locks:
         note: str = "",
         job: bool = False,
         once_per: Literal["minute", "hour", "day", "week"] | Duration | None = None,
+        schedule: str | None = None,
+        late_after: Duration | None = None,
         zone: str | None = None,
         scheduled_at: datetime | None = None,
+        again: bool = False,
         overdue: Duration = 0,
         cooldown: Duration = 0,
         minimum: Duration = 0,
@@ -81,81 +119,59 @@ class Locks:
         timedeltas.
 
         Args:
+            key: A key, or a list of keys that are held together. For a decorator also a function that returns them.
+                It gets the arguments that it names, as in `lambda order_id: f"order-{order_id}"`.
             wait: None waits without a limit, and 0 tries once. Afterwards, the error is Held or Unavailable.
             lease: How long the key stays locked if this process dies.
             slots: How many may hold the key at once. With `shared`, any number may.
             note: Text for observers, such as this holder's address.
-            job: Report the outcome to the Jobs page. `once_per`, `overdue` and `cooldown` imply it.
+            job: Report the outcome to the Jobs page. `once_per`, `schedule`, `overdue` and `cooldown` imply it.
             once_per: Raise AlreadyDone if the job has succeeded in the period of `scheduled_at` (now), by the
                 calendar of `zone` (the local one).
-            overdue: Alert if the job has no success for this long.
+            schedule: The same for the ticks of five crontab fields, such as "0 2 * * 1-5".
+            late_after: Alert if nobody asks for the lock this soon after a tick. The default is 5 minutes.
+            again: Run although the period or tick is done.
+            overdue: Alert if the job has no success for this long. `math.inf` removes an earlier limit.
             cooldown: Keep the key unavailable for this long after a success.
             minimum: Keep the key unavailable for this long after the grant, whatever happens.
         """
-        fields: dict[str, Any] = {}
-        period = math.inf
-        if once_per is not None:
-            period = _period(once_per)
-            fields.update(once_per=millis(period), zone=str(zone or local_zone()))
-            if scheduled_at is not None:
-                if scheduled_at.utcoffset() is None:
-                    raise ValueError("scheduled_at needs a time zone")
-                fields["scheduled_at"] = scheduled_at.astimezone(timezone.utc).isoformat()
-        elif zone or scheduled_at:
-            raise ValueError("zone and scheduled_at need once_per")
-        if overdue := seconds("overdue", overdue, 0, 400 * DAY):
-            fields["overdue"] = millis(overdue)
-        if minimum := seconds("minimum", minimum, 0, 7 * DAY):
-            fields["minimum"] = millis(minimum)
-        cooldown = seconds("cooldown", cooldown, 0, 7 * DAY)
-        if job or once_per or overdue or cooldown:
+        keys = key if callable(key) else checked_keys(key)
+        period, cooldown = period_length(once_per), seconds("cooldown", cooldown, 0, 7 * DAY)
+        fields = calendar_fields(period, schedule, late_after, zone, scheduled_at, again)
+        fields |= limit_fields(overdue, minimum)
+        if job or cooldown or "zone" in fields or "overdue" in fields:
             fields["job"] = True
 
-        if type(slots) is not int or not 1 <= slots <= MAX_SLOTS or (shared and slots != 1):
-            raise ValueError(f"invalid slots {slots!r}: use either a whole number from 1 to {MAX_SLOTS}, or shared")
-        if shared or slots > 1:
-            if fields:
-                raise ValueError("job, once_per, overdue, cooldown and minimum need an exclusive lock")
-            fields = {"shared": True} if shared else {"slots": slots}
-        if len(note.encode()) > MAX_NOTE:
-            raise ValueError(f"invalid note: the limit is {MAX_NOTE} bytes")
-        if note:
-            fields["note"] = note
+        sharing = sharing_fields(slots, shared)
+        if sharing and fields:
+            raise ValueError("job, once_per, schedule, overdue, cooldown and minimum need an exclusive lock")
+        fields |= sharing | note_fields(note)
 
         wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-        options = Options(checked_key(key), seconds("lease", lease, 1, 250), wait, cooldown, period, fields)
-        return Hold(lambda: Claim(self._transport, options, self._name or _process_name(), self._trace()))
+        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields)
+        if not callable(keys):
+            options.check_keys(keys)
+        return Hold(functools.partial(self._new_tenure, options), keys)
 
     def holders(self, key: str) -> list[Holder]:
         """Ask who holds a key, and return the oldest 64. The call blocks, and retries for 10 seconds."""
-        body, deadline = {"key": checked_key(key)}, now() + ANSWER_TIMEOUT
-        for failures in itertools.count(1):
-            answer = self._transport.post("holders", body, CONNECT_TIMEOUT)
-            if answer.code == "ok":
-                return [Holder(int(h["token"]), h["name"], h["note"]) for h in answer.body["holders"]]
-            if answer.code not in TEMPORARY or (
-                answer.code in REFUSALS and failures >= len(self._transport.config.urls)
-            ):
-                raise Rejected(key, answer.message, answer.code)
-            if now() >= deadline:
-                break
-            time.sleep(self._transport.pause(failures, 1))
-        raise Unavailable(key, answer.message, answer.code)
+        return list(look(self._transport(), checked_key(key)).holders)
 
-    def _trace(self) -> str | None:
-        header = self._traceparent()
-        return header if header and re.fullmatch("[0-9a-f-]{55}", header) else None
+    def observe(self, key: str) -> Observer:
+        """Follow the holders of a key with `for` or `async for`: the current state, and then each newer one.
 
+        A slow reader skips states. If no server answers, one Observation has `cut_off`, and the stream goes on later.
+        """
+        return Observer(self._transport(), checked_key(key))
 
-def _period(once_per: str | Duration) -> float:
-    if isinstance(once_per, str):
-        if once_per in PERIODS:
-            return PERIODS[once_per]
-    elif DAY % (length := seconds("once_per", once_per, 1, DAY)) == 0:
-        return length
-    raise ValueError(
-        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or a timedelta that divides a day'
-    )
+    def _transport(self) -> Transport:
+        return fakes[-1](self._real.config) if fakes else self._real
+
+    def _new_tenure(self, options: Options, keys: Sequence[str]) -> Tenure:
+        options.check_keys(keys)
+        trace = self._traceparent()
+        valid_trace = trace if trace and re.fullmatch("[0-9a-f-]{55}", trace) else None
+        return Tenure(self._transport(), options, keys, self._name or _process_name(), valid_trace)
 
 
 def _process_name() -> str:

@@ -1,8 +1,17 @@
 """The exceptions. Invalid arguments raise ValueError or TypeError instead."""
 
+from datetime import datetime
+
 
 class Error(Exception):
     """The base of this library's exceptions. `code` is the HTTP API's code, if a request failed."""
+
+    tick: datetime | None = None
+    """For a job with a schedule: the tick of this run, if a server has named it."""
+    period_end: datetime | None = None
+    """For a job: when the next period begins, if a server has named it."""
+    warning: str = ""
+    """The server's doubt about the job's period or schedule. The library also logs it."""
 
     def __init__(self, key: str, message: str, code: str = "") -> None:
         super().__init__(key, message, code)  # all arguments, so that task queues can pickle it
@@ -15,13 +24,23 @@ class Error(Exception):
 class Held(Error):
     """A server answered that the key stayed locked or cooled down for the whole wait."""
 
+    cooldown: float = 0
+    """The seconds for which the key still cools down."""
+
 
 class AlreadyDone(Error):
     """The job has succeeded in this period. Skip it."""
 
+    succeeded_at: datetime | None = None
+    succeeded_by: str = ""
+    succeeded_for: datetime | None = None
+    """The tick or start of that run. Servers before 0.3.0 name no success."""
+    expected: bool = True
+    """False if that success had another period or schedule, or this run is late. A run may then be missing."""
+
 
 class PeriodOver(Error):
-    """The period ended without a success, and the key is still locked."""
+    """The period ended without a success, and this run did not start."""
 
 
 class Unavailable(Error):
@@ -33,7 +52,7 @@ class Rejected(Error):
 
 
 class Nested(Error):
-    """The caller already holds this key."""
+    """The caller would wait for its own lock."""
 
 
 class LockLost(Error):

@@ -6,33 +6,18 @@ import inspect
 import sys
 import threading
 import weakref
-from collections.abc import Callable
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
+from collections.abc import Callable, Coroutine, Sequence
+from types import FrameType
+from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overload
 
-from ._claim import Claim
-from ._errors import LockLost, Nested
+from . import _generators, _nesting
+from ._calls import KeyFunction, check_complete, keys_of_call
+from ._errors import AlreadyDone, Held, LockLost
 from ._lock import Lock
+from ._tenure import Tenure
 
 P = ParamSpec("P")
 R = TypeVar("R")
-
-MAX_HOLDING = 16
-
-# Ended claims are filtered out, not reset, because a block can end in another context than it began in.
-_claims: ContextVar[tuple[Claim, ...]] = ContextVar("ticketing_locks", default=())
-
-
-def _enclosing() -> list[Claim]:
-    return [claim for claim in _claims.get() if not claim.lease.ended]
-
-
-def current_lock() -> Lock:
-    """Return the lock of the innermost hold, for example in a decorated function."""
-    for claim in reversed(_enclosing()):
-        if claim.lock:
-            return claim.lock
-    raise LookupError("this thread or task holds no lock")
 
 
 class _WatchedExit:
@@ -53,108 +38,159 @@ class _WatchedExit:
         return bound
 
 
+class _Stopper:
+    """Stops an `async with` block when its lock is lost."""
+
+    def __init__(self, tenure: Tenure, lock: Lock, generator: FrameType | None) -> None:
+        self._lease, self._lock, self._generator = tenure.lease, lock, generator
+        self._task = cast("asyncio.Task[Any]", asyncio.current_task())
+        self._earlier_cancels = _cancels(self._task)
+        self._cancelled = False
+        self._watcher = asyncio.create_task(self._watch())
+
+    async def _watch(self) -> None:
+        await self._lease.wait_async(self._lease.over)
+        if self._lease.ended:
+            return
+        if self._generator:
+            inside = _generators.task_inside(self._generator)
+            if not inside:
+                _generators.raise_on_resume(self._generator, self._lock.check)
+                return
+            self._task, self._earlier_cancels = inside, _cancels(inside)
+        self._cancelled = self._task.cancel()
+
+    def told_to_stop(self) -> bool:
+        """Report whether somebody has cancelled the block's task."""
+        return not self._generator and _cancels(self._task) > self._earlier_cancels
+
+    def close(self, error: BaseException | None) -> BaseException | None:
+        """Return the block's exception, or None if that is only the cancellation after a loss."""
+        if self._generator:
+            _generators.forget(self._generator)
+            self._generator = None
+        if isinstance(error, GeneratorExit):  # the event loop may be closed
+            return error
+        self._watcher.cancel()
+        if not self._cancelled:
+            return error
+        only_ours = sys.version_info < (3, 11) or self._task.uncancel() <= self._earlier_cancels
+        return None if only_ours and isinstance(error, asyncio.CancelledError) else error
+
+
+def _cancels(task: "asyncio.Task[Any]") -> int:
+    return task.cancelling() if sys.version_info >= (3, 11) else 0
+
+
 class Hold:
     """The result of `Locks.hold`. Use it for one block, or as a decorator."""
 
-    def __init__(self, new_claim: Callable[[], Claim]) -> None:
-        self._new_claim = new_claim
+    def __init__(self, new_tenure: Callable[[Sequence[str]], Tenure], keys: Sequence[str] | KeyFunction) -> None:
+        self._new_tenure, self._keys = new_tenure, keys
         self._used = threading.Lock()
         self._exits: dict[int, weakref.ref[Any]] = {}
-        self._cancelled = False
 
-    def _prepare(self) -> list[str]:
-        """Create the claim, and return the tokens that the caller holds on the same servers."""
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("cannot pickle or copy a Hold: pass the Locks and the key, and call hold() there")
+
+    def _prepare(self) -> Tenure:
+        if callable(self._keys):
+            raise TypeError("a key function needs the arguments of a call: use this hold as a decorator")
         if not self._used.acquire(blocking=False):
             raise RuntimeError("this hold was already used: call hold() for each block")
-        claim = self._claim = self._new_claim()
-        urls = set(claim.transport.config.urls)
-        held = [c.lock for c in _enclosing() if c.lock and not c.lock.lost and urls & set(c.transport.config.urls)]
-        if any(lock.key == claim.key for lock in held):
-            raise Nested(claim.key, "locks are not reentrant: call the inner function directly, or use another key")
-        return [str(lock.token) for lock in held[-MAX_HOLDING:]]
-
-    def _accept(self) -> Lock:
-        _claims.set((*_enclosing(), self._claim))
-        return self._claim.accept()
+        self._tenure = self._new_tenure(self._keys)
+        return self._tenure
 
     def _report(self, error: BaseException | None) -> None:
+        """Raise the result of the release, unless the block is interrupted or already knows of a loss."""
         if error is None or (isinstance(error, Exception) and not isinstance(error, LockLost)):
-            self._claim.check_result()
-        elif isinstance(error, SystemExit) and not error.code:
-            self._claim.warn_of_exit()
+            self._tenure.check_result(error)
 
     def __enter__(self) -> Lock:
-        holding, claim = self._prepare(), self._claim
+        tenure = self._prepare()
         if (statement := self._exits.get(threading.get_ident())) and statement():
             # Not when the interpreter exits: a daemon thread may still be working then.
-            weakref.finalize(statement(), claim.end).atexit = False
+            weakref.finalize(statement(), tenure.end).atexit = False
         try:
-            claim.start(holding)
-            claim.lease.wait(claim.decided, claim.timeout)
-            return self._accept()
+            lock = tenure.acquire(*_nesting.check(tenure, blocks_thread=True))
+            _nesting.enter(tenure)
+            return lock
         except BaseException:
-            claim.finish()
+            tenure.finish()
             raise
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        self._claim.finish(error is None)
+        self._tenure.finish(self._tenure.ending(error))
         self._report(error)
 
     if not TYPE_CHECKING:
         __exit__ = _WatchedExit(__exit__)
 
     async def __aenter__(self) -> Lock:
-        self._task = cast("asyncio.Task[Any]", asyncio.current_task())
-        self._cancels = self._task.cancelling() if sys.version_info >= (3, 11) else 0
-        holding, claim = self._prepare(), self._claim
+        tenure, generator = self._prepare(), _generators.owning_generator(inspect.currentframe())
         try:
-            claim.start(holding)
-            await claim.lease.wait_async(claim.decided, claim.timeout)
-            self._watcher = asyncio.create_task(self._cancel_on_loss())
-            return self._accept()
+            lock = await tenure.acquire_async(*_nesting.check(tenure, blocks_thread=False))
+            self._stopper = _Stopper(tenure, lock, generator)
+            _nesting.enter(tenure)
+            return lock
         except GeneratorExit:  # a coroutine that is being closed can't wait
-            claim.end()
+            tenure.end()
             raise
         except BaseException:
-            await claim.finish_async()
+            await tenure.finish_async()
             raise
 
-    async def _cancel_on_loss(self) -> None:
-        lease = self._claim.lease
-        await lease.wait_async(lease.over)
-        if not lease.ended:
-            self._cancelled = self._task.cancel()
-
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        self._claim.end(error is None)
-        if isinstance(error, GeneratorExit):
-            return
-        self._watcher.cancel()
-        if self._cancelled:
-            only_ours = sys.version_info < (3, 11) or self._task.uncancel() <= self._cancels
-            if only_ours and isinstance(error, asyncio.CancelledError):
-                error = None
-        await self._claim.finish_async()
-        self._report(error)
+        self._tenure.end(self._tenure.ending(error, self._stopper.told_to_stop()))
+        error = self._stopper.close(error)
+        if not isinstance(error, GeneratorExit):
+            await self._tenure.finish_async()
+            self._report(error)
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         """Hold the lock during each call of a function or coroutine function."""
+        return self._decorate(function, skip_after=())
 
-        def completed(result: R) -> R:
-            if inspect.iscoroutine(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
-                raise TypeError(f"{result!r} would run after the release: use a with block inside it")
-            return result
+    @overload
+    def or_skip(self, function: Callable[P, Coroutine[Any, Any, R]]) -> Callable[P, Coroutine[Any, Any, R | None]]: ...
 
-        def call(*args: P.args, **kwargs: P.kwargs) -> R:
-            with Hold(self._new_claim):
-                return completed(function(*args, **kwargs))
+    @overload
+    def or_skip(self, function: Callable[P, R]) -> Callable[P, R | None]: ...
 
-        async def call_async(*args: P.args, **kwargs: P.kwargs) -> Any:
-            async with Hold(self._new_claim):
-                return completed(await cast(Any, function(*args, **kwargs)))
+    def or_skip(self, function: Callable[P, Any]) -> Callable[P, Any]:
+        """Decorate like the hold itself, but return None instead of raising this hold's Held or AlreadyDone."""
+        return self._decorate(function, skip_after=(Held, AlreadyDone))
 
+    def _decorate(self, function: Callable[P, R], skip_after: tuple[type[Exception], ...]) -> Callable[P, R]:
         inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
-            raise TypeError("a generator would run after the release: use a with block inside it")
-        wrapper = cast(Callable[P, R], call_async) if inspect.iscoroutinefunction(function) else call
+            raise TypeError(
+                "a generator would run after the release: use a with block inside it, "
+                "and call lock.check() after each yield"
+            )
+        keys = keys_of_call(self._keys, function)
+
+        def call(*args: P.args, **kwargs: P.kwargs) -> Any:
+            hold = Hold(self._new_tenure, keys(args, kwargs))
+            try:
+                with hold:
+                    result = function(*args, **kwargs)
+                    check_complete(result)
+                    return result
+            except skip_after:
+                if hold._tenure.lock:  # from a hold inside the function
+                    raise
+
+        async def call_async(*args: P.args, **kwargs: P.kwargs) -> Any:
+            hold = Hold(self._new_tenure, keys(args, kwargs))
+            try:
+                async with hold:
+                    result = await cast(Any, function(*args, **kwargs))
+                    check_complete(result)
+                    return result
+            except skip_after:
+                if hold._tenure.lock:
+                    raise
+
+        wrapper = cast(Callable[P, R], call_async if inspect.iscoroutinefunction(function) else call)
         return functools.wraps(function)(wrapper)

@@ -1,146 +1,144 @@
-"""A lock as the work sees it, and the count of its lease."""
+"""A lock as the work sees it."""
 
 import asyncio
+import concurrent.futures
 import math
-import os
-import queue
 import threading
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, NoReturn, TypeVar, get_args
 
 from ._errors import LockLost
-from ._values import Duration, now, seconds
+from ._lease import Lease
+from ._outcome import MAX_EXIT, Ending, Outcome
+from ._values import Duration, seconds
 
-MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
-TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
+F = TypeVar("F", bound="asyncio.Future[Any] | concurrent.futures.Future[Any]")
 
 
-class Lease:
-    """The state that the work and the renewing thread share.
+@dataclass(frozen=True)
+class Grant:
+    token: int
+    exclusive: bool
+    durable: bool
+    tick: datetime | None
+    period_end: datetime | None
+    warning: str
 
-    Readers compare it with the clock themselves, so a stuck thread can't hide a loss. It uses no Condition or
-    Event: an exception from a signal handler can leave those locked.
-    """
 
-    def __init__(self, length: float) -> None:
-        self.length = length
-        self.ended = False  # the work is over, or will never start
-        self.obstacle = ""  # why the last request failed
-        self._end = math.inf  # until the grant
-        self._loss = ""
-        self._pid = os.getpid()
-        self._mutex = threading.RLock()
-        self._listeners: list[Callable[[], object]] = []
+@dataclass
+class Work:
+    """What the Lock objects of one hold share."""
 
-    def inherited(self) -> bool:
-        return self._pid != os.getpid()
-
-    def left(self) -> float:
-        return self._end - now()
-
-    def loss(self) -> str:
-        """Return why the lock was lost, or "". A lost lock stays lost."""
-        if self.inherited():
-            return "it belongs to the parent process"
-        with self._mutex:
-            if self.left() <= 0:
-                self.lose(f"the lease was not renewed in time: {self.obstacle or 'this process or the server paused'}")
-            return self._loss
-
-    def over(self) -> bool:
-        return self.ended or bool(self.loss())
-
-    def extend(self, valid_until: float) -> None:
-        with self._mutex:
-            if not self.loss():
-                self._end, self.obstacle = valid_until - self.length * MARGIN, ""
-
-    def lose(self, reason: str) -> None:
-        with self._mutex:
-            if not self._loss and not self.ended:
-                self._loss = reason
-                self.notify()
-
-    def end(self) -> None:
-        with self._mutex:
-            self.loss()
-            self.ended = True
-        self.notify()
-
-    def notify(self) -> None:
-        for listener in self._listeners.copy():
-            with suppress(RuntimeError):  # its event loop is closed
-                listener()
-
-    def wait(self, condition: Callable[[], bool], timeout: float = math.inf) -> bool:
-        deadline = now() + timeout
-        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        self._listeners.append(listener := lambda: changes.put(None))
-        try:
-            while not condition() and now() < deadline:
-                with suppress(queue.Empty):
-                    changes.get(timeout=self._step(deadline))
-            return condition()
-        finally:
-            self._listeners.remove(listener)
-
-    async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
-        deadline = now() + limit
-        loop, changed = asyncio.get_running_loop(), asyncio.Event()
-        self._listeners.append(listener := lambda: loop.call_soon_threadsafe(changed.set))
-        try:
-            while not condition() and now() < deadline:
-                timer = loop.call_later(self._step(deadline), changed.set)
-                await changed.wait()
-                timer.cancel()
-                changed.clear()
-        finally:
-            self._listeners.remove(listener)
-
-    def _step(self, deadline: float) -> float:
-        return max(0, min(TICK, deadline - now(), math.inf if self.over() else self.left()))
+    lease: Lease
+    grants: dict[str, Grant]
+    is_job: bool
+    reported: Ending | None = None
 
 
 class Lock:
-    """One grant of a key. Any thread may use it."""
+    """One grant of a key, or of several. Any thread may use it."""
 
-    def __init__(self, lease: Lease, key: str, token: int, exclusive: bool, durable: bool) -> None:
-        self._lease = lease
+    def __init__(self, work: Work, key: str) -> None:
+        self._work, self._lease = work, work.lease
+        grant = work.grants[key]
         self.key = key
-        self.token = token
+        """With several keys: the first one that was passed to `hold`."""
+        self.token = grant.token
         """The fencing token: greater than that of every earlier grant."""
-        self.exclusive = exclusive
-        self.durable = durable
+        self.exclusive = grant.exclusive
+        self.durable = grant.durable
         """Tokens increase across restarts of the server."""
+        self.tick = grant.tick
+        """With a schedule: the tick to which this run belongs."""
+        self.warning = grant.warning
+        """The server's doubt about the job's period or schedule, or "". The library also logs it."""
 
     def __repr__(self) -> str:
         return f"<Lock {self.key!r} token={self.token}>"
 
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("cannot pickle or copy a Lock, which only its process renews: pass lock.key and lock.token")
+
+    @property
+    def tokens(self) -> dict[str, int]:
+        """The fencing token of each key of the hold."""
+        return {key: grant.token for key, grant in self._work.grants.items()}
+
+    def of(self, key: str) -> "Lock":
+        """Return the same hold with the `key` and `token` of another of its keys, for example for a fence."""
+        return Lock(self._work, key)
+
     @property
     def remaining(self) -> float:
         """The seconds for which the lock lasts without another renewal. 0 after its loss or release."""
-        return 0 if self._lease.over() else max(0, self._lease.left())
+        return 0 if self.ended else max(0, self._lease.left())
+
+    @property
+    def ended(self) -> bool:
+        """The lock is lost or released, so all work under it must stop."""
+        return self._lease.over()
 
     @property
     def lost(self) -> bool:
-        """The lock ended before its block did, so the work must stop."""
-        return bool(self._lease.loss())
+        """The lock ended before its block did, or a cancellation, an interrupt or a timeout broke the block off."""
+        return bool(self._lease.loss()) or (self._lease.ended and self._lease.ending.broken_off)
 
     def check(self) -> None:
         """Raise LockLost unless the lock is still held."""
-        if self._lease.over():
-            raise LockLost(self.key, f"lost: {self._lease.loss() or 'its block has ended'}")
+        if self.ended:
+            raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or 'its block has ended'}")
 
     def sleep(self, duration: Duration) -> None:
         """Sleep like time.sleep, but raise LockLost as soon as the lock ends."""
         self._lease.wait(self._lease.over, seconds("duration", duration, 0, math.inf))
         self.check()
 
-    def on_lost(self, callback: Callable[[], object]) -> None:
-        """Call a function in another thread if the lock is lost, such as `process.kill`."""
+    def on_end(self, callback: Callable[[], object]) -> None:
+        """Call a function in another thread when the lock ends for any reason. The release waits up to 1 s for it."""
+        lease = self._lease
 
         def watch() -> None:
-            if self._lease.wait(self._lease.over) and self.lost:
+            try:
+                lease.wait(lease.over)
                 callback()
+            finally:
+                lease.watchers.remove(watch)
+                lease.notify()
 
+        lease.watchers.append(watch)
         threading.Thread(target=watch, name=f"ticketing watch {self.key}", daemon=True).start()
+
+    def on_lost(self, callback: Callable[[], object]) -> None:
+        """Like `on_end`, but only if the lock is `lost`."""
+        self.on_end(lambda: callback() if self.lost else None)
+
+    def cancel_on_end(self, task: F) -> F:
+        """Cancel a task or future when the lock ends for any reason, and return it."""
+
+        def cancel() -> None:
+            if isinstance(task, concurrent.futures.Future):
+                task.cancel()
+                return
+            with suppress(RuntimeError):  # its event loop is closed
+                task.get_loop().call_soon_threadsafe(task.cancel)
+
+        self.on_end(cancel)
+        return task
+
+    def report(self, outcome: Outcome, *, exit: int = 0) -> None:
+        """Choose the outcome that the end of the block reports. `exit` is an exit code or a signal's number.
+
+        A later exception or loss overrides a success, except for `sys.exit(0)`.
+        """
+        if outcome not in get_args(Outcome):
+            raise ValueError(f"invalid outcome {outcome!r}: use one of {', '.join(get_args(Outcome))}")
+        if type(exit) is not int or not 0 <= exit <= MAX_EXIT:
+            raise ValueError(f"invalid exit {exit!r}: use a whole number from 0 to {MAX_EXIT}")
+        if not self._work.is_job:
+            raise ValueError("only a job has an outcome: pass job=True to hold")
+        if self._lease.ended:
+            raise RuntimeError("the outcome is already reported: call report inside the block")
+        self._work.reported = Ending(outcome, exit)

@@ -1,52 +1,44 @@
-"""Single requests to the HTTP API: the choice of a node, and its connections."""
+"""Requests to the HTTP API: the choice of a node, and the attempts that get past a silent one."""
 
 import json
 import math
 import os
 import random
+import re
 import socket
 import ssl
+import threading
 import weakref
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from http.client import HTTPException
 from typing import Any
 from urllib.parse import SplitResult
 
 from ._config import Config
+from ._http import Connection, NotHTTP, Response, wait_readable
+from ._input import token_hint
+from ._lease import Lease
 from ._values import now
 
-CONNECT_TIMEOUT = 3
+# In seconds.
+FIRST_TIMEOUT = 0.5  # an answer that is this late gets a second attempt
 ANSWER_TIMEOUT = 10  # a working server answers within this time after the poll
-AVOID_FAILED = 60  # seconds for which other nodes are preferred
-MAX_IDLE = 8  # connections to each node
+MAX_LATENCY = 1  # the most that one slow answer counts for in later timeouts
+AVOID_FAILED = 60  # for how long other nodes are preferred
 MAX_IDLE_TIME = 30  # below the timeouts of the server and of common load balancers
-MAX_ANSWER = 1 << 20
 
-# The codes after which another node may succeed. "unreachable" and "certificate" are this library's.
-REFUSALS = ("unauthorized", "certificate")
+MAX_IDLE = 8  # connections to each node
+MAX_PENDING = 4  # unanswered attempts of one request
+MIN_ROUND = 3  # attempts that count as trying every node; one address can be a load balancer
+
+# The codes after which another node may succeed. "unreachable", "certificate" and "protocol" are this library's.
+REFUSALS = ("unauthorized", "certificate", "protocol")
 NODE_FAILURES = ("unreachable", "no_leader", "unknown", *REFUSALS)
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 
 # The field that proves a success. A proxy's page can have status 200 too.
 PROOF = {"acquire": "token", "renew": "valid_ms", "release": "released", "cancel": "released", "holders": "count"}
-
-_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
-
-
-def _close_inherited() -> None:
-    """Close a child's copies at once.
-
-    Later, a daemon may have reused their descriptors. Greenlets survive a fork, and would read the parent's answers.
-    """
-    for sock in list(_sockets):
-        with suppress(OSError):
-            os.close(sock.detach())  # sock.close() would wait for a response that is being read
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_inherited)
 
 
 @dataclass
@@ -61,119 +53,21 @@ class Answer:
 class _Node:
     url: SplitResult
     failed: float = -math.inf
-    forwarded: float = -math.inf
-    idle: list[tuple[HTTPConnection, float, int]] = field(default_factory=list)  # with time and process ID
+    not_leader: float = -math.inf  # when it last forwarded a request or failed
+    idle: list[tuple[Connection, float, int]] = field(default_factory=list)  # with time and process ID
 
+    def take_idle(self) -> Connection | None:
+        with suppress(IndexError):
+            while True:
+                connection, since, pid = self.idle.pop()
+                if pid == os.getpid() and now() - since < MAX_IDLE_TIME and connection.is_open():
+                    return connection
+                connection.close()
+        return None
 
-class Transport:
-    """It has no mutex, which a fork could leave locked. Threads share lists only through atomic calls."""
-
-    def __init__(self, config: Config) -> None:
-        self.config = config
-        self.waiters: list[tuple[int, str]] = []  # process ID and key
-        self._nodes = [_Node(url) for url in config.urls]
-        weakref.finalize(self, _close_idle, self._nodes)
-
-    def pause(self, failures: int, longest: float) -> float:
-        """Return the time before the next attempt. It is 0 until each node had its turn."""
-        rounds, rest = divmod(failures, len(self._nodes))
-        return 0 if rest else min(0.05 * rounds, longest) * random.uniform(0.5, 1)
-
-    def post(
-        self,
-        op: str,
-        body: dict[str, Any],
-        timeout: float,
-        *,
-        token: str | None = None,
-        trace: str | None = None,
-        using: Callable[[socket.socket | None], bool] = lambda _: False,
-    ) -> Answer:
-        """Send one request to the most promising node.
-
-        `using` gets the socket, and afterwards None. It returns whether it may have shut the socket down.
-        """
-        recent = now() - AVOID_FAILED
-        node = min(self._nodes, key=lambda n: (max(n.failed, recent), n.forwarded))
-        headers = {"Content-Type": b"application/json"}
-        if token := token or self.config.token():
-            headers["Authorization"] = b"Bearer " + token.encode()
-        if len(self._nodes) > 1:
-            headers["Ticketing-Cluster"] = b"required"
-        if trace:
-            headers["traceparent"] = trace.encode()
-
-        connection = None
-        try:
-            connection = _take_idle(node) or self._connect(node.url, min(timeout, CONNECT_TIMEOUT))
-            using(connection.sock)
-            connection.sock.settimeout(timeout)
-            sent = now()
-            connection.request("POST", f"{node.url.path}/v1/{op}", json.dumps(body).encode(), headers)
-            with connection.getresponse() as response:
-                answer = _parse(op, response.status, response.read(MAX_ANSWER), sent)
-                reusable = response.isclosed() and not response.will_close
-            node.forwarded = now() if response.getheader("Ticketing-Forwarded") else -math.inf
-        except ssl.SSLCertVerificationError as error:
-            answer = Answer("certificate", f"{error.verify_message}: check the host name and TICKETING_CA")
-        except OSError as error:
-            unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
-            answer = Answer("unknown", str(error)) if connection else unreachable
-        except HTTPException as error:
-            answer = Answer("unknown", f"{type(error).__name__}: check that this is the address of http.listen")
-        finally:
-            broken_off = using(None)
-
-        failed = answer.code in NODE_FAILURES
-        if not failed:
-            node.failed = -math.inf
-        elif not broken_off:
-            node.failed = now()
-            _close_idle([node])  # a load balancer may lead a new connection to a better node
-        if connection and not failed and not broken_off and reusable and len(node.idle) < MAX_IDLE:
-            node.idle.append((connection, now(), os.getpid()))
-        elif connection:
-            connection.close()
-        answer.message = f"{op} at {node.url.netloc}: {answer.message}"
-        return answer
-
-    def _connect(self, url: SplitResult, timeout: float) -> HTTPConnection:
-        connection = (
-            HTTPSConnection(url.netloc, timeout=timeout, context=self.config.tls())
-            if url.scheme == "https"
-            else HTTPConnection(url.netloc, timeout=timeout)
-        )
-        connection.connect()
-        _sockets.add(connection.sock)
-        return connection
-
-
-def _parse(op: str, status: int, data: bytes, sent: float) -> Answer:
-    with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        body = json.loads(data)
-        if status == 200 and body[PROOF[op]] is not None:
-            return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
-        if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
-            return Answer(str(body["code"]), str(body["message"]), body)
-    # An answer that was cut off has one of the API's statuses.
-    code = "unknown" if status in (200, 408, 409, 410, 429) or status >= 500 else "protocol"
-    return Answer(code, f"status {status} without an answer of the lock API: check the URL and any proxy")
-
-
-def _take_idle(node: _Node) -> HTTPConnection | None:
-    with suppress(IndexError):
-        while True:
-            connection, since, pid = node.idle.pop()
-            if pid == os.getpid() and now() - since < MAX_IDLE_TIME:
-                try:
-                    connection.sock.setblocking(False)
-                    connection.sock.recv(1)
-                except (BlockingIOError, ssl.SSLWantReadError):
-                    return connection  # the server hasn't closed it
-                except OSError:
-                    pass
-            connection.close()  # sends nothing while a parent process has it open
-    return None
+    def fail(self) -> None:
+        self.failed = self.not_leader = now()
+        _close_idle([self])  # a load balancer may lead a new connection to a better node
 
 
 def _close_idle(nodes: list[_Node]) -> None:
@@ -181,3 +75,241 @@ def _close_idle(nodes: list[_Node]) -> None:
         with suppress(IndexError):
             while True:
                 node.idle.pop()[0].close()
+
+
+class Transport:
+    """It has no mutex, which a fork could leave locked. Threads share lists only through atomic calls."""
+
+    def __init__(self, config: Config) -> None:
+        self.config = config
+        self.latency = 0.0  # of the last answer that didn't wait for a lock
+        self._nodes = [_Node(url) for url in config.urls]
+        weakref.finalize(self, _close_idle, self._nodes)
+
+    def request(self, op: str, breaker: "Breaker | None" = None, trace: str | None = None) -> "Request":
+        return Request(self, op, breaker or Breaker(), trace)
+
+    def new_lease(self, length: float) -> Lease:
+        return Lease(length)
+
+    def best_node(self) -> _Node:
+        recent = now() - AVOID_FAILED
+        return min(self._nodes, key=lambda node: (max(node.failed, recent), node.not_leader))
+
+    def shares_servers(self, other: "Transport") -> bool:
+        return not set(self.config.urls).isdisjoint(other.config.urls)
+
+
+class Breaker:
+    """Lets another thread end the wait for an answer."""
+
+    def __init__(self) -> None:
+        self.tripped = False
+        self._socket: socket.socket | None = None
+        self._mutex = threading.RLock()
+
+    def trip(self) -> None:
+        with self._mutex:
+            self.tripped = True
+            self.watch(self._socket)
+
+    def watch(self, sock: socket.socket | None) -> None:
+        with self._mutex, suppress(OSError):
+            self._socket = sock
+            if sock and self.tripped:
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # SSLSocket's own would turn encryption off first
+
+
+@dataclass
+class _Attempt:
+    node: _Node
+    connection: Connection
+    sent: float
+
+
+class Request:
+    """The attempts of one request. Its user decides whether to send another one.
+
+    A frozen node looks like a slow one. So the next attempt starts early, on a new connection, and the earlier ones
+    stay open: the first answer counts. Only an acquire closes them, because it may accept only its latest grant.
+    """
+
+    def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: str | None) -> None:
+        self.failures = 0  # since the last answer that was not temporary
+        self.round = max(len(transport.config.urls), MIN_ROUND)
+        self._transport, self._config = transport, transport.config
+        self._op, self._breaker, self._trace = op, breaker, trace
+        self._token = ""  # of the last attempt
+        self._silences = 0
+        self._timed_out = False
+        self._latest: list[Answer] = []  # the last failures, one for each address
+        self._pending: list[_Attempt] = []
+
+    def __enter__(self) -> "Request":
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self._close_pending(keep=0)
+
+    def send(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> Answer:
+        """Make one attempt. The server may take `hold` seconds, and the answer may be up to `limit` late."""
+        usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
+        timeout = min(usual * 2 ** min(self._silences // MIN_ROUND, 10), limit)
+        self._timed_out = False
+        answer = self._attempt(body, hold, timeout)
+        self._silences += self._timed_out
+
+        if answer.code in TEMPORARY:
+            self.failures += 1
+            self._latest = [*self._latest, answer][-len(self._config.urls) :]
+        else:
+            self.failures, self._latest = 0, []
+        if answer.code not in TEMPORARY or self._op == "acquire":
+            self._close_pending(keep=0)
+        return answer
+
+    def pause(self, longest: float) -> float:
+        """Return the time before the next attempt. It is 0 after a timeout, and until each node had its turn."""
+        rounds, rest = divmod(self.failures, len(self._config.urls))
+        return 0 if rest or self._timed_out else min(0.05 * rounds, longest) * random.uniform(0.5, 1)
+
+    def refusal(self) -> Answer | None:
+        """Return the last answer if every node that can be reached refuses this client. No retry cures that."""
+        reached = [answer for answer in self._latest if answer.code != "unreachable"]
+        tried_all = self.failures >= len(self._config.urls)
+        if not (tried_all and reached and all(answer.code in REFUSALS for answer in reached)):
+            return None
+        self._config.reload_token()
+        return reached[-1] if self._token == self._config.token else None
+
+    def _attempt(self, body: dict[str, Any], hold: float, timeout: float) -> Answer:
+        self._close_pending(keep=MAX_PENDING - 1)
+        headers, node = self._headers(), self._transport.best_node()
+        try:
+            idle = None if self.failures else node.take_idle()
+            connection = idle or Connection(node.url, self._config.tls, max(timeout, FIRST_TIMEOUT))
+        except OSError as error:
+            self._timed_out = isinstance(error, TimeoutError)
+            unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
+            return self._earlier_answer() or self._judge(node, _tls_refusal(error) or unreachable)
+
+        attempt = _Attempt(node, connection, now())
+        try:
+            connection.post(f"/v1/{self._op}", headers, json.dumps(body).encode())
+        except (OSError, HTTPException, NotHTTP) as error:
+            connection.close()
+            return self._judge(node, _failure(error))
+        self._pending.append(attempt)
+        return self._await(attempt, now() + hold + timeout)
+
+    def _headers(self) -> dict[str, str]:
+        if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
+            self._config.reload_token()
+        self._token = self._config.token
+        headers = {"Content-Type": "application/json"}
+        if self._token:
+            headers["Authorization"] = f"Bearer {self._token}"
+        if len(self._config.urls) > 1:
+            headers["Ticketing-Cluster"] = "required"
+        if self._trace:
+            headers["traceparent"] = self._trace
+        return headers
+
+    def _await(self, latest: _Attempt, deadline: float) -> Answer:
+        """Return the answer to the latest attempt, or a final answer to an earlier one."""
+        while True:
+            late = now() >= deadline  # read before the sockets, so that a pause of this process is not a timeout
+            self._breaker.watch(latest.connection.socket)
+            try:
+                wait_readable([attempt.connection for attempt in self._pending], max(0, deadline - now()))
+            finally:
+                self._breaker.watch(None)
+            answer = self._earlier_answer(but=latest) or self._read(latest)
+            if answer:
+                return answer
+            if late or self._breaker.tripped:
+                self._timed_out = True
+                return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
+
+    def _earlier_answer(self, but: _Attempt | None = None) -> Answer | None:
+        for attempt in self._pending.copy():
+            answer = None if attempt is but else self._read(attempt)
+            if answer and answer.code not in TEMPORARY:
+                return answer
+        return None
+
+    def _read(self, attempt: _Attempt) -> Answer | None:
+        node, connection, reusable = attempt.node, attempt.connection, False
+        try:
+            response = connection.receive()
+            if not response:
+                return None
+            answer = _parse(self._op, response, attempt.sent)
+            reusable = response.reusable and answer.code not in NODE_FAILURES and not self._breaker.tripped
+            node.not_leader = now() if response.forwarded else -math.inf
+        except (OSError, HTTPException, NotHTTP) as error:
+            answer = _failure(error)
+
+        self._pending.remove(attempt)
+        if reusable and len(node.idle) < MAX_IDLE:
+            node.idle.append((connection, now(), os.getpid()))
+        else:
+            connection.close()
+        if answer.code == "ok" and self._op in ("renew", "release"):
+            self._transport.latency = min(now() - attempt.sent, MAX_LATENCY)
+        return self._judge(node, answer)
+
+    def _judge(self, node: _Node, answer: Answer) -> Answer:
+        """Note what an answer says about its node, and name the node in the message."""
+        if answer.code not in NODE_FAILURES:
+            node.failed = -math.inf
+        elif not self._breaker.tripped:
+            node.fail()
+        if answer.code == "unauthorized":
+            answer.message = _explain_unauthorized(self._token)
+        answer.message = f"{self._op} at {node.url.netloc}: {answer.message}"
+        return answer
+
+    def _close_pending(self, keep: int) -> None:
+        while len(self._pending) > keep:
+            self._pending.pop().connection.close()  # a slow server answers the oldest attempt first
+
+
+def _explain_unauthorized(token: str) -> str:
+    if not token:
+        return "the server requires a client token: set TICKETING_TOKEN_FILE, or pass token_file"
+    return f"the server rejects the client token: {token_hint(token) or 'it may be for another server, or revoked'}"
+
+
+def _failure(error: Exception) -> Answer:
+    if isinstance(error, NotHTTP):
+        return Answer("protocol", "the answer is not HTTP: use the address of http.listen, not the lock port")
+    return _tls_refusal(error) or Answer("unknown", str(error) or type(error).__name__)
+
+
+def _tls_refusal(error: Exception) -> Answer | None:
+    """Return the answer for a TLS error that the configuration causes."""
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return Answer("certificate", f"{error.verify_message}: check the host name and TICKETING_CA")
+    reason = str(getattr(error, "reason", ""))
+    if re.search("ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|ACCESS_DENIED)", reason):
+        advice = "check TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
+        return Answer("certificate", f"the server requires a valid client certificate ({reason}): {advice}")
+    if re.search("WRONG_VERSION_NUMBER|UNKNOWN_PROTOCOL|UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION", reason):
+        return Answer("protocol", f"the server doesn't speak this TLS ({reason}): check the port, or use http://")
+    return None
+
+
+def _parse(op: str, response: Response, sent: float) -> Answer:
+    status = response.status
+    with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        body = json.loads(response.body)
+        if status == 200 and body[PROOF[op]] is not None:
+            return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
+        if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
+            return Answer(str(body["code"]), str(body["message"]), body)
+    if status == 400 and b"HTTPS" in response.body:
+        return Answer("protocol", "the server requires TLS: use https://")
+    # An answer that was cut off has one of the API's statuses.
+    code = "unknown" if status in (200, 408, 409, 410, 429) or status >= 500 else "protocol"
+    return Answer(code, f"status {status} without an answer of the lock API: check the URL and any proxy")

@@ -6,6 +6,7 @@ import os
 import re
 import sys
 import time
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
@@ -39,12 +40,21 @@ def key_for(name: str | bytes) -> str:
     return re.sub("[ \r\n]", "_", start) + "~" + hashlib.sha256(name).hexdigest()[:DIGEST_LENGTH]
 
 
-def checked_key(key: str) -> str:
+def checked_key(key: object) -> str:
     if not isinstance(key, str):
         raise TypeError(f"the key must be a str, not {type(key).__name__}")
     if key_for(key) != key:
         raise ValueError(f"invalid key {key[:200]!r}: use 1 to 128 bytes without spaces and line ends, or key_for()")
     return key
+
+
+def checked_keys(keys: str | Sequence[str]) -> tuple[str, ...]:
+    """Return one key or several, without repeats."""
+    if not isinstance(keys, Collection) or isinstance(keys, str | bytes):
+        return (checked_key(keys),)
+    if not keys:
+        raise ValueError("the list of keys is empty")
+    return tuple(dict.fromkeys(map(checked_key, keys)))
 
 
 def seconds(name: str, value: Duration, low: float, high: float) -> float:
@@ -59,6 +69,15 @@ def seconds(name: str, value: Duration, low: float, high: float) -> float:
 
 def millis(duration: float) -> str:
     return f"{math.ceil(round(duration * 1000, 3))}ms"
+
+
+def parse_time(text: str | None) -> datetime | None:
+    """Parse a time of the API. Before Python 3.11, fromisoformat can't."""
+    if not text:
+        return None
+    if "." in text:
+        return datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z")
+    return datetime.strptime(text, "%Y-%m-%dT%H:%M:%S%z")
 
 
 def local_zone() -> str:

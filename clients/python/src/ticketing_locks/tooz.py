@@ -7,9 +7,10 @@ from typing import Any
 import tooz
 from tooz import coordination, locking, utils
 
-from ._claim import Claim
 from ._client import DEFAULT_LEASE, Locks
 from ._errors import Error, Held, LockLost, Unavailable
+from ._outcome import SUCCEEDED
+from ._tenure import Tenure
 from ._values import key_for
 
 
@@ -31,18 +32,18 @@ class Driver(coordination.CoordinationDriver):
         locks = Locks(urls or None, token_file=options.get("token_file"), ca=options.get("ca"))
         self._hold = functools.partial(locks.hold, lease=float(options.get("lock_timeout", DEFAULT_LEASE)))
         self._prefix: bytes = options.get("prefix", "").encode()
-        self._claims: set[Claim] = set()
+        self._tenures: set[Tenure] = set()
 
     def get_lock(self, name: bytes | str) -> "Lock":
         return Lock(self, name.encode(errors="surrogatepass") if isinstance(name, str) else name)
 
     def _stop(self) -> None:
-        claims = [claim for claim in self._claims.copy() if not claim.lease.inherited()]
-        for claim in claims:
-            claim.lease.lose("the coordinator was stopped")
-            claim.end()
-        for claim in claims:
-            claim.finish()
+        tenures = [tenure for tenure in self._tenures.copy() if not tenure.lease.inherited()]
+        for tenure in tenures:
+            tenure.lease.lose(tenure.keys[0], "the coordinator was stopped")
+            tenure.end()
+        for tenure in tenures:
+            tenure.finish()
 
 
 class Lock(locking.Lock):
@@ -51,21 +52,19 @@ class Lock(locking.Lock):
     def __init__(self, driver: Driver, name: bytes) -> None:
         super().__init__(name)
         self._driver, self._key = driver, key_for(driver._prefix + name)
-        self._threads: dict[Claim, int] = {}
+        self._threads: dict[Tenure, int] = {}
         self._entered = threading.local()
 
     def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
         wait = timeout if blocking is True else float(blocking)
-        claim = self._driver._hold(self._key, wait=wait, shared=shared)._new_claim()
+        tenure = self._driver._hold(self._key, wait=wait, shared=shared)._new_tenure([self._key])
         try:
-            self._driver._claims.add(claim)
-            claim.start([])
-            claim.lease.wait(claim.decided, claim.timeout)
-            claim.accept()
-            self._threads[claim] = threading.get_ident()
+            self._driver._tenures.add(tenure)
+            tenure.acquire()
+            self._threads[tenure] = threading.get_ident()
             return True
         except BaseException as error:
-            self._finish(claim)
+            self._finish(tenure)
             if isinstance(error, Held):
                 return False
             if isinstance(error, Error):
@@ -74,8 +73,8 @@ class Lock(locking.Lock):
             raise
 
     def is_still_owner(self) -> bool:
-        claim = self._own()
-        return claim is not None and not claim.lease.over()
+        tenure = self._own()
+        return tenure is not None and not tenure.lease.over()
 
     def release(self) -> bool:
         try:
@@ -98,19 +97,19 @@ class Lock(locking.Lock):
             if error is None:
                 raise tooz.ToozError(str(lost), lost) from lost
 
-    def _own(self, or_oldest: bool = True) -> Claim | None:
+    def _own(self, or_oldest: bool = True) -> Tenure | None:
         """Return this thread's grant. A thread that lost its own must not release the next holder's."""
-        grants = {claim: thread for claim, thread in self._threads.copy().items() if not claim.lease.inherited()}
+        grants = {tenure: thread for tenure, thread in self._threads.copy().items() if not tenure.lease.inherited()}
         oldest = next(iter(grants), None) if or_oldest else None
-        return next((claim for claim in grants if grants[claim] == threading.get_ident()), oldest)
+        return next((tenure for tenure in grants if grants[tenure] == threading.get_ident()), oldest)
 
-    def _release(self, claim: Claim | None) -> bool:
-        if claim:
-            self._finish(claim)
-            claim.check_result()
-        return claim is not None
+    def _release(self, tenure: Tenure | None) -> bool:
+        if tenure:
+            self._finish(tenure)
+            tenure.check_result()
+        return tenure is not None
 
-    def _finish(self, claim: Claim) -> None:
-        self._threads.pop(claim, None)
-        self._driver._claims.discard(claim)
-        claim.finish()
+    def _finish(self, tenure: Tenure) -> None:
+        self._threads.pop(tenure, None)
+        self._driver._tenures.discard(tenure)
+        tenure.finish(SUCCEEDED)

@@ -1,0 +1,151 @@
+"""HTTP/1.1 connections that never block after the handshake, so that one thread can wait for several answers.
+
+A request also needs few system calls. That matters because each one gives the GIL away.
+"""
+
+import io
+import math
+import os
+import select
+import socket
+import ssl
+import weakref
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from http.client import HTTPException, HTTPResponse, IncompleteRead
+from typing import cast
+from urllib.parse import SplitResult
+
+from ._config import Tls
+
+MAX_ANSWER = 1 << 20
+
+_NOT_READY = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
+
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def _close_inherited() -> None:
+    """Close a child's copies at once.
+
+    Later, a daemon may have reused their descriptors. Greenlets survive a fork, and would read the parent's answers.
+    """
+    for sock in list(_sockets):
+        with suppress(OSError):
+            os.close(sock.detach())
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited)
+
+
+class NotHTTP(Exception):
+    """The port speaks another protocol."""
+
+
+@dataclass
+class Response:
+    status: int
+    body: bytes
+    forwarded: bool
+    reusable: bool
+
+
+class Connection:
+    def __init__(self, url: SplitResult, tls: Tls, timeout: float) -> None:
+        secure = url.scheme == "https"
+        context = tls.context() if secure else None
+        sock = socket.create_connection((url.hostname, url.port or (443 if secure else 80)), timeout)
+        try:
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+            if context:
+                sock = context.wrap_socket(sock, server_hostname=url.hostname)
+            sock.setblocking(False)
+        except BaseException:
+            sock.close()
+            raise
+        _sockets.add(sock)
+        self.socket = sock
+        self._url = url
+        self._received = b""
+
+    def close(self) -> None:
+        self.socket.close()
+
+    def is_open(self) -> bool:
+        """Report whether an idle connection can take a request, as far as this machine knows."""
+        try:
+            self.socket.recv(1)
+        except _NOT_READY:
+            return True
+        except OSError:
+            pass
+        return False
+
+    def post(self, path: str, headers: Mapping[str, str], body: bytes) -> None:
+        fields = {"Host": self._url.netloc, "Content-Length": len(body), **headers}
+        lines = [f"POST {self._url.path}{path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
+        self._received = b""
+        try:
+            self.socket.sendall("\r\n".join(lines).encode() + b"\r\n\r\n" + body)  # it fits the empty send buffer
+        except OSError:
+            self.receive()  # raises the TLS alert, if that says why the server has closed the connection
+            raise
+
+    def receive(self) -> Response | None:
+        """Read what has arrived, and return the response if it is complete."""
+        while len(self._received) <= MAX_ANSWER:
+            try:
+                data = self.socket.recv(1 << 16)
+            except _NOT_READY:
+                return None
+            self._received += data
+            response = _parse(self._received, closed=not data)
+            if response:
+                return response
+            if not data:
+                raise ConnectionError("the connection closed without an answer")
+        raise HTTPException(f"the answer is longer than {MAX_ANSWER} bytes")
+
+
+def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
+    sockets = [connection.socket for connection in connections]
+    if any(sock.fileno() < 0 for sock in sockets):  # after a fork
+        return
+    if not hasattr(select, "poll"):
+        select.select(sockets, [], [], timeout)
+        return
+    poller = select.poll()  # select can't take descriptors above 1023
+    for sock in sockets:
+        poller.register(sock, select.POLLIN)
+    poller.poll(math.ceil(timeout * 1000))
+
+
+class _Recording:
+    """Gives received bytes to the standard library's parser, which expects a socket."""
+
+    def __init__(self, data: bytes) -> None:
+        self._data = data
+
+    def makefile(self, mode: str) -> io.BytesIO:
+        return io.BytesIO(self._data)
+
+
+def _parse(data: bytes, closed: bool) -> Response | None:
+    if not b"HTTP/".startswith(data[:5]):
+        raise NotHTTP
+    if b"\r\n\r\n" not in data:
+        return None
+    response = HTTPResponse(cast(socket.socket, _Recording(data)))
+    response.begin()
+    ends_with_connection = response.length is None and not response.chunked
+    if ends_with_connection and not closed:
+        return None
+    if response.chunked and not data.endswith(b"\r\n\r\n"):
+        return None
+    try:
+        body = response.read()
+    except IncompleteRead:
+        return None
+    return Response(response.status, body, bool(response.getheader("Ticketing-Forwarded")), not response.will_close)

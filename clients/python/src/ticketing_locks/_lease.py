@@ -1,0 +1,114 @@
+"""The state that the work of one hold shares with the threads that renew its keys."""
+
+import asyncio
+import math
+import os
+import queue
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+
+from ._outcome import INTERRUPTED, Ending
+from ._values import now
+
+MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
+TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
+PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
+
+
+class Lease:
+    """The count of a hold's time. The loss of one key is the loss of the hold.
+
+    Readers compare it with the clock themselves, so a stuck thread can't hide a loss. It uses no Condition or
+    Event: an exception from a signal handler can leave those locked.
+    """
+
+    def __init__(self, length: float) -> None:
+        self.length = length
+        self.ended = False  # the work is over, or will never start
+        self.ending = INTERRUPTED  # how the work ended
+        self.obstacle = ""  # why the last request failed
+        self.lost_key = ""
+        self.watchers: list[object] = []  # callbacks that must get their turn before the release
+        self._ends: dict[str, float] = {}  # of the granted keys
+        self._loss = ""
+        self._pid = os.getpid()
+        self._mutex = threading.RLock()
+        self._listeners: list[Callable[[], object]] = []
+
+    def inherited(self) -> bool:
+        return self._pid != os.getpid()
+
+    def has(self, key: str) -> bool:
+        return key in self._ends
+
+    def left(self, key: str | None = None) -> float:
+        """Return the seconds that one key has left, or the key that ends first."""
+        end = self._ends[key] if key else min(self._ends.copy().values(), default=math.inf)
+        return end - now()
+
+    def loss(self) -> str:
+        """Return why the lock was lost, or "". A lost lock stays lost."""
+        if self.inherited():
+            return "it belongs to the parent process"
+        with self._mutex:
+            if self.left() <= 0:
+                key = min(self._ends, key=self._ends.__getitem__)
+                self.lose(key, f"the lease was not renewed in time: {self.obstacle or PAUSED}")
+            return self._loss
+
+    def over(self) -> bool:
+        return self.ended or bool(self.loss())
+
+    def extend(self, key: str, valid_until: float) -> None:
+        with self._mutex:
+            self.loss()
+            if self._ends.get(key, math.inf) > now():
+                self._ends[key], self.obstacle = valid_until - self.length * MARGIN, ""
+
+    def lose(self, key: str, reason: str) -> None:
+        with self._mutex:
+            if not self._loss and not self.ended:
+                self.lost_key, self._loss = key, reason
+                self.notify()
+
+    def end(self, ending: Ending) -> None:
+        with self._mutex:
+            self.loss()
+            if not self.ended:
+                self.ending = ending
+            self.ended = True
+        self.notify()
+
+    def notify(self) -> None:
+        for listener in self._listeners.copy():
+            with suppress(RuntimeError):  # its event loop is closed
+                listener()
+
+    def wait(self, condition: Callable[[], bool], timeout: float = math.inf) -> bool:
+        deadline = now() + timeout
+        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._listeners.append(listener := lambda: changes.put(None))
+        try:
+            while not condition() and now() < deadline:
+                with suppress(queue.Empty):
+                    changes.get(timeout=self._step(deadline))
+            return condition()
+        finally:
+            self._listeners.remove(listener)
+
+    async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
+        deadline = now() + limit
+        loop, changed = asyncio.get_running_loop(), asyncio.Event()
+        self._listeners.append(listener := lambda: loop.call_soon_threadsafe(changed.set))
+        try:
+            while not condition() and now() < deadline:
+                timer = loop.call_later(self._step(deadline), changed.set)
+                await changed.wait()
+                timer.cancel()
+                changed.clear()
+        finally:
+            self._listeners.remove(listener)
+
+    def _step(self, deadline: float) -> float:
+        return max(0, min(TICK, deadline - now(), math.inf if self.over() else self.left()))

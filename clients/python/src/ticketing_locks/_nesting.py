@@ -1,0 +1,80 @@
+"""The locks that a caller already holds, and the waits that they make endless."""
+
+import asyncio
+import re
+import weakref
+from contextvars import ContextVar
+
+from ._errors import Nested
+from ._input import variable
+from ._lock import Lock
+from ._tenure import Tenure
+
+MAX_TOKEN = 2**64 - 1
+
+# Ended holds are filtered out, not reset, because a block can end in another context than it began in.
+_entered: ContextVar[tuple[Tenure, ...]] = ContextVar("ticketing_locks", default=())
+
+# The holds that can't end while their event loop is blocked. Only the loop's own thread uses its set.
+_on_loop: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, weakref.WeakSet[Tenure]] = weakref.WeakKeyDictionary()
+
+
+def _enclosing() -> list[Tenure]:
+    return [tenure for tenure in _entered.get() if not tenure.lease.ended]
+
+
+def current_lock() -> Lock:
+    """Return the lock of the innermost hold, for example in a decorated function."""
+    for tenure in reversed(_enclosing()):
+        if tenure.lock:
+            return tenure.lock
+    raise LookupError(
+        "this thread or task holds no lock; a new thread, or the endpoint of a def dependency, doesn't inherit one: "
+        "pass the Lock to it"
+    )
+
+
+def enter(tenure: Tenure) -> None:
+    _entered.set((*_enclosing(), tenure))
+
+
+def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
+    """Raise Nested if the caller would wait for itself.
+
+    Return the tokens that it keeps while it waits, and the tokens of the processes that started this one.
+    """
+    _check_loop(tenure, blocks_thread)
+    holding = _tokens_of_run()
+    ancestors = holding.copy()
+    for outer in _enclosing():
+        if not outer.lock or not outer.transport.shares_servers(tenure.transport):
+            continue
+        if outer.lease.inherited():
+            ancestors += outer.lock.tokens.values()
+        elif not outer.lease.over():
+            for key in set(outer.keys).intersection(tenure.keys):
+                raise Nested(key, "locks are not reentrant: call the inner function directly, or use another key")
+            holding += outer.lock.tokens.values()
+    return holding, ancestors
+
+
+def _check_loop(tenure: Tenure, blocks_thread: bool) -> None:
+    try:
+        neighbours = _on_loop.setdefault(asyncio.get_running_loop(), weakref.WeakSet())
+    except RuntimeError:
+        return
+    if blocks_thread and tenure.options.wait:
+        active = [other for other in neighbours if other.transport.shares_servers(tenure.transport)]
+        for key in tenure.keys:
+            # A waiter counts too: it gets the lock first, and then can't run.
+            slots = [other.options.slots for other in active if key in other.keys and not other.lease.over()]
+            if slots and len(slots) >= min(tenure.options.slots, *slots):
+                problem = "a task of this thread holds or awaits it, and can't run while the thread waits"
+                raise Nested(key, f"{problem}: use async with, or asyncio.to_thread")
+    neighbours.add(tenure)
+
+
+def _tokens_of_run() -> list[int]:
+    """Return the tokens of the enclosing `ticketing run` commands. Malformed ones are skipped."""
+    texts = [text for text in variable("TICKETING_HOLDING").split(",") if re.fullmatch("[0-9]{1,20}", text)]
+    return [int(text) for text in texts if 0 < int(text) <= MAX_TOKEN]

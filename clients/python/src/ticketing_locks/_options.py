@@ -1,0 +1,114 @@
+"""The options of a hold, and their checks."""
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from typing import Any
+
+from ._input import trim, variable
+from ._values import DAY, Duration, local_zone, millis, seconds
+
+MAX_NOTE = 256
+MAX_SLOTS = 2**32 - 1
+PERIODS = {"minute": 60, "hour": 3600, "day": DAY, "week": 7 * DAY}
+
+
+@dataclass(frozen=True)
+class Options:
+    lease: float
+    wait: float
+    cooldown: float
+    period: float  # the nominal length of once_per, or infinity
+    fields: dict[str, Any]  # more fields of the acquire
+
+    @property
+    def is_job(self) -> bool:
+        return "job" in self.fields
+
+    @property
+    def periodic(self) -> bool:
+        return "zone" in self.fields
+
+    @property
+    def slots(self) -> int:
+        return MAX_SLOTS if "shared" in self.fields else int(self.fields.get("slots", 1))
+
+    def check_keys(self, keys: Sequence[str]) -> None:
+        if self.periodic and len(keys) > 1:
+            raise ValueError("once_per and schedule need exactly one key: nest a second hold for the others")
+
+
+def period_length(once_per: str | Duration | None) -> float:
+    if once_per is None:
+        return math.inf
+    if isinstance(once_per, str):
+        if once_per in PERIODS:
+            return PERIODS[once_per]
+    elif DAY % (length := seconds("once_per", once_per, 1, DAY)) == 0:
+        return length
+    raise ValueError(
+        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or a timedelta that divides a day'
+    )
+
+
+def calendar_fields(
+    period: float,
+    schedule: str | None,
+    late_after: Duration | None,
+    zone: str | None,
+    scheduled_at: datetime | None,
+    again: bool,
+) -> dict[str, Any]:
+    """Return the fields of a job that succeeds once per period or tick."""
+    if late_after is not None and schedule is None:
+        raise ValueError("late_after needs schedule")
+    if schedule is None and period == math.inf:
+        if zone or scheduled_at or again:
+            raise ValueError("zone, scheduled_at and again need once_per or schedule")
+        return {}
+
+    fields: dict[str, Any]
+    if schedule is None:
+        fields = {"once_per": millis(period), "zone": str(zone or local_zone())}
+    elif period != math.inf:
+        raise ValueError("once_per and schedule exclude each other: use one of them")
+    elif not isinstance(schedule, str) or not trim(schedule):
+        raise ValueError(f'invalid schedule {schedule!r}: use the five fields of a crontab, such as "0 2 * * 1-5"')
+    else:
+        fields = {"schedule": trim(schedule), "zone": str(zone or variable("CRON_TZ") or local_zone())}
+
+    if late_after is not None:
+        fields["late_after"] = millis(seconds("late_after", late_after, 1, 400 * DAY))
+    if scheduled_at is not None:
+        if scheduled_at.utcoffset() is None:
+            raise ValueError("scheduled_at needs a time zone")
+        fields["scheduled_at"] = scheduled_at.astimezone(timezone.utc).isoformat()
+    if again:
+        fields["again"] = True
+    return fields
+
+
+def limit_fields(overdue: Duration, minimum: Duration) -> dict[str, Any]:
+    fields = {}
+    if overdue == math.inf:
+        fields["overdue"] = "0s"  # removes the record's limit
+    elif overdue := seconds("overdue", overdue, 0, 400 * DAY):
+        fields["overdue"] = millis(overdue)
+    if minimum := seconds("minimum", minimum, 0, 7 * DAY):
+        fields["minimum"] = millis(minimum)
+    return fields
+
+
+def sharing_fields(slots: int, shared: bool) -> dict[str, Any]:
+    if type(slots) is not int or not 1 <= slots <= MAX_SLOTS or (shared and slots != 1):
+        raise ValueError(f"invalid slots {slots!r}: use either a whole number from 1 to {MAX_SLOTS}, or shared")
+    if shared:
+        return {"shared": True}
+    return {"slots": slots} if slots > 1 else {}
+
+
+def note_fields(note: str) -> dict[str, Any]:
+    if len(note.encode()) > MAX_NOTE:
+        raise ValueError(f"invalid note: the limit is {MAX_NOTE} bytes")
+    return {"note": note} if note else {}

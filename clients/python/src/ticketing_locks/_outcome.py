@@ -1,0 +1,52 @@
+"""How the work under a lock ended."""
+
+import asyncio
+import concurrent.futures
+import subprocess
+from dataclasses import dataclass
+from typing import Literal
+
+Outcome = Literal["succeeded", "failed", "signalled", "timed_out", "cut_short", "interrupted"]
+
+MAX_EXIT = 255
+
+# The first three are one class from Python 3.11 on.
+_TIMEOUTS = (TimeoutError, asyncio.TimeoutError, concurrent.futures.TimeoutError, subprocess.TimeoutExpired)
+
+
+@dataclass(frozen=True)
+class Ending:
+    outcome: Outcome
+    exit: int = 0  # the exit code or signal
+    broken_off: bool = False  # threads and processes of the block may still be working
+
+    @property
+    def succeeded(self) -> bool:
+        return self.outcome in ("succeeded", "cut_short")
+
+
+SUCCEEDED = Ending("succeeded")
+FAILED = Ending("failed")
+INTERRUPTED = Ending("interrupted", broken_off=True)
+
+
+def is_clean_exit(error: BaseException | None) -> bool:
+    return isinstance(error, SystemExit) and not error.code
+
+
+def ending_of(error: BaseException | None) -> Ending:
+    """Return the ending of a block that raised this exception."""
+    if error is None:
+        return SUCCEEDED
+    if isinstance(error, _TIMEOUTS):
+        return Ending("timed_out", broken_off=True)
+    if isinstance(error, subprocess.CalledProcessError) and isinstance(error.returncode, int):
+        return Ending("signalled" if error.returncode < 0 else "failed", _exit_code(abs(error.returncode)))
+    if isinstance(error, SystemExit) and error.code:
+        return Ending("failed", _exit_code(error.code), broken_off=True)
+    # sys.exit(0) is not a success, because signal handlers use it to break work off.
+    return FAILED if isinstance(error, Exception) else INTERRUPTED
+
+
+def _exit_code(code: object) -> int:
+    return int(code) if isinstance(code, int) and 0 <= code <= MAX_EXIT else 1

@@ -1,0 +1,171 @@
+"""The caller's side of one hold: it acquires all keys, and judges the result."""
+
+import dataclasses
+import logging
+from collections.abc import Callable, Iterator, Sequence
+from datetime import datetime, timezone
+
+from ._claim import TRY_TIMEOUT, Caller, Claim
+from ._errors import LockLost, PeriodOver, Unavailable, Unconfirmed
+from ._lock import Grant, Lock, Work
+from ._options import Options
+from ._outcome import INTERRUPTED, Ending, ending_of, is_clean_exit
+from ._pools import spare_thread
+from ._transport import Answer, Transport
+from ._values import now
+
+log = logging.getLogger("ticketing_locks")
+
+# In seconds.
+LATE_ANSWER = 5  # how long the caller waits for an answer after the wait
+SHORT_WAIT = 0.05  # a longer wait must not take a thread away from its pool
+PROMPT_GRANT = 1  # a run that gets its grant this fast may start, although its period has just ended
+RELEASE_WAIT = 5  # how long the caller waits for a release
+REPORT_WAIT = 30  # the same if it completes a period, which is lost if the process exits first
+CLEANUP_WAIT = 1  # the same if the result is already an error
+
+
+class Tenure:
+    def __init__(
+        self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: str | None
+    ) -> None:
+        self.transport, self.options, self.keys = transport, options, keys
+        self.lease = transport.new_lease(options.lease)
+        self.lock: Lock | None = None
+        self._name, self._trace = name, trace
+        self._deadline = now() + (options.wait or TRY_TIMEOUT) + LATE_ANSWER
+        self._claims: list[Claim] = []
+        self._work: Work | None = None
+        self._ended = False
+
+    # Acquire.
+
+    def acquire(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
+        for condition in self._steps(holding, ancestors):
+            if not self.lease.wait(condition, SHORT_WAIT):
+                with spare_thread(self.keys[0]):
+                    self.lease.wait(condition, self._deadline - now())
+        assert self.lock
+        return self.lock
+
+    async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
+        for condition in self._steps(holding, ancestors):
+            await self.lease.wait_async(condition, self._deadline - now())
+        assert self.lock
+        return self.lock
+
+    def _steps(self, holding: Sequence[int], ancestors: Sequence[int]) -> Iterator[Callable[[], bool]]:
+        """Acquire all keys. Each step is a condition for which the caller waits, as a thread or as a task."""
+        started_at = datetime.now(timezone.utc)
+        caller = Caller(self.transport, self.options, self._name, self._trace, now(), started_at, frozenset(ancestors))
+        while True:
+            grants: dict[str, Grant] = {}
+            for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
+                claim = Claim(caller, self.lease, key, [*holding, *(grant.token for grant in grants.values())])
+                self._claims.append(claim)
+                claim.start()
+                yield self._decided
+                if self._ended or self.lease.over():
+                    break
+                if not claim.grant:
+                    raise claim.error or Unavailable(key, self.lease.obstacle or "no server answered", "unknown")
+                grants[key] = claim.grant
+            else:
+                self._accept(grants, started_at)
+                return
+
+            # A key was lost before the work began, so nothing is harmed by starting again.
+            failure = Unavailable(self.lease.lost_key or key, self.lease.loss() or "the wait was cancelled", "unknown")
+            self._end_claims(INTERRUPTED)
+            yield self._finished
+            if self._ended or self.lease.inherited() or now() >= self._deadline:
+                raise failure
+            self._claims, self.lease = [], self.transport.new_lease(self.options.lease)
+
+    def _decided(self) -> bool:
+        claim = self._claims[-1]
+        return bool(claim.grant or claim.error or self._ended or self.lease.over())
+
+    def _accept(self, grants: dict[str, Grant], started_at: datetime) -> None:
+        self._check_period(grants[self.keys[0]], started_at)
+        for claim in self._claims:
+            claim.accepted = True
+        self._work = Work(self.lease, grants, self.options.is_job)
+        self.lock = Lock(self._work, self.keys[0])
+
+    def _check_period(self, grant: Grant, started_at: datetime) -> None:
+        """Raise PeriodOver if the period ended during the wait. The server grants a free key even then."""
+        clock = datetime.now(timezone.utc)
+        ended_meanwhile = grant.period_end and started_at < grant.period_end <= clock
+        prompt = (clock - started_at).total_seconds() < PROMPT_GRANT
+        if ended_meanwhile and not prompt and "again" not in self.options.fields:
+            error = PeriodOver(self.keys[0], "the period ended before the lock was granted", "period_over")
+            error.tick, error.period_end, error.warning = grant.tick, grant.period_end, grant.warning
+            raise error
+
+    # End.
+
+    def ending(self, error: BaseException | None, told_to_stop: bool = False) -> Ending:
+        """Return how the block ended. Work that was told to stop often returns normally, although it is incomplete."""
+        ending = ending_of(error)
+        reported = self._work.reported if self._work else None
+        looks_complete = error is None or is_clean_exit(error)
+        if reported and (looks_complete or not reported.succeeded):
+            return dataclasses.replace(reported, broken_off=ending.broken_off)
+        if not looks_complete or (error is None and not told_to_stop):
+            return ending
+
+        if self.options.is_job and not self.lease.loss():
+            advice = "exit after the block" if error else "the block ignored a cancellation"
+            log.warning("lock %r: the job counts as interrupted and may run again: %s", self.keys[0], advice)
+        return INTERRUPTED
+
+    def end(self, ending: Ending = INTERRUPTED) -> None:
+        """Start the release or the cancel. It doesn't block, and can be repeated."""
+        self._ended = True
+        self._end_claims(ending)
+
+    def _end_claims(self, ending: Ending) -> None:
+        if self.lease.inherited():
+            return
+        self.lease.end(ending)
+        for claim in self._claims:
+            claim.breaker.trip()
+
+    def finish(self, ending: Ending = INTERRUPTED) -> None:
+        self.end(ending)
+        self.lease.wait(self._finished, self._finish_timeout())
+
+    async def finish_async(self) -> None:
+        self.end()
+        await self.lease.wait_async(self._finished, self._finish_timeout())
+
+    def _finished(self) -> bool:
+        return self.lease.inherited() or not any(claim.running for claim in self._claims)
+
+    def _finish_timeout(self) -> float:
+        if not self.lock or self.lease.loss():
+            return CLEANUP_WAIT
+        return REPORT_WAIT if self.lease.ending.succeeded and self.options.periodic else RELEASE_WAIT
+
+    def check_result(self, error: Exception | None = None) -> None:
+        """Raise LockLost or Unconfirmed after the release. `error` is the block's own exception."""
+        lease = self.lease
+        if lease.inherited():
+            return
+        silence = Answer("unknown", lease.obstacle or "no server answered")
+        answers = {claim.key: claim.release or silence for claim in self._claims}
+
+        losses = [(lease.lost_key or self.keys[0], lease.loss())] if lease.loss() else []
+        losses += [(key, answer.message) for key, answer in answers.items() if answer.code == "not_current"]
+        for key, reason in losses:
+            if error is None:
+                raise LockLost(key, f"lost: {reason}")
+            raise LockLost(key, f"lost: {reason}; the block raised {error!r}") from error
+
+        needs_record = lease.ending.succeeded and (self.options.cooldown or self.options.periodic)
+        for key, answer in answers.items():
+            if answer.code != "ok" and needs_record:
+                raise Unconfirmed(key, f"the job succeeded, but may run again: {answer.message}", answer.code)
+            if answer.code not in ("ok", "gone"):
+                log.warning("lock %r may stay locked until its lease expires: %s", key, answer.message)

@@ -1,0 +1,50 @@
+"""The line in which a process's waiters for one key stand before they get a connection."""
+
+import itertools
+import os
+import threading
+from collections.abc import Hashable, Iterator
+from contextlib import contextmanager
+
+from ._lease import Lease
+
+MAX_WAITERS = 64  # for one key; each needs a connection, and renewals must still get one
+
+
+class _Lines:
+    def __init__(self) -> None:
+        self.mutex = threading.Lock()  # only the library's threads take it, so no signal handler can interrupt them
+        self.lines: dict[Hashable, dict[Lease, bool]] = {}  # in order of arrival; True if it has its turn
+
+
+_lines = _Lines()
+
+
+def _forget_parent() -> None:
+    global _lines
+    _lines = _Lines()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forget_parent)
+
+
+@contextmanager
+def turn(name: Hashable, lease: Lease, timeout: float) -> Iterator[None]:
+    """Wait until the caller is among the first of its line, its hold has ended, or the time is up."""
+    shared = _lines
+    with shared.mutex:
+        line = shared.lines.setdefault(name, {})
+        line[lease] = len(line) < MAX_WAITERS
+    try:
+        lease.wait(lambda: line[lease] or lease.over(), timeout)
+        yield
+    finally:
+        with shared.mutex:
+            del line[lease]
+            admitted = [waiter for waiter in itertools.islice(line, MAX_WAITERS) if not line[waiter]]
+            line.update(dict.fromkeys(admitted, True))
+            if not line:
+                del shared.lines[name]
+        for waiter in admitted:
+            waiter.notify()

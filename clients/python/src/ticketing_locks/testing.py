@@ -1,0 +1,192 @@
+"""Unit tests without a server. With pytest, the fixture `fake_locks` gives each test a FakeServer."""
+
+import itertools
+import math
+import threading
+import time
+from dataclasses import dataclass, field
+from typing import Any
+
+from . import _client
+from ._config import Config
+from ._input import parse_duration
+from ._lease import Lease
+from ._options import MAX_SLOTS
+from ._transport import Answer, Breaker, Request, Transport
+from ._values import checked_key, now
+
+__all__ = ["FakeServer"]
+
+_STEP = 0.02  # the longest wait of one request, in seconds; its caller may have given up
+
+
+@dataclass
+class _Grant:
+    token: int
+    name: str
+    note: str
+    slots: int = 1
+    claim: str = ""
+    periodic: bool = False
+    minimum_end: float = 0
+
+
+@dataclass
+class _Key:
+    grants: list[_Grant] = field(default_factory=list)
+    outcomes: list[str] = field(default_factory=list)
+    done: bool = False
+    cooldown_end: float = 0
+    version: int = 0
+
+
+class FakeServer:
+    """Inside its `with` block, every `Locks` of the process uses this server in memory, also those that exist already.
+
+    Locks exclude each other, but waiters have no order. Leases never expire, and a period lasts until `next_period`.
+    """
+
+    def __init__(self) -> None:
+        self._keys: dict[str, _Key] = {}
+        self._leases: list[Lease] = []
+        self._tokens = itertools.count(time.time_ns() // 1000)  # a fence's table can outlive a test
+        self._changed = threading.Condition()
+
+    def __enter__(self) -> "FakeServer":
+        _client.fakes.append(self._transport)
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        _client.fakes.remove(self._transport)
+
+    def lose(self, key: str) -> None:
+        """Take a lock away from its holders. They see the loss before this call returns."""
+        with self._changed:
+            leases = [lease for lease in self._leases if lease.has(key) and not lease.ended]
+            if not leases:
+                raise LookupError(f"cannot take {key!r} away: the code under test doesn't hold it")
+            for lease in leases:
+                lease.lose(key, "the test took it away")
+            self._set_grants(key, [])
+
+    def occupy(self, key: str, *, name: str = "another client", note: str = "") -> None:
+        """Let another client hold a free key until `free` is called."""
+        with self._changed:
+            if self._key(checked_key(key)).grants:
+                raise ValueError(f"cannot occupy {key!r}: it is held; call lose or free first")
+            self._set_grants(key, [_Grant(next(self._tokens), name, note)])
+
+    def free(self, key: str) -> None:
+        """End the hold that `occupy` began."""
+        with self._changed:
+            self._set_grants(key, [grant for grant in self._key(key).grants if grant.claim])
+
+    def next_period(self) -> None:
+        """End all periods, ticks, cooldowns and minimums, so that every job can run again."""
+        with self._changed:
+            for state in self._keys.values():
+                state.done, state.cooldown_end = False, 0
+            self._changed.notify_all()
+
+    def outcomes(self, key: str) -> list[str]:
+        """Return the outcomes that the runs of a job have reported, the oldest first."""
+        with self._changed:
+            return self._key(key).outcomes.copy()
+
+    def _transport(self, config: Config) -> Transport:
+        return _FakeTransport(config, self)
+
+    def _follow(self, lease: Lease) -> None:
+        with self._changed:
+            self._leases = [*(other for other in self._leases if not other.ended), lease]
+
+    def _key(self, key: str) -> _Key:
+        return self._keys.setdefault(key, _Key())
+
+    def _set_grants(self, key: str, grants: list[_Grant]) -> None:
+        state = self._key(key)
+        state.grants, state.version = grants, state.version + 1
+        self._changed.notify_all()
+
+    def _answer(self, op: str, body: dict[str, Any]) -> Answer:
+        with self._changed:
+            state = self._key(body["key"])
+            if op == "acquire":
+                return self._acquire(state, body)
+            if op == "holders":
+                return self._holders(state, body)
+            if op == "cancel":
+                self._set_grants(body["key"], [grant for grant in state.grants if grant.claim != body["claim"]])
+                return Answer("ok", "ok")
+            if op == "release":
+                return self._release(state, body)
+            return Answer("ok", "ok", valid_until=now() + _seconds(body, "lease"))  # only `lose` ends a lease
+
+    def _acquire(self, state: _Key, body: dict[str, Any]) -> Answer:
+        slots = MAX_SLOTS if body.get("shared") else body.get("slots", 1)
+        periodic, wait = "zone" in body, _seconds(body, "wait")
+
+        def is_free() -> bool:
+            limit = min([slots, *(grant.slots for grant in state.grants)])
+            return len(state.grants) < limit and now() >= state.cooldown_end
+
+        self._changed.wait_for(is_free, min(wait, _STEP))
+        if periodic and state.done and not body.get("again"):
+            return Answer("done", "the job has already succeeded in this period")
+        if not is_free() and wait > _STEP:
+            return Answer("waiting", "the claim still waits")
+        if not is_free():
+            cooldown = math.ceil(max(0, state.cooldown_end - now()) * 1000)
+            return Answer("held", "the key stayed locked for the entire wait", {"cooldown_ms": cooldown})
+
+        token, minimum_end = next(self._tokens), now() + _seconds(body, "minimum")
+        grant = _Grant(token, body["name"], body.get("note", ""), slots, body["claim"], periodic, minimum_end)
+        self._set_grants(body["key"], [*state.grants, grant])
+        fields = {"token": token, "exclusive": slots == 1, "durable": True}
+        if "schedule" in body:
+            fields["tick"] = body.get("scheduled_at") or body["started_at"]
+        return Answer("ok", "ok", fields, now() + _seconds(body, "lease"))
+
+    def _release(self, state: _Key, body: dict[str, Any]) -> Answer:
+        if "outcome" in body:
+            state.outcomes.append(body["outcome"])
+        grant = next((grant for grant in state.grants if str(grant.token) == body["token"]), None)
+        if not grant:
+            return Answer("not_current", "the test took it away")
+        state.done |= grant.periodic and body["outcome"] in ("succeeded", "cut_short")
+        state.cooldown_end = max(grant.minimum_end, now() + _seconds(body, "cooldown"))
+        self._set_grants(body["key"], [other for other in state.grants if other is not grant])
+        return Answer("ok", "ok")
+
+    def _holders(self, state: _Key, body: dict[str, Any]) -> Answer:
+        self._changed.wait_for(lambda: state.version != body.get("version"), _STEP)
+        holders = [{"token": grant.token, "name": grant.name, "note": grant.note} for grant in state.grants]
+        return Answer("ok", "ok", {"version": state.version, "count": len(holders), "holders": holders})
+
+
+def _seconds(body: dict[str, Any], name: str) -> float:
+    return parse_duration(name, body.get(name, "0s"))
+
+
+class _FakeTransport(Transport):
+    def __init__(self, config: Config, server: FakeServer) -> None:
+        super().__init__(config)
+        self.server = server
+
+    def request(self, op: str, breaker: Breaker | None = None, trace: str | None = None) -> Request:
+        return _FakeRequest(self, op, breaker or Breaker(), trace)
+
+    def shares_servers(self, other: Transport) -> bool:
+        return isinstance(other, _FakeTransport) and other.server is self.server
+
+    def new_lease(self, length: float) -> Lease:
+        lease = super().new_lease(length)
+        self.server._follow(lease)
+        return lease
+
+
+class _FakeRequest(Request):
+    _transport: _FakeTransport
+
+    def _attempt(self, body: dict[str, Any], hold: float, timeout: float) -> Answer:
+        return self._transport.server._answer(self._op, body)
