@@ -22,7 +22,7 @@ use crate::{
     session::Router,
     wire::{
         self,
-        extension::{MAX_COOLDOWN, Trace, parse_trace_parent},
+        extension::{MAX_COOLDOWN, Trace},
         seconds,
     },
 };
@@ -120,7 +120,7 @@ impl TicketBroker {
 
     /// Returns the trace context of the calling task.
     pub(crate) fn trace(&self) -> Option<Trace> {
-        parse_trace_parent(&(self.0.cluster.config.trace)()?)
+        (self.0.cluster.config.trace)()
     }
 
     /// Closes all connections, unless a lock or a request needs them.

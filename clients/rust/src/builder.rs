@@ -4,8 +4,9 @@ use std::{fmt, io, path::PathBuf, sync::Arc};
 
 use crate::{
     Error, ErrorKind, TicketBroker, TlsMode,
-    config::{Config, MAX_NODES, parse_address},
-    input, wire,
+    config::{Config, Dial, MAX_NODES, parse_address},
+    input, trace,
+    wire::{self, extension::parse_trace_parent},
 };
 
 /// The default limit of pending acquires.
@@ -54,11 +55,11 @@ impl Default for Builder {
                 addrs: Vec::new(),
                 name: String::new(),
                 token: Arc::new(|| Ok(Vec::new())),
-                trace: Arc::new(|| None),
+                has_token_file: false,
+                trace: Arc::new(trace::current),
                 tls: TlsMode::Off,
                 server_name: None,
                 certificate: None,
-                #[cfg(test)]
                 dial: None,
             },
         }
@@ -84,12 +85,15 @@ impl Builder {
     /// or UTF-16. White space around the token is ignored.
     pub fn token_file(self, path: impl Into<PathBuf>) -> Self {
         let path = path.into();
-        self.token_fn(move || input::read_token(&path).map(String::into_bytes))
+        let mut builder = self.token_fn(move || input::read_token(&path).map(String::into_bytes));
+        builder.config.has_token_file = true;
+        builder
     }
 
     /// Calls a function for the client token, for each new connection.
     pub fn token_fn(mut self, token: impl Fn() -> io::Result<Vec<u8>> + Send + Sync + 'static) -> Self {
         self.config.token = Arc::new(token);
+        self.config.has_token_file = false;
         self
     }
 
@@ -129,13 +133,14 @@ impl Builder {
     /// Makes the server's spans part of your traces. The function returns the W3C `traceparent` header
     /// of the current span. It is called in the caller's task for each acquire and release. A release
     /// without a header continues the trace of its acquire. An invalid header is ignored.
+    ///
+    /// With the feature `opentelemetry`, the default is the span of the current OpenTelemetry context.
     pub fn trace_parent_fn(mut self, header: impl Fn() -> Option<String> + Send + Sync + 'static) -> Self {
-        self.config.trace = Arc::new(header);
+        self.config.trace = Arc::new(move || parse_trace_parent(&header()?));
         self
     }
 
-    #[cfg(test)]
-    pub(crate) fn dial(mut self, dial: crate::tests::lab::Dial) -> Self {
+    pub(crate) fn dial(mut self, dial: Dial) -> Self {
         self.config.dial = Some(dial);
         self
     }

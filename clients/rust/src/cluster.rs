@@ -31,6 +31,9 @@ const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_millis(3200);
 /// A node that was not configured is forgotten after so many failed attempts in a row.
 const FORGET_AFTER: u32 = 8;
+/// After so many mismatches in a row, a retry is taken to be useless. One is not enough, because a load balancer
+/// may lead to a good node next.
+const MAX_MISMATCHES: u32 = 3;
 /// How long a session may answer what is in progress, once another node leads.
 const RETIRE_TIME: Duration = Duration::from_secs(1);
 /// The same if another session to the same node took over: the longest wait of an acquire.
@@ -62,6 +65,23 @@ struct Node {
     kick: Arc<Notify>,
     /// Why there is no serving session.
     why: Error,
+    /// How many connections in a row ended because the server doesn't fit the settings.
+    mismatches: u32,
+}
+
+impl Node {
+    fn failed(&mut self, why: Error) {
+        self.mismatches = match why.kind() {
+            _ if !why.mismatch => 0,
+            ErrorKind::Config => MAX_MISMATCHES, // a single server, which no load balancer mixes with others
+            _ => self.mismatches.saturating_add(1),
+        };
+        (self.session, self.why) = (None, why);
+    }
+
+    fn rejects_token(&self) -> bool {
+        self.why.is(ErrorKind::AuthenticationFailed)
+    }
 }
 
 /// Where requests go.
@@ -85,6 +105,13 @@ struct Serving {
 impl Serving {
     fn is(&self, session: &Session) -> bool {
         self.session.as_deref().is_some_and(|serving| ptr::eq(serving, session))
+    }
+
+    /// Sets or removes the error of [`refusal`]. The error of a broker that is closed or never started stays.
+    fn set_refusal(&mut self, refusal: Option<Error>) {
+        if !self.stopped && !self.is_closing() {
+            self.problem = refusal;
+        }
     }
 
     fn is_closing(&self) -> bool {
@@ -133,7 +160,7 @@ impl Cluster {
     fn add_node(self: &Arc<Self>, nodes: &mut Vec<Node>, addr: Arc<str>, configured: bool) {
         let kick = Arc::new(Notify::new());
         let why = Error::new(ErrorKind::NotConnected, "connecting");
-        nodes.push(Node { addr: addr.clone(), session: None, kick: kick.clone(), why });
+        nodes.push(Node { addr: addr.clone(), session: None, kick: kick.clone(), why, mismatches: 0 });
         self.spawn(self.clone().keep_connected(addr, configured, kick));
     }
 
@@ -240,7 +267,7 @@ impl Cluster {
             Ready::Single => {
                 let why =
                     "this is a single server, but several addresses are configured; use one address, or a cluster";
-                return Err(Error::new(ErrorKind::Config, why));
+                return Err(Error::new(ErrorKind::Config, why).mismatched());
             }
             Ready::Moved(leader) => {
                 self.hint(addr, &leader);
@@ -251,6 +278,7 @@ impl Cluster {
         let session = Arc::new(Session::new(route.clone(), leader));
         if let Some(node) = self.nodes().iter_mut().find(|node| node.addr == *addr) {
             node.session = Some(session.clone());
+            node.mismatches = 0;
             node.why = Error::new(ErrorKind::NotConnected, "not the leader");
         }
         let away = self.serving.borrow().away;
@@ -282,17 +310,10 @@ impl Cluster {
     fn failed(&self, addr: &Arc<str>, why: Error) {
         let mut nodes = self.nodes();
         if let Some(node) = nodes.iter_mut().find(|node| node.addr == *addr) {
-            (node.session, node.why) = (None, why);
+            node.failed(why);
         }
-        let refused = nodes.iter().all(|node| node.why.is(ErrorKind::AuthenticationFailed));
-        let why = describe(&nodes);
-        self.serving.send_modify(|serving| {
-            if refused && serving.problem.is_none() {
-                serving.problem = Some(Error::new(ErrorKind::AuthenticationFailed, why));
-            } else if !refused {
-                serving.problem.take_if(|problem| problem.is(ErrorKind::AuthenticationFailed));
-            }
-        });
+        let refusal = refusal(&nodes);
+        self.serving.send_modify(|serving| serving.set_refusal(refusal));
     }
 
     /// Sends all requests to this session from now on, unless its node already serves at another address.
@@ -312,7 +333,7 @@ impl Cluster {
             }
             before = serving.session.replace(session.clone());
             (serving.silent, serving.round) = (false, serving.round + 1);
-            serving.problem.take_if(|problem| problem.is(ErrorKind::AuthenticationFailed));
+            serving.set_refusal(None);
             true
         });
         if let Some(before) = before {
@@ -368,8 +389,8 @@ impl Cluster {
         self.serving.send_if_modified(|serving| mem::take(&mut serving.away));
     }
 
-    /// Waits for a session that serves. New acquires are `strict`: they fail at once if the client
-    /// token is rejected or the broker is closing.
+    /// Waits for a session that serves. New acquires are `strict`: they fail at once after a
+    /// [`refusal`], or if the broker is closing.
     pub async fn session(&self, deadline: Instant, strict: bool) -> Result<Arc<Session>, Error> {
         let known = |serving: &Serving| match (&serving.session, &serving.problem) {
             (_, problem) if serving.stopped => Some(Err(problem.clone().unwrap_or_else(Error::closed))),
@@ -397,7 +418,7 @@ impl Cluster {
             return problem.clone();
         }
         let nodes = self.nodes();
-        let refused = nodes.iter().any(|node| node.why.is(ErrorKind::AuthenticationFailed));
+        let refused = nodes.iter().any(Node::rejects_token);
         let kind = if refused { ErrorKind::AuthenticationFailed } else { ErrorKind::NotConnected };
         Error::new(kind, describe(&nodes))
     }
@@ -501,6 +522,17 @@ impl Router for Cluster {
             broker.release_stray(key, token);
         }
     }
+}
+
+/// Returns the error for new acquires if no retry can lead to any node.
+fn refusal(nodes: &[Node]) -> Option<Error> {
+    if !nodes.iter().all(|node| node.rejects_token() || node.mismatches >= MAX_MISMATCHES) {
+        return None;
+    }
+    if nodes.iter().any(Node::rejects_token) {
+        return Some(Error::new(ErrorKind::AuthenticationFailed, describe(nodes)));
+    }
+    Some(Error::new(ErrorKind::NotConnected, describe(nodes)).because(ErrorKind::Config))
 }
 
 /// The reason of each node.

@@ -5,7 +5,9 @@ use std::{
     sync::Arc,
 };
 
-use crate::wire;
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use crate::wire::{self, extension::Trace};
 
 /// The highest number of nodes, including those that other nodes named.
 pub(crate) const MAX_NODES: usize = 32;
@@ -29,8 +31,14 @@ pub enum TlsMode {
 /// Returns the client token, for each new connection.
 type TokenSource = Arc<dyn Fn() -> io::Result<Vec<u8>> + Send + Sync>;
 
-/// Returns the W3C `traceparent` header of the caller.
-type TraceSource = Arc<dyn Fn() -> Option<String> + Send + Sync>;
+/// Returns the trace context of the caller.
+type TraceSource = Arc<dyn Fn() -> Option<Trace> + Send + Sync>;
+
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// Opens a connection in memory, for tests.
+pub(crate) type Dial = Arc<dyn Fn(&str) -> io::Result<Box<dyn Stream>> + Send + Sync>;
 
 /// What connections need to know.
 #[derive(Clone)]
@@ -38,12 +46,12 @@ pub(crate) struct Config {
     pub addrs: Vec<Arc<str>>,
     pub name: String,
     pub token: TokenSource,
+    pub has_token_file: bool,
     pub trace: TraceSource,
     pub tls: TlsMode,
     pub server_name: Option<String>,
     pub certificate: Option<(PathBuf, PathBuf)>,
-    #[cfg(test)]
-    pub dial: Option<crate::tests::lab::Dial>,
+    pub dial: Option<Dial>,
 }
 
 /// Checks the address of a server, and adds the default port if it has none. It changes nothing else,

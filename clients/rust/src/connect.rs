@@ -4,14 +4,19 @@ use std::{future::Future, io, pin::pin, time::Duration};
 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::{
-    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
+    io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
     task::JoinSet,
     time::{sleep, timeout},
 };
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::{Error, ErrorKind, TlsMode, config::Config, input::token_hint, wire};
+use crate::{
+    Error, ErrorKind, TlsMode,
+    config::{Config, Stream},
+    input::token_hint,
+    tls, wire,
+};
 
 /// The longest handshake, TLS included.
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
@@ -24,8 +29,7 @@ pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
 /// The limit of each additional attempt, so at most four are in progress.
 pub(crate) const REDIAL_TIME: Duration = Duration::from_secs(1);
 
-pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+const EMPTY_TOKEN_FILE: &str = "its file is empty, or is a pipe that can be read only once";
 
 /// A connection after its handshake.
 pub(crate) struct Connection {
@@ -53,11 +57,12 @@ pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool
         let line = read_line(&mut stream, &mut input).await?;
         let token = (config.token)().map_err(|err| not_connected("read client token", &err))?;
         let Some(answer) = wire::answer_challenge(&line, &token) else {
-            return Err(Error::new(ErrorKind::Protocol, "this is not a Ticketing server"));
+            return Err(Error::new(ErrorKind::Protocol, "this is not a Ticketing server").mismatched());
         };
         stream.write_all(answer.as_bytes()).await.map_err(|err| not_connected("handshake", &err))?;
         stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
-        Ok((stream, token_hint(&String::from_utf8_lossy(&token))))
+        let empty = (token.is_empty() && config.has_token_file).then_some(EMPTY_TOKEN_FILE);
+        Ok((stream, empty.or_else(|| token_hint(&String::from_utf8_lossy(&token)))))
     })
     .await?;
     let waiting = "the server is not ready: it is out of service, or a cluster node waits until it knows the leader";
@@ -79,7 +84,10 @@ async fn within<T>(
 }
 
 fn not_connected(what: &str, err: &io::Error) -> Error {
-    Error::new(ErrorKind::NotConnected, format!("{what}: {err}"))
+    match tls::explain_mismatch(err) {
+        Some(why) => Error::new(ErrorKind::NotConnected, format!("TLS: {why}: {err}")).mismatched(),
+        None => Error::new(ErrorKind::NotConnected, format!("{what}: {err}")),
+    }
 }
 
 /// Returns the first connection, or the error of the first attempt. If packets are dropped, TCP backs off
@@ -108,7 +116,6 @@ where
 }
 
 async fn dial(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Box<dyn Stream>, Error> {
-    #[cfg(test)]
     if let Some(dial) = &config.dial {
         return dial(addr).map_err(|err| not_connected("connect", &err));
     }
@@ -121,8 +128,8 @@ async fn dial(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result
     let host = addr.rsplit_once(':').map_or(addr, |(host, _)| host).trim_matches(['[', ']']);
     let name = config.server_name.as_deref().unwrap_or(host);
     let name = ServerName::try_from(name.to_owned())
-        .map_err(|err| Error::new(ErrorKind::NotConnected, format!("TLS: server name {name:?}: {err}")))?;
-    let tls = crate::tls::client(config)?.connect(name, tcp).await.map_err(|err| not_connected("TLS", &err))?;
+        .map_err(|err| Error::new(ErrorKind::NotConnected, format!("TLS: server name {name:?}: {err}")).mismatched())?;
+    let tls = tls::client(config)?.connect(name, tcp).await.map_err(|err| not_connected("TLS", &err))?;
     Ok(Box::new(tls))
 }
 
@@ -146,7 +153,8 @@ async fn read_line(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result<
             return Ok(line);
         }
         if input.len() > wire::MAX_LINE {
-            return Err(Error::new(ErrorKind::Protocol, "this is not a Ticketing server: the challenge is too long"));
+            let why = "this is not a Ticketing server: the challenge is too long";
+            return Err(Error::new(ErrorKind::Protocol, why).mismatched());
         }
         read_more(stream, input).await?;
     }

@@ -41,7 +41,8 @@ pub enum ErrorKind {
     NotCurrent,
     /// The server violated the protocol.
     Protocol,
-    /// The configuration is invalid.
+    /// The configuration is invalid. Together with `NotConnected`: it fits no server, for example because of a
+    /// wrong CA. Nothing was sent, and the broker keeps dialing.
     Config,
     /// A server answered that the lock was not free within the wait. Only after this error or `Done`
     /// may a program leave its job to another process. Test for it with [`Error::is`]: the error's
@@ -135,6 +136,8 @@ pub struct Error {
     pub(crate) queued: Duration,
     /// With `Busy`: the server needs its last connections for holders.
     pub(crate) crowded: bool,
+    /// The server doesn't fit the settings, so another connection to it would fail too.
+    pub(crate) mismatch: bool,
     skip: Option<Box<Skip>>,
 }
 
@@ -149,7 +152,16 @@ struct Call {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, why: impl Into<Cow<'static, str>>) -> Self {
-        Self { kind, cause: None, why: why.into(), call: None, queued: Duration::ZERO, crowded: false, skip: None }
+        Self {
+            kind,
+            cause: None,
+            why: why.into(),
+            call: None,
+            queued: Duration::ZERO,
+            crowded: false,
+            mismatch: false,
+            skip: None,
+        }
     }
 
     pub(crate) fn closed() -> Self {
@@ -189,6 +201,11 @@ impl Error {
             _ => return Self::new(ErrorKind::Protocol, format!("{code:?}: {message:?}")),
         };
         Self::new(kind, message.replace(char::is_control, "?"))
+    }
+
+    /// Marks the end of a connection whose server doesn't fit the settings.
+    pub(crate) fn mismatched(self) -> Self {
+        Self { mismatch: true, ..self }
     }
 
     /// Puts another kind before the first one. The second one stays only as text.

@@ -20,6 +20,7 @@
 //! - [`Fence::begin_once`] is for a single transaction under a lock. It is never applied twice, so you can
 //!   retry it after any error.
 //! - [`Fence::begin_one_of_many`] is for several transactions under the same lock.
+//! - [`Fence::check_once`] and [`Fence::check`] do the same in a transaction that you have begun.
 //!
 //! Read all data that the writes depend on inside the transaction: an earlier holder may have committed
 //! since a read before it. Commit or roll back before you release the lock.
@@ -52,7 +53,7 @@ impl<DB: Database> Clone for Fence<DB> {
     }
 }
 
-/// Why a transaction did not begin. Nothing was written.
+/// Why the fence did not accept a transaction. Nothing was committed.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum FenceError {
@@ -69,6 +70,9 @@ pub enum FenceError {
     Database(sqlx::Error),
     /// The lock is shared or has several slots. The fence would reject all its holders but the newest.
     NotExclusive,
+    /// The database has already ended the transaction, so each statement would be committed by itself. MySQL does
+    /// that after a deadlock, and at statements such as `CREATE TABLE`.
+    NoTransaction,
 }
 
 impl fmt::Display for FenceError {
@@ -81,6 +85,7 @@ impl fmt::Display for FenceError {
                  or call allow_single_process to accept the risk",
             ),
             Self::NotExclusive => f.write_str("only an exclusive lock can fence: hold it without slots or shared"),
+            Self::NoTransaction => f.write_str("the database has already ended the transaction: begin a new one"),
             Self::Database(err) => write!(f, "check fencing token: {err}"),
         }
     }
@@ -112,6 +117,9 @@ mod private {
     pub trait Statements: Database {
         /// Creates the table `ticketing_fences`.
         fn migrate(connection: &mut Self::Connection) -> impl Future<Output = sqlx::Result<()>> + Send;
+
+        /// Asks the database whether a transaction is open. It can end one without the driver's knowledge.
+        fn is_in_transaction(connection: &mut Self::Connection) -> impl Future<Output = sqlx::Result<bool>> + Send;
 
         /// Compares the token with the stored one and stores it, in one step. With `again`, an equal one
         /// is accepted too. Returns the stored token if it was not accepted.
@@ -185,20 +193,67 @@ impl<DB: Dialect> Fence<DB> {
         self.begin(lock, true).await
     }
 
+    /// Like [`begin_once`](Self::begin_once), for a transaction that you have begun. Call it before the first read.
+    ///
+    /// # Errors
+    ///
+    /// See [`FenceError`]. Roll the transaction back after any error.
+    pub async fn check_once(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
+        self.join(tx, lock, false).await
+    }
+
+    /// Like [`begin_one_of_many`](Self::begin_one_of_many), for a transaction that you have begun. Call it before
+    /// the first read.
+    ///
+    /// # Errors
+    ///
+    /// See [`FenceError`]. Roll the transaction back after any error.
+    pub async fn check(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
+        self.join(tx, lock, true).await
+    }
+
     async fn begin(&self, lock: &Lock, again: bool) -> Result<Transaction<'static, DB>, FenceError> {
+        self.check_lock(lock)?;
+        let mut tx = self.pool.begin().await?;
+        // Before any read, so that the transaction sees all that earlier holders committed.
+        self.check_token(&mut tx, lock, again).await?;
+        Ok(tx)
+    }
+
+    async fn join(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
+        self.check_lock(lock)?;
+        if !DB::is_in_transaction(tx).await? {
+            return Err(FenceError::NoTransaction);
+        }
+        self.check_token(tx, lock, again).await
+    }
+
+    fn check_lock(&self, lock: &Lock) -> Result<(), FenceError> {
         if !lock.is_exclusive() {
             return Err(FenceError::NotExclusive);
         }
         if lock.domain() != Domain::Cluster && !self.allow_single_process {
             return Err(FenceError::SingleProcess);
         }
-        let mut tx = self.pool.begin().await?;
-        // Before any read, so that the transaction sees all that earlier holders committed.
-        match DB::check(self, &mut *tx, lock.key(), lock.token().get(), again).await? {
-            None => Ok(tx),
+        Ok(())
+    }
+
+    async fn check_token(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
+        match DB::check(self, tx, lock.key(), lock.token().get(), again).await? {
+            None => Ok(()),
             Some(stored) if Token::new(stored) == Some(lock.token()) => Err(FenceError::Applied),
             Some(_) => Err(FenceError::Stale),
         }
+    }
+}
+
+/// Reports whether the database has rejected a statement with this SQLSTATE. Returns any other error.
+#[cfg(any(feature = "postgres", feature = "mysql"))]
+fn failed_with<T>(result: sqlx::Result<T>, state: &str) -> sqlx::Result<bool> {
+    match result {
+        Ok(_) => Ok(false),
+        Err(sqlx::Error::Database(err)) if err.code().is_some_and(|code| code == state) => Ok(true),
+        Err(err) => Err(err),
     }
 }
 
@@ -222,6 +277,14 @@ mod postgres {
                 token    numeric(20) NOT NULL
             )";
             query(table).execute(connection).await.map(drop)
+        }
+
+        async fn is_in_transaction(db: &mut PgConnection) -> sqlx::Result<bool> {
+            if super::failed_with(query("SAVEPOINT ticketing_fence").execute(&mut *db).await, "25P01")? {
+                return Ok(false);
+            }
+            query("RELEASE SAVEPOINT ticketing_fence").execute(db).await?;
+            Ok(true)
         }
 
         async fn check(
@@ -264,6 +327,15 @@ mod sqlite {
             query(table).execute(connection).await.map(drop)
         }
 
+        /// SQLite allows a savepoint anywhere, but no second `BEGIN`.
+        async fn is_in_transaction(db: &mut SqliteConnection) -> sqlx::Result<bool> {
+            match query("BEGIN").execute(&mut *db).await {
+                Ok(_) => query("ROLLBACK").execute(db).await.map(|_| false),
+                Err(sqlx::Error::Database(err)) if err.message().contains("within a transaction") => Ok(true),
+                Err(err) => Err(err),
+            }
+        }
+
         async fn check(
             _: &super::Fence<Self>,
             db: &mut SqliteConnection,
@@ -286,7 +358,7 @@ mod sqlite {
 
 #[cfg(feature = "mysql")]
 mod mysql {
-    use sqlx::{MySql, MySqlConnection, query, query_as};
+    use sqlx::{Executor, MySql, MySqlConnection, query, query_as};
 
     impl super::Dialect for MySql {}
 
@@ -301,6 +373,13 @@ mod mysql {
             query(table).execute(connection).await.map(drop)
         }
 
+        /// Outside of a transaction, a savepoint ends with its own statement.
+        async fn is_in_transaction(db: &mut MySqlConnection) -> sqlx::Result<bool> {
+            db.execute("SAVEPOINT ticketing_fence").await?;
+            let is_gone = super::failed_with(db.execute("RELEASE SAVEPOINT ticketing_fence").await, "42000")?;
+            Ok(!is_gone)
+        }
+
         async fn check(
             _: &super::Fence<Self>,
             db: &mut MySqlConnection,
@@ -312,7 +391,8 @@ mod mysql {
                 ON DUPLICATE KEY UPDATE accepted = token < VALUES(token) OR ? AND token = VALUES(token),
                 token = GREATEST(token, VALUES(token))";
             query(check).bind(key).bind(token).bind(again).execute(&mut *db).await?;
-            let result = query_as("SELECT token, accepted FROM ticketing_fences WHERE lock_key = ?");
+            // Without the lock, an earlier read of this transaction could make it see an old version of the row.
+            let result = query_as("SELECT token, accepted FROM ticketing_fences WHERE lock_key = ? FOR UPDATE");
             let (stored, accepted): (u64, bool) = result.bind(key).fetch_one(db).await?;
             Ok((!accepted).then_some(stored))
         }

@@ -1,16 +1,15 @@
 use std::{
-    convert::Infallible,
     env, fmt,
     future::poll_fn,
     pin::pin,
-    sync::{Arc, LazyLock, Mutex, PoisonError},
+    sync::{Arc, LazyLock},
     task::Poll,
     time::Duration,
 };
 
 use tokio::{
     task::{AbortHandle, JoinSet},
-    time::{Instant, sleep, sleep_until, timeout},
+    time::{Instant, sleep_until, timeout},
 };
 
 use crate::{
@@ -21,6 +20,7 @@ use crate::{
     requests::Action,
     session::Session,
     terms::Terms,
+    waiting::Waiting,
     wire::extension::{MAX_LONG_WAIT, Outcome},
 };
 
@@ -41,9 +41,6 @@ const LONGEST_CROWDED_PAUSE: Duration = Duration::from_secs(8);
 /// The wait of an attempt without a limit. It has a reserve, so that a request that is written late still
 /// has the longest wait, which the server shows as endless.
 const ENDLESS: Duration = MAX_LONG_WAIT.saturating_add(Duration::from_hours(24));
-/// When the function of `on_waiting` is called first, and then how often.
-const FIRST_REPORT: Duration = Duration::from_secs(5);
-const NEXT_REPORT: Duration = Duration::from_mins(1);
 /// Renewals within this time are sent together.
 const GROUP: Duration = Duration::from_millis(100);
 
@@ -136,7 +133,8 @@ impl Hold {
         self
     }
 
-    /// Calls a function with the reason after a wait of 5 s, and then once a minute.
+    /// Calls a function with the reason after a wait of 5 s, and then once a minute. With or without it, a
+    /// wait of 10 s is a warning of `tracing` that names the holder.
     pub fn on_waiting(mut self, waiting: impl Fn(&str) + Send + Sync + 'static) -> Self {
         self.waiting = Box::new(waiting);
         self
@@ -160,6 +158,7 @@ impl Hold {
     ///   not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
     /// - [`ErrorKind::Unsupported`]: the server is too old for an option. `work` was not called.
+    /// - [`ErrorKind::Config`]: no server fits the settings, such as the CA or the client certificate.
     /// - `Denied`, `OverQuota`, `AuthenticationFailed`, `InvalidOptions`, `InvalidKey`,
     ///   `UnsupportedDuration` or `Closed`.
     ///
@@ -251,7 +250,7 @@ impl Hold {
 
     /// Acquires all locks. If one is lost before the last is granted, all are released, and it starts again.
     async fn acquire_all(&self, keys: &[Arc<str>]) -> Result<Vec<Kept>, Error> {
-        let reason = Mutex::new(String::new());
+        let waiting = Waiting::new(&self.broker, &keys[0]);
         let mut until = match (self.once, self.wait) {
             (true, _) => Some(Instant::now() + TRY_TIME),
             (false, wait) => wait.and_then(|wait| Instant::now().checked_add(wait)),
@@ -265,7 +264,7 @@ impl Hold {
             let mut gave_back = false;
             loop {
                 let mut kept = Vec::new();
-                let result = self.acquire_each(keys, &mut kept, &mut until, &reason, gave_back).await;
+                let result = self.acquire_each(keys, &mut kept, &mut until, &waiting, gave_back).await;
                 match result {
                     Ok(()) => return Ok(kept),
                     Err(err) => {
@@ -283,20 +282,7 @@ impl Hold {
         };
         tokio::select! {
             result = acquire => result,
-            never = self.report(&reason) => match never {},
-        }
-    }
-
-    /// Says what `run` is waiting for.
-    async fn report(&self, reason: &Mutex<String>) -> Infallible {
-        sleep(FIRST_REPORT).await;
-        loop {
-            let text = match self.broker.ready() {
-                Err(why) => why.to_string(),
-                Ok(()) => reason.lock().unwrap_or_else(PoisonError::into_inner).clone(),
-            };
-            (self.waiting)(if text.is_empty() { "another client holds the lock" } else { &text });
-            sleep(NEXT_REPORT).await;
+            never = waiting.report(&*self.waiting) => match never {},
         }
     }
 
@@ -305,15 +291,19 @@ impl Hold {
         keys: &[Arc<str>],
         kept: &mut Vec<Kept>,
         until: &mut Option<Instant>,
-        reason: &Mutex<String>,
+        waiting: &Waiting<'_>,
         gave_back: bool,
     ) -> Result<(), Error> {
         for key in keys {
             let ticket = tokio::select! {
-                ticket = self.acquire(key, kept, until, reason, gave_back) => ticket?,
+                ticket = self.acquire(key, kept, until, waiting, gave_back) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
             };
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
+        }
+        if self.terms.period_ended_during_wait() {
+            let err = Error::new(ErrorKind::Timeout, "the lock was granted after the end of the period");
+            return Err(err.during("hold", &keys[0], None, Duration::ZERO));
         }
         // This process may have been stopped for long since the last grant.
         kept.iter().find(|kept| kept.ticket.remaining().is_zero()).map_or(Ok(()), |kept| Err(self.lost(&kept.ticket)))
@@ -325,7 +315,7 @@ impl Hold {
         key: &Arc<str>,
         kept: &[Kept],
         until: &mut Option<Instant>,
-        reason: &Mutex<String>,
+        waiting: &Waiting<'_>,
         gave_back: bool,
     ) -> Result<Ticket, Error> {
         let claim = Arc::new(Claim::new(self.terms.clone(), &self.holding(kept))?);
@@ -354,6 +344,7 @@ impl Hold {
             if let Some(left) = self.terms.period_left() {
                 wait = wait.min(left);
             }
+            waiting.attempt_begins(key);
             let (began, attempts) = (Instant::now(), claim.attempts());
             let mut attempt =
                 Attempt { key, wait, lease, min_work: Duration::ZERO, claim: Some(&claim), session: None };
@@ -383,7 +374,7 @@ impl Hold {
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
                 _ => return Err(err),
             }
-            *reason.lock().unwrap_or_else(PoisonError::into_inner) = err.to_string();
+            waiting.attempt_failed(&err);
             last = Some(err);
             let jitter = |pause: Duration| pause.mul_f64(0.5 + fastrand::f64() / 2.0).min(left(*until));
             if crowded {
@@ -394,7 +385,6 @@ impl Hold {
                 self.pause(jitter(pause), attempt.session.as_deref().filter(|_| claimed)).await;
                 pause = (2 * pause).min(LONGEST_PAUSE);
             }
-            reason.lock().unwrap_or_else(PoisonError::into_inner).clear();
         }
     }
 

@@ -110,7 +110,7 @@ impl Job {
     /// Those of [`Hold::run_with_cooldown`], and:
     ///
     /// - [`ErrorKind::Done`]: the job has already succeeded in this period. Skip it.
-    /// - [`ErrorKind::PeriodOver`]: the period ended during the wait. Report this as a failure.
+    /// - [`ErrorKind::PeriodOver`]: the period ended before the work could start. Report this as a failure.
     /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 s.
     /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but see [`interrupted_if`](Self::interrupted_if).
     /// - `Schedule`, `Zone`, `Clock` or `JobsFull`: `work` was not called.

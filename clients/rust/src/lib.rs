@@ -27,8 +27,11 @@ mod requests;
 mod session;
 mod skip;
 mod terms;
+pub mod testing;
 mod ticket;
 mod tls;
+mod trace;
+mod waiting;
 mod warning;
 mod wire;
 

@@ -44,7 +44,7 @@ impl TicketBroker {
     }
 
     /// Returns the holders when their version differs or the wait is over.
-    async fn holders(&self, key: Arc<str>, version: u64) -> Result<Holders, Error> {
+    pub(crate) async fn holders(&self, key: Arc<str>, version: u64) -> Result<Holders, Error> {
         let mut wait = if version == 0 { Duration::ZERO } else { WAIT };
         let mut deadline = Instant::now() + wait + CUT_OFF_TIME;
         loop {

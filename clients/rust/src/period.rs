@@ -31,7 +31,8 @@ impl Timing {
             return Ok(None);
         }
         let step = self.once_per.map(check_length).transpose()?;
-        let start = unix_millis(self.scheduled_at.unwrap_or_else(SystemTime::now));
+        let called_at = unix_millis(SystemTime::now());
+        let start = self.scheduled_at.map_or(called_at, unix_millis);
         if !(1..MAX_START).contains(&start) {
             return Err(Error::new(ErrorKind::Clock, "the run must start between the years 1970 and 2100"));
         }
@@ -42,7 +43,7 @@ impl Timing {
         };
         let end = step.map(|step| 1000 * calendar.end(step, second) as u64);
         let zone = calendar.describe(second);
-        Ok(Some(Period { timing: self, start, end, zone, calendar, over: end.map(moment_of) }))
+        Ok(Some(Period { timing: self, called_at, start, end, zone, calendar, over: end.map(moment_of) }))
     }
 
     fn check(&self) -> Result<(), Error> {
@@ -69,6 +70,7 @@ impl Timing {
 #[derive(Clone)]
 pub(crate) struct Period {
     pub timing: Timing,
+    pub called_at: u64,
     pub start: u64,
     /// `None` with a schedule, because only the server knows the next tick.
     pub end: Option<u64>,

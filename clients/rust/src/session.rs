@@ -19,7 +19,8 @@ use tokio::{
 
 use crate::{
     Error, ErrorKind, Token,
-    connect::{Stream, malformed},
+    config::Stream,
+    connect::malformed,
     encode::MAX_WRITE,
     requests::{Acquire, Answer, Change, Changed, Event, Failed, Observe, Phase, Role, State},
     wire::{self, Request, extension::HELLO},

@@ -11,6 +11,9 @@ use crate::{
     wire::extension::{CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_NOTE, MAX_OVERDUE, SCHEDULE_LEVEL, SLOTS_LEVEL, millis},
 };
 
+/// The least that must be left of a period at the call, for the end of that period to stop the run.
+const SHORTEST_PERIOD_WAIT: Duration = Duration::from_millis(250);
+
 /// Options that a server below a feature level can't provide.
 #[derive(Clone, Copy)]
 pub(crate) struct Feature {
@@ -109,6 +112,16 @@ impl Terms {
 
     pub fn is_period_over(&self) -> bool {
         self.period_left().is_some_and(|left| left.is_zero())
+    }
+
+    /// Reports whether the period is over, although the call had time to wait in it. The work must not start then.
+    /// A call for a period that was already over, or nearly so, tries once.
+    pub fn period_ended_during_wait(&self) -> bool {
+        let Some(period) = self.period.as_ref().filter(|_| self.is_period_over()) else {
+            return false;
+        };
+        let end = period.end.unwrap_or(self.answer().period_end);
+        end >= period.called_at + millis(SHORTEST_PERIOD_WAIT)
     }
 
     pub fn attach<'a>(&'a self, acquire: &mut Frame<'a>) {

@@ -8,7 +8,8 @@ mod fence;
 mod hold;
 mod input;
 mod jobs;
-pub(crate) mod lab;
+mod lab;
+mod mismatch;
 mod observers;
 mod outcomes;
 mod routes;
@@ -16,7 +17,10 @@ mod schedules;
 mod server;
 mod sessions;
 mod sharing;
+mod testing;
 mod tickets;
+mod traces;
+mod waiting;
 
 /// The README of the project shows the first program of this crate, which a documentation test compiles.
 #[test]
@@ -49,10 +53,13 @@ fn modules_import_only_those_before_them() {
         "release",
         "ticket Ticket",
         "acquire",
+        "observe Observer",
+        "waiting",
         "hold Hold",
         "job Job",
-        "observe Observer",
+        "trace",
         "builder Builder",
+        "testing",
         "fence",
     ];
     for (at, names) in order.iter().enumerate() {

@@ -5,7 +5,7 @@ use std::{io, path::Path, sync::Arc};
 use tokio_rustls::{
     TlsConnector,
     rustls::{
-        self, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
+        self, AlertDescription, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
         client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
         crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature},
         pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
@@ -52,6 +52,33 @@ pub(crate) fn client(config: &Config) -> Result<TlsConnector, Error> {
         }
     };
     Ok(TlsConnector::from(Arc::new(client)))
+}
+
+/// Says what doesn't fit, if the same settings will fail again on this server.
+pub(crate) fn explain_mismatch(err: &io::Error) -> Option<&'static str> {
+    use AlertDescription::{
+        BadCertificate, CertificateExpired, CertificateRequired, CertificateRevoked, CertificateUnknown, UnknownCA,
+        UnsupportedCertificate,
+    };
+    match err.get_ref()?.downcast_ref()? {
+        rustls::Error::InvalidCertificate(_) => Some("the server's certificate is not trusted"),
+        rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType) => {
+            Some("the server does not use TLS, but the client does")
+        }
+        rustls::Error::AlertReceived(CertificateRequired) => Some("the server requires a client certificate"),
+        rustls::Error::AlertReceived(AlertDescription::HandshakeFailure | AlertDescription::ProtocolVersion) => {
+            Some("the server requires a client certificate, or other TLS versions or ciphers")
+        }
+        rustls::Error::AlertReceived(
+            BadCertificate
+            | CertificateExpired
+            | CertificateRevoked
+            | CertificateUnknown
+            | UnknownCA
+            | UnsupportedCertificate,
+        ) => Some("the server rejects the client certificate"),
+        _ => None,
+    }
 }
 
 fn certificates(path: &Path) -> io::Result<Vec<CertificateDer<'static>>> {

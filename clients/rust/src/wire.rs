@@ -124,9 +124,8 @@ pub(crate) fn answer_challenge(line: &[u8], token: &[u8]) -> Option<String> {
     Some(URL_SAFE_NO_PAD.encode(digest) + "\n")
 }
 
-#[cfg(test)]
 pub(crate) mod server {
-    //! The server's side of the codec, for the tests.
+    //! The server's side of the codec, for tests and the module `testing`.
 
     use super::{MAX_FRAME, Reply, Request, is_key};
 

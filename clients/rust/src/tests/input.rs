@@ -43,6 +43,19 @@ fn errors_name_the_limit_and_what_is_wrong_with_a_path() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_rejection_names_an_empty_token_file() {
+    let path = std::env::temp_dir().join(format!("ticketing-{}", fastrand::u64(..)));
+    fs::write(&path, "\n").unwrap();
+    let net = Net::default();
+    let mut node = net.node(HERE);
+    let broker = net.builder(&[HERE]).token_file(&path).connect().unwrap();
+    let _peer = node.session("Eauth_failed\n").await;
+    let text = broker.hold(["k"]).run(async |_| ()).await.unwrap_err().to_string();
+    fs::remove_file(path).unwrap();
+    assert!(text.contains("its file is empty"), "{text}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_rejection_names_the_quotes_around_the_token() {
     let net = Net::default();
     let mut node = net.node(HERE);

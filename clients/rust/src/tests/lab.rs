@@ -16,15 +16,13 @@ use tokio::{
 
 use crate::{
     Builder, Error, Hold, Ticket, TicketBroker,
-    connect::Stream,
+    config::Stream,
     wire::{
         Reply, Request,
         extension::{Frame, HELLO},
         server,
     },
 };
-
-pub(crate) type Dial = Arc<dyn Fn(&str) -> io::Result<Box<dyn Stream>> + Send + Sync>;
 
 pub(super) const HERE: &str = "node-1:5225";
 

@@ -9,8 +9,8 @@ use std::{
 
 use tokio::time::Instant;
 
-use super::lab::{Peer, millis, open_at, secs};
-use crate::{Error, ErrorKind, Job, TicketBroker, WarningKind, wire::extension::Frame};
+use super::lab::{Peer, millis, open_at, secs, start};
+use crate::{Error, ErrorKind, Job, TicketBroker, WarningKind, period::Timing, wire::extension::Frame};
 
 /// Lengths, and a midnight in UTC, in milliseconds.
 const HOUR: u64 = 3_600_000;
@@ -97,6 +97,28 @@ async fn the_next_tick_ends_the_wait_and_is_not_held() {
     drop((peer, node));
     assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::PeriodOver);
     assert!((3500..3610).contains(&began.elapsed().as_secs()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn work_does_not_start_after_an_outage_has_outlasted_its_period() {
+    let (broker, _node, mut peer) = open_at(6).await;
+    // Only the clock of the timers is fake, so the test dates the call back.
+    for (called_before_end, starts) in [(HOUR, false), (0, true)] {
+        let end = now() - 1000;
+        let mut hold = broker.hold(["k"]);
+        let mut period = Timing { schedule: Some("@hourly".into()), zone: Some("UTC".into()), ..Timing::default() }
+            .period()
+            .unwrap()
+            .unwrap();
+        period.called_at = end - called_before_end;
+        hold.terms.period = Some(period);
+
+        let run = start(hold);
+        let asked = peer.next('A', "k").await;
+        peer.frame(Frame { token: 7, tick: end - HOUR, period_end: end, ..asked.reply(b'A') }).await;
+        peer.answer(if starts { 'R' } else { 'C' }, "k", b'R').await;
+        assert_eq!(run.await.unwrap().err().map(|err| err.kind()), (!starts).then_some(ErrorKind::PeriodOver));
+    }
 }
 
 #[tokio::test(start_paused = true)]

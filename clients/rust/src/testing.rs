@@ -1,0 +1,110 @@
+//! Lets a unit test run without a server, and take a lock away.
+//!
+//! ```
+//! use ticketing::ErrorKind;
+//!
+//! # #[tokio::main(flavor = "current_thread")]
+//! # async fn main() {
+//! let (broker, server) = ticketing::testing::start();
+//! let import = async |_| {
+//!     server.revoke("nightly-import");
+//!     std::future::pending::<()>().await; // the work is dropped here
+//! };
+//! let err = broker.hold(["nightly-import"]).run(import).await.unwrap_err();
+//! assert!(err.is(ErrorKind::Lost));
+//! # }
+//! ```
+//!
+//! The broker is the real one. It talks to a stand-in for the server in memory, so tokio's paused clock works too.
+//! The stand-in has queues, leases, slots, cooldowns, minimums, observers and `once_per`. It doesn't parse
+//! schedules: after a success, a job with a `schedule` is done until [`Server::reset_job`].
+
+mod connection;
+mod table;
+
+use std::{
+    fmt,
+    sync::{Arc, Mutex, PoisonError, Weak},
+};
+
+use tokio::sync::watch;
+
+use crate::{TicketBroker, broker::Broker};
+use table::Table;
+
+/// Returns a broker and its own new server.
+///
+/// # Panics
+///
+/// Panics outside of a tokio runtime.
+pub fn start() -> (TicketBroker, Server) {
+    let addr = format!("test-server-{:016x}:5225", fastrand::u64(..));
+    let server = Server { addr, table: watch::Sender::new(Table::new()), brokers: Arc::default() };
+    (server.new_broker(), server)
+}
+
+/// A stand-in for a lock server. Clones are the same server, which works for as long as it has a broker.
+/// Its tokens have [`Domain::Cluster`](crate::Domain::Cluster), so the fence accepts them.
+#[derive(Clone)]
+pub struct Server {
+    /// It is never dialed. Brokers compare it to find out whether they share their locks.
+    addr: String,
+    table: watch::Sender<Table>,
+    brokers: Arc<Mutex<Vec<Weak<Broker>>>>,
+}
+
+impl Server {
+    /// Returns another broker, which can stand for a second process.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside of a tokio runtime.
+    pub fn new_broker(&self) -> TicketBroker {
+        let table = self.table.clone();
+        let dial = Arc::new(move |_: &str| Ok(connection::open(table.clone())));
+        let broker = TicketBroker::builder().addrs([&self.addr]).dial(dial).connect().expect("the settings are valid");
+        self.brokers.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&broker.0));
+        broker
+    }
+
+    /// Reports whether a client holds the lock.
+    pub fn is_held(&self, key: &str) -> bool {
+        self.table.borrow().is_held(key)
+    }
+
+    /// Takes a lock from all its holders, as an operator can, and the next waiter gets it. The holders notice at
+    /// once: their [`Lock`](crate::Lock) expires, and `hold` drops its work and fails with `Lost`.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the lock is not held.
+    #[track_caller]
+    pub fn revoke(&self, key: &str) {
+        let mut tokens = Vec::new();
+        self.table.send_modify(|table| tokens = table.revoke(key));
+        assert!(!tokens.is_empty(), "revoke {key:?}: the lock is not held");
+
+        let brokers = self.brokers.lock().unwrap_or_else(PoisonError::into_inner);
+        for broker in brokers.iter().filter_map(Weak::upgrade).map(TicketBroker) {
+            let held = broker.held();
+            held.values().filter(|lock| tokens.contains(&lock.token().get())).for_each(|lock| lock.finish());
+        }
+    }
+
+    /// Lets a job with `schedule` or `once_per` run again, as if its next period had begun.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the job has not succeeded.
+    #[track_caller]
+    pub fn reset_job(&self, key: &str) {
+        let was_done = self.table.send_if_modified(|table| table.reset_job(key));
+        assert!(was_done, "reset job {key:?}: the job has not succeeded");
+    }
+}
+
+impl fmt::Debug for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Server").finish_non_exhaustive()
+    }
+}
