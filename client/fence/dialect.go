@@ -1,6 +1,9 @@
 package fence
 
-import "database/sql"
+import (
+	"context"
+	"database/sql"
+)
 
 // SQL statements that create the table ticketing_fences, for your own migrations.
 // [Fence.Migrate] runs the same statements.
@@ -37,6 +40,8 @@ type dialect struct {
 	countsRows bool
 	// endsSessions means that the statements of frozen.go work.
 	endsSessions bool
+	// verifyOpen fails unless the database has an open transaction for tx.
+	verifyOpen func(ctx context.Context, tx *sql.Tx) error
 }
 
 var postgreSQL = dialect{
@@ -50,18 +55,21 @@ WHERE ticketing_fences.token <= excluded.token`,
 	result:       `SELECT token, FALSE FROM ticketing_fences WHERE lock_key = $1`,
 	countsRows:   true,
 	endsSessions: true,
+	verifyOpen:   verifyBySavepoint,
 }
 
 // mySQL stores whether the token was accepted. ON DUPLICATE KEY UPDATE has no WHERE, and the
 // reported number of rows depends on a driver option (clientFoundRows). MySQL has deprecated
-// VALUES(), but MariaDB has no alternative.
+// VALUES(), but MariaDB has no alternative. FOR UPDATE reads the current row, also if an earlier read of
+// the transaction has taken a snapshot.
 var mySQL = dialect{
 	table: MySQLTable,
 	once: `INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
 ON DUPLICATE KEY UPDATE accepted = token < VALUES(token), token = GREATEST(token, VALUES(token))`,
 	many: `INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
 ON DUPLICATE KEY UPDATE accepted = token <= VALUES(token), token = GREATEST(token, VALUES(token))`,
-	result: `SELECT token, accepted FROM ticketing_fences WHERE lock_key = ?`,
+	result:     `SELECT token, accepted FROM ticketing_fences WHERE lock_key = ? FOR UPDATE`,
+	verifyOpen: verifyBySavepoint,
 }
 
 var sqlite = dialect{
@@ -74,6 +82,7 @@ ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token <= excluded.token`,
 	result:     `SELECT token, FALSE FROM ticketing_fences WHERE lock_key = ?`,
 	countsRows: true,
+	verifyOpen: verifyByBegin,
 }
 
 // PostgreSQL returns a Fence for a PostgreSQL database.

@@ -31,6 +31,11 @@
 //     transaction and would run the next statements outside of it. In MySQL, statements such
 //     as CREATE TABLE also end the transaction.
 //
+// # Your own transaction
+//
+// If your code or a framework begins the transaction, call [Fence.CheckOnce] or [Fence.Check] as its first
+// statement. The same rules apply to the rest of the transaction.
+//
 // # The table
 //
 // [Fence.Migrate] creates the table ticketing_fences. To create it in your own migration, copy

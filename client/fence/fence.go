@@ -18,8 +18,8 @@ var (
 	// committed. Stop the work, because the other holder does it.
 	ErrStale = errors.New("stale fencing token")
 	// ErrApplied means that a transaction with this ticket was already committed. This one
-	// was not. If you retried after an error, the earlier call succeeded. Only Once returns
-	// ErrApplied.
+	// was not. If you retried after an error, the earlier call succeeded. Only Once and
+	// CheckOnce return ErrApplied.
 	ErrApplied = errors.New("already applied")
 	// ErrIndeterminate means that the commit failed, and the transaction may or may not be
 	// applied. To find out, call Once again with the same ticket: ErrApplied means that it
@@ -95,7 +95,8 @@ func (f *Fence) OneOfMany(ctx context.Context, ticket Ticket, work func(tx *sql.
 	return f.run(ctx, ticket, f.dialect.many, work)
 }
 
-func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work func(tx *sql.Tx) error) error {
+// checkTicket fails if the token of ticket can't fence.
+func (f *Fence) checkTicket(ticket Ticket) error {
 	key, token := ticket.Key(), ticket.Token()
 	if token == 0 {
 		return fmt.Errorf("fence: the ticket has no token: key %q", key)
@@ -107,6 +108,14 @@ func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work f
 		return fmt.Errorf("fence: %w: key %q, token %d: after a restart it could grant a lock that is still in use; "+
 			"start it with \"ticketing serve --data-dir DIR\", or set AllowSingleProcess to accept the risk", ErrSingleProcess, key, token)
 	}
+	return nil
+}
+
+func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work func(tx *sql.Tx) error) error {
+	if err := f.checkTicket(ticket); err != nil {
+		return err
+	}
+	key, token := ticket.Key(), ticket.Token()
 	tx, err := f.db.BeginTx(ctx, &sql.TxOptions{Isolation: f.Isolation})
 	if err != nil {
 		return fmt.Errorf("fence: begin transaction: key %q, token %d: %w", key, token, err)
