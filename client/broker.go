@@ -20,6 +20,7 @@ const DefaultLease = 30 * time.Second
 // share it. It is safe for concurrent use.
 type Broker struct {
 	cfg         Config
+	hasLogger   bool        // the program has set Config.Logger
 	servers     any         // equal for brokers that are known to share their locks
 	inherited   wire.Tokens // Config.Holding
 	clock       *clock
@@ -103,13 +104,14 @@ func New(cfg Config) (*Broker, error) {
 }
 
 func newBroker(cfg Config) (*Broker, error) {
-	ownDial := cfg.Dial != nil
+	ownDial, hasLogger := cfg.Dial != nil, cfg.Logger != nil
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
 	}
 	b := &Broker{
 		cfg:         cfg,
+		hasLogger:   hasLogger,
 		clock:       newClock(),
 		tracing:     newTracing(cfg.TracerProvider),
 		wakeSweeper: make(chan struct{}, 1),
@@ -184,24 +186,25 @@ func (b *Broker) signal() {
 }
 
 // WaitReady waits until the broker is connected to a serving node. It fails with ErrAuthFailed
-// as soon as every server rejects the client token, with ErrNotConnected and the context's error
-// when ctx ends, or with ErrClosed. The error says why no node is available.
+// as soon as every server rejects the client token, with ErrConfig as soon as the configuration fits none,
+// with ErrNotConnected and the context's error when ctx ends, or with ErrClosed. The error says why
+// no node is available.
 func (b *Broker) WaitReady(ctx context.Context) error {
 	began := b.clock.mono()
 	for {
 		b.mu.Lock()
 		b.reconnect()
 		changed := b.changed
-		ready, rejected, closing := b.serving != nil, b.allRejected(), b.closing
+		ready, refusal, closing := b.serving != nil, b.refusal(), b.closing
 		b.unlock()
 		switch {
 		case closing:
 			return fmt.Errorf("wait ready: %w", ErrClosed)
 		case ready:
 			return nil
-		case rejected:
+		case refusal != nil:
 			why, _ := b.whyNotServing()
-			return fmt.Errorf("wait ready: %w: %s", ErrAuthFailed, why)
+			return fmt.Errorf("wait ready: %w: %s", refusal, why)
 		}
 		select {
 		case <-changed:

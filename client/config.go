@@ -53,8 +53,10 @@ type Config struct {
 	// "ticketing run" sets.
 	Holding string
 
-	// Logger receives messages about connections. Nil disables logging. The client token
-	// is never logged.
+	// Logger receives messages about connections and jobs, and who holds the key during a long wait of
+	// Hold. Nil disables logging, with one exception: if the program has called slog.SetDefault, that
+	// logger receives the long waits that have no HoldOptions.Waiting or OnWait. The client token is
+	// never logged.
 	Logger *slog.Logger
 
 	// Events, if set, is called for every event, possibly from several goroutines at once.

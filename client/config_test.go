@@ -222,7 +222,6 @@ func TestWaitReadySaysWhyNoSessionServes(t *testing.T) {
 				p.c.Close()
 			}
 		}, "no_leader"},
-		{"not a Ticketing server", func(n *fakeNode) { n.auto = func(p *peer) { p.raw("220 mail ESMTP\n") } }, "not a challenge"},
 		{"closes the connection", func(n *fakeNode) { n.auto = func(p *peer) { p.c.Close() } }, "EOF"},
 	}
 	for _, test := range tests {
@@ -256,7 +255,6 @@ func TestErrorsSayWhatConnectedServerDidNotSend(t *testing.T) {
 		{"a TLS server, dialed without TLS", TLSOff, silent, []string{"no challenge received", "the server may require TLS"}},
 		{"an HTTP server", TLSOff, timesOut, []string{"no challenge received", "an HTTP port"}},
 		{"a server that closes the connection", TLSOff, hangsUp, []string{"closed the connection before its challenge", "it may require TLS"}},
-		{"a plain server, dialed with TLS", TLSInsecureSkipVerify, plain, []string{"TLS", "the server does not use TLS, but the client does"}},
 		{"a silent server, dialed with TLS", TLSInsecureSkipVerify, silent, []string{"no answer to the TLS handshake"}},
 		{"a node that knows no leader", TLSOff, plain, []string{"the server is not ready"}},
 	}

@@ -203,7 +203,7 @@ func (s *session) handleReadyFrame(r wire.Reply, now time.Duration) {
 func (s *session) opened(now time.Duration) {
 	s.readyAt, s.awaited = now, ""
 	sl := s.slot
-	sl.dialing, sl.rejected, sl.err = false, false, nil
+	sl.dialing, sl.rejected, sl.mismatches, sl.err = false, false, 0, nil
 	s.b.note(note{Event: Event{Kind: EventDial, Node: s.node.addr, Took: now - sl.since}, text: "session opened", level: slog.LevelDebug})
 	s.lastRead = now
 	s.wakeWriter() // to send the hello and the client's name

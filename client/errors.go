@@ -102,7 +102,9 @@ var (
 	// ErrProtocol means that the server violated the protocol or closed the connection
 	// with an error. It comes with ErrIndeterminate if the request may have been sent.
 	ErrProtocol = errors.New("protocol error")
-	// ErrConfig means that the configuration is invalid. Only New and Connect return it.
+	// ErrConfig means that the configuration is invalid. From calls other than New and Connect, it comes with
+	// ErrNotConnected, and means that the configuration fits no server, for example because of a wrong CA.
+	// Nothing was sent, and the broker keeps dialing.
 	ErrConfig = errors.New("invalid configuration")
 )
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -125,6 +127,27 @@ func TestFailureEndsOnlyItsCall(t *testing.T) {
 		h.wantError("protocol violation")
 		r.wantError("unsupported")
 		p.wantClosed(false)
+	})
+}
+
+func TestHoldJoinsTheSpanOfItsContextWithoutAnySetup(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended(wire.JobLevel)
+		parent := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}, TraceFlags: 1})
+		a := l.begin(func(ctx context.Context, a *attempt) {
+			ctx = trace.ContextWithSpanContext(ctx, parent)
+			a.err = b.Hold(ctx, []string{"k"}, HoldOptions{}, func(context.Context, []*Ticket) error { return nil })
+		})
+		acquire := p.acquire("k")
+		p.send(extended(grant(acquire, 7), wire.Fields{}))
+		release := p.release("k", 7)
+		p.send(extended(answer(wire.OpRelease, release), wire.Fields{}))
+		a.wantError()
+		for _, r := range []wire.Request{acquire, release} {
+			if want := (wire.Trace{0: 1, 16: 2, 24: 1}); r.Ext.Trace != want {
+				l.Errorf("%c: got the trace %x, want %x", r.Op, r.Ext.Trace, want)
+			}
+		}
 	})
 }
 

@@ -26,7 +26,8 @@ type HoldOptions struct {
 	// available, Hold retries for up to 30 s. Wait is ignored.
 	Try bool
 	// Waiting, if set, is called with the reason after Hold has waited for 5 s, and then
-	// once a minute. It must return quickly, because Hold waits for it.
+	// once a minute. It must return quickly, because Hold waits for it. To log who holds
+	// the key, set Config.Logger.
 	Waiting func(reason string)
 	// OnWait is like Waiting, for programs that act on the state of the wait.
 	OnWait func(WaitStatus)
@@ -49,8 +50,8 @@ type HoldOptions struct {
 	// Until then it waits, at most to the end of the period, and takes over if another run fails. Work can
 	// run again if its process dies before the report, or after a restore. It needs exactly one key.
 	//
-	// Only a server knows the next tick. If none answers, only Wait and ctx end the wait, and work can start
-	// after its period. So set Wait to at most the time between two ticks.
+	// Only a server knows the next tick. If none answers, only Wait and ctx end the wait. If the period is
+	// over when one does, Hold returns ErrPeriodOver and doesn't call work.
 	Schedule string
 	// LateAfter marks a job with a Schedule for operators if no process calls Hold for this long after a
 	// tick. The default is 5 minutes.
@@ -133,6 +134,7 @@ type HoldOptions struct {
 //	ErrNested                  ctx belongs to a holder of one of the locks
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed              every server rejects the client token
+//	ErrConfig                  the configuration fits no server, for example because of a wrong CA
 //	ErrUnsupported             the server can't provide one of the options
 //	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
 //	ErrSchedule, ErrZone, ErrClock, ErrJobsFull

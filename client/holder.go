@@ -40,11 +40,13 @@ type holder struct {
 
 	terms     *wire.Options  // nil for a plain lock
 	zone      *time.Location // nil without a period
+	calledAt  time.Time      // with a period
 	periodEnd time.Duration  // 0 if no period ends the wait
 	answer    jobAnswer
 	holding   wire.Tokens // of the caller's other locks
 
 	mu     sync.Mutex
+	key    string // of the latest attempt
 	reason string // why the last attempt failed; empty during an attempt
 }
 
@@ -93,6 +95,7 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 // acquired, it releases all and starts again.
 func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 	defer h.reportWaiting()()
+	defer h.logLongWait(ctx).stop()
 	for {
 		locks, err := h.acquireEach(ctx)
 		if err == nil {
@@ -143,6 +146,9 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 			defer cancelWhenLost(locks[len(locks)-1:], cancel)()
 		}
 	}
+	if h.periodEndedDuringWait() {
+		return locks, errGrantedAfterPeriod
+	}
 	// The process may have been paused since the client read the grants.
 	for _, t := range locks {
 		if t.Context().Err() != nil || t.Remaining() == 0 {
@@ -192,7 +198,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		if h.options.Try {
 			wait = min(wait, ownLease)
 		}
-		h.setReason("")
+		h.setReason(key, "")
 		k.sentOn = nil
 		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, claim: k})
 		h.learn(k)
@@ -227,7 +233,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			ownLease = min(h.lease+electionTime, maxPlainWait)
 			h.deadline = max(h.deadline, now+pause+ownLease)
 		}
-		h.setReason(err.Error())
+		h.setReason(key, err.Error())
 		if pause = b.pause(ctx, pause, h.deadline, k.sentOn, err); ctx.Err() != nil {
 			return nil, &callError{op: "acquire", key: key, fault: fault{kind: ErrCancelled, cause: ctx.Err()}}
 		}

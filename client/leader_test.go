@@ -90,14 +90,14 @@ func TestSingleServerWithSeveralAddressesIsRejected(t *testing.T) {
 		ctx, cancel := context.WithTimeout(l.Context(), time.Second)
 		defer cancel()
 		err := b.WaitReady(ctx)
-		wantKinds(l, err, "not connected", "context deadline")
+		wantKinds(l, err, "not connected", "bad configuration")
 		wantText(l, err, "a:1", "single server", "this is a single server, but several addresses are configured")
 		// The client tries again with the longest backoff.
 		firstDial := time.Now()
 		for n1.dialCount() < 2 {
 			l.sleep(time.Millisecond)
 		}
-		wantBetween(l, "time until the next dial", time.Since(firstDial)+time.Second, backoffLongest-10*time.Millisecond, backoffLongest+10*time.Millisecond)
+		wantBetween(l, "time until the next dial", time.Since(firstDial), backoffLongest-10*time.Millisecond, backoffLongest+10*time.Millisecond)
 	})
 }
 

@@ -54,12 +54,13 @@ type slot struct {
 	dialNow chan struct{} // capacity 1: skips the rest of the pause
 
 	// Guarded by the broker's mu.
-	sess     *session // nil if there is none
-	dialing  bool
-	since    time.Duration // when the dial began
-	fails    int           // consecutive failed dials
-	rejected bool          // the server rejected the client token in the last attempt
-	err      error         // the last connection error; nil before the first attempt has ended
+	sess       *session // nil if there is none
+	dialing    bool
+	since      time.Duration // when the dial began
+	fails      int           // consecutive failed dials
+	rejected   bool          // the server rejected the client token in the last attempt
+	mismatches int           // consecutive connections to a server that doesn't fit the configuration
+	err        error         // the last connection error; nil before the first attempt has ended
 }
 
 // sessions iterates over the sessions that have not ended. Callers hold b.mu.
@@ -151,6 +152,7 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 		sl.fails++
 	}
 	sl.err = err
+	sl.countMismatch(err, ready)
 	sl.rejected = !ready && errors.Is(err, ErrAuthFailed)
 	if sl.rejected || errors.Is(err, errNotACluster) {
 		pause = backoffLongest

@@ -48,7 +48,7 @@ type Observation struct {
 //
 // If the connection or the server's leader is lost, or no server confirms the state for 7 s, it yields
 // ErrCutOff once. It keeps trying, and then yields the current state, even an unchanged one. Any other error
-// ends the sequence: ErrCancelled, ErrClosed, ErrDenied, ErrAuthFailed, ErrUnsupported or ErrInvalidKey.
+// ends the sequence: ErrCancelled, ErrClosed, ErrDenied, ErrAuthFailed, ErrConfig, ErrUnsupported or ErrInvalidKey.
 //
 // An observation can be outdated when it arrives. Only holding the lock allows the work that it protects.
 func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation, error] {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -17,6 +18,9 @@ const (
 // shortestPeriodWait is the least that must be left of a period to wait in it. A run that starts later
 // tries without waiting, so that it has the time to reach a server.
 const shortestPeriodWait = 250 * time.Millisecond
+
+// errGrantedAfterPeriod is the cause of ErrPeriodOver if Hold gives a grant back.
+var errGrantedAfterPeriod = fmt.Errorf("%w: the lock was granted after the end of the period", ErrTimeout)
 
 // jobAnswer is what the latest reply to a run has said about its job.
 type jobAnswer struct {
@@ -56,7 +60,7 @@ func (h *holder) setPeriod() *fault {
 	if err != nil {
 		return &fault{kind: ErrZone, detail: err.Error()}
 	}
-	h.zone = zone
+	h.zone, h.calledAt = zone, time.Now()
 	x.Start, x.Zone = uint64(start.UnixMilli()), period.Zone(start, zone)
 	x.Scheduled, x.Again = !o.ScheduledAt.IsZero(), o.Again
 	if o.Schedule != "" {
@@ -94,6 +98,17 @@ func (h *holder) learn(k *claim) {
 	h.deadline = min(h.deadline, h.periodEnd)
 }
 
+// periodEndedDuringWait reports whether the period is over, although the call had time to wait in it. Work must
+// not start then. A call for a period that was already over, or nearly so, tries once.
+func (h *holder) periodEndedDuringWait() bool {
+	if h.zone == nil || h.options.Again || h.ownPeriodEnd() == 0 {
+		return false
+	}
+	end := h.timeOf(h.ownPeriodEnd())
+	hadTime := end.Sub(h.calledAt) >= shortestPeriodWait
+	return hadTime && !time.Now().Before(end)
+}
+
 // timeOf returns a time of the wire in the job's zone.
 func (h *holder) timeOf(unixMilli uint64) time.Time {
 	return time.UnixMilli(int64(unixMilli)).In(h.zone)
@@ -109,7 +124,9 @@ func (h *holder) ownPeriodEnd() uint64 {
 
 // orPeriodOver returns ErrPeriodOver if the wait has ended with the period, and otherwise err.
 func (h *holder) orPeriodOver(err error) error {
-	if h.periodEnd == 0 || h.b.clock.mono() < h.periodEnd || !errors.Is(err, ErrTimeout) {
+	// The wall clock can reach the end first, for example after the machine has slept.
+	isOver := h.periodEnd != 0 && h.b.clock.mono() >= h.periodEnd || h.periodEndedDuringWait()
+	if !isOver || !errors.Is(err, ErrTimeout) {
 		return err
 	}
 	f := fault{kind: ErrPeriodOver, cause: err}

@@ -83,6 +83,25 @@ func TestTheNextTickEndsTheWait(t *testing.T) {
 	})
 }
 
+func TestWorkDoesNotStartAfterAnOutageHasOutlastedItsPeriod(t *testing.T) {
+	inCluster(t, func(l *lab, c *cluster, b *Broker) {
+		o := HoldOptions{Schedule: "*/2 * * * *", Location: time.UTC}
+		due := time.Now()
+		c.leader.kill()
+		h := l.holdKeys(b, o, "k")
+		l.sleep(3 * time.Minute)
+		c.elect(0)
+		l.sleep(5 * time.Second)
+		h.wantWorking(false)
+		h.wantError("period over", "timeout")
+		wantText(l, h.err, "granted after the end of the period")
+
+		o.ScheduledAt = due // the caller asks for the missed period
+		l.holdKeys(b, o, "k").succeed()
+		c.wantRuns("k", lock.Succeeded)
+	})
+}
+
 func TestAgainRunsADonePeriodAndWaitsBeyondIt(t *testing.T) {
 	for _, o := range []HoldOptions{hourly, {Schedule: "@hourly", Location: time.UTC}} {
 		inCluster(t, func(l *lab, c *cluster, b *Broker) {

@@ -149,6 +149,7 @@ func TestTLSModes(t *testing.T) {
 	pool.AddCert(ca.cert)
 	server := &tls.Config{Certificates: []tls.Certificate{pair}}
 	mutual := &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: pool, MaxVersion: tls.VersionTLS12}
+	mutual13 := &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: pool}
 	old := &tls.Config{Certificates: []tls.Certificate{pair}, MaxVersion: tls.VersionTLS11}
 	caFile, otherFile := ca.file("ca.pem", ca.pem()), other.file("ca.pem", other.pem())
 
@@ -169,6 +170,7 @@ func TestTLSModes(t *testing.T) {
 		{"skip verification", server, TLS{Mode: TLSInsecureSkipVerify}, ""},
 		{"a client certificate", mutual, TLS{Mode: TLSCA, CAFile: caFile, CertFile: clientCert, KeyFile: clientKey}, ""},
 		{"no client certificate", mutual, TLS{Mode: TLSCA, CAFile: caFile}, "handshake failure"},
+		{"no client certificate in TLS 1.3", mutual13, TLS{Mode: TLSCA, CAFile: caFile}, "certificate required"},
 		{"TLS 1.1", old, TLS{Mode: TLSCA, CAFile: caFile}, "version"},
 		{"TLS to a plain server", nil, TLS{Mode: TLSCA, CAFile: caFile}, "the server does not use TLS"},
 	}
@@ -181,6 +183,11 @@ func TestTLSModes(t *testing.T) {
 			defer b.Close()
 			if test.fails != "" {
 				awaitFailure(t, b, test.fails)
+				if test.tls.Mode != TLSOff { // a server that waits for TLS looks like a frozen one
+					err := b.Hold(t.Context(), []string{"k"}, HoldOptions{Wait: 30 * time.Second}, nil)
+					wantKinds(t, err, "not connected", "bad configuration")
+					wantText(t, err, test.fails)
+				}
 				return
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)

@@ -44,29 +44,16 @@ func (b *Broker) whyNotServing() (text string, kind error) {
 	return b.whyNotServingLocked()
 }
 
-// allRejected reports whether every node rejects the client token. Callers hold b.mu, as for
-// all functions below.
-func (b *Broker) allRejected() bool {
-	if b.serving != nil {
-		return false
-	}
-	for _, n := range b.nodes {
-		for _, sl := range n.slots {
-			if !sl.rejected {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// failParked ends the acquires and observers that wait for a session if every node rejects the client token.
+// failParked ends the acquires and observers that wait for a session if no retry can lead to one. Callers
+// hold b.mu, as for all functions below.
 func (b *Broker) failParked(now time.Duration) {
-	if b.acquires.parked.n+b.observers.parked.n == 0 || !b.allRejected() {
+	if b.acquires.parked.n+b.observers.parked.n == 0 {
 		return
 	}
-	why, _ := b.whyNotServingLocked()
-	b.finishAll(&fault{kind: ErrAuthFailed, detail: why}, now, &b.acquires.parked, &b.observers.parked)
+	if kind := b.refusal(); kind != nil {
+		why, _ := b.whyNotServingLocked()
+		b.finishAll(&fault{kind: kind, detail: why}, now, &b.acquires.parked, &b.observers.parked)
+	}
 }
 
 // finishAll ends all calls in the lists with the outcome f.

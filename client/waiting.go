@@ -27,10 +27,17 @@ type WaitStatus struct {
 	Reason string
 }
 
-func (h *holder) setReason(reason string) {
+func (h *holder) setReason(key, reason string) {
 	h.mu.Lock()
-	h.reason = reason
+	h.key, h.reason = key, reason
 	h.mu.Unlock()
+}
+
+// waitingKey returns the key that Hold is waiting for.
+func (h *holder) waitingKey() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.key
 }
 
 // waitStatus returns what Hold is waiting for.

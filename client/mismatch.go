@@ -1,0 +1,61 @@
+package client
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+)
+
+// maxMismatches is the number of consecutive mismatches after which a retry is taken to be useless. One is not
+// enough, because a load balancer may lead to a good node next.
+const maxMismatches = 3
+
+// errFitsNoServer is the error of calls while the configuration fits none of the servers.
+var errFitsNoServer = fmt.Errorf("%w: %w", ErrNotConnected, ErrConfig)
+
+// isMismatch reports whether a handshake has failed because the server doesn't fit the configuration. The
+// next handshake with that server would fail too.
+func isMismatch(err error) bool {
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, withoutTLS := errors.AsType[tls.RecordHeaderError](err)
+	return untrusted || withoutTLS || isTLSRefusal(err) || errors.Is(err, ErrProtocol)
+}
+
+// isTLSRefusal reports whether the server has sent a TLS alert that blames the client, for example for its
+// certificate. crypto/tls exports no type for alerts.
+func isTLSRefusal(err error) bool {
+	alert, ok := errors.AsType[*net.OpError](err)
+	return ok && alert.Op == "remote error" && alert.Err.Error() != "tls: internal error"
+}
+
+// countMismatch records how a connection has ended. ready says whether it had completed its handshake.
+func (sl *slot) countMismatch(err error, ready bool) {
+	switch {
+	case errors.Is(err, errNotACluster): // no load balancer mixes a single server with others
+		sl.mismatches = maxMismatches
+	case !ready && isMismatch(err):
+		sl.mismatches++
+	default:
+		sl.mismatches = 0
+	}
+}
+
+// refusal returns ErrAuthFailed or errFitsNoServer if no retry can lead to any node, and otherwise nil.
+// Callers hold b.mu.
+func (b *Broker) refusal() error {
+	if b.serving != nil {
+		return nil
+	}
+	kind := errFitsNoServer
+	for _, n := range b.nodes {
+		for _, sl := range n.slots {
+			if sl.rejected {
+				kind = ErrAuthFailed
+			} else if sl.mismatches < maxMismatches {
+				return nil
+			}
+		}
+	}
+	return kind
+}
