@@ -106,7 +106,8 @@ func findExamples(t *testing.T, language, generated string) map[string]string {
 	documents, _ := filepath.Glob("../docs/*.md")
 	for _, name := range append(documents, "../README.md", "../clients/rust/README.md") {
 		for _, match := range block.FindAllStringSubmatch(load(t, name), -1) {
-			if takesLock.MatchString(match[1]) {
+			isUnitTest := strings.Contains(match[1], "ticketing::testing") // it has its own server
+			if takesLock.MatchString(match[1]) && !isUnitTest {
 				sources[match[1]] = name
 			}
 		}

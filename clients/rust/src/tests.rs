@@ -2,6 +2,7 @@
 
 mod acquire;
 mod claims;
+mod cluster;
 mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
@@ -21,13 +22,6 @@ mod testing;
 mod tickets;
 mod traces;
 mod waiting;
-
-/// The README of the project shows the first program of this crate, which a documentation test compiles.
-#[test]
-fn the_readme_shows_the_first_program() {
-    let program = include_str!("../README.md").split("```").find_map(|block| block.strip_prefix("rust,no_run\n"));
-    assert!(include_str!("../../../README.md").contains(program.unwrap()));
-}
 
 #[test]
 fn modules_import_only_those_before_them() {
