@@ -16,6 +16,7 @@ type client struct {
 	name   string
 	sum    [sha256.Size]byte
 	valid  context.Context // ends when the token is revoked, or the server stops
+	waits  context.Context // ends with valid, and when the node has drained
 	revoke context.CancelFunc
 }
 
@@ -30,8 +31,11 @@ var noToken = digest(nil)
 
 // bearer returns the digest for an Authorization header, or "" for another scheme.
 func bearer(header string) string {
+	if header == "" {
+		return noToken
+	}
 	scheme, secret, _ := strings.Cut(header, " ")
-	if header != "" && !strings.EqualFold(scheme, "Bearer") {
+	if !strings.EqualFold(scheme, "Bearer") {
 		return ""
 	}
 	return digest([]byte(strings.TrimLeft(secret, " ")))
@@ -51,7 +55,7 @@ func (s *Server) SetTokens(tokens []server.Token) {
 		id := digest(t.Secret)
 		c, kept := old[id]
 		if !kept {
-			c.valid, c.revoke = context.WithCancel(s.running)
+			c = s.newClient()
 		}
 		c.name, c.sum = input.Truncate(t.Name, lock.MaxHolderName), sha256.Sum256(t.Secret)
 		s.clients[id] = c
@@ -63,6 +67,15 @@ func (s *Server) SetTokens(tokens []server.Token) {
 	}
 }
 
+func (s *Server) newClient() client {
+	valid, invalidate := context.WithCancel(s.running)
+	waits, endWaits := context.WithCancel(s.waitable)
+	return client{valid: valid, waits: waits, revoke: func() {
+		invalidate() // first, so that an interrupted request sees the reason
+		endWaits()
+	}}
+}
+
 func (s *Server) client(digest string) (c client, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,19 +83,18 @@ func (s *Server) client(digest string) (c client, ok bool) {
 	return c, ok
 }
 
-// interruptible calls answer. For a request that waits, its context also ends with the client token, and when
-// the node has drained.
-func (s *Server) interruptible(ctx context.Context, from client, r *request, answer func(context.Context) reply) reply {
+// interruptible calls answer with a context that ends at the request's answerLimit. For a request that waits, it also
+// ends with the client token, and when the node has drained.
+func (s *Server) interruptible(ctx context.Context, from client, c *call, r *request, answer func(context.Context) reply) reply {
 	if r.op == wire.OpRelease || r.op == wire.OpCancel {
 		ctx = s.running // a process that exits may not wait for the answer
 	}
+	ctx, cancel := context.WithTimeout(ctx, r.answerLimit()-c.Delay)
+	defer cancel()
 	if r.Wait == 0 {
 		return answer(ctx)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(from.valid, cancel)()
-	defer context.AfterFunc(s.waitable, cancel)()
+	defer context.AfterFunc(from.waits, cancel)()
 	a := answer(ctx)
 	if a.Code != codeOK && from.valid.Err() != nil && s.running.Err() == nil {
 		return unauthorized.reply()

@@ -17,8 +17,8 @@ import (
 const (
 	// answerTime is how long a decision may take after the wait. A commit counts as lost after 5 s.
 	answerTime = 6 * time.Second
-	// afterPoll replaces answerTime after a long poll. A follower adds twice lastAnswerTime, so the answer to a poll
-	// of 10 s comes within 14 s. Many proxies give up after 15 s.
+	// afterPoll replaces answerTime after a long poll. A follower adds lastAnswerTime, so the answer to a poll
+	// of 10 s comes within 13 s. Many proxies give up after 15 s.
 	afterPoll = 2 * time.Second
 	// linger is how long a claim stays in its queue between two polls.
 	linger = 2 * time.Second
@@ -46,7 +46,7 @@ type exchange struct {
 	service *service.Service
 	session *service.Session
 	place   atomic.Pointer[wire.Fields] // of the latest answer with a stamp
-	queued  chan struct{}               // closed when place is set
+	queued  chan struct{}               // closed when place is set; nil without a poll
 	answer  chan service.Answer         // the zero Answer means that the outcome is unknown
 
 	// A release is noted before the service can answer a copy of it.
@@ -57,7 +57,7 @@ type exchange struct {
 // Deliver implements service.Sink.
 func (e *exchange) Deliver(a service.Answer) {
 	if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) {
-		if earlier := e.place.Swap(a.Ext); earlier == nil {
+		if earlier := e.place.Swap(a.Ext); earlier == nil && e.queued != nil {
 			close(e.queued)
 		}
 	}
@@ -126,8 +126,11 @@ func (e *exchange) await(ctx context.Context, poll time.Duration) service.Answer
 
 // submit passes a request to the service. It can block until ctx ends.
 func (s *Server) submit(ctx context.Context, token service.TokenSum, who lock.Holder, r *request, crowded bool) *exchange {
-	e := &exchange{token: token, service: s.Service, queued: make(chan struct{}), answer: make(chan service.Answer, 2)} // an answer and the end
+	e := &exchange{token: token, service: s.Service, answer: make(chan service.Answer, 2)} // an answer and the end
 	e.release, e.releases = r.release, &s.releases
+	if r.poll > 0 {
+		e.queued = make(chan struct{})
+	}
 	e.session = s.Service.Open(e, who)
 	defer context.AfterFunc(ctx, func() { s.Service.Leave(e.session) })()
 	if r.name != "" {
@@ -155,8 +158,6 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	if r.inComingPeriod != nil && r.isEarly(s.Service.Job(r.key)) {
 		r = *r.inComingPeriod
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.answerLimit()-c.Delay)
-	defer cancel()
 	s.prepare(c, &r)
 	e := s.submit(ctx, from.sum, who, &r, c.Crowded)
 	a := e.await(ctx, r.poll)
@@ -200,7 +201,8 @@ func (s *Server) prepare(c *call, r *request) {
 	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(c, r)
 	if r.Claim != (wire.Claim{}) {
 		// A claim is bound to its key, not to a client token: that can be replaced or renamed before a repeat.
-		sum := sha256.Sum256([]byte(string(r.Claim[:]) + r.key))
+		var bound [len(r.Claim) + wire.MaxKey]byte
+		sum := sha256.Sum256(append(append(bound[:0], r.Claim[:]...), r.key...))
 		if r.Claim = wire.Claim(sum[:]); r.Stamp == (wire.Stamp{}) {
 			r.Stamp = s.places.get(r.Claim)
 		}

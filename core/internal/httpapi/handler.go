@@ -14,6 +14,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
+// All answers share these values of headers. Package http doesn't change them.
+var typeJSON, isForwarded = []string{"application/json"}, []string{"true"}
+
 // serveHTTP answers one request.
 func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	name := strings.TrimPrefix(req.URL.Path, "/v1/")
@@ -36,9 +39,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	default: // this route needs no token, and the reason can name files and nodes
 		a = failure(codeNoLeader, `this node is out of service: "ticketing status" shows the reason`)
 	}
-	h.Set("Content-Type", "application/json")
+	h["Content-Type"] = typeJSON
 	if forwarded {
-		h.Set("Ticketing-Forwarded", "true")
+		h["Ticketing-Forwarded"] = isForwarded
 	}
 	switch a.Status {
 	case http.StatusUnauthorized:
@@ -70,7 +73,7 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 		return p.reply(), false
 	}
 	var err error
-	c.Body, err = io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+	c.Body, err = readBody(w, req)
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
 		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", maxBody)), false
 	} else if err != nil {
@@ -86,11 +89,21 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 		c.Crowded = 100*s.waits.Add(1) > waitPercent*int64(s.MaxConnections)
 		defer s.waits.Add(-1)
 	}
-	a = s.interruptible(req.Context(), from, r, func(ctx context.Context) reply {
+	a = s.interruptible(req.Context(), from, c, r, func(ctx context.Context) reply {
 		a, forwarded = s.route(ctx, from, c, r)
 		return a
 	})
 	return a, forwarded
+}
+
+// readBody allocates only what a body of known length needs.
+func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
+	if req.ContentLength <= 0 || req.ContentLength > maxBody {
+		return io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+	}
+	body := make([]byte, req.ContentLength)
+	_, err := io.ReadFull(req.Body, body)
+	return body, err
 }
 
 // checkHeaders returns nil if the headers allow a request. Three checks keep web pages out. Browsers add Origin

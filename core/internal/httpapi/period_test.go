@@ -91,3 +91,12 @@ func TestTheNextTickEndsAWait(t *testing.T) {
 		}
 	})
 }
+
+func TestEarlyRunWaitsBeyondTheEndOfTheOldPeriod(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		n.run(`"once_per": "hour"`, 200)
+		time.Sleep(time.Hour - 5*time.Second)
+		n.post("acquire", `{"key": "k", "lease": "40s"}`).want(200)
+		n.run(`"once_per": "hour", "wait": "1m"`, 200, "period_end=2000-01-01T02:00:00Z")
+	})
+}

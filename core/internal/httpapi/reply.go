@@ -140,7 +140,15 @@ func (p problem) stamped(stamp []byte) reply {
 
 func failure(code, message string) reply { return problem{Code: code, Message: message}.reply() }
 
-func success(body any) reply { return reply{Status: http.StatusOK, Code: codeOK, Body: encode(body)} }
+func success(body any) reply {
+	if r, ok := body.(release); ok && r.Released {
+		return released
+	}
+	return reply{Status: http.StatusOK, Code: codeOK, Body: encode(body)}
+}
+
+// released is half of all replies, so it is encoded once.
+var released = reply{Status: http.StatusOK, Code: codeOK, Body: encode(release{true})}
 
 func encode(body any) []byte {
 	b, _ := json.Marshal(body) // the types of this package can't fail

@@ -57,6 +57,9 @@ func (r *request) open() time.Duration { return min(r.Wait, cmp.Or(r.poll, r.Wai
 // answerLimit returns how long after its arrival the leader gives a request up. One that its caller repeats anyway gets
 // little time after its poll, so that the answer precedes the timeout of a proxy.
 func (r *request) answerLimit() time.Duration {
+	if r.inComingPeriod != nil { // the leader may choose it, and its wait is the longer one
+		return r.inComingPeriod.answerLimit()
+	}
 	if r.Claim != (wire.Claim{}) || r.op == wire.OpObserve {
 		return max(r.open()+afterPoll, answerTime)
 	}
@@ -88,11 +91,24 @@ func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
 	if d.Exit != 0 && d.Outcome == 0 {
 		return nil, errors.New("exit needs an outcome")
 	}
-	x := d.Fields
-	if o.op == wire.OpAcquire {
+	if d.isPlain() {
+		return &d.request, nil
+	}
+	return &d.request, d.check()
+}
+
+// isPlain reports whether a request has only fields that no rule of the protocol limits further than decode does.
+func (r *request) isPlain() bool {
+	return r.op != wire.OpObserve && r.Fields == wire.Fields{Lease: r.Lease, Wait: r.Wait, Waited: r.Waited, Claim: r.Claim}
+}
+
+// check applies the rules of the protocol. It is slow, because it encodes and decodes a frame.
+func (r *request) check() error {
+	x := r.Fields
+	if r.op == wire.OpAcquire {
 		x.Claim, x.Attempt = wire.Claim{1}, 1 // it gets both before the service decides it
 	}
-	return &d.request, wire.Request{Op: o.op, Key: d.key, Token: d.token, Ext: &x}.Check()
+	return wire.Request{Op: r.op, Key: r.key, Token: r.token, Ext: &x}.Check()
 }
 
 // decode is stricter than json.Unmarshal, which accepts names in another case, repeated names and null.

@@ -103,6 +103,10 @@ func FuzzParse(f *testing.F) {
 		f.Add(body)
 	}
 	f.Add(daily)
+	f.Add(`{"key": "k", "wait": "1h"}`)
+	f.Add(`{"key": "k", "token": "18446744073709551615", "lease": "1ms"}`)
+	f.Add(`{"key": "k", "claim": "5e0c1f6a93d74b28a1c47f2e8d6b3a90"}`)
+	f.Add(`{"key": "k", "claim": "5e0c1f6a93d74b28a1c47f2e8d6b3a90", "lease": "250s", "wait": "365d", "waited": "365d", "poll": "1m"}`)
 	f.Add("\ufeff" + daily)
 	f.Add(inUTF16(daily))
 	f.Add(`{"key": "k", "token": "7", "outcome": "failed", "exit": 3}`)
@@ -115,6 +119,9 @@ func FuzzParse(f *testing.F) {
 			r, err := o.parse(jsonbody.Decode([]byte(text)), noon)
 			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
 				t.Errorf("%s accepted %+v", name, r)
+			}
+			if err == nil && r.check() != nil {
+				t.Errorf("%s accepted %+v against the protocol: %v", name, r, r.check())
 			}
 		}
 	})

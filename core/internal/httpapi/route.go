@@ -115,7 +115,7 @@ func (s *Server) route(ctx context.Context, from client, c *call, r *request) (a
 		case leader.Self:
 			a = s.decide(ctx, from, c, *r)
 		case leader.ID != "":
-			a, forwarded = s.uplinkTo(leader).forward(ctx, *c, r), true
+			a, forwarded = s.uplinkTo(leader).forward(ctx, *c), true
 		default:
 			a = s.outOfService().stamped(c.Stamp)
 		}

@@ -15,7 +15,7 @@ func TestPollIsAnsweredBeforeAProxysTimeoutAlthoughTheLeaderIsFrozen(t *testing.
 		acquire, observe := n.claim(1, defaultPoll), n.post("holders", `{"key": "k", "wait": "10s"}`)
 		acquire.want(503, "code=unknown")
 		observe.want(503, "code=unknown")
-		if took := time.Since(start); took > 14*time.Second {
+		if took := time.Since(start); took > 13*time.Second {
 			t.Errorf("answered after %v", took)
 		}
 	})

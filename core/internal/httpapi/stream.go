@@ -126,9 +126,7 @@ func (u *uplink) receive(conn net.Conn) error {
 }
 
 // forward returns the leader's reply. When ctx ends, it interrupts the call.
-func (u *uplink) forward(ctx context.Context, c call, r *request) reply {
-	ctx, cancel := context.WithTimeout(ctx, r.answerLimit()-c.Delay+lastAnswerTime)
-	defer cancel()
+func (u *uplink) forward(ctx context.Context, c call) reply {
 	select {
 	case <-u.connected:
 	case <-u.ctx.Done():
@@ -255,5 +253,5 @@ func (s *Server) answerNode(ctx context.Context, c *call) reply {
 	if err != nil {
 		return failure(wire.CodeUnsupported, "the leader may run an older version: "+err.Error())
 	}
-	return s.interruptible(ctx, from, r, func(ctx context.Context) reply { return s.decide(ctx, from, c, *r) })
+	return s.interruptible(ctx, from, c, r, func(ctx context.Context) reply { return s.decide(ctx, from, c, *r) })
 }

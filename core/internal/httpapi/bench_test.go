@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/local"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// BenchmarkPair measures an acquire and a release without replication and without a network. Its client
+// allocates almost nothing.
+func BenchmarkPair(b *testing.B) {
+	for name, id := range map[string]string{"leader": "a", "follower": "b"} {
+		b.Run(name, func(b *testing.B) {
+			w := &world{nodes: map[string]*testNode{}}
+			w.service = service.New(local.New(1), service.Config{Limits: service.DefaultLimits(), Durable: true})
+			defer w.service.Close()
+			w.leader.Store("a")
+			for _, id := range []string{"a", "b"} {
+				n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
+				n.api = New(Config{Service: w.service, Node: n, Cluster: n, MaxConnections: testConnections, Logger: slog.New(slog.DiscardHandler)})
+				n.api.Serve(n.port, func(err error) { b.Error(err) })
+				n.api.ServeNodes(n.link)
+				w.nodes[id] = n
+				defer n.api.Shutdown(context.Background())
+			}
+			conn, _ := w.nodes[id].port.dial(b.Context(), "", "")
+			defer conn.Close()
+			c := rawClient{conn: conn, in: bufio.NewReader(conn)}
+			b.ReportAllocs()
+			for token := 1; b.Loop(); token++ {
+				c.post(b, "acquire", `{"key":"k","name":"web-3","claim":"0123456789abcdef%016x","lease":"30s","wait":"10s"}`, token)
+				c.post(b, "release", `{"key":"k","name":"web-3","token":"%d"}`, token)
+			}
+		})
+	}
+}
+
+type rawClient struct {
+	conn          net.Conn
+	in            *bufio.Reader
+	body, request []byte
+}
+
+func (c *rawClient) post(b *testing.B, operation, format string, token int) {
+	const head = "POST /v1/%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+	c.body = fmt.Appendf(c.body[:0], format, token)
+	c.request = append(fmt.Appendf(c.request[:0], head, operation, len(c.body)), c.body...)
+	c.conn.Write(c.request)
+	answer, err := c.in.ReadSlice('}')
+	if err != nil || !bytes.Contains(answer, []byte("200 OK")) {
+		b.Fatalf("got %s, %v", answer, err)
+	}
+	c.in.Discard(1) // the end of the line
+}
