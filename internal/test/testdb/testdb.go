@@ -27,7 +27,9 @@ func PostgreSQL(t testing.TB) string {
 	bin := filepath.Dir(program(t, "postgresql", "/usr/lib/postgresql/*/bin/initdb", "initdb"))
 	s := newServer(t)
 	s.install(bin+"/initdb", "-D", "data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
-	ready := func() bool { return exec.Command(bin+"/pg_isready", "-h", s.host, "-p", s.port, "-U", "postgres").Run() == nil }
+	ready := func() bool {
+		return exec.Command(bin+"/pg_isready", "-h", s.host, "-p", s.port, "-U", "postgres").Run() == nil
+	}
 	s.start(syscall.SIGQUIT, ready, bin+"/postgres", "-D", "data", "-k", s.dir, "-h", s.host, "-p", s.port, "-c", "fsync=off")
 	return s.addr
 }
