@@ -1,0 +1,228 @@
+package io.ticketing.fence;
+
+import io.ticketing.Lock;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import javax.sql.DataSource;
+
+/**
+ * Rejects the transactions of holders that have lost their lock, in PostgreSQL, MySQL, MariaDB and SQLite. It is
+ * immutable and thread-safe.
+ *
+ * <pre>{@code
+ * connection.setAutoCommit(false);
+ * fence.check(connection, lock);
+ * // read and write with this connection
+ * connection.commit();
+ * }</pre>
+ *
+ * <p>The check must be the first statement of the transaction. Other holders of the key wait at their own check until
+ * the transaction ends. A commit or a rollback ends the protection, so check again in the next transaction.
+ */
+public final class Fence {
+    private static final Duration DEFAULT_FROZEN_AFTER = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration MAX_TIME = Duration.ofDays(1);
+    /** If several processes create the table at once, PostgreSQL fails all but one, despite IF NOT EXISTS. */
+    private static final int MIGRATE_ATTEMPTS = 3;
+
+    private final DataSource dataSource;
+    private final boolean singleProcess;
+    /** Null if frozen holders are left alone. */
+    private final Duration frozenAfter;
+    private final int timeoutSeconds;
+
+    /** Returns a fence for the database of this data source. It doesn't connect. */
+    public Fence(DataSource dataSource) {
+        this(Objects.requireNonNull(dataSource), false, DEFAULT_FROZEN_AFTER, (int) DEFAULT_TIMEOUT.toSeconds());
+    }
+
+    private Fence(DataSource dataSource, boolean singleProcess, Duration frozenAfter, int timeoutSeconds) {
+        this.dataSource = dataSource;
+        this.singleProcess = singleProcess;
+        this.frozenAfter = frozenAfter;
+        this.timeoutSeconds = timeoutSeconds;
+    }
+
+    /**
+     * Returns a fence that accepts the tokens of a server without a data directory. After a restart, such a server can
+     * grant a lock that is still in use.
+     */
+    public Fence allowingSingleProcess() {
+        return new Fence(dataSource, true, frozenAfter, timeoutSeconds);
+    }
+
+    /**
+     * Returns a fence that ends the PostgreSQL session of an earlier holder, if it blocks the check and has been idle
+     * for this long. The default is 10 s. That needs a second connection, and the same database role.
+     */
+    public Fence withFrozenAfter(Duration time) {
+        return new Fence(dataSource, singleProcess, checkTime("frozen after", time), timeoutSeconds);
+    }
+
+    /** Returns a fence that never ends the session of an earlier holder. */
+    public Fence withoutEndingFrozen() {
+        return new Fence(dataSource, singleProcess, null, timeoutSeconds);
+    }
+
+    /** Returns a fence whose check waits this long for the transaction of another holder. The default is 60 s. */
+    public Fence withTimeout(Duration time) {
+        return new Fence(dataSource, singleProcess, frozenAfter, (int) checkTime("timeout", time).toSeconds());
+    }
+
+    private static Duration checkTime(String name, Duration time) {
+        if (time.toSeconds() < 1 || time.compareTo(MAX_TIME) > 0) {
+            throw new IllegalArgumentException("invalid " + name + " " + time + ": use 1 second to 1 day");
+        }
+        return time;
+    }
+
+    /** Creates the table ticketing_fences if it doesn't exist. Several processes can call it at the same time. */
+    public void migrate() throws SQLException {
+        if (SpringTransactions.connection(dataSource).isPresent()) { // in MySQL, it could commit that transaction
+            throw FenceException.refused("migrate was called inside a transaction: call it when the program starts");
+        }
+        for (int attempt = 1; true; attempt++) {
+            try (Connection connection = dataSource.getConnection(); Statement create = connection.createStatement()) {
+                create.setQueryTimeout(timeoutSeconds);
+                create.execute(Dialect.of(connection).table);
+                if (!connection.getAutoCommit()) {
+                    connection.commit();
+                }
+                return;
+            } catch (SQLException e) {
+                if (attempt == MIGRATE_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Checks and raises the tokens in the connection's transaction. One lock can have any number of transactions.
+     *
+     * @throws FenceException if a newer holder has written, or if the fence can't protect the transaction
+     */
+    public void check(Connection connection, Lock... locks) {
+        pass(connection, locks, false);
+    }
+
+    /** Like {@link #check(Connection, Lock...)}, in the current transaction of Spring. */
+    public void check(Lock... locks) {
+        pass(springConnection(), locks, false);
+    }
+
+    /**
+     * Like {@link #check(Connection, Lock...)}, but at most one transaction is committed with a token. So you can retry
+     * after any error, even a failed commit: the reason {@code ALREADY_APPLIED} means that an earlier try succeeded.
+     */
+    public void checkOnce(Connection connection, Lock... locks) {
+        pass(connection, locks, true);
+    }
+
+    /** Like {@link #checkOnce(Connection, Lock...)}, in the current transaction of Spring. */
+    public void checkOnce(Lock... locks) {
+        pass(springConnection(), locks, true);
+    }
+
+    private Connection springConnection() {
+        return SpringTransactions.connection(dataSource).orElseThrow(() -> FenceException.refused(
+                "Spring has no transaction on the fence's data source in this thread: check inside a @Transactional "
+                + "method that another bean calls, or pass your own connection"));
+    }
+
+    /** Any failure rolls back, so that a caller who catches it can't commit earlier writes or some of the tokens. */
+    private void pass(Connection connection, Lock[] locks, boolean once) {
+        try {
+            raise(connection, tickets(locks), once);
+        } catch (RuntimeException e) {
+            rollBack(connection, e);
+            throw e;
+        }
+    }
+
+    /** The order of the keys prevents a deadlock of two transactions. */
+    private List<Ticket> tickets(Lock[] locks) {
+        if (locks.length == 0) {
+            throw FenceException.refused("no lock was given");
+        }
+        return Arrays.stream(locks).flatMap(lock -> lock.keys().stream().map(lock::forKey))
+                .map(this::ticket).distinct().sorted(Comparator.comparing(Ticket::key)).toList();
+    }
+
+    private Ticket ticket(Lock lock) {
+        Ticket ticket = new Ticket(lock.key(), lock.token());
+        if (!lock.exclusive()) {
+            throw FenceException.refused(ticket + ": the lock is not exclusive: acquire it without shared and slots");
+        }
+        if (!lock.durable() && !singleProcess) {
+            throw FenceException.refused(ticket + ": the lock server has no data directory, so after a restart it "
+                    + "could grant a lock that is still in use: start it with \"ticketing serve --data-dir DIR\", "
+                    + "or call allowingSingleProcess to accept the risk");
+        }
+        return ticket;
+    }
+
+    void raise(Connection connection, List<Ticket> tickets, boolean once) {
+        try (Statement statement = connection.createStatement()) {
+            Dialect dialect = Dialect.of(connection);
+            if (connection.getAutoCommit()) {
+                throw Dialect.noTransaction();
+            }
+            requireNoOtherTransaction(connection);
+            dialect.requireNewTransaction(statement);
+            for (Ticket ticket : tickets) {
+                raiseOne(connection, dialect, ticket, once, ticket == tickets.get(0));
+            }
+            dialect.requireRowLocks(statement);
+        } catch (SQLException e) {
+            throw new FenceException(FenceException.Reason.DATABASE, "check " + tickets + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** A session can carry the mark of only one key. That is the first one, at which successors wait. */
+    private void raiseOne(Connection connection, Dialect dialect, Ticket ticket, boolean once, boolean first)
+            throws SQLException {
+        FrozenHolders frozen = new FrozenHolders(dataSource, frozenAfter);
+        try {
+            if (first && dialect == Dialect.POSTGRESQL && frozenAfter != null) {
+                frozen.watch(connection, ticket);
+            }
+            dialect.raise(connection, ticket, once, timeoutSeconds);
+        } finally {
+            frozen.stop();
+        }
+    }
+
+    /**
+     * Inside a transaction of Spring, {@code dataSource.getConnection()} returns a second connection. If the pool turns
+     * autocommit off, a check on it would pass and protect nothing. The metadata sees through Spring's proxies.
+     */
+    private void requireNoOtherTransaction(Connection connection) throws SQLException {
+        Optional<Connection> managed = SpringTransactions.connection(dataSource);
+        if (managed.isEmpty()) {
+            return;
+        }
+        if (managed.get().getMetaData().getConnection() != connection.getMetaData().getConnection()) {
+            throw FenceException.refused("the connection is not that of Spring's current transaction, so the check "
+                    + "would not protect its writes: leave the connection out of the call");
+        }
+    }
+
+    private static void rollBack(Connection connection, RuntimeException failure) {
+        try {
+            if (!connection.getAutoCommit()) {
+                connection.rollback();
+            }
+        } catch (SQLException e) {
+            failure.addSuppressed(e);
+        }
+    }
+}
