@@ -56,7 +56,7 @@ class FaultsTest {
     }
 
     private void assertJobFails(String code, Locks.Builder client, String prefix) {
-        var provider = new TicketingLockProvider(client.retryTime(ZERO).build(), prefix);
+        var provider = new TicketingLockProvider(client.retryTime(ZERO).build(), prefix).withTakeover();
         assertThat(assertThrows(LockException.class, () -> provider.lock(job(ofHours(1), ofHours(1)))))
                 .hasMessageContaining(": " + code + ": ");
     }
@@ -183,17 +183,19 @@ class FaultsTest {
 
     @Test
     void lostJobIsInterruptedAndKeepsItsMinimum() throws Exception {
-        SimpleLock lock = new TicketingLockProvider(locks).lock(job(ofHours(2), ofHours(1))).orElseThrow();
+        SimpleLock lock = new TicketingLockProvider(locks).withTakeover()
+                .lock(job(ofHours(2), ofHours(1))).orElseThrow();
         Server.forceRelease(key);
         SimpleLock renewing = lock.extend(ofHours(2), ZERO).orElseThrow();
         assertThrows(InterruptedException.class, () -> Thread.sleep(Server.TIMEOUT.toMillis()));
-        assertThrows(LockException.class, renewing::unlock);
+        renewing.unlock();
         assertThat(other.request(key).tryHold()).isEmpty();
     }
 
     @Test
     void jobGoesOnAfterLockAtMostFor() {
-        SimpleLock lock = new TicketingLockProvider(locks).lock(job(Duration.ofMillis(1), ZERO)).orElseThrow();
+        SimpleLock lock = new TicketingLockProvider(locks).withTakeover()
+                .lock(job(Duration.ofMillis(1), ZERO)).orElseThrow();
         Server.await(() -> !proxy.sent("release").isEmpty());
         assertThat(proxy.sent("acquire").get(0).get("lease").getAsString()).isEqualTo("3001ms");
         assertThat(proxy.sent("release").get(0).get("outcome").getAsString()).isEqualTo("timed_out");

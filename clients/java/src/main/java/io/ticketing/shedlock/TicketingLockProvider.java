@@ -5,27 +5,45 @@ import io.ticketing.Lock;
 import io.ticketing.LockRequest;
 import io.ticketing.Locks;
 import io.ticketing.TicketingException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import java.util.function.Predicate;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
 /**
- * Keeps ShedLock's locks in Ticketing. It renews a short lease until {@code lockAtMostFor}, so the lock of a dead
- * process is soon free.
+ * Keeps ShedLock's locks in Ticketing. It is immutable and thread-safe.
  *
  * <p>A run is skipped only if a server answers that the lock is held. Other failures are a {@link LockException}.
- * If a lock is lost before {@code lockAtMostFor}, the thread that acquired it is interrupted, and unlocking throws.
+ * If a lock is lost before {@code lockAtMostFor}, the thread that acquired it is interrupted.
+ *
+ * <p>Most jobs ignore an interrupt. So each run first acquires a second key, its guard, with {@code lockAtMostFor} as
+ * the minimum, and cancels it when the job has ended. If the holder is cut off or dies, the guard keeps the other
+ * instances out for that long. The job's own key can't do this, because a release doesn't shorten a minimum.
  */
 public final class TicketingLockProvider implements ExtensibleLockProvider {
     private static final Duration DEFAULT_LEASE = Duration.ofSeconds(60);
+    /** Enough for an election, and short, because Spring runs all scheduled methods on one thread by default. */
+    private static final Duration DEFAULT_RETRY_TIME = Duration.ofSeconds(5);
+    /** The time for the first requests of a process, however short lockAtLeastFor is. */
+    private static final Duration SHORTEST_START_TIME = Duration.ofSeconds(1);
+    private static final Duration MAX_MINIMUM = Duration.ofDays(7);
+    private static final String GUARD_SUFFIX = "~guard";
 
     private final Locks locks;
     private final String prefix;
     private final Duration lease;
+    private final boolean guarded;
+    private final Predicate<String> isJob;
+    private final Map<String, Duration> overdue;
 
     /** Uses the names of the locks as keys, and a lease of 60 s. */
     public TicketingLockProvider(Locks locks) {
@@ -39,78 +57,159 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
 
     /** Also sets the lease, 1 to 250 s. A job survives an outage of about two thirds of it. */
     public TicketingLockProvider(Locks locks, String prefix, Duration lease) {
+        this(locks, prefix, lease, true, name -> true, Map.of());
+    }
+
+    private TicketingLockProvider(Locks locks, String prefix, Duration lease, boolean guarded, Predicate<String> isJob,
+            Map<String, Duration> overdue) {
         locks.request(prefix + "name").lease(lease); // so a mistake shows at the start, not at the first run
         this.locks = locks;
         this.prefix = prefix;
         this.lease = lease;
+        this.guarded = guarded;
+        this.isJob = isJob;
+        this.overdue = Map.copyOf(overdue);
+    }
+
+    /**
+     * Returns a provider without guards: when a holder's lease expires, another instance can run the job. The old
+     * holder may still be working then, so use this only for jobs whose writes are fenced.
+     */
+    public TicketingLockProvider withTakeover() {
+        return new TicketingLockProvider(locks, prefix, lease, false, isJob, overdue);
+    }
+
+    /** Returns a provider that shows only these names on the Jobs page. Leave out names such as "order-42". */
+    public TicketingLockProvider withJobs(Predicate<String> names) {
+        return new TicketingLockProvider(locks, prefix, lease, guarded, Objects.requireNonNull(names), overdue);
+    }
+
+    /** Returns a provider that has the server report this job if it has no success for so long. Zero ends that. */
+    public TicketingLockProvider withOverdue(String name, Duration limit) {
+        locks.request(key(name)).overdue(limit); // so a mistake shows at the start
+        Map<String, Duration> limits = new HashMap<>(overdue);
+        limits.put(name, limit);
+        return new TicketingLockProvider(locks, prefix, lease, guarded, isJob, limits);
+    }
+
+    /**
+     * Returns the lock of the job that this thread runs, for its token and for {@link Lock#check}. With nested locks,
+     * it is the innermost. Don't close it.
+     *
+     * @throws IllegalStateException if this thread runs no job
+     */
+    public static Lock currentLock() {
+        return Run.current().orElseThrow(() -> new IllegalStateException("this thread has no lock of ShedLock: "
+                + "call currentLock in the thread of a @SchedulerLock method, which Spring must call through its proxy"
+                )).lock();
+    }
+
+    /** Returns an executor that also reports whether each task has succeeded. ShedLock's own can't know that. */
+    public LockingTaskExecutor executor() {
+        return new ReportingExecutor(this);
     }
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
+        String name = configuration.getName();
+        checkAtLeast(name, configuration.getLockAtLeastFor());
+        Instant startBy = Instant.now().plus(startTime(configuration.getLockAtLeastFor()));
+        Invocation.beforeAcquire();
         try {
-            Optional<Lock> granted = request(configuration).tryHold();
-            granted.ifPresent(TicketingLockProvider::interruptOnLoss);
-            return granted.map(lock -> new Run(configuration, lock, Duration.ZERO));
+            return start(configuration, startBy).map(Run::handle);
         } catch (TicketingException e) {
-            if (e.code().equals("nested")) {
+            if (e.code().equals("nested")) { // ShedLock expects a skip if this thread has the lock
                 return Optional.empty();
             }
-            throw new LockException(e.getMessage(), e);
+            throw new LockException("lock \"" + name + "\": this instance doesn't run the job: " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LockException("acquire \"" + configuration.getName() + "\": interrupted", e);
+            throw new LockException("acquire \"" + name + "\": interrupted", e);
         }
     }
 
-    private LockRequest request(LockConfiguration configuration) {
-        return locks.request(Keys.fromName(prefix + configuration.getName()))
-                .lease(lease)
-                .minimum(configuration.getLockAtLeastFor())
-                .maximum(configuration.getLockAtMostFor())
-                .job();
+    /**
+     * Returns how long after its trigger a run may start. Another instance may have run the same trigger, and its
+     * lockAtLeastFor hides that only for a while. Half of it is for the requests, and half for different clocks.
+     */
+    private Duration startTime(Duration atLeast) {
+        Duration limit = max(retryTime(), DEFAULT_RETRY_TIME);
+        if (atLeast.isZero()) {
+            return limit;
+        }
+        return min(limit, max(atLeast.dividedBy(2), SHORTEST_START_TIME));
     }
 
-    /** After lockAtMostFor, a job goes on, as with every other provider. */
-    private static void interruptOnLoss(Lock lock) {
-        Thread job = Thread.currentThread();
-        lock.onLost(() -> {
-            if (!lock.isTimedOut()) {
-                job.interrupt();
-            }
-        });
-    }
-
-    private final class Run extends AbstractSimpleLock {
-        private final long began = System.nanoTime();
-        private final Lock lock;
-        /** The lockAtLeastFor of an extension. The server knows only that of the acquire. */
-        private final Duration atLeast;
-
-        Run(LockConfiguration configuration, Lock lock, Duration atLeast) {
-            super(configuration);
-            this.lock = lock;
-            this.atLeast = atLeast;
-        }
-
-        @Override
-        protected void doUnlock() {
-            Duration rest = atLeast.minusNanos(System.nanoTime() - began);
-            try {
-                lock.closeWithCooldown(rest.isNegative() ? Duration.ZERO : rest);
-            } catch (TicketingException e) {
-                if (!lock.isTimedOut()) {
-                    throw new LockException(e.getMessage(), e);
-                }
-            }
-        }
-
-        @Override
-        protected Optional<SimpleLock> doExtend(LockConfiguration configuration) {
-            request(configuration); // rejects a lockAtLeastFor that the release could not send
-            if (!lock.extend(configuration.getLockAtMostFor())) {
+    private Optional<Run> start(LockConfiguration configuration, Instant startBy) throws InterruptedException {
+        String name = configuration.getName();
+        Optional<Lock> guard = Optional.empty();
+        if (guarded) {
+            guard = guardRequest(name, configuration.getLockAtMostFor()).startBy(startBy).tryHold();
+            if (guard.isEmpty()) {
                 return Optional.empty();
             }
-            return Optional.of(new Run(configuration, lock, configuration.getLockAtLeastFor()));
         }
+        Optional<Lock> lock = Optional.empty();
+        try {
+            lock = jobRequest(configuration).startBy(startBy).tryHold();
+        } finally {
+            if (lock.isEmpty()) {
+                guard.ifPresent(Lock::cancel);
+            }
+        }
+        return lock.isEmpty() ? Optional.empty() : Optional.of(Run.start(this, name, lock.get(), guard));
+    }
+
+    private LockRequest jobRequest(LockConfiguration configuration) {
+        String name = configuration.getName();
+        LockRequest request = request(name, configuration.getLockAtMostFor());
+        request.minimum(configuration.getLockAtLeastFor());
+        if (overdue.containsKey(name)) {
+            request.overdue(overdue.get(name));
+        }
+        return isJob.test(name) ? request.job() : request;
+    }
+
+    private LockRequest guardRequest(String name, Duration atMost) {
+        return request(name + GUARD_SUFFIX, atMost).minimum(min(atMost, MAX_MINIMUM))
+                .onCooldown(rest -> warnOfLostHolder(name, rest));
+    }
+
+    private void warnOfLostHolder(String name, Duration rest) {
+        Run.LOG.log(Level.WARNING, "lock \"" + name + "\": run skipped: an earlier holder was lost, and may still "
+                + "work for " + rest.toSeconds() + " s; if it is dead, run: ticketing locks end-cooldown "
+                + key(name + GUARD_SUFFIX));
+    }
+
+    /** Acquires the guard for an extension. Another instance may have it briefly, until it finds the job's key held. */
+    Optional<Lock> guardAgain(String name, Duration atMost) throws InterruptedException {
+        return guardRequest(name, atMost).tryHold(DEFAULT_RETRY_TIME);
+    }
+
+    private LockRequest request(String name, Duration atMost) {
+        return locks.request(key(name)).lease(lease).maximum(atMost).retryTime(retryTime());
+    }
+
+    private String key(String name) {
+        return Keys.fromName(prefix + name);
+    }
+
+    private Duration retryTime() {
+        return locks.retryTime().orElse(DEFAULT_RETRY_TIME);
+    }
+
+    static void checkAtLeast(String name, Duration atLeast) {
+        if (atLeast.compareTo(MAX_MINIMUM) > 0) {
+            throw new IllegalArgumentException("lock \"" + name + "\": invalid lockAtLeastFor " + atLeast
+                    + ": use up to 7 days; it only has to cover the time between the instances' triggers");
+        }
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+
+    private static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) > 0 ? a : b;
     }
 }

@@ -1,0 +1,52 @@
+package io.ticketing.shedlock;
+
+import java.lang.reflect.Method;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+
+/**
+ * Reports whether each {@code @SchedulerLock} method has succeeded. Spring Boot finds this class itself. Without Boot,
+ * add {@code @Import(TicketingConfiguration.class)}. It has no effect on the locks of other providers.
+ */
+@Configuration(proxyBeanMethods = false)
+@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+public class TicketingConfiguration {
+    /** Only its name, because an application may have Spring without ShedLock. */
+    private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
+    /** Before the application's advice, but after Spring's own that exposes the invocation to aspects. */
+    private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 2;
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor ticketingOutcomeAdvisor() {
+        var advisor = new DefaultPointcutAdvisor(new LockedMethods(), new Advice());
+        advisor.setOrder(ORDER);
+        return advisor;
+    }
+
+    private static final class Advice implements MethodInterceptor {
+        @Override
+        public Object invoke(MethodInvocation call) throws Throwable {
+            return Invocation.around(call::proceed);
+        }
+    }
+
+    private static final class LockedMethods extends StaticMethodMatcherPointcut {
+        @Override
+        public boolean matches(Method method, Class<?> target) {
+            Method specific = AopUtils.getMostSpecificMethod(method, target);
+            return MergedAnnotations.from(specific, SearchStrategy.TYPE_HIERARCHY).isPresent(SCHEDULER_LOCK);
+        }
+    }
+}
