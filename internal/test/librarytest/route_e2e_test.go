@@ -1,0 +1,74 @@
+//go:build e2e && unix
+
+package librarytest
+
+import (
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+)
+
+// route is one client's way to all nodes. While it is cut, it keeps the bytes back, as TCP does during an outage.
+type route struct {
+	urls string
+	gate sync.RWMutex
+}
+
+func newRoute(t *testing.T, c *testcluster.Cluster) *route {
+	r := new(route)
+	var urls []string
+	for _, n := range c.Nodes {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { listener.Close() })
+		go r.forward(listener, n.HTTP)
+		urls = append(urls, "http://"+listener.Addr().String())
+	}
+	r.urls = strings.Join(urls, ",")
+	return r
+}
+
+// cut stops all traffic until the returned function is called.
+func (r *route) cut() (mend func()) {
+	r.gate.Lock()
+	return sync.OnceFunc(r.gate.Unlock)
+}
+
+func (r *route) forward(listener net.Listener, node string) {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		server, err := net.Dial("tcp", node)
+		if err != nil {
+			client.Close()
+			continue
+		}
+		go r.copy(server, client)
+		go r.copy(client, server)
+	}
+}
+
+func (r *route) copy(to, from net.Conn) {
+	defer to.Close()
+	io.Copy(to, gatedReader{from, &r.gate})
+}
+
+type gatedReader struct {
+	from io.Reader
+	gate *sync.RWMutex
+}
+
+func (g gatedReader) Read(p []byte) (int, error) {
+	n, err := g.from.Read(p)
+	g.gate.RLock()
+	defer g.gate.RUnlock()
+	return n, err
+}
