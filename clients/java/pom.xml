@@ -4,7 +4,7 @@
 
   <groupId>io.ticketing</groupId>
   <artifactId>ticketing-client</artifactId>
-  <version>0.1.0</version>
+  <version>0.3.0</version>
   <description>Client library and ShedLock provider for Ticketing, a lock server with leases and fencing tokens</description>
   <url>https://github.com/ticketing-io/ticketing</url>
   <licenses>
@@ -78,6 +78,12 @@
       <version>6.6.1</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <version>1.55.0</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -117,6 +123,36 @@
             </manifestEntries>
           </archive>
         </configuration>
+      </plugin>
+      <!-- These two run in "verify" and "install". The tests stop at "package". -->
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.11.2</version>
+        <configuration>
+          <doclint>all,-missing</doclint>
+          <legacyMode>true</legacyMode>
+          <quiet>true</quiet>
+        </configuration>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>

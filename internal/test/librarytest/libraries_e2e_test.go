@@ -25,8 +25,12 @@ func TestJavaLibrary(t *testing.T) {
 	t.Parallel()
 	dir, ticketing := t.TempDir(), testenv.Program(t)
 	save(t, dir, "viewer", testenv.Run(t, dir, nil, ticketing, "admin", "credential", "add", "test", "--role=viewer", "--file=credentials"))
-	s := serve(t, dir, "--admin-credentials-file=credentials")
-	target := testenv.Maven(t, append(clientEnv, "TEST_URL=http://"+s.HTTP), "checkstyle:check", "package")
+	s := serve(t, dir, "--admin-credentials-file=credentials", "--data-dir=data")
+	certificates := saveCertificates(t)
+	secure := serve(t, certificates, "--tls-cert=server.pem", "--tls-key=server-key.pem", "--tls-client-ca=clients.pem")
+	env := append(clientEnv, "TEST_URL=http://"+s.HTTP, "TEST_ADDR="+s.Listen, "TEST_CONSOLE="+s.Console)
+	env = append(env, "TEST_TLS_ADDR="+secure.HTTP, "TEST_TLS_DIR="+certificates)
+	target := testenv.Maven(t, env, "checkstyle:check", "package")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {
 		var report struct {
@@ -44,15 +48,5 @@ func TestJavaLibrary(t *testing.T) {
 			t.Errorf("got:\n%s", out)
 		}
 	})
-	t.Run("the jar works outside the checkout", func(t *testing.T) {
-		dir := t.TempDir()
-		saveCertificate(t, dir)
-		env := append(clientEnv, "TICKETING_CA=cert.pem", "TICKETING_URL="+serve(t, dir, "--tls-cert=cert.pem", "--tls-key=key.pem").HTTP)
-		_, program, _ := strings.Cut(load(t, "../../../docs/java-library.md"), "```java\n")
-		program, _, _ = strings.Cut(program, "```")
-		out := testenv.Run(t, dir, env, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/*:"+target+"/lib/*", save(t, dir, "Import.java", program))
-		if !strings.Contains(out, "importing with token ") {
-			t.Errorf("got %q", out)
-		}
-	})
+	t.Run("the guide's examples work outside the checkout", func(t *testing.T) { testJavaGuide(t, target, s, secure, certificates) })
 }

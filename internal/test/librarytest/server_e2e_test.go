@@ -4,11 +4,8 @@ package librarytest
 
 import (
 	"bufio"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"io"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,7 +30,10 @@ clients = ["them"]
 )
 
 // clientEnv replaces the settings of the developer.
-var clientEnv = []string{"TICKETING_TOKEN=" + token, "TICKETING_TOKEN_FILE=", "TICKETING_CA="}
+var clientEnv = []string{
+	"TICKETING_TOKEN=" + token, "TICKETING_TOKEN_FILE=", "TICKETING_CA=",
+	"TICKETING_CLIENT_CERT=", "TICKETING_CLIENT_KEY=", "TICKETING_POLL=", "TICKETING_HOLDING=",
+}
 
 // server has the addresses from the log.
 type server struct{ Listen, HTTP, Console string }
@@ -63,19 +63,6 @@ func serve(t *testing.T, dir string, flags ...string) server {
 	}
 	t.Fatal("the server did not start")
 	return server{}
-}
-
-// saveCertificate writes cert.pem and key.pem for 127.0.0.1.
-func saveCertificate(t *testing.T, dir string) {
-	t.Helper()
-	donor := httptest.NewTLSServer(nil)
-	defer donor.Close()
-	key, err := x509.MarshalPKCS8PrivateKey(donor.TLS.Certificates[0].PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	save(t, dir, "key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
-	save(t, dir, "cert.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw})))
 }
 
 func save(t *testing.T, dir, name, text string) string {

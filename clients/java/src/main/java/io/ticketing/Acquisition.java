@@ -185,7 +185,8 @@ final class Acquisition {
 
     /** Throws if the caller is in its own way. Returns false if no server says who holds the key. */
     private boolean isHeldByOthers(String key) throws InterruptedException {
-        Answer answer = new Observer(locks, key).poll(Deadline.min(Attempts.NORMAL, limits.untilStartBy()));
+        Duration share = limits.untilStartBy().dividedBy(2); // an attempt can begin at the end of the retry time
+        Answer answer = new KeyObserver(locks, key).poll(Deadline.min(Attempts.NORMAL, share), share);
         if (!answer.is(Answer.OK)) {
             return false;
         }

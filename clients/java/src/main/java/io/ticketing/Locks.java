@@ -88,7 +88,7 @@ public final class Locks {
      * @throws TicketingException also if no server answers within the {@link Builder#retryTime}
      */
     public Holders holders(String key) throws InterruptedException {
-        Answer answer = observe(key).poll(retryTimeOrDefault());
+        Answer answer = observe(key).poll(retryTimeOrDefault(), Deadline.FOREVER);
         if (!answer.is(Answer.OK)) {
             throw answer.exception("observe", key);
         }
@@ -96,8 +96,8 @@ public final class Locks {
     }
 
     /** Returns an observer, which reports each change of the holders of a key. */
-    public Observer observe(String key) {
-        return new Observer(this, Keys.check(key));
+    public KeyObserver observe(String key) {
+        return new KeyObserver(this, Keys.check(key));
     }
 
     /** Returns the {@link Builder#retryTime} if one was set. */

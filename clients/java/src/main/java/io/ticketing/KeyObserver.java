@@ -7,7 +7,7 @@ import java.time.Duration;
  * Follows the holders of a key, for example to find a leader. It works only during a call of {@link #next}, so it needs
  * no closing. It is not thread-safe.
  */
-public final class Observer {
+public final class KeyObserver {
     private static final Duration LONGEST_POLL = Duration.ofSeconds(5);
     /** Long enough for a change of leader. */
     private static final Duration RETRY_TIME = Duration.ofSeconds(5);
@@ -18,7 +18,7 @@ public final class Observer {
     private String version;
     private boolean isCutOff;
 
-    Observer(Locks locks, String key) {
+    KeyObserver(Locks locks, String key) {
         this.locks = locks;
         this.key = key;
     }
@@ -30,7 +30,7 @@ public final class Observer {
      *     state may be wrong. The next call waits for a server, and returns the current state even if it is the same.
      */
     public Holders next() throws InterruptedException {
-        Answer answer = poll(isCutOff ? Deadline.FOREVER : RETRY_TIME);
+        Answer answer = poll(isCutOff ? Deadline.FOREVER : RETRY_TIME, Deadline.FOREVER);
         if (answer.is(Answer.OK)) {
             isCutOff = false;
             return Holders.of(answer);
@@ -43,15 +43,15 @@ public final class Observer {
         throw new TicketingException("observe", key, "cut_off", "the holders are unknown: " + answer, answer.cause());
     }
 
-    /** Returns a new state, or the last failure after the retry time. */
-    Answer poll(Duration retryTime) throws InterruptedException {
+    /** Returns a new state, or the last failure after the retry time. No attempt takes longer than the limit. */
+    Answer poll(Duration retryTime, Duration limit) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.NORMAL);
         Deadline retryEnd = null; // set while attempts fail
         while (true) {
             // After a failure, a request without a wait shows at once whether a server answers.
             boolean waits = version != null && retryEnd == null;
             Duration wait = waits ? Deadline.min(locks.poll, LONGEST_POLL) : Duration.ZERO;
-            Answer answer = attempts.send("holders", request(wait), null, wait, Deadline.FOREVER);
+            Answer answer = attempts.send("holders", request(wait), null, wait, limit);
             if (answer.is(Answer.OK)) {
                 String previous = version;
                 version = answer.text("version").orElseThrow();
@@ -86,6 +86,6 @@ public final class Observer {
 
     @Override
     public String toString() {
-        return "Observer[key=" + key + "]";
+        return "KeyObserver[key=" + key + "]";
     }
 }

@@ -1,0 +1,184 @@
+package io.ticketing;
+
+import static io.ticketing.Checks.fails;
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Work learns that its lock has ended, and its caller learns why. These tests use the fake. */
+@Timeout(120)
+class RunTest {
+    private final FakeLocks fake = new FakeLocks();
+    private final Locks locks = fake.locks();
+    private final LockRequest request = locks.request("k");
+
+    private static void block() throws InterruptedException {
+        new CountDownLatch(1).await();
+    }
+
+    @Test
+    void outcomeFollowsTheWork() throws Exception {
+        assertThat(request.<String, IOException>call(Lock::key)).isEqualTo("k");
+        var failures = List.of(new IOException(), new TimeoutException(), new InterruptedException(),
+                new SocketTimeoutException());
+        for (Exception failure : failures) {
+            assertThat(assertThrows(Exception.class, () -> request.run(lock -> {
+                throw failure;
+            }))).isSameAs(failure).hasNoSuppressedExceptions();
+        }
+        assertThat(fake.outcomes("k")).containsExactly(
+                Outcome.SUCCEEDED, Outcome.FAILED, Outcome.TIMED_OUT, Outcome.INTERRUPTED, Outcome.FAILED);
+        assertThat(fake.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void lossInterruptsTheWorkAndDoesNotLookLikeAShutdown() {
+        TicketingException lost = fails("lost", () -> request.run(lock -> {
+            Transport.THREADS.execute(() -> fake.takeAway("k"));
+            block();
+        }));
+        assertThat(lost).hasCauseInstanceOf(InterruptedException.class);
+        assertThat(Thread.interrupted()).isFalse();
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.FAILED);
+    }
+
+    @Test
+    void workThatIgnoresALossIsNoSuccess() {
+        fails("lost", () -> request.run(lock -> fake.takeAway("k")));
+        assertThat(Thread.interrupted()).isFalse();
+        assertThat(fails("lost", () -> request.run(lock -> {
+            fake.takeAway("k");
+            lock.check();
+        }))).hasNoSuppressedExceptions();
+    }
+
+    @Test
+    void lossNeverHidesTheExceptionOfTheWork() {
+        IOException own = assertThrows(IOException.class, () -> request.run(lock -> {
+            fake.takeAway("k");
+            throw new IOException("disk full");
+        }));
+        assertThat(own.getSuppressed()).singleElement().asString().contains(": lost: ");
+    }
+
+    @Test
+    void maximumStopsTheWork() {
+        assertThat(fails("lost", () -> request.maximum(ofMillis(20)).run(lock -> block())))
+                .hasMessageContaining("maximum");
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.TIMED_OUT);
+    }
+
+    @Test
+    void closeInAnotherThreadStopsTheWork() {
+        fails("closed", () -> request.run(lock -> {
+            Transport.THREADS.execute(lock::close);
+            block();
+        }));
+    }
+
+    @Test
+    void workCanCloseItsLockItself() throws Exception {
+        assertThat(request.run(lock -> lock.close(Outcome.FAILED))).isTrue();
+        assertThat(Thread.interrupted()).isFalse();
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.FAILED);
+    }
+
+    @Test
+    void innerRunKeepsTheInterruptOfTheOuter() {
+        fails("lost", () -> request.run(outer -> {
+            fails("lost", () -> locks.request("inner").run(inner -> {
+                fake.takeAway("k");
+                fake.takeAway("inner");
+            }));
+            block();
+        }));
+    }
+
+    @Test
+    void interruptedJobDoesNotCompleteItsPeriod() throws Exception {
+        request.oncePer(ofDays(7));
+        assertThrows(InterruptedException.class, () -> request.run(lock -> Thread.currentThread().interrupt()));
+        assertThat(request.run(Lock::check)).isTrue();
+        assertThat(request.run(Lock::check)).isFalse();
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.INTERRUPTED, Outcome.SUCCEEDED);
+    }
+
+    @Test
+    void otherThreadsLearnOfEachEndBeforeTheKeyIsFree() throws Exception {
+        List<String> events = new ArrayList<>();
+        Lock lock = request.hold();
+        lock.onLost(() -> events.add("lost"));
+        lock.onEnd(() -> {
+            throw new AssertionError("a broken action");
+        });
+        lock.onEnd(() -> events.add("end while held: " + fake.isHeld("k")));
+        var sleeper = Transport.THREADS.submit(() -> lock.awaitEnd(ofHours(1)));
+        assertThat(lock).hasToString("Lock[key=k, token=1, held]");
+        lock.close();
+
+        lock.onEnd(() -> events.add("late"));
+        assertThat(events).containsExactly("end while held: true", "late");
+        assertThat(sleeper.get()).isTrue();
+        assertThat(lock.remaining()).isZero();
+        fails("closed", lock::check);
+    }
+
+    @Test
+    void returnedFutureKeepsTheLock() throws Exception {
+        CompletableFuture<Boolean> result = request.call(lock -> CompletableFuture.supplyAsync(() -> {
+            try {
+                return lock.awaitEnd(ofMillis(100));
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            }
+        }, Transport.THREADS));
+        assertThat(result).isCompletedWithValue(false);
+        request.call(lock -> CompletableFuture.failedFuture(new IOException()));
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.SUCCEEDED, Outcome.FAILED);
+    }
+
+    @Test
+    void lossOfOneKeyEndsAll() {
+        TicketingException lost = fails("lost", () -> locks.requestAll("a", "b").run(lock -> {
+            fake.takeAway("b");
+            assertThat(lock.forKey("a").isHeld()).isFalse();
+        }));
+        assertThat(lost.key()).isEqualTo("b");
+        assertThat(fake.isHeld("a")).isFalse();
+    }
+
+    @Test
+    void keyThatIsLostDuringTheWaitIsAcquiredAgain() throws Exception {
+        Lock blocker = fake.holdElsewhere("b");
+        var waiter = Transport.THREADS.submit(() -> locks.requestAll("b", "a").hold());
+        Server.await(() -> Hold.all().stream().anyMatch(hold -> hold.locks == locks));
+        fake.takeAway("a");
+        blocker.close();
+        try (Lock lock = waiter.get()) {
+            assertThat(locks.holders("a").list().get(0).token()).isEqualTo(lock.forKey("a").token());
+        }
+    }
+
+    @Test
+    void fakeHasAnotherClient() throws Exception {
+        assertThatIllegalStateException().isThrownBy(() -> fake.takeAway("k"));
+        try (Lock elsewhere = fake.holdElsewhere("k")) {
+            assertThat(request.tryRun(Lock::check)).isFalse();
+            assertThat(locks.holders("k").list().get(0).token()).isEqualTo(elsewhere.token());
+        }
+        assertThat(request.tryRun(Lock::check)).isTrue();
+    }
+}
