@@ -6,19 +6,20 @@ import { env } from 'node:process';
 
 const { TICKETING_URL: url = 'http://127.0.0.1:5227', TICKETING_TOKEN: secret } = env;
 if (!/^https?:/.test(url)) throw new Error('TICKETING_URL must start with http:// or https://');
+const name = `lock.mjs-${crypto.randomUUID().slice(0, 8)}`; // only this process may use it
 const temporary = ['waiting', 'busy', 'no_leader', 'unknown', 'superseded'];
 const sleep = (/** @type {number} */ ms) => new Promise((done) => setTimeout(done, ms));
 
 /**
  * Sends one request. `end` is when the lock ends, by performance.now().
  * @param {string} operation @param {object} body @param {number} timeout
- * @returns {Promise<{code: string, end: number, message?: string, token?: string, stamp?: string}>}
+ * @returns {Promise<{code: string, end: number, message?: string, token?: string, stamp?: string, known_ms?: number}>}
  */
 async function post(operation, body, timeout) {
   const headers = { 'Content-Type': 'application/json', ...(secret && { Authorization: `Bearer ${secret}` }) };
   const sent = performance.now();
   try {
-    const response = await fetch(`${url}/v1/${operation}`, { method: 'POST', headers, body: JSON.stringify(body), signal: AbortSignal.timeout(timeout) });
+    const response = await fetch(`${url}/v1/${operation}`, { method: 'POST', headers, body: JSON.stringify({ name, ...body }), signal: AbortSignal.timeout(timeout) });
     const answer = await response.json();
     return { code: response.status === 200 ? 'ok' : 'unknown', ...answer, end: sent + (answer.valid_ms ?? 0) };
   } catch (error) {
@@ -32,9 +33,12 @@ async function acquire(key, lease, wait) {
   const claim = crypto.randomUUID(), deadline = performance.now() + wait;
   /** @type {string | undefined} */
   let stamp;
-  for (;;) {
+  for (let overdue = 1000; ; ) {
     const left = Math.max(0, Math.ceil(deadline - performance.now()));
-    const answer = await post('acquire', { key, claim, stamp, lease: `${lease}ms`, wait: `${left}ms`, poll: stamp ? '20s' : '1s' }, 30_000);
+    const poll = stamp ? 10_000 : 1000;
+    const body = { key, claim, stamp, lease: `${lease}ms`, wait: `${left}ms`, poll: `${poll}ms` };
+    const answer = await post('acquire', body, Math.min(left, poll) + overdue);
+    if (answer.code === 'unknown') overdue = Math.min(2 * overdue, 8000); // the node may be frozen, or only slow
     if (answer.code === 'ok' && answer.end - performance.now() > lease / 2) return answer;
     if (answer.code === 'ok') Object.assign(answer, { code: 'unknown', message: 'the grant arrived too late' }); // a repeat renews it
     if (left === 0 || !temporary.includes(answer.code)) {
@@ -44,6 +48,23 @@ async function acquire(key, lease, wait) {
     stamp = answer.stamp ?? stamp;
     if (answer.code !== 'waiting') await sleep(100 + 200 * Math.random());
   }
+}
+
+/**
+ * Releases a lock. Returns false if the server is sure that it had ended before. If no server answers, the lease expires.
+ * @param {string} key @param {string} token
+ */
+async function release(key, token) {
+  const first = performance.now();
+  for (const timeout of [1000, 2000, 4000]) {
+    const answer = await post('release', { key, token }, timeout);
+    if (answer.code === 'ok') return true;
+    if (answer.code === 'not_current' && performance.now() - first < (answer.known_ms ?? 0)) return false;
+    if (!temporary.includes(answer.code)) break;
+    await sleep(timeout / 4);
+  }
+  console.warn(`release ${key}: not confirmed`);
+  return true;
 }
 
 /**
@@ -62,6 +83,7 @@ export async function hold(key, work, lease = 15_000, wait = 60_000) {
     check();
     if (answer.code === 'ok') end = Math.max(end, answer.end);
   }, lease / 5);
+  let kept;
   try {
     await work(BigInt(token), lost.signal);
     check();
@@ -69,8 +91,9 @@ export async function hold(key, work, lease = 15_000, wait = 60_000) {
   } finally {
     clearInterval(watch);
     clearInterval(renew);
-    await post('release', { key, token }, 5000); // if this fails, the lease expires
+    kept = await release(key, token);
   }
+  if (!kept) throw new Error(`lost the lock ${key}`);
 }
 
 await hold('order-42', async (token, signal) => {

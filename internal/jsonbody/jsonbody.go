@@ -91,6 +91,7 @@ var wholeBodies = []struct {
 	{regexp.MustCompile(`^([\w.%+-]+=|%7[Bb])`), "this is form encoding; send the fields as JSON, with curl in --json"},
 	{regexp.MustCompile(`^'\s*\{`), "the shell has passed its single quotes on, as cmd.exe does; " + useFile},
 	{regexp.MustCompile(`^(@\{|System\.Collections\.)`), "this is a table of PowerShell; convert it with ConvertTo-Json"},
+	{regexp.MustCompile("^\\s*```"), "remove the lines with backticks, which belong to Markdown"},
 	{regexp.MustCompile(`^\[object `), "this is an object of JavaScript; convert it with JSON.stringify"},
 	{regexp.MustCompile(`^\s*\{\s*\w[^"']*$`), "the double quotes are missing, and a Windows shell may have removed them; " + useFile},
 }

@@ -63,6 +63,7 @@ var mistakes = map[string][2]string{
 	`[object Object]`:               {"1, column 2", "JSON.stringify"},
 	`"{\"key\": \"k\"}"`:            {"1, column 1", "encoded twice"},
 	` [{"key": "k"}]`:               {"1, column 2", "a list"},
+	"```json\n{}\n```":              {"1, column 1", "Markdown"},
 	`null`:                          {"1, column 1", "starts with {"},
 	`{"key": "k"} {}`:               {"1, column 14", "more text"},
 	`{"key":`:                       {"1, column 8", "ends too early"},
