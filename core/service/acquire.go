@@ -23,111 +23,162 @@ type Acquire struct {
 	Stateless bool
 }
 
-// arrival is an acquire that has not joined a queue.
-type arrival struct {
-	Acquire
-	terms
-	session  *Session
-	space    *space
-	parsedAt time.Duration // of its first attempt
-}
-
 // Acquire handles an acquire of session c. The answer is delivered during the call or later.
 // If the node does not serve, Acquire ends the session instead. It blocks while the node is
 // elected and does not serve yet, and while an earlier attempt of its claim is in flight.
 func (s *Service) Acquire(c *Session, request Acquire) {
-	a := &arrival{Acquire: request, terms: termsOf(&request), session: c}
+	t := termsOf(&request) // without the lock, because parsing a schedule is slow
 	s.lock(c)
 	defer s.unlock()
-	a.parsedAt = s.now - a.waited()
-	if a.stateless() {
-		a.options.arrivedAt = s.now
-	}
-	if (s.servingState != serving || c.ended) && !s.await(c, kindAcquire) || !s.awaitTable(c, a.Key, &a.terms) {
-		s.observeRedirected(a)
+	w := s.records.take()
+	w.receive(c, &request, &t, s.clock.now)
+
+	served := s.awaitTable(w)
+	if !served {
+		s.finish(w, redirected)
 		return
 	}
-	if a.options != nil && a.options.Job {
-		s.prepareRun(a)
+	s.prepare(w)
+	v := s.checkRules(w)
+	if v.ends() {
+		s.finish(w, v)
+		return
 	}
-	switch a.space = s.spaces.of(a.Key); {
-	case !a.space.mayLock(c):
-		s.answerArrival(a, Busy, RefusedDenied, 0)
-	case a.claimed() && !s.draining && !s.hasLevel(c, a.Owner, s.kindOf(&a.terms)):
-	case a.claimed() && !s.supersede(&a.terms, a.Key):
-		s.answerArrival(a, Failed, 0, 0)
-	default:
-		s.place(a)
-		s.arm()
+	if w.claimed() {
+		s.supersede(w)
+	}
+	s.place(w)
+}
+
+// receive fills a zero record with a request.
+func (w *waiter) receive(c *Session, request *Acquire, t *terms, now time.Duration) {
+	w.session, w.key, w.owner = c, request.Key, request.Owner
+	w.lease, w.wait = request.Lease, request.Wait
+	w.parsedAt = now
+	if request.Ext == nil {
+		return
+	}
+	w.terms = *t
+	if w.wait > 0 {
+		w.waited = request.Ext.Waited
+		w.parsedAt -= w.waited
+	}
+	if w.stateless() {
+		w.options.arrivedAt = now
 	}
 }
 
-// waited returns how long earlier attempts have waited.
-func (a *arrival) waited() time.Duration {
-	if a.Ext == nil || a.Wait == 0 {
-		return 0
+// awaitTable blocks like await, and then until the table shows what an acquire must know.
+func (s *Service) awaitTable(w *waiter) (served bool) {
+	for {
+		served = s.await(w.session, kindAcquire)
+		if !served || s.role.draining || !s.needsOutcome(w) {
+			return served
+		}
+		// The next entry may be sealed before this call runs again. It can't contain an earlier attempt forever:
+		// a waiter is not proposed again while another grant is current.
+		s.wait(w.session)
 	}
-	return a.Ext.Waited
+}
+
+// needsOutcome reports whether an acquire depends on an entry whose outcome is not known. A resend must know whether
+// an earlier attempt has the grant. An acquire under a quota must know how much of that is used.
+func (s *Service) needsOutcome(w *waiter) bool {
+	resent := w.attempt > 1 || w.stateless()
+	if s.flight.lost {
+		return resent || s.usage.spaces.of(w.key).limitsLocks()
+	}
+	return resent && s.inTheWay(w)
+}
+
+// prepare completes an acquire with what only the serving node knows.
+func (s *Service) prepare(w *waiter) {
+	w.space = s.usage.spaces.of(w.key)
+	if w.options != nil && w.options.Job {
+		s.table.prepareRun(w)
+	}
+	if w.claimed() && w.stateless() {
+		w.attempt = s.claims.nextAttempt(w.claim, s.table.attemptOf(w.key, w.claim))
+	}
+	w.waitStart = s.clock.now - w.waited
+	w.waitEnd = s.clock.now + w.wait
+}
+
+// prospect is what an acquire finds at its key.
+type prospect struct {
+	queue   *queue     // nil if the key has none
+	current lock.Grant // the key's grant or cooldown
+	held    bool       // current makes the key unavailable
+	own     bool       // the acquire's claim has the key
+	taken   bool       // the acquire would have to wait, unless own is set
+}
+
+// free reports whether the key has no grant, no cooldown and no queue.
+func (p *prospect) free() bool { return !p.held && p.queue == nil }
+
+// lookAtKey fills a zero prospect.
+func (s *Service) lookAtKey(p *prospect, w *waiter) {
+	p.queue = s.queues.find(w.key)
+	p.current, p.held = s.table.proposer.Current(w.key, s.clock.now)
+	if s.table.overdue(&p.current) {
+		p.held = false
+	}
+	if w.claimed() {
+		p.own = p.current.Claim == w.claim || w.attempt > 1 && s.table.attemptOf(w.key, w.claim) != 0
+	}
+	// Acquires with slots can arrive together. An exclusive one waits behind any other.
+	behindOthers := p.queue != nil && (p.queue.parked > 0 || w.slots() == 1)
+	p.taken = behindOthers || !w.fits(&p.current, p.held)
 }
 
 // place rejects, grants or queues an acquire.
-func (s *Service) place(a *arrival) {
-	q := s.queues[a.Key]
-	current, held := s.proposer.Current(a.Key, s.now)
-	held = held && !s.overdue(&current)
-	own := a.claimed() && (current.Claim == a.claim || a.attempt > 1 && s.attemptOf(&a.terms, a.Key) != 0)
-	waits := !a.fits(&current, held) || q != nil && (q.parked > 0 || a.slots() == 1)
-	if outcome, why := s.admit(a, q, held, waits, own); outcome != admitted {
-		s.answerArrival(a, outcome, why, 0)
+func (s *Service) place(w *waiter) {
+	var p prospect
+	s.lookAtKey(&p, w)
+	v := s.admit(w, &p)
+	if !v.ends() && p.free() && s.canApplyAtOnce() {
+		v = s.grantAtOnce(w)
+	}
+	if v.ends() {
+		s.finish(w, v)
 		return
 	}
-	if q == nil && !held && s.grantAtOnce(a) {
+	s.join(w, s.queueFor(w, &p))
+	if p.taken && !p.own {
+		s.startWaiting(w, &p)
 		return
 	}
-	w := &waiter{
-		session: a.session, owner: a.Owner, lease: a.Lease, terms: a.terms, reclaims: own,
-		parsedAt: a.parsedAt, waitStart: s.now - a.waited(), waitEnd: s.now + a.Wait,
-	}
-	w.stamp = s.stampOf(w.stamp)
-	first := q == nil
-	if first {
-		if q = s.addQueue(a.Key, a.space, held); current.Cooling && !own {
-			q.lastEnd = s.behind(a.Key)
-		}
-	}
-	q.shared = q.shared || a.slots() > 1 || current.Slots > 1
-	q.periods = q.periods || a.hasPeriod()
-	if !own && waits {
-		if s.park(q, w); first {
-			s.block(q, current.Token, current.Deadline)
-		} else if q.waiters.first() == w {
-			s.rescheduleShared(q)
-		}
-		return
-	}
-	s.arrive(q, w)
-	s.addToSession(w)
-	// An extended wait can be shorter than a commit. Its timeout would say that another client has the key.
-	if a.Wait > 0 && !a.extended {
-		s.waits.Add(w, w.waitEnd, uint64(w.waitStart)) // it can time out until its grant is proposed
-	}
+	w.reclaims = p.own
+	s.setState(w, arriving)
+	s.enqueue(w)
+	s.queues.markReady(w.queue)
 	s.proposeNext()
 }
 
-// answerArrival answers an acquire that never joins a queue.
-func (s *Service) answerArrival(a *arrival, outcome Outcome, why Refusal, token uint64) {
-	answer := Answer{Outcome: outcome, Key: a.Key, Token: token, Owner: a.Owner}
-	answer.Sent = s.observeArrival(a, acquireResults[outcome], why, token)
-	s.deliverAcquire(a.session, &answer, &a.terms, why)
+// queueFor returns the queue of an acquire's key, which it adds if there is none.
+func (s *Service) queueFor(w *waiter, p *prospect) *queue {
+	q := p.queue
+	if q == nil {
+		q = s.queues.add(w.key, w.space, p.held)
+		if p.current.Cooling && !p.own {
+			q.lastEnd = s.table.behind(w.key)
+		}
+	}
+	q.shared = q.shared || w.slots() > 1 || p.current.Slots > 1
+	q.periods = q.periods || w.hasPeriod()
+	return q
 }
 
-// addTerms turns a grant into a claim if the acquire has one.
-func (s *Service) addTerms(grant *lock.Command, t *terms) {
-	if t.claimed() {
-		grant.Kind, grant.Claim, grant.Attempt = s.kindOf(t), t.claim, t.attempt
-		s.setCooldown(grant, t.minimum)
-		if grant.Kind != lock.KindClaim {
-			grant.Options = &t.options.Options
-		}
+// startWaiting parks an acquire that has found its key taken.
+func (s *Service) startWaiting(w *waiter, p *prospect) {
+	q := w.queue
+	w.position = q.len()
+	s.park(w)
+	s.enqueue(w)
+	switch {
+	case p.queue == nil: // the queue is new
+		s.queues.block(q, p.current.Token, p.current.Deadline)
+	case q.waiters.first() == w: // its stamp is older than all others
+		s.rescheduleShared(q)
 	}
 }

@@ -1,59 +1,50 @@
 package service
 
-import (
-	"github.com/ticketing-io/ticketing/core/lock"
-)
+import "github.com/ticketing-io/ticketing/core/lock"
 
-// On a single server, most requests acquire a free key, or release a key without waiters. They need
-// no queue, so they are decided here, each with an entry of its own. All other requests, and those
-// that find something else due, go through the queue and seal, as in a cluster.
+// On a server in memory, most requests acquire a free key, or release a key without waiters. They need
+// no queue, so each gets an entry of its own here. All other requests, and those that find something
+// else due, go through the queue and seal, as in a cluster. DESIGN.md says what this saves.
 
-// applyAtOnce applies a command. It does nothing and returns nil while other work is due.
-func (s *Service) applyAtOnce(cmd *lock.Command) *lock.Result {
-	if s.busy || s.hasWork() {
-		return nil
+// canApplyAtOnce reports whether a command can have an entry of its own: the Proposer applies it during the call,
+// and nothing else must come first.
+func (s *Service) canApplyAtOnce() bool {
+	if !s.immediate || !s.flight.idle() {
+		return false
 	}
-	s.entry.Elapsed = s.now
-	s.entry.Commands = append(s.entry.Commands[:0], *cmd)
-	s.entries++
-	out, _ := s.proposer.Propose(&s.entry)
+	beforeAnyDeadline := s.clock.now < s.timer.wakeAt // quicker than hasWork, and nearly always true
+	return beforeAnyDeadline || !s.hasWork()
+}
+
+// applyAtOnce applies an entry with one command. No lease expires with it, because nothing was due.
+func (s *Service) applyAtOnce() *lock.Result {
+	out, _ := s.table.proposer.Propose(&s.flight.entry)
 	s.countChanges(out)
-	s.answerWatches(out)
+	s.watches.answer(out, &s.flight)
 	return &out.Results[0]
 }
 
-// grantAtOnce grants a free key. If it returns false, it has done nothing.
-func (s *Service) grantAtOnce(a *arrival) bool {
-	if !s.immediate {
-		return false
+// grantAtOnce grants a free key. If the table refuses, nothing has changed, and the acquire is still undecided.
+func (s *Service) grantAtOnce(w *waiter) verdict {
+	s.table.writeGrant(s.flight.beginSingle(s.clock.now), w)
+	r := s.applyAtOnce()
+	if r.Status != lock.Granted {
+		return undecided
 	}
-	cmd := lock.Command{Kind: lock.KindGrant, Key: a.Key, Owner: a.Owner, Lease: a.Lease, Holder: a.session.holder}
-	s.addTerms(&cmd, &a.terms)
-	r := s.applyAtOnce(&cmd)
-	if r == nil || r.Status != lock.Granted {
-		return false // a grant that fails changes nothing
-	}
-	s.mark(a.Key)
-	s.answerArrival(a, Granted, 0, r.Token)
-	return true
+	s.marks.add(w.key)
+	return granted(r.Token)
 }
 
-// releaseAtOnce handles a release if the key has no waiters. If it returns false, it has done
-// nothing.
-func (s *Service) releaseAtOnce(r *tokenRequest) bool {
-	if !s.immediate || r.renew != 0 || r.revoke || s.queues[r.key] != nil {
-		return false
-	}
-	cmd := s.commandOf(r)
-	result := s.applyAtOnce(&cmd)
-	if result == nil {
-		return false
-	}
-	s.takeReleaseSlot(kindRelease)
+// canReleaseAtOnce reports whether a request is a release that concerns no waiter, and can have an entry of its own.
+func (s *Service) canReleaseAtOnce(r *tokenRequest) bool {
+	return s.immediate && !r.renews() && !r.revoke && s.queues.find(r.key) == nil && s.canApplyAtOnce()
+}
+
+func (s *Service) releaseAtOnce(r *tokenRequest) {
+	s.table.writeTokenRequest(s.flight.beginSingle(s.clock.now), r)
+	result := s.applyAtOnce()
 	s.settleRelease(r, result)
 	if result.Left > 0 { // the key cools down
 		s.summarize()
-		s.arm()
 	}
-	return true
 }

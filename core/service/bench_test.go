@@ -16,9 +16,15 @@ func (l *lastAnswer) Leader(string)         {}
 func (l *lastAnswer) End(EndReason, string) {}
 
 // BenchmarkAcquireRelease measures an acquire of a free key and its release.
-func BenchmarkAcquireRelease(b *testing.B) {
+func BenchmarkAcquireRelease(b *testing.B) { benchmarkPair(b, true) }
+
+// BenchmarkPairThroughQueue measures the same without the fast path, so both requests go through seal and settle.
+func BenchmarkPairThroughQueue(b *testing.B) { benchmarkPair(b, false) }
+
+func benchmarkPair(b *testing.B, atOnce bool) {
 	s := New(local.New(1), Config{Limits: DefaultLimits()})
 	defer s.Close()
+	s.immediate = atOnce
 	var sink lastAnswer
 	c := s.Open(&sink, lock.Holder{})
 	b.ReportAllocs()

@@ -103,7 +103,7 @@ func TestWaitersKeepTheirOrderThroughAFailOver(t *testing.T) {
 			stamps[claim] = c.take()[0].Ext.Stamp
 		}
 		w.s.Follow("")
-		w.s.lastStamp = 0 // as on another node
+		w.s.claims.lastStamp = 0 // as on another node
 		w.s.Lead("self")
 		c.release("k", 1)
 		w.commitAll()

@@ -13,7 +13,10 @@ type wallClock = interface{ Now() time.Time }
 // clock measures the time since its start, including the time that the machine is suspended. Go's
 // monotonic clock stops then, but leases must not, because holders on other machines keep counting.
 type clock struct {
+	now time.Duration // of the current call, so that all its parts agree about what has expired
+
 	start      time.Time
+	startUnix  time.Duration
 	wallClock  wallClock            // nil for time.Now
 	suspended  func() time.Duration // returns the time suspended since boot
 	before     time.Duration        // suspended before the start
@@ -22,20 +25,24 @@ type clock struct {
 }
 
 func newClock(suspended func() time.Duration, wall wallClock) clock {
-	return clock{start: time.Now(), wallClock: wall, suspended: suspended, before: suspended()}
+	start := time.Now()
+	return clock{start: start, startUnix: unixOf(start), wallClock: wall, suspended: suspended, before: suspended()}
 }
 
-// now is called with the service's lock held. Calling suspended is slow, because it makes system
-// calls. So now does that only if the wall clock has moved against the monotonic clock, as it does
+// update sets the time of the current call.
+func (c *clock) update() { c.now = c.read() }
+
+// read is called with the service's lock held. Calling suspended is slow, because it makes system
+// calls. So read does that only if the wall clock has moved against the monotonic clock, as it does
 // in each suspension. The check must happen on every call: a lease that starts before the
 // suspension is counted would end early.
-func (c *clock) now() time.Duration {
+func (c *clock) read() time.Duration {
 	t := time.Now()
 	awake := t.Sub(c.start)
 	if c.wallClock != nil {
 		t = c.wallClock.Now()
 	}
-	wall := time.Duration(t.UnixNano()-c.start.UnixNano()) - awake
+	wall := unixOf(t) - c.startUnix - awake
 	if (wall - c.wallOffset).Abs() >= wallJump {
 		c.wallOffset = wall
 		c.slept = max(c.slept, c.suspended()-c.before)
@@ -43,7 +50,13 @@ func (c *clock) now() time.Duration {
 	return awake + c.slept
 }
 
-// wall converts the last result of now to Unix time, to within wallJump.
-func (c *clock) wall(now time.Duration) time.Duration {
-	return time.Duration(c.start.UnixNano()) + now - c.slept + c.wallOffset
+// wall returns the Unix time of the current call, to within wallJump.
+func (c *clock) wall() time.Duration { return c.now + c.unixOffset() }
+
+// unixOffset returns what turns a service time into a Unix time, by the wall clock of the current call.
+func (c *clock) unixOffset() time.Duration {
+	return c.startUnix - c.slept + c.wallOffset
 }
+
+// timeOf converts a service time for an event.
+func (c *clock) timeOf(t time.Duration) time.Time { return c.start.Add(t) }

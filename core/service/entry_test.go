@@ -81,7 +81,7 @@ func TestLeavingSessionsAreRemovedFromReadyList(t *testing.T) {
 		}
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
-		if n := w.s.ready.len; n > 0 {
+		if n := w.s.queues.ready.len; n > 0 {
 			t.Errorf("ready keys without waiters: got %d, want none", n)
 		}
 	})

@@ -70,7 +70,7 @@ func newLeader(t tester, l Limits, o Observer) *world {
 func (w *world) check() {
 	w.t.Helper()
 	if err := w.s.check(); err != nil {
-		w.t.Fatalf("at %v: inconsistent state: %v", w.s.clock.now(), err)
+		w.t.Fatalf("at %v: inconsistent state: %v", w.s.clock.read(), err)
 	}
 	if w.mirror != nil {
 		w.mirror.check(w.t)
@@ -95,7 +95,7 @@ func (w *world) sleep(d time.Duration) {
 }
 
 // sleepUntil sleeps until the given time since the start.
-func (w *world) sleepUntil(at time.Duration) { w.sleep(at - w.s.clock.now()) }
+func (w *world) sleepUntil(at time.Duration) { w.sleep(at - w.s.clock.read()) }
 
 // commit applies the entry in flight and reports its outcome, as a cluster does after a commit. It
 // first calls the given functions with the outcome.
@@ -175,7 +175,7 @@ func (w *world) inFlight() []string {
 func (w *world) wantInFlight(want ...string) {
 	w.t.Helper()
 	if got := w.inFlight(); !slices.Equal(got, want) {
-		w.t.Fatalf("at %v: entry in flight: got %q, want %q", w.s.clock.now(), got, want)
+		w.t.Fatalf("at %v: entry in flight: got %q, want %q", w.s.clock.read(), got, want)
 	}
 }
 
@@ -250,7 +250,7 @@ func (w *world) open() *client {
 func (c *client) Deliver(a Answer) {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	answer := message{at: c.w.s.clock.now(), Answer: a}
+	answer := message{at: c.w.s.clock.read(), Answer: a}
 	c.answers = append(c.answers, answer)
 	c.w.messages = append(c.w.messages, answer)
 	c.unflushed++
@@ -269,7 +269,7 @@ func (c *client) Leader(addr string) {
 		return // from a single server
 	}
 	c.leader = addr
-	c.answers = append(c.answers, message{at: c.w.s.clock.now(), notice: "L " + addr})
+	c.answers = append(c.answers, message{at: c.w.s.clock.read(), notice: "L " + addr})
 	c.unflushed++
 }
 
@@ -281,7 +281,7 @@ func (c *client) End(reason EndReason, addr string) {
 	}
 	c.ended = true
 	word := map[EndReason]string{EndMoved: "M " + addr, EndNoLeader: "E no_leader", EndNotActive: "E not_active"}[reason]
-	c.answers = append(c.answers, message{at: c.w.s.clock.now(), notice: word})
+	c.answers = append(c.answers, message{at: c.w.s.clock.read(), notice: word})
 }
 
 func (c *client) acquire(owner uint64, key string, wait, lease time.Duration) {

@@ -16,10 +16,12 @@ func (s *Service) Exempt(c *Session) {
 }
 
 // updateIdentity gives a session the current name of its token.
-func (s *Service) updateIdentity(c *Session) {
-	if sink, ok := c.sink.(TokenSink); ok {
-		if name, ok := s.spaces.names[sink.TokenSum()]; ok {
-			c.identity = name
-		}
+func (c *Session) updateIdentity(names map[TokenSum]string) {
+	sink, ok := c.sink.(TokenSink)
+	if !ok {
+		return
+	}
+	if name, ok := names[sink.TokenSum()]; ok {
+		c.identity = name
 	}
 }

@@ -1,6 +1,10 @@
 package service
 
-import "github.com/ticketing-io/ticketing/core/lock"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
 
 // LongWait is a waiter and its key.
 type LongWait struct {
@@ -54,15 +58,16 @@ func (s *Service) EachKey(each func(Key)) {
 		if include {
 			round = append(round, k)
 		}
-		if visited++; visited%maxRound == 0 {
+		visited++
+		if visited%maxRound == 0 {
 			report() // releases the lock even if no key was found
 		}
 	}
-	for key := range s.proposer.Keys() {
+	for key := range s.table.proposer.Keys() {
 		k := s.view(key)
 		add(k, k.Token != 0)
 	}
-	for key := range s.queues {
+	for key := range s.queues.byKey {
 		k := s.view(key)
 		add(k, k.Token == 0 && k.Active())
 	}
@@ -72,21 +77,21 @@ func (s *Service) EachKey(each func(Key)) {
 // view returns the state of a key. The caller holds the lock.
 func (s *Service) view(key string) Key {
 	k := Key{Key: key}
-	if s.servingState != serving {
+	if !s.role.serves() {
 		return k
 	}
-	if g, held := s.current(key, s.now); g.Cooling {
-		k.Token, k.Cooldown = g.Token, s.cooldownLeft(&g)
+	if g, held := s.table.current(key, s.clock.now); g.Cooling {
+		k.Token, k.Cooldown = g.Token, s.table.cooldownLeft(&g)
 	} else if g.Slots > 1 {
-		k = s.sharedView(key, false)
+		k = s.table.sharedView(key, false)
 	} else if held {
-		k = grantView(&g, s.now)
+		k = grantView(&g, s.clock.now)
 	}
 	return s.withQueue(k)
 }
 
 func (s *Service) withQueue(k Key) Key {
-	q := s.queues[k.Key]
+	q := s.queues.find(k.Key)
 	if q == nil {
 		return k
 	}
@@ -97,7 +102,7 @@ func (s *Service) withQueue(k Key) Key {
 		first = first.inQueue.next()
 	}
 	if first != nil {
-		k.Oldest = s.now - first.waitStart
+		k.Oldest = s.clock.now - first.waitStart
 	}
 	return k
 }
@@ -107,7 +112,7 @@ func (s *Service) withQueue(k Key) Key {
 func (s *Service) Queue(key string, skip, limit int) (list []Waiter, total int) {
 	s.lock(nil)
 	defer s.mu.Unlock()
-	q := s.queues[key]
+	q := s.queues.find(key)
 	if q == nil {
 		return nil, 0
 	}
@@ -116,17 +121,18 @@ func (s *Service) Queue(key string, skip, limit int) (list []Waiter, total int) 
 		if len(list) >= limit {
 			break
 		}
-		if position++; position > skip {
-			list = append(list, s.waiterView(w, position))
+		position++
+		if position > skip {
+			list = append(list, w.view(position, s.clock.now))
 		}
 	}
 	return list, q.len()
 }
 
-func (s *Service) waiterView(w *waiter, position int) Waiter {
+func (w *waiter) view(position int, now time.Duration) Waiter {
 	return Waiter{
 		ID: w.id, Position: position, Owner: w.owner, Holder: w.session.holder, Lease: w.lease,
-		Waited: s.now - w.waitStart, Left: max(0, w.waitEnd-s.now), InProgress: w.state == proposed, Slots: w.share().Slots,
+		Waited: now - w.waitStart, Left: max(0, w.waitEnd-now), InProgress: w.state == proposed, Slots: w.share().Slots,
 	}
 }
 
@@ -136,10 +142,10 @@ func (s *Service) LongestHeld(limit int) []Key {
 	s.lock(nil)
 	defer s.mu.Unlock()
 	var list []Key
-	for _, key := range s.proposer.Oldest(limit) {
+	for _, key := range s.table.proposer.Oldest(limit) {
 		k := s.view(key)
 		if k.Holders > 1 {
-			k = s.withQueue(s.sharedView(key, true))
+			k = s.withQueue(s.table.sharedView(key, true))
 		}
 		if k.Held {
 			list = append(list, k)
@@ -157,10 +163,10 @@ func (s *Service) Longest(limit int) []LongWait {
 	s.lock(nil)
 	defer s.mu.Unlock()
 	var list []LongWait
-	w := s.arrivals.first()
+	w := s.usage.arrivals.first()
 	for scanned := 0; w != nil && scanned < maxLongestScan && len(list) < limit; scanned++ {
 		if next := w.queue.proposed.first(); w.inQueue.prev() == nil && (next == nil || next == w) {
-			list = append(list, LongWait{Key: w.queue.key, Waiter: s.waiterView(w, 1)})
+			list = append(list, LongWait{Key: w.key, Waiter: w.view(1, s.clock.now)})
 		}
 		w = w.inArrivals.next()
 	}
@@ -172,7 +178,7 @@ func (s *Service) WaitsOf(matches func(lock.Holder) bool, limit int) []LongWait 
 	s.lock(nil)
 	defer s.mu.Unlock()
 	var list []LongWait
-	for c := s.sessions.first(); c != nil; c = c.inSessions.next() {
+	for c := s.sessions.open.first(); c != nil; c = c.inSessions.next() {
 		if c.waiters.len == 0 || !matches(c.holder) {
 			continue
 		}
@@ -180,7 +186,7 @@ func (s *Service) WaitsOf(matches func(lock.Holder) bool, limit int) []LongWait 
 			if len(list) == limit {
 				return list
 			}
-			list = append(list, LongWait{Key: w.queue.key, Waiter: s.waiterView(w, w.queue.positionOf(w))})
+			list = append(list, LongWait{Key: w.key, Waiter: w.view(w.queue.positionOf(w), s.clock.now)})
 		}
 	}
 	return list
@@ -196,9 +202,54 @@ func (q *queue) positionOf(w *waiter) int {
 		n += q.proposed.len
 	}
 	for place := w.inQueue.before; place != nil; place = place.before {
-		if n++; n > maxPosition {
+		n++
+		if n > maxPosition {
 			return 0
 		}
 	}
 	return n
+}
+
+// Holders returns a view of each grant of a key, oldest first, without the fields of the queue. It omits
+// the first skip ones and returns at most limit. total is the number of all.
+func (s *Service) Holders(key string, skip, limit int) (list []Key, total int) {
+	s.lock(nil)
+	defer s.mu.Unlock()
+	if !s.role.serves() {
+		return nil, 0
+	}
+	s.table.read(func(m *lock.Machine) {
+		_, total = m.Version(key)
+		position := 0
+		for g := range m.Holders(key) {
+			if len(list) >= limit {
+				break
+			}
+			position++
+			if position > skip {
+				g.Holders = total
+				list = append(list, grantView(&g, s.clock.now+m.Now()-m.Elapsed()))
+			}
+		}
+	})
+	return list, total
+}
+
+// sharedView returns the view of the grant that sets the limit of a key, or of its oldest.
+func (t *table) sharedView(key string, oldest bool) Key {
+	k := Key{Key: key}
+	t.read(func(m *lock.Machine) {
+		all, _ := m.Current(key)
+		if oldest {
+			for g := range m.Holders(key) {
+				all.Token = g.Token
+				break
+			}
+		}
+		if g, ok := m.Grant(key, all.Token); ok {
+			g.Holders = all.Holders
+			k = grantView(&g, t.clock.now+m.Now()-m.Elapsed())
+		}
+	})
+	return k
 }

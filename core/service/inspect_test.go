@@ -54,7 +54,7 @@ func steady(k Key, now time.Duration) mirroredKey {
 
 // update updates the mirror from the marks.
 func (c *mirror) update() {
-	now := c.of.clock.now()
+	now := c.of.clock.read()
 	take := func(k Key) {
 		if k.Active() {
 			c.keys[k.Key] = steady(k, now)
@@ -74,7 +74,7 @@ func (c *mirror) update() {
 func (c *mirror) check(t tester) {
 	t.Helper()
 	c.update()
-	now := c.of.clock.now()
+	now := c.of.clock.read()
 	// An expired lease is not a grant any more, but only the entry that removes it marks the key.
 	for name, k := range c.keys {
 		if k.Held && k.deadline <= now {

@@ -1,10 +1,6 @@
 package service
 
-import (
-	"fmt"
-
-	"github.com/ticketing-io/ticketing/core/lock"
-)
+import "fmt"
 
 // check returns an error if the state of the service is inconsistent. Every undecided acquire must
 // wait for exactly one event, and every count must be right.
@@ -12,45 +8,50 @@ func (s *Service) check() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := census{pending: make(map[*Session]int)}
-	for key, q := range s.queues {
+	for key, q := range s.queues.byKey {
 		if err := c.countQueue(q); err != nil {
 			return fmt.Errorf("queue of %q: %w", key, err)
 		}
 	}
-	for q := s.ready.first(); q != nil; q = q.inReady.next() {
+	for q := s.queues.ready.first(); q != nil; q = q.inReady.next() {
 		c.listed++
-		if s.queues[q.key] != q {
+		if s.queues.byKey[q.key] != q {
 			return fmt.Errorf("%q is in the ready list with a queue that was removed", q.key)
 		}
 	}
-	for _, r := range s.tokenRequests {
-		c.countTokenRequest(r.session, r.renew != 0)
+	for _, r := range s.backlog.tokenRequests {
+		c.countTokenRequest(&r)
 	}
-	if s.inFlight {
-		for i, p := range s.proposals {
-			if p.waiter == nil {
-				c.countTokenRequest(p.session, s.entry.Commands[i].Kind == lock.KindRenew)
-			}
+	for _, p := range s.flight.unsettled() {
+		c.countTokenRequest(&p.request)
+	}
+	for _, check := range []func() error{s.checkFlight, s.checkSpaces, s.checkWatches, s.checkClaims, s.checkRecords} {
+		if err := check(); err != nil {
+			return err
 		}
 	}
-	if s.inFlight && !s.busy {
-		return fmt.Errorf("an entry is in flight, but busy is false")
+	left := len(s.queues.byKey) + len(s.watches.byKey) + len(s.flight.probes)
+	if !s.role.serves() && (left > 0 || !s.backlog.empty() || !s.flight.idle() || s.flight.lost) {
+		return fmt.Errorf("the node does not serve, but has %d queues, watches and probes (empty backlog %v, phase %d, lost %v)",
+			left, s.backlog.empty(), s.flight.phase, s.flight.lost)
 	}
-	if s.servingState != serving && (len(s.queues) > 0 || len(s.tokenRequests) > 0 || len(s.probes) > 0 || len(s.orders) > 0 || s.busy || s.outcomeLost) {
-		return fmt.Errorf("the node does not serve, but has %d queues, %d releases, %d probes and %d orders (busy %v, outcome lost %v)",
-			len(s.queues), len(s.tokenRequests), len(s.probes), len(s.orders), s.busy, s.outcomeLost)
+	if due := s.nextDue(); max(due, s.clock.now) < s.timer.wakeAt && s.immediate {
+		return fmt.Errorf("something is due at %v, but the timer runs at %v", due, s.timer.wakeAt)
 	}
-	for w := s.arrivals.first(); w != nil; w = w.inArrivals.next() {
+	if len(s.out.dirty) > 0 || len(s.out.callbacks) > 0 {
+		return fmt.Errorf("a call has left something in the outbox")
+	}
+	for w := s.usage.arrivals.first(); w != nil; w = w.inArrivals.next() {
 		c.arrived++
 		if next := w.inArrivals.next(); next != nil && next.waitStart < w.waitStart {
 			return fmt.Errorf("owner %d is before an older waiter in the arrivals", w.owner)
 		}
 	}
-	if !s.ready.consistent() || !s.arrivals.consistent() || !s.sessions.consistent() {
+	if !s.queues.ready.consistent() || !s.usage.arrivals.consistent() || !s.sessions.open.consistent() {
 		return fmt.Errorf("a list has wrong links")
 	}
-	if len(s.toEnd) > 0 {
-		return fmt.Errorf("%d scheduled sessions have not ended", len(s.toEnd))
+	if len(s.sessions.toEnd) > 0 {
+		return fmt.Errorf("%d scheduled sessions have not ended", len(s.sessions.toEnd))
 	}
 	if err := s.checkSessionList(); err != nil {
 		return err
@@ -59,20 +60,22 @@ func (s *Service) check() error {
 		what      string
 		got, want int
 	}{
-		{"queues of free keys", s.unheld, c.unheld},
-		{"reserved grants", s.reserved, c.reserved},
-		{"blocked queues", s.blocked.Len(), c.blocked},
-		{"ready queues", s.ready.len, c.ready},
+		{"queues of free keys", s.usage.unheld, c.unheld},
+		{"reserved grants", s.usage.reserved, c.reserved},
+		{"blocked queues", s.queues.blocked.Len(), c.blocked},
+		{"ready queues", s.queues.ready.len, c.ready},
 		{"queues in the ready list", c.listed, c.ready},
-		{"parked waiters", s.parked, c.parked},
-		{"waiters of the longest queue", s.lengths.longest, c.longest},
+		{"parked waiters", s.usage.parked, c.parked},
+		{"waiters of the longest queue", s.usage.lengths.longest, c.longest},
 		{"arrivals", c.arrived, c.wereParked},
-		{"running waits", s.waits.Len(), c.waits},
-		{"acquires in flight", s.acquiring, c.inFlight},
-		{"releases and renewals in flight", s.releasing, c.releases},
-		{"renewals in flight", s.renewing, c.renewals},
-		{"waiting claims", len(s.claims), c.claims},
-		{"cancelable acquires", countCancelable(s.cancelable), c.cancelable},
+		{"running waits", s.queues.timeouts.Len(), c.waits},
+		{"acquires in flight", s.usage.acquiring, c.inFlight},
+		{"releases and renewals in flight", s.usage.releasing, c.releases},
+		{"renewals in flight", s.usage.renewing, c.renewals},
+		{"forced releases", s.usage.forced, c.forced},
+		{"observers", s.usage.observers, s.watches.ends.Len()},
+		{"waiting claims", len(s.claims.waiting), c.claims},
+		{"cancelable acquires", countCancelable(s.cancels), c.cancelable},
 	} {
 		if n.got != n.want {
 			return fmt.Errorf("%s: got %d, want %d", n.what, n.got, n.want)
@@ -81,17 +84,114 @@ func (s *Service) check() error {
 	return c.checkSessions()
 }
 
+// checkFlight checks that the entry in flight has a grant for each proposed acquire, and for no other.
+func (s *Service) checkFlight() error {
+	waiting := 0
+	for _, q := range s.queues.byKey {
+		waiting += q.proposed.len
+	}
+	if s.flight.inFlight() && len(s.flight.proposals) != len(s.flight.entry.Commands) {
+		return fmt.Errorf("%d proposals for %d commands", len(s.flight.proposals), len(s.flight.entry.Commands))
+	}
+	for i, p := range s.flight.unsettled() {
+		w, cmd := p.waiter, &s.flight.entry.Commands[i]
+		if w == nil {
+			continue
+		}
+		if w.state != proposed || w.key != cmd.Key || w.owner != cmd.Owner {
+			return fmt.Errorf("command %d is for owner %d of %q, but its record is %+v", i, cmd.Owner, cmd.Key, w)
+		}
+		waiting--
+	}
+	if waiting != 0 {
+		return fmt.Errorf("%d proposed acquires are not in the entry in flight", waiting)
+	}
+	return nil
+}
+
+// checkSpaces recounts the use of each namespace. Tests of quotas check the locks, which depend on the table.
+func (s *Service) checkSpaces() error {
+	all := &s.usage.spaces
+	want := map[*space]*spaceUse{all.rest: {locks: all.rest.locks}}
+	for _, p := range all.list {
+		want[p] = &spaceUse{locks: p.locks}
+	}
+	for key, q := range s.queues.byKey {
+		if q.space != all.of(key) {
+			return fmt.Errorf("the queue of %q has the wrong namespace", key)
+		}
+		for w := range q.all() {
+			want[q.space].acquiring += count(w.inFlight)
+			want[q.space].waiters += count(w.inArrivals.listed())
+		}
+	}
+	for w := range s.watches.ends.All() {
+		want[all.of(w.key)].observers++
+	}
+	for p, use := range want {
+		if p.spaceUse != *use {
+			return fmt.Errorf("use of namespace %+v: got %+v, want %+v", p.rules, p.spaceUse, *use)
+		}
+	}
+	return nil
+}
+
+// checkWatches checks that each watch is in all its lists.
+func (s *Service) checkWatches() error {
+	n := 0
+	for key, same := range s.watches.byKey {
+		if same.len == 0 {
+			return fmt.Errorf("%q has an empty list of watches", key)
+		}
+		for w := range same.all() {
+			if w.key != key || !w.Queued() || !w.inSession.listed() || w.session.closed {
+				return fmt.Errorf("watch %d of %q is missing from a list, or its session has left", w.id, key)
+			}
+			n++
+		}
+	}
+	if n != s.watches.ends.Len() {
+		return fmt.Errorf("watches with an end: got %d, want %d", s.watches.ends.Len(), n)
+	}
+	return nil
+}
+
+// checkClaims checks that each claim leads to its own undecided acquire.
+func (s *Service) checkClaims() error {
+	for claim, w := range s.claims.waiting {
+		if w.claim != claim || !w.inQueue.listed() {
+			return fmt.Errorf("a claim leads to owner %d, which has another one or is decided", w.owner)
+		}
+	}
+	return nil
+}
+
+// checkRecords checks that nothing has written to a record after its end.
+func (s *Service) checkRecords() error {
+	for _, q := range s.queues.spares.list {
+		if *q != (queue{}) {
+			return fmt.Errorf("a spare queue is in use: %+v", q)
+		}
+	}
+	for _, w := range s.records.list {
+		if *w != (waiter{}) {
+			return fmt.Errorf("a spare record is in use: %+v", w)
+		}
+	}
+	return nil
+}
+
 // checkSessionList checks that each listed session has received the latest leader.
 func (s *Service) checkSessionList() error {
 	held := make(map[*Session]int)
-	for _, p := range s.probes {
+	for _, p := range s.flight.probes {
 		held[p.session]++
 	}
-	for c := s.sessions.first(); c != nil; c = c.inSessions.next() {
+	for c := s.sessions.open.first(); c != nil; c = c.inSessions.next() {
 		switch {
 		case c.closed:
 			return fmt.Errorf("the list contains a session that has left")
-		case c.leaderVersion != s.leaderVersion:
+		case c.leaderVersion != s.sessions.leaderVersion:
 			return fmt.Errorf("a session has not received the latest leader")
 		case c.HeldProbes() != held[c]:
 			return fmt.Errorf("held probes of a session: got %d, want %d", c.HeldProbes(), held[c])
@@ -103,7 +203,7 @@ func (s *Service) checkSessionList() error {
 // census recounts everything that the service counts.
 type census struct {
 	unheld, blocked, ready, listed, parked, waits, inFlight, releases, renewals int
-	longest, arrived, wereParked, cancelable, claims, reserved                  int
+	longest, arrived, wereParked, cancelable, claims, reserved, forced          int
 
 	waiters []*waiter
 	pending map[*Session]int // proposed grants
@@ -166,9 +266,10 @@ func (c *census) countWaiter(w *waiter) {
 	c.cancelable += count(w.inSession.listed() && !w.cancelled)
 }
 
-func (c *census) countTokenRequest(session *Session, renewal bool) {
-	c.releases += count(session != nil)
-	c.renewals += count(renewal)
+func (c *census) countTokenRequest(r *tokenRequest) {
+	c.releases += count(r.session != nil)
+	c.renewals += count(r.renew != 0)
+	c.forced += count(r.forced != nil)
 }
 
 // countCancelable returns the number of acquires that a cancel can find, or -1 if a group is wrong.
@@ -211,13 +312,6 @@ func (c *census) checkSessions() error {
 		return fmt.Errorf("a session still lists owner %d, which is decided", w.owner)
 	}
 	return nil
-}
-
-func count(is bool) int {
-	if is {
-		return 1
-	}
-	return 0
 }
 
 // consistent reports whether the list has the same elements in both directions, and the right

@@ -21,7 +21,7 @@ var (
 func (s *Service) Jobs() (list []*lock.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.read(func(m *lock.Machine) { list = m.Jobs() })
+	s.table.read(func(m *lock.Machine) { list = m.Jobs() })
 	return list
 }
 
@@ -29,11 +29,11 @@ func (s *Service) Jobs() (list []*lock.Job) {
 func (s *Service) Job(key string) *lock.Job {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.job(key)
+	return s.table.job(key)
 }
 
-func (s *Service) job(key string) (j *lock.Job) {
-	s.read(func(m *lock.Machine) { j = m.Job(key) })
+func (t *table) job(key string) (j *lock.Job) {
+	t.read(func(m *lock.Machine) { j = m.Job(key) })
 	return j
 }
 
@@ -44,8 +44,8 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	var j *lock.Job
 	var level uint32
 	s.lock(nil)
-	s.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
-	now := s.wall()
+	s.table.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
+	now := s.clock.wall()
 	s.unlock()
 	if j == nil { // otherwise the feature level allows the command
 		done(ErrNoJob)
@@ -69,57 +69,56 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	})
 }
 
-// admitPeriod is the part of admit for an acquire with a period or a schedule. The record can refuse it at once.
+// admitRun is the part of admit for an acquire with a period or a schedule. The record can end it at once.
 // Whether it may run is decided only with its grant.
-func (s *Service) admitPeriod(a *arrival, taken bool) (Outcome, Refusal) {
-	o, j := a.options, s.job(a.Key)
+func (s *Service) admitRun(w *waiter, taken bool) verdict {
+	o, j := w.options, s.table.job(w.key)
+	status := j.Prevents(&o.Schedule)
 	switch {
 	case s.immediate && !s.durable:
-		return Busy, RefusedInMemory
-	case s.clockIsOff(o), s.impossibleTime(j) != 0:
-		return Busy, RefusedClock
+		return busy(RefusedInMemory)
+	case s.table.clockIsOff(o), s.table.impossibleTime(j) != 0:
+		return busy(RefusedClock)
+	case status == lock.OtherZone:
+		return busy(RefusedZone)
 	}
-	status := j.Prevents(&o.Schedule)
-	if status == lock.OtherZone {
-		return jobAnswer(status)
-	}
-	if taken {
-		s.noteWaiter(a, j)
+	if taken && s.table.isNews(j, o) {
+		s.backlog.addNote(s.table.noteOf(w))
 	}
 	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
 	// So it gets an entry only if it changes how the job is watched.
 	if status == lock.Skipped && (taken || !j.WouldAdopt(&o.Schedule)) {
-		return jobAnswer(status)
+		return skipped
 	}
-	return admitted, 0
+	return undecided
 }
 
-func (s *Service) clockIsOff(o *options) bool {
-	return (o.clock-s.wall()).Abs() > lock.MaxSkew || o.Start-s.wall() > lock.MaxSkew
+func (t *table) clockIsOff(o *options) bool {
+	return (o.clock-t.clock.wall()).Abs() > lock.MaxSkew || o.Start-t.clock.wall() > lock.MaxSkew
 }
 
 // impossibleTime returns a time in the future that would decide about a job's runs, or 0. j may be nil.
 // A record without an end and a schedule skips nothing, and the next success corrects it.
-func (s *Service) impossibleTime(j *lock.Job) time.Duration {
+func (t *table) impossibleTime(j *lock.Job) time.Duration {
 	if j == nil || j.PeriodEnd == 0 && j.Plan.ID == 0 {
 		return 0
 	}
-	return j.Impossible(s.wall())
+	return j.Impossible(t.clock.wall())
 }
 
-// noteWaiter tells the record about a run that has found its key taken, unless it knows all that. j may be nil.
-func (s *Service) noteWaiter(a *arrival, j *lock.Job) {
-	o := a.options
-	adopts := s.summary.Level >= lock.ScheduleLevel && j.WouldAdopt(&o.Schedule)
-	isNews := adopts || j.WouldMiss(&o.Schedule)
-	if !isNews || len(s.awaited) >= lock.MaxJobs {
-		return
-	}
-	cmd := lock.Command{Kind: lock.KindAwait, Key: a.Key, Wall: s.wall(), Options: &o.Options}
-	if o.NeedsScheduleLevel() {
+// isNews reports whether a job's record would learn something from a run that has found its key taken. j may be nil.
+func (t *table) isNews(j *lock.Job, o *options) bool {
+	adopts := t.summary.Level >= lock.ScheduleLevel && j.WouldAdopt(&o.Schedule)
+	return adopts || j.WouldMiss(&o.Schedule)
+}
+
+// noteOf returns the command that tells the record about such a run.
+func (t *table) noteOf(w *waiter) lock.Command {
+	cmd := lock.Command{Kind: lock.KindAwait, Key: w.key, Wall: t.clock.wall(), Options: &w.options.Options}
+	if w.options.NeedsScheduleLevel() {
 		cmd.Kind = lock.KindAsk
 	}
-	s.awaited = append(s.awaited, cmd)
+	return cmd
 }
 
 func reportOf(x *wire.Fields) lock.Report {
@@ -131,53 +130,34 @@ func reportOf(x *wire.Fields) lock.Report {
 }
 
 // finishWith returns the command for a report, and the report that the feature level can store.
-func (s *Service) finishWith(report lock.Report) (lock.Kind, lock.Report) {
-	switch {
-	case report.Ending != lock.Interrupted:
-	case s.summary.Level >= lock.ScheduleLevel:
-		return lock.KindInterrupt, report
-	default:
-		report.Ending = lock.Signalled
+func (t *table) finishWith(report lock.Report) (lock.Kind, lock.Report) {
+	if report.Ending != lock.Interrupted {
+		return lock.KindFinish, report
 	}
+	if t.summary.Level >= lock.ScheduleLevel {
+		return lock.KindInterrupt, report
+	}
+	report.Ending = lock.Signalled
 	return lock.KindFinish, report
 }
 
-func jobAnswer(status lock.Status) (Outcome, Refusal) {
-	switch status {
-	case lock.OtherZone:
-		return Busy, RefusedZone
-	case lock.JobsFull:
-		return Busy, RefusedJobs
-	}
-	return Skipped, 0
-}
-
 // periodDone reports whether a waiter's job has succeeded in its period.
-func (s *Service) periodDone(w *waiter) bool {
-	return w.hasPeriod() && s.job(w.queue.key).Prevents(&w.options.Schedule) == lock.Skipped
+func (t *table) periodDone(w *waiter) bool {
+	return w.hasPeriod() && t.job(w.key).Prevents(&w.options.Schedule) == lock.Skipped
 }
 
 // skipDone answers the waiters whose period a success has completed. They may be behind others, or behind
 // a cooldown.
 func (s *Service) skipDone(key string) {
-	q := s.queues[key]
+	q := s.queues.find(key)
 	if q == nil || !q.periods {
 		return
 	}
 	for w := q.waiters.first(); w != nil; {
 		next := w.inQueue.next()
-		if s.periodDone(w) {
-			s.refuse(w, Skipped, 0)
+		if s.table.periodDone(w) {
+			s.finish(w, skipped)
 		}
 		w = next
 	}
-}
-
-// sealAwaited notes the periods whose runs have started to wait.
-func (s *Service) sealAwaited() {
-	n := min(len(s.awaited), maxRound)
-	for i := range n {
-		s.sealUnanswered(&s.awaited[i])
-	}
-	s.awaited = drop(s.awaited, n)
 }

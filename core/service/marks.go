@@ -5,6 +5,8 @@ package service
 const maxMarks = 1 << 17
 
 // marks records the keys that changed since the last call of Marked.
+//
+// Invariant: while it is on, each key whose view has changed is in keys, or missed is set.
 type marks struct {
 	on     bool
 	missed bool     // other keys may have changed, too
@@ -30,13 +32,17 @@ func (s *Service) Marked(buf []string) (keys []string, missed bool) {
 	return keys, missed
 }
 
-// mark records that the result of Key has changed, or will change before the lock is released.
-func (s *Service) mark(key string) {
-	switch {
-	case !s.marks.on:
-	case len(s.marks.keys) < maxMarks:
-		s.marks.keys = append(s.marks.keys, key)
-	default:
-		s.marks.missed = true
+// add records that the result of Key has changed, or will change before the lock is released.
+func (m *marks) add(key string) {
+	if !m.on {
+		return
+	}
+	if len(m.keys) < maxMarks {
+		m.keys = append(m.keys, key)
+	} else {
+		m.missAll()
 	}
 }
+
+// missAll records that any key may have changed.
+func (m *marks) missAll() { m.missed = true }

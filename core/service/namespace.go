@@ -41,34 +41,49 @@ type space struct {
 	parent *space     // has the next shorter prefix of this one's
 	outer  bool       // it is a parent
 
-	locks     int // rows of the table, queues of free keys, and queue.reserved
-	waiters   int // undecided acquires that have been parked
-	acquiring int
-	observers int
+	spaceUse
 }
 
-// spaces finds the space of a key.
+// spaces finds the space of a key. Its rules never change: SetAccess replaces it as a whole.
 type spaces struct {
 	prefixes []string // sorted
 	list     []*space // in the same order
 	rest     *space
 	last     *space // the latest result that is not outer; may be nil
 	names    map[TokenSum]string
-	stale    bool // they were counted while an entry was in flight
 }
+
+func newSpaces(rules []Namespace, names map[TokenSum]string) spaces {
+	all := spaces{rest: new(space), names: names}
+	byPrefix := func(a, b Namespace) int { return strings.Compare(a.Prefix, b.Prefix) }
+	for _, r := range slices.SortedFunc(slices.Values(rules), byPrefix) {
+		p := &space{rules: &r, parent: all.search(r.Prefix)}
+		p.parent.outer = true
+		all.prefixes = append(all.prefixes, r.Prefix)
+		all.list = append(all.list, p)
+	}
+	return all
+}
+
+func (all *spaces) configured() bool { return len(all.list) > 0 }
 
 func (all *spaces) of(key string) *space {
 	if len(all.list) == 0 {
 		return all.rest
 	}
-	// A request needs its space twice, and those of one client come in batches.
-	if p := all.last; p == nil || !strings.HasPrefix(key, p.rules.Prefix) {
-		if p = all.search(key); p.outer {
-			return p
-		}
+	return all.find(key)
+}
+
+// find is search with a cache. A request needs its space twice, and those of one client come in batches.
+func (all *spaces) find(key string) *space {
+	if all.last != nil && strings.HasPrefix(key, all.last.rules.Prefix) {
+		return all.last
+	}
+	p := all.search(key)
+	if !p.outer {
 		all.last = p
 	}
-	return all.last
+	return p
 }
 
 func (all *spaces) search(key string) *space {
@@ -88,8 +103,14 @@ func (all *spaces) search(key string) *space {
 }
 
 func (p *space) mayLock(c *Session) bool {
-	r := p.rules
-	return r == nil || c.exempt || slices.Contains(r.Clients, c.identity) || r.Clients == nil && !slices.Contains(r.Observers, c.identity)
+	return p.rules == nil || c.exempt || p.rules.hasClient(c.identity)
+}
+
+func (n *Namespace) hasClient(identity string) bool {
+	if n.Clients == nil {
+		return !slices.Contains(n.Observers, identity)
+	}
+	return slices.Contains(n.Clients, identity)
 }
 
 func (p *space) mayObserve(c *Session) bool {
@@ -117,41 +138,38 @@ func (s *Service) SetNamespaces(rules []Namespace) { s.SetAccess(rules, nil) }
 // SetAccess is SetNamespaces, and sets the names of the client tokens at the same instant. So a token can be
 // renamed together with its rules while it holds locks.
 func (s *Service) SetAccess(rules []Namespace, names map[TokenSum]string) {
-	all := spaces{rest: new(space), names: names}
-	for _, r := range slices.SortedFunc(slices.Values(rules), func(a, b Namespace) int { return strings.Compare(a.Prefix, b.Prefix) }) {
-		p := &space{rules: &r, parent: all.search(r.Prefix)}
-		p.parent.outer = true
-		all.prefixes, all.list = append(all.prefixes, r.Prefix), append(all.list, p)
-	}
+	all := newSpaces(rules, names)
 	s.lock(nil)
 	defer s.unlock()
-	s.spaces = all
-	for c := range s.sessions.all() {
-		s.updateIdentity(c)
+	s.usage.spaces = all
+	s.recountSpaces()
+	for c := range s.sessions.open.all() {
+		c.updateIdentity(names)
 	}
-	s.countSpaces()
-	for _, q := range s.queues {
+	for _, q := range s.queues.byKey {
 		for _, w := range slices.Collect(q.waiters.all()) {
 			if !q.space.mayLock(w.session) {
-				s.refuse(w, Busy, RefusedDenied)
+				s.finish(w, busy(RefusedDenied))
 			}
 		}
 	}
-	for _, w := range slices.Collect(s.watchEnds.All()) {
-		if !s.spaces.of(w.key).mayObserve(w.session) {
-			s.removeWatch(w)
+	for _, w := range slices.Collect(s.watches.ends.All()) {
+		if !s.usage.spaces.of(w.key).mayObserve(w.session) {
+			s.watches.remove(w)
 			s.deny(w.session, w.id, w.key, "observe")
 		}
 	}
 }
 
+func (s *Service) recountSpaces() { s.usage.recountSpaces(s.queues.byKey, s.watches.byKey, &s.flight) }
+
 // Namespaces returns the namespaces, sorted by prefix.
 func (s *Service) Namespaces() (list []NamespaceUse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, p := range s.spaces.list {
+	for _, p := range s.usage.spaces.list {
 		use := NamespaceUse{Namespace: p.rules}
-		if s.servingState == serving {
+		if s.role.serves() {
 			use.Locks, use.Waiters = p.locks, p.waiters
 		}
 		list = append(list, use)
@@ -159,90 +177,38 @@ func (s *Service) Namespaces() (list []NamespaceUse) {
 	return list
 }
 
-// countSpaces counts the use of all namespaces anew.
-func (s *Service) countSpaces() {
-	for _, p := range append([]*space{s.spaces.rest}, s.spaces.list...) {
-		*p = space{rules: p.rules, parent: p.parent, outer: p.outer}
-	}
-	if s.spaces.stale = s.inFlight; len(s.spaces.list) > 0 {
-		s.read(func(m *lock.Machine) {
-			for key, rows := range m.Rows() {
-				s.spaces.of(key).locks += rows
-			}
-		})
-	}
-	for _, q := range s.queues {
-		q.space = s.spaces.of(q.key)
-		if q.space.locks += q.reserved; !q.held {
-			q.space.locks++
-		}
-		if _, held := s.current(q.key, s.entry.Elapsed); s.inFlight && !held { // the table can be ahead of q.held
-			s.setHeld(q, false)
-		}
-		for w := range q.all() {
-			if w.inFlight {
-				q.space.acquiring++
-			}
-			if w.inArrivals.listed() {
-				q.space.waiters++
-			}
-		}
-	}
-	for key, same := range s.watches {
-		s.spaces.of(key).observers += same.len
-	}
-}
-
-// countChanges updates the use of the namespaces after an entry.
-func (s *Service) countChanges(out *lock.Outcome) {
-	switch {
-	case len(s.spaces.list) == 0:
-	case s.spaces.stale || s.outcomeLost:
-		s.countSpaces()
-	default:
-		for _, c := range out.Changes {
-			s.spaces.of(c.Key).locks += c.By
-		}
-	}
-}
-
 // deny fails an extended request other than an acquire.
 func (s *Service) deny(c *Session, id uint64, key, op string) {
-	s.observeDenial(c, key, op)
-	s.deliver(c, Answer{Outcome: Failed, Key: key, Owner: id, Ext: s.rejection(c, key, nil, RefusedDenied)})
+	rules := s.usage.spaces.of(key).rules
+	s.events.denial(c, key, rules, op)
+	s.out.deliver(c, &Answer{Outcome: Failed, Key: key, Owner: id, Ext: denied(c, rules)})
 }
 
 func (s *Service) denyTokenRequest(r *tokenRequest) {
-	op := "release"
-	if r.renew != 0 {
+	c, op := r.session, "release"
+	if r.renews() {
 		op = "renew"
 	}
 	if r.ext != nil {
-		s.deny(r.session, r.ext.id, r.key, op)
+		s.deny(c, r.ext.id, r.key, op)
 		return
 	}
-	s.observeDenial(r.session, r.key, op)
+	s.events.denial(c, r.key, r.space.rules, op)
 	a := Answer{Outcome: NotCurrent, Key: r.key, Token: r.token}
-	if r.session.extended {
-		a.Outcome, a.Ext = Failed, s.rejection(r.session, r.key, nil, RefusedDenied)
+	if c.extended {
+		a.Outcome, a.Ext = Failed, denied(c, r.space.rules)
 	}
-	for s.unanswered(r) { // clients match plain answers by their order
-		s.wait(r.session)
+	for !c.closed && !c.ended && s.hasUnanswered(c, r.token) { // clients match plain answers by their order
+		s.wait(c)
 	}
-	if !r.session.ended && !r.session.toEnd {
-		s.deliver(r.session, a)
+	if !c.ended && !c.toEnd {
+		s.out.deliver(c, &a)
 	}
 }
 
-// unanswered reports whether the session has an earlier request with the same token, from before the rules changed.
-func (s *Service) unanswered(r *tokenRequest) bool {
-	same := func(other tokenRequest) bool { return other.session == r.session && other.token == r.token }
-	return !r.session.closed && !r.session.ended &&
-		(slices.ContainsFunc(s.tokenRequests, same) || s.inFlight && slices.ContainsFunc(s.proposals, func(p proposal) bool { return same(p.tokenRequest) }))
-}
-
-func (s *Service) observeDenial(c *Session, key, op string) {
-	if o, ok := s.observer.(DenialObserver); ok {
-		o.Denied(&Denial{Namespace: s.spaces.of(key).rules, Key: key, Op: op, Identity: c.identity, Holder: c.holder})
-	}
+// hasUnanswered reports whether a session has an earlier request with this token, from before the rules changed.
+func (s *Service) hasUnanswered(c *Session, token uint64) bool {
+	same := func(r tokenRequest) bool { return r.session == c && r.token == token }
+	queued := slices.ContainsFunc(s.backlog.tokenRequests, same)
+	return queued || slices.ContainsFunc(s.flight.unsettled(), func(p proposal) bool { return same(p.request) })
 }

@@ -31,8 +31,8 @@ func TestTheLongestPrefixDecides(t *testing.T) {
 			}
 		}
 		s.SetNamespaces(rules)
-		s.spaces.of(text.Draw(t, "earlier key"))
-		if r := s.spaces.of(key).rules; r != nil {
+		s.usage.spaces.of(text.Draw(t, "earlier key"))
+		if r := s.usage.spaces.of(key).rules; r != nil {
 			got = len(key) - len(strings.TrimPrefix(key, r.Prefix))
 		}
 		if got != want {

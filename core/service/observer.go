@@ -155,6 +155,7 @@ const (
 	RefusedJobs        // the table of job records is full
 	RefusedInMemory    // a period needs a data directory
 	RefusedSchedule    // the schedule or its zone is invalid
+	refusedLevel       // the feature level is too low; its event has no reason
 )
 
 // Final reports whether a rule rejects the acquire, not the server's load. A client with the extension then gets Failed
@@ -224,8 +225,3 @@ type LeaseEvent struct {
 	Slots     uint32 // as in a ReleaseEvent
 	Namespace *Namespace
 }
-
-// gone is the outcome of an acquire whose session has left. It gets no answer.
-const gone Outcome = 0
-
-var acquireResults = [...]AcquireResult{gone: AcquireGone, Granted: AcquireGranted, TimedOut: AcquireTimedOut, Busy: AcquireBusy, Failed: AcquireInterrupted, Skipped: AcquireSkipped}

@@ -161,7 +161,7 @@ func TestStatsLongestQueueAndOldestWaiter(t *testing.T) {
 // Each result has a unique name.
 func TestResultNames(t *testing.T) {
 	seen := map[string]bool{"": true}
-	for r := AcquireGranted; r <= AcquireReclaimed; r++ {
+	for r := AcquireGranted; r <= AcquireRejected; r++ {
 		if name := r.String(); seen[name] || name == AcquireResult(0).String() {
 			t.Errorf("result %d is named %q", r, name)
 		} else {

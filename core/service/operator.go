@@ -1,9 +1,6 @@
 package service
 
-import (
-	"errors"
-	"slices"
-)
+import "errors"
 
 // Errors of DropWaiter. In both cases, nothing has changed.
 var (
@@ -18,22 +15,22 @@ var (
 func (s *Service) DropWaiter(key string, id uint64) error {
 	s.lock(nil)
 	defer s.unlock()
-	if s.servingState != serving {
+	if !s.role.serves() {
 		return ErrNotServing
 	}
-	q := s.queues[key]
+	q := s.queues.find(key)
 	if q == nil {
 		return ErrNoWaiter
 	}
 	for w := range q.all() {
-		if w.id == id && w.state == proposed {
+		if w.id != id {
+			continue
+		}
+		if w.state == proposed {
 			return ErrGrantInProgress
 		}
-		if w.id == id {
-			s.refuse(w, Busy, RefusedDropped)
-			s.arm()
-			return nil
-		}
+		s.finish(w, busy(RefusedDropped))
+		return nil
 	}
 	return ErrNoWaiter
 }
@@ -47,29 +44,22 @@ const MaxForcedReleases = maxCommands / 2
 func (s *Service) ForceRelease(key string, token uint64, done func(released bool, err error)) {
 	s.lock(nil)
 	defer s.unlock()
-	s.forcedReleases++
 	switch {
-	case s.servingState != serving:
-		s.answerForced(done, false, ErrNotServing)
-	case s.forcedReleases > MaxForcedReleases:
-		s.answerForced(done, false, ErrTooManyCommands)
+	case !s.role.serves():
+		s.out.answerForced(done, false, ErrNotServing)
+	case s.usage.forced >= MaxForcedReleases:
+		s.out.answerForced(done, false, ErrTooManyCommands)
 	default:
-		g, _ := s.proposer.Current(key, s.now)
-		s.addTokenRequest(tokenRequest{key: key, token: token, since: s.now, forced: done, revoke: g.WallEnd != 0 || s.job(key) != nil, wasHeld: !g.Cooling})
-		s.proposeNext()
-		s.arm()
+		g, _ := s.table.proposer.Current(key, s.clock.now)
+		r := tokenRequest{key: key, token: token, since: s.clock.now, forced: done, wasHeld: !g.Cooling}
+		r.revoke = g.WallEnd != 0 || s.table.job(key) != nil
+		s.proposeTokenRequest(&r)
 	}
 }
 
 // releasedMeanwhile reports whether the holder's own release precedes a forced one that is being sealed.
 // The operator meant the grant then, not its cooldown.
 func (s *Service) releasedMeanwhile(r *tokenRequest) bool {
-	g, _ := s.proposer.Current(r.key, s.now)
-	return g.Cooling || slices.ContainsFunc(s.proposals, func(p proposal) bool { return p.token == r.token && p.key == r.key && p.renew == 0 && !p.revoke })
-}
-
-// answerForced calls done after the lock is released.
-func (s *Service) answerForced(done func(bool, error), released bool, err error) {
-	s.forcedReleases--
-	s.callbacks = append(s.callbacks, func() { done(released, err) })
+	g, _ := s.table.proposer.Current(r.key, s.clock.now)
+	return g.Cooling || s.flight.releases(r.key, r.token)
 }

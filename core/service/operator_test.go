@@ -124,8 +124,8 @@ func TestForcedReleasesAreBounded(t *testing.T) {
 			w.s.ForceRelease("k", 1, func(released bool, err error) { results[fmt.Sprint(released, err)]++ })
 		}
 		w.commitAll()
-		if results["false "+ErrTooManyCommands.Error()] != 2 || results["false <nil>"] != MaxForcedReleases || w.s.forcedReleases != 0 {
-			t.Errorf("got the results %v and %d pending, want %d done, 2 rejected, none pending", results, w.s.forcedReleases, MaxForcedReleases)
+		if results["false "+ErrTooManyCommands.Error()] != 2 || results["false <nil>"] != MaxForcedReleases || w.s.usage.forced != 0 {
+			t.Errorf("got the results %v and %d pending, want %d done, 2 rejected, none pending", results, w.s.usage.forced, MaxForcedReleases)
 		}
 	})
 }

@@ -33,27 +33,12 @@ func (s *Service) ProposeCommand(cmd lock.Command, done func(lock.Result, error)
 	s.lock(nil)
 	defer s.unlock()
 	switch {
-	case s.servingState != serving:
-		s.answerCommand(done, lock.Result{}, ErrNotServing)
-	case len(s.orders) >= maxOrders:
-		s.answerCommand(done, lock.Result{}, ErrTooManyCommands)
+	case !s.role.serves():
+		s.out.answerOrder(done, lock.Result{}, ErrNotServing)
+	case len(s.backlog.orders) >= maxOrders:
+		s.out.answerOrder(done, lock.Result{}, ErrTooManyCommands)
 	default:
-		s.orders = append(s.orders, order{command: cmd, done: done})
+		s.backlog.orders = append(s.backlog.orders, order{command: cmd, done: done})
 		s.proposeNext()
-		s.arm()
 	}
-}
-
-// sealOrders adds all queued orders to the entry.
-func (s *Service) sealOrders() {
-	for _, o := range s.orders {
-		s.entry.Commands = append(s.entry.Commands, o.command)
-		s.proposals = append(s.proposals, proposal{done: o.done})
-	}
-	s.orders = drop(s.orders, len(s.orders))
-}
-
-// answerCommand calls done after the lock is released.
-func (s *Service) answerCommand(done func(lock.Result, error), r lock.Result, err error) {
-	s.callbacks = append(s.callbacks, func() { done(r, err) })
 }

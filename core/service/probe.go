@@ -6,35 +6,31 @@ type probe struct {
 	key     string
 }
 
-// probe answers a release of token 0. The answer follows all grants of the session that are
-// proposed now, and precedes all later ones. The connection bounds the held probes (see
-// HeldProbes).
-func (s *Service) probe(c *Session, key string) {
-	p := probe{session: c, key: key}
-	if c.pending == 0 {
-		s.answerProbe(p)
+// answerProbe answers a release of token 0. The answer follows all grants of the session that are
+// proposed now, and precedes all later ones. The connection bounds the held probes (see HeldProbes).
+func (f *flight) answerProbe(p probe, out *outbox) {
+	if p.session.pending == 0 {
+		p.answer(out)
 		return
 	}
-	c.probes.Add(1)
-	s.probes = append(s.probes, p)
+	p.session.probes.Add(1)
+	f.probes = append(f.probes, p)
 }
 
-func (s *Service) answerProbe(p probe) {
-	s.deliver(p.session, Answer{Outcome: NotCurrent, Key: p.key})
-}
+func (p probe) answer(out *outbox) { out.deliver(p.session, &Answer{Outcome: NotCurrent, Key: p.key}) }
 
 // answerProbes answers the probes that waited for the entry.
-func (s *Service) answerProbes() {
-	for _, p := range s.probes {
-		s.answerProbe(p)
+func (f *flight) answerProbes(out *outbox) {
+	for _, p := range f.probes {
+		p.answer(out)
 	}
-	s.dropProbes()
+	f.dropProbes()
 }
 
-func (s *Service) dropProbes() {
-	for _, p := range s.probes {
+func (f *flight) dropProbes() {
+	for _, p := range f.probes {
 		p.session.probes.Add(-1)
 	}
-	clear(s.probes)
-	s.probes = s.probes[:0]
+	clear(f.probes)
+	f.probes = f.probes[:0]
 }

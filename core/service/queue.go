@@ -5,63 +5,22 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// state is the state of an undecided acquire.
-type state uint8
-
-const (
-	// arriving: the key had room or has its claim, so the grant goes into the next entry. Such acquires
-	// precede all parked ones.
-	arriving state = iota
-	// parked: it waits in the key's queue until it is granted or times out.
-	parked
-	// proposed: its grant is in the entry in flight. It can't time out any more, because the
-	// outcome of the entry decides.
-	proposed
-)
-
-// waiter is an undecided acquire.
-type waiter struct {
-	due.Slot   // in Service.waits while it can time out
-	session    *Session
-	queue      *queue
-	owner      uint64
-	lease      time.Duration
-	parsedAt   time.Duration
-	waitStart  time.Duration // parsedAt, or later if the node did not serve yet
-	waitEnd    time.Duration // equals waitStart for an immediate attempt
-	proposedAt time.Duration // when its grant was last put into an entry, or 0
-	id         uint64        // unique in this process
-	position   int           // number of acquires ahead of it when it joined the queue
-	terms
-	state     state
-	reclaims  bool // its claim has the key, so it goes first
-	inFlight  bool // it counts as an acquire in flight
-	cancelled bool // by its client; it may still be granted if it is proposed
-
-	inQueue, inSession, inArrivals link[waiter]
-}
-
-// queue holds the undecided acquires of a key. It exists only while it has any. The first acquire
-// waits for exactly one of three events: the end of the key's grant (the queue is in
-// Service.blocked), the next entry (Service.ready), or the outcome of the entry in flight
-// (proposed).
+// queue holds the undecided acquires of a key.
 type queue struct {
-	due.Slot // in Service.blocked; due when the key's grant ends
-	key      string
-	waiters  list[waiter] // first come, first served; without the proposed ones
-	parked   int          // waiters that count towards the limits
-	proposed list[waiter] // their grants are in the entry in flight
-	reserved int          // those of them that add a holder to others
-	leaving  int          // releases in the entry that is being sealed; only counted if shared
-	space    *space
-	shared   bool // it has had a holder or a waiter that is not exclusive
-	periods  bool // it has had a waiter with a period
-	held     bool // the key has a grant, according to the outcomes so far
-	lastEnd  End  // how the last grant ended, for the observer; reset by the next grant
+	due.Slot // in queues.blocked; due when the key's grant ends
 	inReady  link[queue]
+
+	key      string
+	proposed list[waiter] // their grants are in the entry in flight
+	waiters  list[waiter] // the others, in the order of waiter.precedes
+	leaving  int          // releases in the entry that is being sealed; only counted if shared
+	shared   bool         // it has had a holder or a waiter that is not exclusive
+	periods  bool         // it has had a waiter with a period
+	lastEnd  End          // how the last grant ended, for the observer; reset by the next grant
+
+	queueUse
 }
 
 func (q *queue) empty() bool { return q.len() == 0 }
@@ -82,169 +41,187 @@ func (q *queue) all() iter.Seq[*waiter] {
 	}
 }
 
-// addQueue adds a queue for a key that has none.
-func (s *Service) addQueue(key string, p *space, held bool) *queue {
-	q := &queue{key: key, space: p, held: true}
-	s.queues[key] = q
-	s.setHeld(q, held)
+func (q *queue) blocked() bool { return q.Queued() }
+
+// canBecomeReady reports whether the first waiter waits for neither the next entry nor the one in flight.
+func (q *queue) canBecomeReady() bool {
+	return q.waiters.len > 0 && q.proposed.len == 0 && !q.inReady.listed()
+}
+
+// insert puts an acquire in the place of its stamp. That is the end, unless it has waited before.
+func (q *queue) insert(w *waiter) {
+	place := q.waiters.tail
+	if place != nil && w.precedes(place.element) {
+		w.position, place = 0, nil
+		for next := q.waiters.head; !w.precedes(next.element); next = next.after {
+			w.position, place = w.position+1, next
+		}
+	}
+	q.waiters.insert(&w.inQueue, w, place)
+}
+
+func (q *queue) remove(w *waiter) {
+	if w.state == proposed {
+		q.proposed.remove(&w.inQueue)
+	} else {
+		q.waiters.remove(&w.inQueue)
+	}
+}
+
+// queues has the queue of each key, and knows what each waits for.
+//
+// Invariant: a key has a queue exactly while it has an undecided acquire. Each queue waits for exactly one of three
+// events: the end of the key's grant (it is in blocked), the next entry (it is in ready), or the outcome of the entry
+// in flight (it has proposed acquires). A queue in none of these would hang, and one in two would be granted twice.
+// timeouts has exactly the acquires that can time out.
+type queues struct {
+	byKey    map[string]*queue
+	blocked  due.Queue[*queue]
+	ready    list[queue]
+	timeouts due.Queue[*waiter]
+
+	regroupEnd time.Duration // see Regroup
+	regroupDue bool          // a queue is blocked until regroupEnd
+
+	lastID uint64 // of a waiter
+	recent *queue // the last result of find, or nil
+	spares spares[queue]
+	usage  *usage
+}
+
+func newQueues(u *usage) queues { return queues{byKey: make(map[string]*queue), usage: u} }
+
+// find returns the queue of a key, or nil. A hand-over needs the same queue several times.
+func (all *queues) find(key string) *queue {
+	if all.recent == nil || all.recent.key != key {
+		all.recent = all.byKey[key]
+	}
+	return all.recent
+}
+
+func (all *queues) newID() uint64 {
+	all.lastID++
+	return all.lastID
+}
+
+// add adds a queue for a key that has none.
+func (all *queues) add(key string, p *space, held bool) *queue {
+	q := all.spares.take()
+	q.key = key
+	all.byKey[key] = q
+	all.usage.addQueue(q, p, held)
 	return q
 }
 
-// setHeld records whether the key has a grant, for the count of active keys.
-func (s *Service) setHeld(q *queue, held bool) {
-	if q.held == held {
-		return
-	}
-	q.held = held
-	if held {
-		s.unheld--
-		q.space.locks--
-	} else {
-		s.unheld++
-		q.space.locks++
-	}
-}
-
-// dropIfEmpty removes a queue that has no acquires left.
-func (s *Service) dropIfEmpty(q *queue) {
-	if !q.empty() {
-		return
-	}
-	delete(s.queues, q.key)
-	s.blocked.Remove(q)
-	s.ready.remove(&q.inReady)
-	s.setHeld(q, true)
+// drop removes a queue that has no acquires left. Until the next acquire reuses it, it is zero, and so still empty.
+func (all *queues) drop(q *queue) {
+	delete(all.byKey, q.key)
+	all.unblock(q)
+	all.ready.remove(&q.inReady)
+	all.usage.removeQueue(q)
+	all.recent = nil
+	all.spares.recycle(q)
 }
 
 // block makes the first waiter wait for the end of the key's current grant. Queues are ordered like
 // the leases in core/lock: by deadline, then by token.
-func (s *Service) block(q *queue, token uint64, deadline time.Duration) {
-	s.blocked.Add(q, deadline, token)
+func (all *queues) block(q *queue, token uint64, deadline time.Duration) {
+	all.unblock(q)
+	all.blocked.Add(q, deadline, token)
+}
+
+func (all *queues) unblock(q *queue) {
+	if q.blocked() {
+		all.blocked.Remove(q)
+	}
 }
 
 // markReady puts a grant for the first waiter into the next entry. The key is free, or the commands
 // or the time of that entry will free it.
-func (s *Service) markReady(q *queue) {
-	if !q.inReady.listed() && q.proposed.len == 0 && q.waiters.len > 0 {
-		s.blocked.Remove(q)
-		s.ready.pushBack(&q.inReady, q)
+func (all *queues) markReady(q *queue) {
+	if q.canBecomeReady() {
+		all.unblock(q)
+		all.ready.pushBack(&q.inReady, q)
 	}
 }
 
-// arrive puts an acquire of a free key into the next entry.
-func (s *Service) arrive(q *queue, w *waiter) {
-	w.queue, w.state, w.inFlight = q, arriving, true
-	s.assignID(w)
-	s.mark(q.key)
-	s.acquiring++
-	q.space.acquiring++
-	s.enqueue(w)
-	s.markReady(q)
-}
-
-// park adds an acquire to the queue of its key.
-func (s *Service) park(q *queue, w *waiter) {
-	w.queue, w.position = q, q.len()
-	s.assignID(w)
-	s.addToSession(w)
-	s.setParked(w)
-	s.enqueue(w)
-}
-
-// enqueue puts an acquire in the place of its stamp. That is the end, unless it has waited before.
-func (s *Service) enqueue(w *waiter) {
-	waiters := &w.queue.waiters
-	place := waiters.tail
-	if place != nil && w.precedes(place.element) {
-		w.position, place = 0, nil
-		for next := waiters.head; !w.precedes(next.element); next = next.after {
-			w.position, place = w.position+1, next
+// readyExpired makes up to limit queues ready whose lease has expired by now, earliest first.
+func (all *queues) readyExpired(now time.Duration, limit int) {
+	for range limit {
+		q, ok := all.blocked.First()
+		if !ok || q.DueAt() > now {
+			all.regroupDue = all.regroupDue && now < all.regroupEnd
+			return
 		}
-	}
-	waiters.insert(&w.inQueue, w, place)
-	if w.state == parked || !w.queue.shared {
-		s.parkArriving(w.inQueue.next())
+		all.markReady(q)
 	}
 }
 
-// parkArriving makes the arriving acquires from w on wait after all, or answers those that can't.
-func (s *Service) parkArriving(w *waiter) {
-	for w != nil && w.state == arriving {
-		next := w.inQueue.next()
-		switch why := s.lateRefusal(w); {
-		case w.waitEnd <= s.now:
-			s.refuse(w, TimedOut, 0)
-		case why != 0:
-			s.refuse(w, Busy, why)
-		default:
-			s.waits.Remove(w)
-			s.freeAcquireSlot(w)
-			w.reclaims = false
-			s.setParked(w)
-		}
-		w = next
+// takeReady removes the first ready queue from that list. The caller must propose a grant for it, or reschedule it.
+func (all *queues) takeReady() *queue {
+	q := all.ready.first()
+	all.ready.remove(&q.inReady)
+	return q
+}
+
+// regrouping reports whether the grant for a waiter must wait for the end of Regroup.
+func (all *queues) regrouping(w *waiter, now time.Duration) bool {
+	return now < all.regroupEnd && w.claimed() && !w.reclaims && w.wait > 0
+}
+
+func (all *queues) blockForRegroup(q *queue) {
+	all.block(q, 0, all.regroupEnd)
+	all.regroupDue = true
+}
+
+// updateTimeout starts or stops the timeout of an acquire whose state has changed.
+func (all *queues) updateTimeout(w *waiter) {
+	if w.Queued() {
+		all.timeouts.Remove(w)
+	}
+	if w.canTimeOut() {
+		all.timeouts.Add(w, w.waitEnd, uint64(w.waitStart))
 	}
 }
 
-func (w *waiter) precedes(other *waiter) bool {
-	return w.reclaims || !other.reclaims && before(w.stamp, other.stamp)
+// anyUnproposed returns an acquire that is not proposed, or nil. It misses those that have no timeout and are
+// behind a proposed one. The outcome of the entry in flight reaches these.
+func (all *queues) anyUnproposed() *waiter {
+	if w, ok := all.timeouts.First(); ok {
+		return w
+	}
+	if q := all.ready.first(); q != nil { // an acquire of a free key may have no timeout
+		return q.waiters.first()
+	}
+	if q, ok := all.blocked.First(); ok { // the same during Regroup
+		return q.waiters.first()
+	}
+	return nil
 }
 
-func (s *Service) assignID(w *waiter) {
-	s.lastID++
-	w.id = s.lastID
-}
-
-func (s *Service) setParked(w *waiter) {
-	w.state = parked
-	s.mark(w.queue.key)
-	s.lengths.change(w.queue.parked, w.queue.parked+1)
-	w.queue.parked++
-	s.parked++
-	s.addArrival(w)
-	s.waits.Add(w, w.waitEnd, uint64(w.waitStart))
-	if w.claimed() {
-		a := Answer{Outcome: Queued, Key: w.queue.key, Owner: w.owner, Ext: &wire.Fields{Stamp: w.stamp}}
-		s.addJobInfo(&a, &w.terms)
-		s.deliver(w.session, a)
+// reschedule looks up the key's current grant to find out what the first waiter waits for: the end
+// of that grant, or the next entry. It is needed when the outcome of an entry doesn't say.
+func (s *Service) reschedule(q *queue) {
+	if q.empty() { // finish has dropped it
+		return
+	}
+	g, held := s.table.current(q.key, s.flight.entry.Elapsed)
+	s.usage.setHeld(q, held)
+	if !q.canBecomeReady() {
+		return
+	}
+	w := q.waiters.first()
+	sealDecides := q.shared && w.state == arriving // sealShared proposes it or parks it
+	if sealDecides || w.fits(&g, held) {
+		s.queues.markReady(q)
+	} else {
+		s.queues.block(q, g.Token, g.Deadline)
 	}
 }
 
-// unpark removes an acquire from the counts of parked waiters and stops its timeout.
-func (s *Service) unpark(w *waiter) {
-	s.mark(w.queue.key)
-	if w.state == parked {
-		s.lengths.change(w.queue.parked, w.queue.parked-1)
-		w.queue.parked--
-		s.parked--
+// rescheduleShared lets the first waiter of a shared queue in if it fits now.
+func (s *Service) rescheduleShared(q *queue) {
+	if q.shared && q.proposed.len == 0 && s.role.serves() {
+		s.reschedule(q)
 	}
-	s.waits.Remove(w)
-}
-
-// removeFromQueue removes an acquire that is not proposed from its queue. The caller removes it
-// from its session.
-func (s *Service) removeFromQueue(w *waiter) {
-	q := w.queue
-	s.unpark(w)
-	s.freeAcquireSlot(w)
-	head := w.inQueue.prev() == nil
-	q.waiters.remove(&w.inQueue)
-	if s.dropIfEmpty(q); head && q.Queued() {
-		s.rescheduleShared(q)
-	}
-}
-
-func (s *Service) freeAcquireSlot(w *waiter) {
-	if w.inFlight {
-		w.inFlight = false
-		s.acquiring--
-		w.queue.space.acquiring--
-	}
-}
-
-// refuse removes an acquire that is not proposed, and answers it.
-func (s *Service) refuse(w *waiter, outcome Outcome, why Refusal) {
-	s.removeFromSession(w)
-	s.removeFromQueue(w)
-	s.answerAcquire(w, Answer{Outcome: outcome, Key: w.queue.key, Owner: w.owner}, why)
 }

@@ -10,48 +10,83 @@ import (
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
-// rejection returns the code and the message for a Final refusal. Only those of a job need o.
-func (s *Service) rejection(c *Session, key string, o *options, why Refusal) *wire.Fields {
-	x, rules := &wire.Fields{Code: why.String()}, s.spaces.of(key).rules
-	switch why {
-	case RefusedDenied:
-		x.Message = fmt.Sprintf("client token %q is not among the clients of namespace %q: use another key or token, or ask an operator to add it", c.identity, rules.Prefix)
-	case RefusedLockQuota:
-		x.Code, x.Message = wire.CodeOverQuota, fmt.Sprintf("namespace %q has reached max_locks = %d: release locks, or ask an operator to raise it", rules.Prefix, rules.MaxLocks)
-	case RefusedWaiterQuota:
-		x.Code, x.Message = wire.CodeOverQuota, fmt.Sprintf("namespace %q has reached max_waiters = %d: try later, or ask an operator to raise it", rules.Prefix, rules.MaxWaiters)
-	case RefusedZone:
-		stored := "another one"
-		if j := s.job(key); j != nil {
-			stored = j.Zone
-		}
-		x.Message = fmt.Sprintf(`this machine's time zone is %s, but the job's is %s: set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`, strings.TrimSpace(o.Zone), strings.TrimSpace(stored))
-	case RefusedClock:
-		x.Message = s.clockMessage(key, o)
-	case RefusedSchedule:
-		x.Message = o.run.invalid.Error()
-	case RefusedJobs:
-		x.Message = fmt.Sprintf(`all %d job records are in use: remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
-	case RefusedInMemory:
-		x.Message = "this server keeps its locks in memory, so a restart would repeat the job: start it with --data-dir"
-	}
-	x.Message = input.Truncate(x.Message, wire.MaxMessage)
-	return x
+// The fields of Failed answers: a code for programs, and a message for people.
+
+var supersededFields = &wire.Fields{
+	Code:    wire.CodeSuperseded,
+	Message: "the claim was cancelled, or sent with the same or a later attempt or with other slots",
 }
 
-// clockMessage says which clock is wrong, or was.
-func (s *Service) clockMessage(key string, o *options) string {
-	if !s.clockIsOff(o) {
-		stored := time.Unix(0, int64(s.impossibleTime(s.job(key)))).UTC().Format(time.RFC3339)
-		return fmt.Sprintf(`the job's record has a time in the future, %s, so runs would be skipped until then: check the server's clock; if it is right, run "ticketing jobs reset"`, stored)
+var sharedCooldownFields = &wire.Fields{
+	Code:    wire.CodeInvalid,
+	Message: "only an exclusive lock can cool down: release this one without a cooldown",
+}
+
+func failure(code, format string, args ...any) *wire.Fields {
+	return &wire.Fields{Code: code, Message: input.Truncate(fmt.Sprintf(format, args...), wire.MaxMessage)}
+}
+
+func denied(c *Session, rules *Namespace) *wire.Fields {
+	return failure(wire.CodeDenied, "client token %q is not among the clients of namespace %q: "+
+		"use another key or token, or ask an operator to add it", c.identity, rules.Prefix)
+}
+
+func (t *table) levelTooLow(kind lock.Kind) *wire.Fields {
+	return failure(wire.CodeLevel, "this needs feature level %d, but the level is %d: "+
+		`upgrade all nodes, then run "ticketing upgrade finalize"`, kind.Level(), t.summary.Level)
+}
+
+// rejection explains a Final refusal of an acquire.
+func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
+	rules := w.namespace()
+	switch why {
+	case RefusedDenied:
+		return denied(w.session, rules)
+	case RefusedLockQuota:
+		return failure(wire.CodeOverQuota, "namespace %q has reached max_locks = %d: "+
+			"release locks, or ask an operator to raise it", rules.Prefix, rules.MaxLocks)
+	case RefusedWaiterQuota:
+		return failure(wire.CodeOverQuota, "namespace %q has reached max_waiters = %d: "+
+			"try later, or ask an operator to raise it", rules.Prefix, rules.MaxWaiters)
+	case RefusedZone:
+		stored := "another one"
+		if j := t.job(w.key); j != nil {
+			stored = j.Zone
+		}
+		return failure(wire.CodeZone, "this machine's time zone is %s, but the job's is %s: "+
+			`set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`,
+			strings.TrimSpace(w.options.Zone), strings.TrimSpace(stored))
+	case RefusedClock:
+		return t.wrongClock(w.key, w.options)
+	case RefusedSchedule:
+		return failure(wire.CodeSchedule, "%v", w.options.run.invalid)
+	case RefusedJobs:
+		return failure(wire.CodeJobsFull, "all %d job records are in use: "+
+			`remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
+	case RefusedInMemory:
+		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
+			"start it with --data-dir")
+	case refusedLevel:
+		return t.levelTooLow(t.claimKind(w.options))
 	}
-	what, off := "this machine's clock", o.clock-s.wall()
+	return &wire.Fields{Code: why.String()}
+}
+
+// wrongClock says which clock is wrong, or was.
+func (t *table) wrongClock(key string, o *options) *wire.Fields {
+	if !t.clockIsOff(o) {
+		stored := time.Unix(0, int64(t.impossibleTime(t.job(key)))).UTC().Format(time.RFC3339)
+		return failure(wire.CodeClock, "the job's record has a time in the future, %s, so runs would be skipped until then: "+
+			`check the server's clock; if it is right, run "ticketing jobs reset"`, stored)
+	}
+	what, off := "this machine's clock", o.clock-t.clock.wall()
 	if off.Abs() <= lock.MaxSkew {
-		what, off = "the scheduled start", o.Start-s.wall()
+		what, off = "the scheduled start", o.Start-t.clock.wall()
 	}
 	side := "ahead of"
 	if off < 0 {
 		side = "behind"
 	}
-	return fmt.Sprintf("%s is %v %s the server's clock, so the job could run in the wrong period: correct the one that is wrong", what, off.Abs().Round(time.Second), side)
+	return failure(wire.CodeClock, "%s is %v %s the server's clock, so the job could run in the wrong period: "+
+		"correct the one that is wrong", what, off.Abs().Round(time.Second), side)
 }

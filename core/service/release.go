@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Renewals can use at most this share of the release slots (Limits.Releases), so that they can't
@@ -16,13 +17,13 @@ const (
 // renewals returns the limit of renewals in flight.
 func (l *Limits) renewals() int { return max(1, l.Releases*renewalShare/renewalShareOf) }
 
-// tokenRequest is a release or renewal in the next entry. Both are in one queue, so that those of
-// the same token on the same connection are answered in order.
+// tokenRequest is a release or renewal. It comes from a session, from an operator (forced), or from the service
+// itself, for an undelivered grant. It ends in answerTokenRequest or abandonTokenRequest.
 type tokenRequest struct {
-	session *Session // nil for a forced release and for the release of an undelivered grant
+	session *Session // nil unless it comes from one
 	key     string
 	token   uint64
-	space   *space            // nil if it has no session
+	space   *space            // without a session, nil until it is settled
 	renew   time.Duration     // the new lease; 0 for a release
 	since   time.Duration     // when it was parsed or created
 	forced  func(bool, error) // receives the result of a forced release; otherwise nil
@@ -31,6 +32,26 @@ type tokenRequest struct {
 	revoke  bool              // the release voids a minimum, and ends a cooldown
 	wasHeld bool              // a forced release found no cooldown when it arrived
 }
+
+// tokenTerms are what the extension adds to a release or renewal.
+type tokenTerms struct {
+	id       uint64
+	claim    lock.Claim // of a cancel
+	cooldown time.Duration
+	report   lock.Report
+	trace    wire.Trace
+}
+
+// undelivered returns the release of a grant that never reached its client.
+func undelivered(key string, token uint64, attempt uint32, now time.Duration) *tokenRequest {
+	return &tokenRequest{key: key, token: token, attempt: attempt, revoke: attempt != 0, since: now}
+}
+
+func (r *tokenRequest) isUndelivered() bool {
+	return r.token != 0 && r.session == nil && r.forced == nil
+}
+
+func (r *tokenRequest) renews() bool { return r.renew != 0 }
 
 func (r *tokenRequest) kind() lock.Kind {
 	switch {
@@ -44,70 +65,60 @@ func (r *tokenRequest) kind() lock.Kind {
 	return lock.KindRelease
 }
 
-func (s *Service) commandOf(r *tokenRequest) lock.Command {
-	cmd := lock.Command{Kind: r.kind(), Key: r.key, Token: r.token, Lease: r.renew, Attempt: r.attempt}
-	if r.ext != nil {
-		cmd.Claim = r.ext.claim
-		s.setCooldown(&cmd, r.ext.cooldown)
-		if r.ext.report.Ending != 0 && s.summary.Level >= lock.JobLevel {
-			cmd.Kind, cmd.Report = s.finishWith(r.ext.report)
-		}
-	}
-	return cmd
-}
-
-// answerToken answers a release or renewal of a session.
-func (s *Service) answerToken(r *tokenRequest, outcome Outcome) {
-	s.freeReleaseSlot(r.renew != 0)
-	a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
-	if r.ext != nil {
-		a.Owner, a.Ext = r.ext.id, noFields
-	}
-	if outcome == Failed {
-		a.Ext = sharedCooldown
-	}
-	s.deliver(r.session, a)
-}
-
 // Release handles a release of session c. It blocks while the limit of releases in flight is
 // reached, and in the same cases as Acquire. Token 0 is a probe (docs/PROTOCOL.md, section 2).
 func (s *Service) Release(c *Session, key string, token uint64) {
-	s.submit(tokenRequest{session: c, key: key, token: token}, kindRelease)
+	s.submit(&tokenRequest{session: c, key: key, token: token}, kindRelease)
+}
+
+// ReleaseWith is Release for an extended request.
+func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x)}
+	s.submit(&tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
 }
 
 // Renew handles a renewal of session c. The grant then lasts for the given lease from now, or until
 // its previous end if that is later. Renew blocks like Release, and while the limit of renewals in
 // flight is reached. Token 0 is answered like a probe.
 func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duration) {
-	s.submit(tokenRequest{session: c, key: key, token: token, renew: lease}, kindRenewal)
+	s.submit(&tokenRequest{session: c, key: key, token: token, renew: lease}, kindRenewal)
+}
+
+// RenewWith is Renew for an extended request.
+func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.submit(&tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: &tokenTerms{id: id}}, kindRenewal)
 }
 
 // submit handles a release or renewal of a session.
-func (s *Service) submit(r tokenRequest, kind requestKind) {
-	s.lock(r.session)
+func (s *Service) submit(r *tokenRequest, kind requestKind) {
+	c := r.session
+	s.lock(c)
 	defer s.unlock()
-	r.since = s.now
+	r.since = s.clock.now
 	if r.token == 0 && r.ext == nil {
 		kind = kindProbe
 	}
-	if !s.await(r.session, kind) {
+	served := s.await(c, kind)
+	if !served {
+		s.turnAway(c)
 		return
 	}
-	switch r.space = s.spaces.of(r.key); {
+	r.space = s.usage.spaces.of(r.key)
+	switch {
 	case kind == kindProbe:
-		s.probe(r.session, r.key)
-	case !r.space.mayLock(r.session):
-		s.denyTokenRequest(&r)
-	case r.ext != nil && !s.hasLevel(r.session, r.ext.id, r.kind()):
-	case s.releaseAtOnce(&r):
+		s.flight.answerProbe(probe{session: c, key: r.key}, &s.out)
+	case !r.space.mayLock(c):
+		s.denyTokenRequest(r)
+	case r.ext != nil && !s.table.allows(r.kind()):
+		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.ext.id, Ext: s.table.levelTooLow(r.kind())})
+	case s.canReleaseAtOnce(r):
+		s.usage.countTokenRequest(r, 1)
+		s.releaseAtOnce(r)
 	default:
 		if r.revoke {
 			s.withdraw(r.ext.claim)
 		}
-		s.takeReleaseSlot(kind)
-		s.addTokenRequest(r)
-		s.proposeNext()
-		s.arm()
+		s.proposeTokenRequest(r)
 	}
 }
 
@@ -120,132 +131,57 @@ func (s *Service) Abandon(key string, token uint64) { s.AbandonAttempt(key, toke
 func (s *Service) AbandonAttempt(key string, token uint64, attempt uint32) {
 	s.lock(nil)
 	defer s.unlock()
-	if s.servingState != serving {
-		return
+	if s.role.serves() {
+		s.proposeTokenRequest(undelivered(key, token, attempt, s.clock.now))
 	}
-	s.addTokenRequest(s.undelivered(key, token, attempt))
+}
+
+// proposeTokenRequest counts a release or renewal, and puts it into the next entry.
+func (s *Service) proposeTokenRequest(r *tokenRequest) {
+	s.usage.countTokenRequest(r, 1)
+	s.backlog.addTokenRequest(r)
+	if s.clustered && !r.renews() {
+		q := s.queues.find(r.key)
+		handsOver := q != nil && q.waiters.len > 0 && !q.inReady.listed()
+		s.backlog.handovers += count(handsOver)
+	}
 	s.proposeNext()
-	s.arm()
 }
 
-// undelivered returns the release of a grant that never reached its client.
-func (s *Service) undelivered(key string, token uint64, attempt uint32) tokenRequest {
-	return tokenRequest{key: key, token: token, attempt: attempt, revoke: attempt != 0, since: s.now}
-}
-
-// hasRoom reports whether the limits in flight allow another request of this kind.
-func (s *Service) hasRoom(kind requestKind) bool {
-	switch kind {
-	case kindRelease:
-		return s.releasing < s.limits.Releases
-	case kindRenewal:
-		return s.releasing < s.limits.Releases && s.renewing < s.limits.renewals()
-	}
-	return true
-}
-
-func (s *Service) takeReleaseSlot(kind requestKind) {
-	s.releasing++
-	if kind == kindRenewal {
-		s.renewing++
+// answerTokenRequest ends a release or renewal that the table has decided.
+func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome) {
+	s.uncountTokenRequest(r)
+	switch {
+	case r.forced != nil:
+		s.out.answerForced(r.forced, outcome == Released, nil)
+	case r.session != nil:
+		a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
+		if r.ext != nil {
+			a.Owner, a.Ext = r.ext.id, noFields
+		}
+		if outcome == Failed {
+			a.Ext = sharedCooldownFields
+		}
+		s.out.deliver(r.session, &a)
 	}
 }
 
-// freeReleaseSlot ends a release or renewal in flight, and wakes the calls that wait for a slot.
-func (s *Service) freeReleaseSlot(renewal bool) {
-	if s.releasing == s.limits.Releases || renewal && s.renewing == s.limits.renewals() {
+// abandonTokenRequest ends a release or renewal without a result. An operator gets the error. The protocol has no
+// such answer, so a session is scheduled to end.
+func (s *Service) abandonTokenRequest(r *tokenRequest, err error) {
+	s.uncountTokenRequest(r)
+	switch {
+	case r.forced != nil:
+		s.out.answerForced(r.forced, false, err)
+	case r.session != nil:
+		s.sessions.scheduleEnd(r.session)
+	}
+}
+
+// uncountTokenRequest frees the slot of a release or renewal, and wakes the calls that may wait for it.
+func (s *Service) uncountTokenRequest(r *tokenRequest) {
+	if !s.usage.hasRoom(kindRenewal) { // the stricter of the two limits
 		s.cond.Broadcast()
 	}
-	s.releasing--
-	if renewal {
-		s.renewing--
-	}
-}
-
-// addTokenRequest queues a release or renewal for the next entry.
-func (s *Service) addTokenRequest(r tokenRequest) {
-	s.tokenRequests = append(s.tokenRequests, r)
-	if !s.clustered || r.renew != 0 {
-		return
-	}
-	if q := s.queues[r.key]; q != nil && q.waiters.len > 0 && !q.inReady.listed() {
-		s.handovers++
-	}
-}
-
-// sealTokenRequests adds the releases and renewals to the entry. A release of the current token
-// also makes the next waiter ready, so that a hand-over takes a single entry.
-func (s *Service) sealTokenRequests() {
-	s.handovers = 0
-	n := min(len(s.tokenRequests), maxCommands-len(s.entry.Commands))
-	for _, r := range s.tokenRequests[:n] {
-		if r.revoke && r.wasHeld {
-			r.revoke = !s.releasedMeanwhile(&r)
-		}
-		s.proposals = append(s.proposals, proposal{tokenRequest: r})
-		s.entry.Commands = append(s.entry.Commands, s.commandOf(&r))
-		if q := s.queues[r.key]; q != nil && r.kind() == lock.KindRelease {
-			if g, held := s.proposer.Current(r.key, s.now); held && (g.Token == r.token || g.Slots > 1) {
-				if s.markReady(q); q.shared {
-					q.leaving++
-				}
-			}
-		}
-	}
-	s.tokenRequests = drop(s.tokenRequests, n)
-}
-
-func (s *Service) settleRelease(p *tokenRequest, r *lock.Result) {
-	p.token = max(p.token, r.Token) // a cancel has none
-	outcome := Released
-	switch r.Status {
-	case lock.Released:
-		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
-		s.grantEnded(p.key, s.observeRelease(p, r))
-		if p.ext != nil && p.ext.report.Ending.Success() {
-			s.skipDone(p.key)
-		}
-	case lock.Refused:
-		outcome = Failed
-	case lock.CooldownEnded:
-		s.grantEnded(p.key, nil)
-	case lock.NotCurrent:
-		if outcome = NotCurrent; !p.revoke {
-			s.observeRelease(p, r)
-		}
-	}
-	if p.forced != nil {
-		s.answerForced(p.forced, outcome == Released, nil)
-	}
-	if p.session != nil {
-		s.answerToken(p, outcome)
-	}
-}
-
-func (s *Service) settleRenewal(p *proposal, cmd *lock.Command, r *lock.Result) {
-	outcome := NotCurrent
-	s.observeRenewal(p, cmd, r)
-	if r.Status == lock.Renewed {
-		outcome = Renewed
-		s.extend(cmd.Key, cmd.Token, s.entry.Elapsed+r.Left)
-	}
-	s.answerToken(&p.tokenRequest, outcome)
-}
-
-// extend makes the waiters of a renewed key wait for the new deadline. If the first waiter is
-// already ready, its grant fails with lock.Held, and requeue puts it back.
-func (s *Service) extend(key string, token uint64, deadline time.Duration) {
-	s.mark(key)
-	if q := s.queues[key]; q != nil && q.shared {
-		s.rescheduleShared(q)
-	} else if q != nil && q.Queued() {
-		s.blocked.Remove(q)
-		s.block(q, token, deadline)
-	}
-}
-
-// loseTokenRequest gives up a release or renewal that can't be answered, and ends its session.
-func (s *Service) loseTokenRequest(c *Session, renewal bool) {
-	s.freeReleaseSlot(renewal)
-	s.scheduleEnd(c)
+	s.usage.countTokenRequest(r, -1)
 }

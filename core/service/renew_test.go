@@ -107,7 +107,7 @@ func TestLostRenewal(t *testing.T) {
 			a.renew("k", 1, 17500*time.Millisecond)
 			w.lose(applied)
 			a.want("0s L self", "0s A k owner=1 token=1", "500ms E no_leader") // the result is unknown
-			for w.s.clock.now() < 20*time.Second {
+			for w.s.clock.read() < 20*time.Second {
 				w.commitAll()
 				w.sleep(100 * time.Millisecond)
 			}

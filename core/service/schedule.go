@@ -103,25 +103,34 @@ func unixOf(t time.Time) time.Duration { return time.Duration(t.UnixNano()) }
 func milliseconds(unix time.Duration) uint64 { return uint64(max(unix, 0).Milliseconds()) }
 
 // prepareRun completes the options of a job's run with what only the serving leader knows.
-func (s *Service) prepareRun(a *arrival) {
-	o := a.options
-	if s.summary.Level < lock.ScheduleLevel { // these two are advisory
+func (t *table) prepareRun(w *waiter) {
+	o := w.options
+	if t.summary.Level < lock.ScheduleLevel { // these two are advisory
 		o.Chosen, o.NoOverdue = false, false
 	}
 	if o.run == nil {
 		return
 	}
-	j := s.job(a.Key)
+	j := t.job(w.key)
 	if o.Plan.ID != 0 {
-		o.Plan = o.planFor(j, a.session.holder)
-		o.Plan.Since = s.wall() - a.waited()
+		o.Plan = o.planFor(j, w.session.holder)
+		o.Plan.Since = t.clock.wall() - w.waited
 		if !o.Again {
-			a.Wait = min(a.Wait, max(o.End-o.clock, 0))
+			w.limitWait(o.End - o.clock)
 		}
 	}
 	if j != nil {
-		o.run.info = differences(j, &o.Schedule, s.wall())
+		o.run.info = differences(j, &o.Schedule, t.clock.wall())
 	}
+}
+
+// limitWait shortens the wait of an acquire. If no time is left, that becomes an immediate attempt.
+func (w *waiter) limitWait(left time.Duration) {
+	if left <= 0 {
+		w.wait, w.waited = 0, 0
+		return
+	}
+	w.wait = min(w.wait, left)
 }
 
 // planFor returns the plan with which a client asks a record. j may be nil.
@@ -158,24 +167,24 @@ func differences(j *lock.Job, request *lock.Schedule, now time.Duration) (info w
 }
 
 // addJobInfo adds what a run learns to an answer (docs/PROTOCOL.md, section 6).
-func (s *Service) addJobInfo(a *Answer, t *terms) {
-	if !t.hasPeriod() {
+func (t *table) addJobInfo(a *Answer, w *waiter) {
+	if !w.hasPeriod() {
 		return
 	}
-	o := t.options
+	o := w.options
 	x := new(*a.Ext) // other answers may share it
 	x.JobInfo = o.run.info
 	if o.Plan.ID != 0 {
 		x.Tick, x.PeriodEnd = milliseconds(o.Tick), milliseconds(o.End)
 	}
 	if a.Outcome == Skipped {
-		s.explainSkip(x, a.Key, &o.Schedule)
+		t.explainSkip(x, w.key, &o.Schedule)
 	}
 	a.Ext = x
 }
 
-func (s *Service) explainSkip(x *wire.Fields, key string, request *lock.Schedule) {
-	j := s.job(key)
+func (t *table) explainSkip(x *wire.Fields, key string, request *lock.Schedule) {
+	j := t.job(key)
 	if j == nil { // an operator has removed it in the same entry
 		return
 	}

@@ -1,31 +1,6 @@
 package service
 
-import (
-	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
-)
-
-// ElectedTimeout is how long requests wait for an elected node to serve. Then their sessions end
-// with not_active (docs/PROTOCOL.md, section 2).
-const ElectedTimeout = 5 * time.Second
-
-// servingState decides what happens to requests.
-type servingState uint8
-
-const (
-	// following: another node is the leader, or the leader is unknown. Requests end their sessions.
-	following servingState = iota
-	// elected: this node was elected but does not serve yet. Requests wait.
-	elected
-	// stalled: this node was elected, but did not serve within ElectedTimeout. Requests end their
-	// sessions.
-	stalled
-	// steppingDown: this node stops serving and still answers its waiters. Requests wait.
-	steppingDown
-	// serving: requests are decided.
-	serving
-)
+import "github.com/ticketing-io/ticketing/core/lock"
 
 // Follow, Elected and Lead can be called from any goroutine, in any order, and repeatedly. Each
 // returns after all sessions have been notified.
@@ -46,7 +21,8 @@ func (s *Service) Follow(addr string) {
 func (s *Service) Elected() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
-	if at := s.currentState(); at == elected || at == stalled || s.isRetired() {
+	r := s.currentRole()
+	if r.state == elected || r.state == stalled || r.retired {
 		return
 	}
 	s.stopServing(elected, "")
@@ -60,6 +36,16 @@ func (s *Service) Lead(addr string) {
 	s.announceLeader()
 }
 
+// Drain rejects all unproposed acquires, and all later ones, with Busy. This works in every serving
+// state. Releases and renewals continue to work.
+func (s *Service) Drain() {
+	s.mu.Lock()
+	s.role.draining = true
+	s.cond.Broadcast()
+	s.mu.Unlock()
+	s.inRounds(s.refuseRound)
+}
+
 // Retire drains the node and then stops serving for good. A draining node calls it last, after it
 // has tried to transfer its leadership. Sessions without an unanswered request stay open, and
 // Follow still sends them the address of a new leader.
@@ -68,205 +54,116 @@ func (s *Service) Retire() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
 	s.mu.Lock()
-	s.retired = true
-	leader := s.otherLeader()
+	s.role.retired = true
+	leader := s.role.otherLeader()
 	s.mu.Unlock()
 	s.stopServing(following, leader)
 }
 
 // Serves reports whether the service decides requests. Otherwise all keys look free.
-func (s *Service) Serves() bool { return s.currentState() == serving }
+func (s *Service) Serves() bool { return s.currentRole().state == serving }
 
-func (s *Service) currentState() servingState {
+func (s *Service) currentRole() role {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.servingState
-}
-
-func (s *Service) isRetired() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.retired
-}
-
-// otherLeader returns the leader's address if this node follows, and otherwise "".
-func (s *Service) otherLeader() string {
-	if s.servingState == following {
-		return s.leader
-	}
-	return ""
+	return s.role
 }
 
 // stopServing changes to a state in which the node does not serve. It answers all waiters before it
 // ends any session, so that a session receives every certain answer first.
 func (s *Service) stopServing(to servingState, leader string) {
-	if s.stepDown() {
-		for s.refuseRound() {
-		}
-		for s.endRound(leader) {
-		}
+	if s.Serves() { // stateMu keeps it so
+		s.stepDown()
+		s.inRounds(s.refuseRound)
+		s.inRounds(func() (more bool) {
+			s.endScheduled(maxRound, leader)
+			return len(s.sessions.toEnd) > 0
+		})
 	}
 	s.finishChange(to, leader)
 	s.announceLeader()
 }
 
-// stepDown gives up the entry in flight and the queued releases, renewals and orders. It returns
-// false if the node is not serving.
-func (s *Service) stepDown() bool {
+// stepDown gives up the entry in flight, the watches and the backlog. A grant in that entry may still be committed.
+// It then stays until its claim is resent or its lease expires.
+func (s *Service) stepDown() {
 	s.lock(nil)
 	defer s.unlock()
-	if s.servingState != serving {
-		return false
+	s.role.state = steppingDown
+	s.marks.missAll()
+	if s.flight.inFlight() {
+		s.abandonEntry(unknown, ErrUnknown)
+		s.flight.dropProbes() // their sessions end, since each has a grant in the entry
 	}
-	s.servingState = steppingDown
-	s.marks.missed = true
-	s.forgetEntry()
-	s.refuseWatches()
-	s.awaited = nil
-	s.busy, s.outcomeLost = false, false
-	for _, r := range s.tokenRequests {
-		switch {
-		case r.forced != nil:
-			s.answerForced(r.forced, false, ErrNotServing)
-		case r.session != nil:
-			s.loseTokenRequest(r.session, r.renew != 0)
+	s.flight.phase, s.flight.lost = idle, false
+	s.watches.refuseAll()
+	requests, orders := s.backlog.takeAll()
+	for i := range requests {
+		s.abandonTokenRequest(&requests[i], ErrNotServing)
+	}
+	for _, o := range orders {
+		s.out.answerOrder(o.done, lock.Result{}, ErrNotServing)
+	}
+}
+
+// refuseRound rejects up to maxRound unproposed acquires with Busy.
+func (s *Service) refuseRound() (more bool) {
+	for range maxRound {
+		w := s.queues.anyUnproposed()
+		if w == nil {
+			return false
 		}
+		s.finish(w, busy(RefusedDraining))
 	}
-	s.tokenRequests, s.handovers = drop(s.tokenRequests, len(s.tokenRequests)), 0
-	for _, o := range s.orders {
-		s.answerCommand(o.done, lock.Result{}, ErrNotServing)
-	}
-	s.orders = drop(s.orders, len(s.orders))
 	return true
 }
 
-// endRound ends up to maxRound scheduled sessions.
-func (s *Service) endRound(leader string) (more bool) {
-	s.lock(nil)
-	defer s.unlock()
-	s.endScheduled(maxRound, leader)
-	return len(s.toEnd) > 0
-}
-
 // finishChange sets a new state in which the node does not serve.
-func (s *Service) finishChange(at servingState, leader string) {
+func (s *Service) finishChange(to servingState, leader string) {
 	s.lock(nil)
 	defer s.unlock()
-	if leader != "" && (leader != s.leader || s.servingState != at) {
-		s.leaderVersion++
+	changed := leader != s.role.leader || to != s.role.state
+	if changed && leader != "" {
+		s.sessions.leaderChanged()
 	}
-	s.servingState, s.leader = at, leader
+	s.role.become(to, leader, s.clock.now)
 	s.summarize()
-	if at == elected {
-		s.electedDeadline = s.now + ElectedTimeout
-	}
 	s.cond.Broadcast()
-	s.arm()
 }
 
 func (s *Service) startServing(addr string) {
 	s.lock(nil)
 	defer s.unlock()
-	if s.retired || s.servingState == serving && s.leader == addr {
+	served := s.role.serves()
+	if s.role.retired || served && s.role.leader == addr {
 		return
 	}
-	starts := s.servingState != serving
-	s.servingState, s.leader = serving, addr
-	if s.summarize(); starts {
-		s.sealedAt = s.now // the first entry of the epoch has replicated the time
-		s.era, s.regroupEnd = s.summary.Era, s.now+Regroup
-		s.steady.set(s.wallOffset(), s.now)
-		s.countSpaces()
+	s.role.become(serving, addr, s.clock.now)
+	s.summarize()
+	if !served {
+		s.flight.sealedAt = s.clock.now // the first entry of the epoch has replicated the time
+		s.claims.era = s.table.summary.Era
+		s.queues.regroupEnd = s.clock.now + Regroup
+		s.table.setSteadyClock()
+		s.recountSpaces()
 	}
-	s.marks.missed = true
-	s.leaderVersion++
+	s.marks.missAll()
+	s.sessions.leaderChanged()
 	s.cond.Broadcast()
 	s.proposeNext()
-	s.arm()
 }
 
 // announceLeader sends the leader's address to every session that has not received it yet.
 func (s *Service) announceLeader() {
-	for s.announceRound() {
-	}
+	s.inRounds(func() (more bool) { return s.sessions.announceLeader(s.role.leader) })
 }
 
-func (s *Service) announceRound() (more bool) {
-	s.lock(nil)
-	defer s.unlock()
-	for range maxRound {
-		c := s.sessions.first()
-		if c == nil || c.leaderVersion == s.leaderVersion {
-			return false
-		}
-		s.sessions.remove(&c.inSessions)
-		s.sessions.pushBack(&c.inSessions, c)
-		c.leaderVersion = s.leaderVersion
-		if !c.ended {
-			c.sink.Leader(s.leader)
-			s.markDirty(c)
-		}
+// summarize reads the summary of the table, and announces a new state to the sessions that asked for it.
+func (s *Service) summarize() {
+	if !s.role.serves() {
+		s.sessions.announceLevel(0)
+		return
 	}
-	return true
-}
-
-// endNotServing ends a session because this node does not serve.
-func (s *Service) endNotServing(c *Session, leader string) {
-	switch {
-	case leader != "":
-		s.end(c, EndMoved, leader)
-	case s.draining:
-		s.end(c, EndNotActive, "")
-	default:
-		s.end(c, EndNoLeader, "")
-	}
-}
-
-// requestKind determines what a request waits for before it is processed.
-type requestKind uint8
-
-const (
-	kindAcquire requestKind = iota
-	kindRelease
-	kindRenewal
-	kindProbe
-)
-
-// await blocks until a request of session c can be processed. It returns false if the session has
-// ended. The caller must have locked the service with lock(c). Before await blocks, it flushes the
-// answers to earlier requests of the session, so that they are not delayed.
-func (s *Service) await(c *Session, kind requestKind) bool {
-	flushed := false
-	for {
-		switch {
-		case c.closed:
-			return false
-		case kind == kindAcquire && s.draining:
-			return true // admit answers it with Busy
-		case c.ended && (kind == kindAcquire || s.servingState != serving):
-			return false // a serving node still processes releases and renewals of an ended session
-		case s.servingState == serving && s.hasRoom(kind):
-			return true
-		case s.servingState == following:
-			s.endNotServing(c, s.leader)
-			return false
-		case s.servingState == stalled:
-			s.end(c, EndNotActive, "")
-			return false
-		case !flushed:
-			s.unlock()
-			c.sink.Flush()
-			s.lock(c)
-			flushed = true
-		default:
-			s.wait(c)
-		}
-	}
-}
-
-// wait lets other calls run until cond wakes the call of session c.
-func (s *Service) wait(c *Session) {
-	s.caller = nil
-	s.cond.Wait()
-	s.caller, s.now = c, s.clock.now()
+	s.table.updateSummary()
+	s.sessions.announceLevel(s.table.summary.Level)
 }

@@ -435,7 +435,7 @@ func TestTimeIsReplicatedEverySecondWhileKeyIsHeld(t *testing.T) {
 		w.slow.proposed = func(e *lock.Entry) { at = append(at, fmt.Sprintf("%v %d", e.Elapsed, len(e.Commands))) }
 		c := w.open()
 		pass := func(until time.Duration) {
-			for w.s.clock.now() < until {
+			for w.s.clock.read() < until {
 				w.commitAll()
 				w.sleep(100 * time.Millisecond)
 			}

@@ -8,163 +8,182 @@ import (
 
 // settle applies the outcome of the entry in flight and answers its requests.
 func (s *Service) settle(out *lock.Outcome) {
-	s.inFlight = false
+	s.flight.phase = landed
 	s.summarize()
 	s.countChanges(out)
 	if s.clustered {
-		s.settledEntry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.entry.Commands)}
+		s.events.entry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.flight.entry.Commands)}
 	}
 	for i := range out.Ended {
-		s.settleExpired(&out.Ended[i], out.Now)
+		g := &out.Ended[i]
+		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key))
+		s.grantEnded(g.Key, end)
 	}
 	for _, key := range out.Cooled {
 		s.grantEnded(key, nil)
 	}
 	for i := range out.Results {
-		p, cmd, r := &s.proposals[i], &s.entry.Commands[i], &out.Results[i]
+		p, r := &s.flight.proposals[i], &out.Results[i]
 		switch {
 		case p.waiter != nil:
 			s.settleAcquire(p.waiter, r)
 		case p.done != nil:
-			s.answerCommand(p.done, *r, nil)
-		case cmd.Kind == lock.KindRenew:
-			s.settleRenewal(p, cmd, r)
-		default:
-			s.settleRelease(&p.tokenRequest, r)
+			s.out.answerOrder(p.done, *r, nil)
+		case p.request.renews():
+			s.settleRenewal(&p.request, r)
+		case p.isTokenRequest():
+			s.settleRelease(&p.request, r)
 		}
 	}
-	s.answerProbes()
-	s.answerWatches(out)
-	s.recheckQueues()
+	s.flight.answerProbes(&s.out)
+	s.watches.answer(out, &s.flight)
+	if s.flight.lost {
+		s.recheckQueues()
+	}
 }
 
-// settleExpired handles a grant whose lease has expired.
-func (s *Service) settleExpired(g *lock.Grant, now time.Duration) {
-	s.grantEnded(g.Key, s.observeExpired(g, now))
+// countChanges updates the use of the namespaces after an entry.
+func (s *Service) countChanges(out *lock.Outcome) {
+	if !s.usage.spaces.configured() {
+		return
+	}
+	if s.usage.stale || s.flight.lost {
+		s.recountSpaces()
+	} else {
+		s.usage.countRows(out.Changes)
+	}
 }
 
-// grantEnded records that a grant of a key has ended, and makes its first waiter ready if it fits. end may be
-// nil.
+// grantEnded records that a grant of a key has ended, and makes its first waiter ready if it fits. end may be nil.
 func (s *Service) grantEnded(key string, end *End) {
-	s.mark(key)
-	if q := s.queues[key]; q != nil {
-		if end != nil {
-			q.lastEnd = *end
-		}
-		if q.shared {
-			s.reschedule(q)
-			return
-		}
-		s.setHeld(q, false)
-		s.markReady(q)
+	s.marks.add(key)
+	q := s.queues.find(key)
+	if q == nil {
+		return
 	}
+	if end != nil {
+		q.lastEnd = *end
+	}
+	if q.shared {
+		s.reschedule(q)
+		return
+	}
+	s.usage.setHeld(q, false)
+	s.queues.markReady(q)
 }
 
+// settleAcquire ends a proposed acquire with the table's result, or lets it wait again. Then it decides what the
+// rest of the queue waits for.
 func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
-	q := w.queue
+	q, deadline := w.queue, s.flight.entry.Elapsed+w.lease
 	w.reclaims = r.Status == lock.Reclaimed
-	s.clearProposal(w)
+	if r.Status == lock.Held { // for example, a renewal was in flight when the lease ended
+		s.requeue(w)
+	} else {
+		s.finish(w, verdictOf(r))
+	}
+	if q.empty() { // finish has dropped it
+		return
+	}
+	if r.Token != 0 && q.proposed.len == 0 {
+		q.lastEnd = End{}
+	}
+
 	switch r.Status {
 	case lock.Granted:
-		s.setHeld(q, true)
-		s.deliverGrant(w, r.Token)
+		s.usage.setHeld(q, true)
 		if q.shared {
 			s.rescheduleShared(q)
-		} else if q.waiters.len > 0 {
-			s.block(q, r.Token, s.entry.Elapsed+w.lease)
+		} else {
+			s.queues.block(q, r.Token, deadline)
 		}
-	case lock.Reclaimed:
-		s.deliverGrant(w, r.Token)
-		s.reschedule(q)
-	case lock.Superseded:
-		s.removeFromSession(w)
-		s.answerAcquire(w, Answer{Outcome: Failed, Key: q.key, Owner: w.owner}, 0)
-		s.reschedule(q)
-	case lock.Skipped, lock.OtherZone, lock.JobsFull:
-		outcome, why := jobAnswer(r.Status)
-		s.removeFromSession(w)
-		s.answerAcquire(w, Answer{Outcome: outcome, Key: q.key, Owner: w.owner}, why)
-		s.reschedule(q)
-	case lock.Held:
-		// The key still has a grant, for example because a renewal was in flight when its lease
-		// ended.
-		s.requeue(w)
-		s.reschedule(q)
-	case lock.Exhausted:
-		s.removeFromSession(w)
-		s.observeUnanswered(w, 0, AcquireExhausted, 0)
-		s.end(w.session, EndNotActive, "")
-		s.markReady(q) // the next waiter gets the same result
-	case lock.InGracePeriod:
-		s.removeFromSession(w)
-		s.answerAcquire(w, Answer{Outcome: Busy, Key: q.key, Owner: w.owner}, RefusedGracePeriod)
-		s.markReady(q) // the next waiter gets the same result
-	}
-	s.dropIfEmpty(q)
-}
-
-// reschedule looks up the key's current grant to find out what the first waiter waits for: the end
-// of that grant, or the next entry. It is needed when the outcome of an entry doesn't say.
-func (s *Service) reschedule(q *queue) {
-	g, held := s.current(q.key, s.entry.Elapsed)
-	s.setHeld(q, held)
-	if q.waiters.len == 0 || q.inReady.listed() || q.proposed.len > 0 {
-		return
-	}
-	s.blocked.Remove(q)
-	if w := q.waiters.first(); !w.fits(&g, held) && !(q.shared && w.state == arriving) {
-		s.block(q, g.Token, g.Deadline)
-	} else {
-		s.markReady(q)
-	}
-}
-
-// deliverGrant delivers a grant. If the session has left, it releases the grant instead.
-func (s *Service) deliverGrant(w *waiter, token uint64) {
-	if w.session.closed {
-		if !w.stateless() {
-			s.tokenRequests = append(s.tokenRequests, s.undelivered(w.queue.key, token, w.attempt))
-		}
-		s.observeUnanswered(w, token, AcquireGone, 0)
-		return
-	}
-	s.removeFromSession(w)
-	s.answerAcquire(w, Answer{Outcome: Granted, Key: w.queue.key, Token: token, Owner: w.owner}, 0)
-}
-
-// requeue returns a waiter whose key has another grant to its place. It answers the
-// waiter instead if it can't wait any longer.
-func (s *Service) requeue(w *waiter) {
-	q := w.queue
-	switch {
-	case w.session.closed:
-		s.observeUnanswered(w, 0, AcquireGone, 0)
-	case w.cancelled || w.waitEnd <= s.now || s.draining: // always true for an immediate attempt
-		outcome, why := TimedOut, Refusal(0)
-		if s.draining {
-			outcome, why = Busy, RefusedDraining
-		}
-		s.removeFromSession(w)
-		s.answerAcquire(w, Answer{Outcome: outcome, Key: q.key, Owner: w.owner}, why)
-	case s.lateRefusal(w) != 0:
-		s.removeFromSession(w)
-		s.answerAcquire(w, Answer{Outcome: Busy, Key: q.key, Owner: w.owner}, s.lateRefusal(w))
+	case lock.Exhausted, lock.InGracePeriod:
+		s.queues.markReady(q) // the next waiter gets the same result
 	default:
-		s.setParked(w)
-		s.enqueue(w)
+		s.reschedule(q)
 	}
 }
 
-// answerAcquire reports and delivers the answer to an acquire. A cancelled acquire that is not
-// granted gets TimedOut, whatever the reason.
-func (s *Service) answerAcquire(w *waiter, a Answer, why Refusal) {
-	if a.Outcome == TimedOut && s.periodDone(w) {
-		a.Outcome = Skipped
+// verdictOf translates the result of a grant, other than lock.Held.
+func verdictOf(r *lock.Result) verdict {
+	switch r.Status {
+	case lock.Granted, lock.Reclaimed:
+		return granted(r.Token)
+	case lock.Superseded:
+		return superseded
+	case lock.Skipped:
+		return skipped
+	case lock.OtherZone:
+		return busy(RefusedZone)
+	case lock.JobsFull:
+		return busy(RefusedJobs)
+	case lock.InGracePeriod:
+		return busy(RefusedGracePeriod)
+	case lock.Exhausted:
+		return exhausted
 	}
-	result := acquireResults[a.Outcome]
-	if w.cancelled && a.Outcome != Granted {
-		a.Outcome, result, why = TimedOut, AcquireCancelled, 0
+	panic("service: unknown result of a grant")
+}
+
+func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
+	request.token = max(request.token, r.Token) // a cancel has none
+	if request.space == nil {
+		request.space = s.usage.spaces.of(request.key)
 	}
-	a.Sent = s.observeAcquire(w, a.Token, result, why)
-	s.deliverAcquire(w.session, &a, &w.terms, why)
+	outcome := Released
+	switch r.Status {
+	case lock.Released:
+		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
+		end := s.events.release(request, r)
+		s.grantEnded(request.key, end)
+		if request.ext != nil && request.ext.report.Ending.Success() {
+			s.skipDone(request.key)
+		}
+	case lock.Refused:
+		outcome = Failed
+	case lock.CooldownEnded:
+		s.grantEnded(request.key, nil)
+	case lock.NotCurrent:
+		outcome = NotCurrent
+		if !request.revoke {
+			s.events.release(request, r)
+		}
+	}
+	s.answerTokenRequest(request, outcome)
+}
+
+func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
+	s.events.renewal(request, r)
+	if r.Status != lock.Renewed {
+		s.answerTokenRequest(request, NotCurrent)
+		return
+	}
+	s.grantExtended(request.key, request.token, s.flight.entry.Elapsed+r.Left)
+	s.answerTokenRequest(request, Renewed)
+}
+
+// grantExtended makes the waiters of a renewed key wait for the new deadline. If the first waiter is
+// already ready, its grant fails with lock.Held, and requeue puts it back.
+func (s *Service) grantExtended(key string, token uint64, deadline time.Duration) {
+	s.marks.add(key)
+	q := s.queues.find(key)
+	if q == nil {
+		return
+	}
+	if q.shared {
+		s.rescheduleShared(q)
+	} else if q.blocked() {
+		s.queues.block(q, token, deadline)
+	}
+}
+
+// recheckQueues reschedules all queues when an entry has been applied after a lost one. The log has
+// an order, so by now the lost entry has been applied, or it never will be. Without this, a waiter
+// could wait for the end of a grant that no longer exists.
+func (s *Service) recheckQueues() {
+	s.flight.lost = false
+	s.marks.missAll()
+	for _, q := range s.queues.byKey {
+		s.reschedule(q)
+	}
 }

@@ -2,8 +2,8 @@ package service
 
 import "github.com/ticketing-io/ticketing/core/lock"
 
-// The table decides each grant. The functions here predict that for a queue whose key can have several
-// holders, so that all who fit enter with one entry, and nobody else is proposed.
+// The table decides each grant. The code here predicts that for a key that can have several holders, so that all
+// who fit enter with one entry, and nobody else is proposed.
 
 // holdersOf returns how many places of a key its current grants or its cooldown take.
 func holdersOf(g *lock.Grant, held bool) int {
@@ -18,118 +18,139 @@ func (t *terms) fits(g *lock.Grant, held bool) bool {
 	return lock.Fits(holdersOf(g, held), g.Slots, t.slots())
 }
 
-// sealShared proposes grants for the head of a ready queue, up to the first waiter that doesn't fit.
+// sealShared proposes grants for a ready queue whose key can have several holders.
+//
+// The rule: waiters enter in the order of the queue, as long as each fits beside the holders and those before it.
+// Nobody overtakes a waiter that must stay. Each further holder needs room in the quota and in the limit of keys.
 func (s *Service) sealShared(q *queue) {
-	g, held := s.current(q.key, s.now)
-	holders, limit, leaving := max(0, holdersOf(&g, held)-q.leaving), g.Slots, q.leaving > 0
-	if q.leaving = 0; holders == 0 {
-		limit = lock.Unlimited
-	}
-	// If a grant fails, all after it must fail too, or they would overtake it. So slots never rise in an entry.
-	highest, fresh := uint32(lock.Unlimited), 0
-sealing:
-	for w := q.waiters.first(); w != nil && len(s.entry.Commands) < maxCommands && !s.regrouping(w); w = q.waiters.first() {
-		// The first grant of a key that is free, or that must become free for it, is already counted. A lost entry may still add holders.
-		counted := fresh == 0 && (g.Holders == 0 && !s.outcomeLost || w.slots() == 1)
-		fits, full := lock.Fits(holders, limit, w.slots()), s.lockRefusal(q)
-		switch {
-		case w.reclaims && s.attemptOf(&w.terms, q.key) != 0:
-			s.proposeGrant(w)
-		case w.reclaims: // its grant has ended meanwhile
-			s.unclaim(w)
-		case !fits && fresh == 0 && !leaving:
-			s.parkArriving(w)
-			break sealing
-		case !fits, w.slots() > highest, !counted && (s.outcomeLost || full != 0 && leaving):
-			break sealing // the outcome of this entry will tell
-		case !counted && full != 0:
-			s.refuse(w, Busy, full)
-		default:
-			if s.proposeGrant(w); !counted {
-				s.reserve(q, 1)
-			}
-			holders, limit, highest, fresh = holders+1, min(limit, w.slots()), w.slots(), fresh+1
-		}
+	g, held := s.table.current(q.key, s.clock.now)
+	f := newForecast(&g, held, q.leaving, s.flight.lost)
+	q.leaving = 0
+	for more := true; more; {
+		more = s.sealFirst(q, &f)
 	}
 	s.rescheduleShared(q)
 }
 
-// unclaim moves an acquire from the head of its queue to the place of its stamp.
-func (s *Service) unclaim(w *waiter) {
-	q := w.queue
-	q.waiters.remove(&w.inQueue)
-	if w.reclaims = false; q.parked == 0 {
-		s.enqueue(w)
+// sealFirst applies the rule to the first waiter of a queue. It returns false if that has to stay.
+func (s *Service) sealFirst(q *queue, f *forecast) (more bool) {
+	w := q.waiters.first()
+	if w == nil || s.flight.full() || s.queues.regrouping(w, s.clock.now) {
+		return false
+	}
+	if w.reclaims {
+		s.sealReclaim(w)
+		return true
+	}
+	noRoom := s.usage.holderRefusal(q)
+	switch f.decide(w.slots(), noRoom == 0) {
+	case enterFirst:
+		f.add(w.slots())
+		s.propose(w)
+	case enterBeside:
+		f.add(w.slots())
+		s.propose(w)
+		s.usage.reserve(q, 1)
+	case reject:
+		s.finish(w, busy(noRoom))
+	case waitForHolders:
+		s.parkArriving(w)
+		return false
+	case waitForOutcome:
+		return false
+	}
+	return true
+}
+
+// sealReclaim proposes an acquire whose claim has the key, which needs no further place. If that grant has ended
+// meanwhile, the acquire goes from the head of its queue to the place of its stamp.
+func (s *Service) sealReclaim(w *waiter) {
+	if s.table.attemptOf(w.key, w.claim) != 0 {
+		s.propose(w)
 		return
 	}
-	s.freeAcquireSlot(w)
-	s.requeue(w)
+	w.reclaims = false
+	if w.queue.parked > 0 {
+		s.requeue(w)
+		return
+	}
+	w.queue.remove(w)
+	s.enqueue(w)
 }
 
-// lockRefusal returns why a key can't get a further holder, or 0. The gate doesn't count, because it only
-// rejects acquires when they arrive.
-func (s *Service) lockRefusal(q *queue) Refusal {
+// decision is what the rule says about the first waiter of a queue.
+type decision uint8
+
+const (
+	enterFirst     decision = iota // it becomes the key's only holder, which the ledger has counted already
+	enterBeside                    // it becomes a further holder
+	reject                         // it fits, but the quota or the limit of keys has no room for it
+	waitForHolders                 // it doesn't fit, and this entry won't change that
+	waitForOutcome                 // the outcome of this entry will tell
+)
+
+// forecast is a key as the table will have it after the commands of the entry so far, if all of them succeed.
+type forecast struct {
+	holders   int
+	limit     uint32 // the smallest Slots among them
+	entered   int    // the grants in this entry
+	lastSlots uint32 // of the last of those
+
+	hasSharers bool // the table has holders that are not exclusive now
+	releasing  bool // this entry has releases of the key, which may fail
+	lost       bool // a lost entry may still add holders
+}
+
+// newForecast starts with the key's current grant, and the number of its releases in the entry.
+func newForecast(g *lock.Grant, held bool, releases int, lost bool) forecast {
+	f := forecast{
+		holders: max(0, holdersOf(g, held)-releases), limit: g.Slots, lastSlots: lock.Unlimited,
+		hasSharers: g.Holders > 0, releasing: releases > 0, lost: lost,
+	}
+	if f.holders == 0 {
+		f.limit = lock.Unlimited
+	}
+	return f
+}
+
+// add records a grant in the entry.
+func (f *forecast) add(slots uint32) {
+	f.holders++
+	f.limit = min(f.limit, slots)
+	f.entered++
+	f.lastSlots = slots
+}
+
+// decide applies the rule to a waiter with these slots. room says whether the key may get a further holder.
+func (f *forecast) decide(slots uint32, room bool) decision {
+	fits := lock.Fits(f.holders, f.limit, slots)
+	entryChangesKey := f.entered > 0 || f.releasing
 	switch {
-	case q.space.locksFull():
-		return RefusedLockQuota
-	case s.activeKeys() >= s.limits.Keys:
-		return RefusedKeys
+	case !fits && !entryChangesKey:
+		return waitForHolders
+	case !fits:
+		return waitForOutcome
+	case slots > f.lastSlots:
+		// If the forecast is wrong, the grant before this one fails. With more slots, this one could still
+		// succeed and overtake it. So slots never rise within an entry.
+		return waitForOutcome
+	case f.wouldBeAlone(slots):
+		return enterFirst
+	case f.lost: // the ledger may miss holders
+		return waitForOutcome
+	case room:
+		return enterBeside
+	case f.releasing: // the releases may make room
+		return waitForOutcome
 	}
-	return 0
+	return reject
 }
 
-// reserve counts further grants in progress.
-func (s *Service) reserve(q *queue, n int) {
-	q.reserved += n
-	q.space.locks += n
-	s.reserved += n
-}
-
-// rescheduleShared lets the first waiter of a queue in if it fits now.
-func (s *Service) rescheduleShared(q *queue) {
-	if q.shared && q.proposed.len == 0 && q.waiters.len > 0 && s.servingState == serving {
-		s.reschedule(q)
-		s.arm()
+// wouldBeAlone reports whether a grant can only succeed as the key's single holder. It then takes the place that the
+// ledger counts for the key anyway: that of the queue of a free key, or that of the grant that ends before it.
+func (f *forecast) wouldBeAlone(slots uint32) bool {
+	if f.entered > 0 {
+		return false
 	}
-}
-
-// Holders returns a view of each grant of a key, oldest first, without the fields of the queue. It omits
-// the first skip ones and returns at most limit. total is the number of all.
-func (s *Service) Holders(key string, skip, limit int) (list []Key, total int) {
-	s.lock(nil)
-	defer s.mu.Unlock()
-	if s.servingState != serving {
-		return nil, 0
-	}
-	s.read(func(m *lock.Machine) {
-		_, total = m.Version(key)
-		for g := range m.Holders(key) {
-			if skip--; len(list) >= limit {
-				break
-			} else if skip < 0 {
-				g.Holders = total
-				list = append(list, grantView(&g, s.now+m.Now()-m.Elapsed()))
-			}
-		}
-	})
-	return list, total
-}
-
-// sharedView returns the view of the grant that sets the limit of a key, or of its oldest.
-func (s *Service) sharedView(key string, oldest bool) Key {
-	k := Key{Key: key}
-	s.read(func(m *lock.Machine) {
-		all, _ := m.Current(key)
-		if oldest {
-			for g := range m.Holders(key) {
-				all.Token = g.Token
-				break
-			}
-		}
-		if g, ok := m.Grant(key, all.Token); ok {
-			g.Holders = all.Holders
-			k = grantView(&g, s.now+m.Now()-m.Elapsed())
-		}
-	})
-	return k
+	return slots == 1 || !f.hasSharers && !f.lost
 }

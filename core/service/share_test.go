@@ -110,7 +110,7 @@ func TestSharedKeysKeepOrderAndQuotasAndNeverIdle(t *testing.T) {
 				if k.x.Slots == 1 && rapid.Bool().Draw(t, "cools") {
 					k.x.Minimum = 12 * time.Second
 				}
-				if w.s.Stats(); w.s.outcomeLost { // blocked calls have no order
+				if w.s.Stats(); w.s.flight.lost { // blocked calls have no order
 					k.x.Attempt = 1
 				}
 				tasks = append(tasks, k)
@@ -168,7 +168,7 @@ func TestSharedKeysKeepOrderAndQuotasAndNeverIdle(t *testing.T) {
 					if st := w.s.Stats(); w.slow.Len() > rules[0].MaxLocks || st.Waiters > rules[0].MaxWaiters {
 						t.Fatalf("beyond the quota: %+v", st)
 					}
-					if w.slow.inFlight == nil && w.s.Now() >= w.s.regroupEnd {
+					if w.slow.inFlight == nil && w.s.Now() >= w.s.queues.regroupEnd {
 						w.checkAtRest()
 					}
 				},

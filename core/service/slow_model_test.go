@@ -63,7 +63,7 @@ func newSlowModel(w *world) *slowModel {
 	return m
 }
 
-func (m *slowModel) now() time.Duration { return m.w.s.clock.now() }
+func (m *slowModel) now() time.Duration { return m.w.s.clock.read() }
 
 func (m *slowModel) current(key string) (lock.Grant, bool) {
 	return m.w.slow.Current(key, m.now())
@@ -386,7 +386,7 @@ func (m *slowModel) finish(t *rapid.T, clients []*client) {
 		commitOrPass(m)
 	}
 	m.check(t, clients)
-	if m.w.slow.inFlight != nil || len(m.w.s.queues) > 0 || m.w.slow.Len() > 0 {
+	if m.w.slow.inFlight != nil || len(m.w.s.queues.byKey) > 0 || m.w.slow.Len() > 0 {
 		t.Fatal("after all leases and waits have ended, an entry, queue or grant is left")
 	}
 }

@@ -46,7 +46,7 @@ func (w *world) outage(d time.Duration) {
 	w.changeState(true, func() { w.s.Follow("") })
 	w.sleep(d)
 	w.s.mu.Lock()
-	w.s.proposer = laggingProposer{w.slow, d}
+	w.s.table.proposer = laggingProposer{w.slow, d}
 	w.s.mu.Unlock()
 	w.s.Lead("self")
 }

@@ -12,20 +12,67 @@ const never = time.Duration(math.MaxInt64)
 // the machine is suspended, but leases and waits do not.
 const maxTimerSleep = time.Second
 
-// runTimer ends leases and waits on time. A single timer waits for the earliest deadline.
-func (s *Service) runTimer() {
-	defer close(s.done)
-	timer := time.NewTimer(never)
-	defer timer.Stop()
+// timer is the one goroutine that handles all deadlines.
+//
+// Invariant: when a call ends, wakeAt is not after the next deadline, and the goroutine runs by then. It may run
+// earlier, and then finds nothing to do.
+type timer struct {
+	wakeAt time.Duration // when the goroutine runs next; guarded by the service's lock
+	wake   chan struct{} // makes it run earlier; has capacity 1
+	stop   chan struct{}
+	done   chan struct{}
+}
+
+func newTimer() timer {
+	return timer{wakeAt: never, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+}
+
+// run calls tick until close. tick returns how long to sleep.
+func (t *timer) run(tick func() time.Duration) {
+	defer close(t.done)
+	sleep := time.NewTimer(never)
+	defer sleep.Stop()
 	for {
-		timer.Reset(s.tick())
+		sleep.Reset(tick())
 		select {
-		case <-timer.C:
-		case <-s.wake:
-		case <-s.stop:
+		case <-sleep.C:
+		case <-t.wake:
+		case <-t.stop:
 			return
 		}
 	}
+}
+
+// wakeBy wakes the goroutine if something is due before it would run.
+func (t *timer) wakeBy(due time.Duration) {
+	if due >= t.wakeAt {
+		return
+	}
+	t.wakeAt = due
+	select {
+	case t.wake <- struct{}{}:
+	default: // it has already been woken
+	}
+}
+
+// plan records the next deadline for the goroutine itself, and returns how long it may sleep.
+//
+// It keeps an earlier time that is still ahead, although nothing is due then any more. Short locks end before the
+// goroutine has woken up for them. If it forgot their deadline, each next lock would wake it again.
+func (t *timer) plan(due, now time.Duration) time.Duration {
+	if t.wakeAt > now {
+		due = min(due, t.wakeAt)
+	}
+	t.wakeAt = due
+	if due == never {
+		return never
+	}
+	return min(max(0, due-now), maxTimerSleep)
+}
+
+func (t *timer) close() {
+	close(t.stop)
+	<-t.done
 }
 
 // tick handles one round of what is due, and returns how long to sleep. It handles leases before
@@ -33,62 +80,37 @@ func (s *Service) runTimer() {
 func (s *Service) tick() time.Duration {
 	s.lock(nil)
 	defer s.unlock()
-	if s.servingState == elected && s.now >= s.electedDeadline {
-		s.servingState = stalled
+	if s.role.stallsAt() <= s.clock.now {
+		s.role.state = stalled
 		s.cond.Broadcast()
 	}
 	s.proposeNext()
-	if s.busy || !s.hasWork() {
+	moreLeases := s.flight.idle() && s.hasWork()
+	if !moreLeases {
 		s.endWaits()
 	}
-	s.wakeAt = s.nextDue()
-	if s.wakeAt == never {
-		return never
-	}
-	return min(max(0, s.wakeAt-s.clock.now()), maxTimerSleep)
+	return s.timer.plan(s.nextDue(), s.clock.read())
 }
 
 // endWaits answers waiters that time out, earliest deadline first.
 func (s *Service) endWaits() {
 	for range maxRound {
-		w, ok := s.waits.First()
-		if !ok || w.DueAt() > s.now {
+		w, ok := s.queues.timeouts.First()
+		if !ok || w.DueAt() > s.clock.now {
 			return
 		}
-		s.refuse(w, TimedOut, 0)
+		s.finish(w, timedOut)
 	}
 }
 
-// nextDue returns when the timer must run next, or 0 for at once.
+// nextDue returns when the timer must run next: 0 for at once, or never.
 func (s *Service) nextDue() time.Duration {
-	next := never
-	if at, ok := s.waits.Next(); ok {
-		next = at
-	}
-	if s.servingState == elected {
-		return min(next, s.electedDeadline)
-	}
-	if s.servingState != serving || s.busy {
-		return next // Lead or Next proposes the next entry
-	}
-	if s.needsEntryNow() {
-		return 0
-	}
-	if at, ok := s.nextEntry(); ok {
+	next := s.role.stallsAt()
+	if at, ok := s.queues.timeouts.Next(); ok {
 		next = min(next, at)
 	}
+	if s.flight.idle() { // otherwise Next proposes the next entry
+		next = min(next, s.nextEntry())
+	}
 	return next
-}
-
-// arm wakes the timer goroutine if something is due before it would run.
-func (s *Service) arm() {
-	due := s.nextDue()
-	if due >= s.wakeAt {
-		return
-	}
-	s.wakeAt = due
-	select {
-	case s.wake <- struct{}{}:
-	default: // it has already been woken
-	}
 }

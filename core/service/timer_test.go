@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/local"
 )
 
 const nano = time.Nanosecond
@@ -183,6 +185,27 @@ func TestIdleTimerSleeps(t *testing.T) {
 		c.acquire(2, "a", 0, time.Second)
 		if got := c.take(); len(got) != 2 || got[1].Outcome != Granted {
 			t.Errorf("answers: got %v, want two grants", got)
+		}
+	})
+}
+
+// A lock that ends before the timer has woken up for it must not make the next lock wake the timer again.
+func TestShortLocksWakeTheTimerOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, s: newService(local.New(1), Config{Limits: DefaultLimits()})} // the test is its timer
+		c, wakeUps := w.open(), 0
+		for token := uint64(1); token <= 10; token++ {
+			c.acquire(token, "k", 0, time.Minute)
+			c.release("k", token)
+			select {
+			case <-w.s.timer.wake:
+				wakeUps++
+				w.s.tick()
+			default:
+			}
+		}
+		if wakeUps != 1 {
+			t.Errorf("got %d wake-ups, want 1", wakeUps)
 		}
 	})
 }

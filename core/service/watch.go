@@ -12,16 +12,22 @@ import (
 // watchGrain is the grid on which the waits of observers end, so that one entry confirms many.
 const watchGrain = 250 * time.Millisecond
 
-// watch is an unanswered request for the holders of a key. Its answer needs an entry that was sealed after
-// it arrived, which a deposed leader can't commit.
+// watch is an unanswered request for the holders of a key.
 type watch struct {
-	due.Slot // in Service.watchEnds; ordered by the number of entries that were sealed before it arrived
+	due.Slot // in watches.ends; ordered by the number of the last entry that was sealed before it arrived
 	session  *Session
 	id       uint64
 	key      string
 	version  uint64
 
 	inKey, inSession link[watch]
+}
+
+// confirmedBy reports whether the entry was sealed after the watch arrived.
+func (w *watch) confirmedBy(f *flight) bool { return w.Order() < f.number }
+
+func (w *watch) refusal(code string) *Answer {
+	return &Answer{Outcome: Busy, Key: w.key, Owner: w.id, Ext: &wire.Fields{Code: code}}
 }
 
 // watchers are the watches of one key.
@@ -31,129 +37,172 @@ type watchers struct {
 	entry  uint64 // after which answer was read
 }
 
+// watches has the requests of observers, until the holders of their key change or their wait ends.
+//
+// Invariant: each watch is in byKey, in ends, in its session's list and in the ledger. It learns the holders only after
+// an entry that was sealed after it arrived. A deposed leader can't commit one, so it never reports outdated holders.
+type watches struct {
+	byKey map[string]*watchers
+	ends  due.Queue[*watch]
+
+	table *table
+	usage *usage
+	out   *outbox
+}
+
+func newWatches(t *table, u *usage, out *outbox) watches {
+	return watches{byKey: make(map[string]*watchers), table: t, usage: u, out: out}
+}
+
 // Observe answers with the holders of a key when their version is not x.Version, or x.Wait has passed. It
 // blocks like a probe. crowded is the same as in an Acquire.
 func (s *Service) Observe(c *Session, id uint64, key string, x *wire.Fields, crowded bool) {
 	s.lock(c)
 	defer s.unlock()
-	if !s.await(c, kindProbe) {
+	served := s.await(c, kindProbe)
+	if !served {
+		s.turnAway(c)
 		return
 	}
 	w := &watch{session: c, id: id, key: key, version: x.Version}
-	switch p, n := s.spaces.of(key), s.watchEnds.Len(); {
-	case s.summarizer == nil:
-		s.deliver(c, Answer{Outcome: Failed, Owner: id, Ext: &wire.Fields{Code: wire.CodeUnsupported, Message: "this server can't list holders"}})
+	p := s.usage.spaces.of(key)
+	startsToWait := x.Wait > 0 && c.waiters.len == 0 && c.watches.len == 0
+	switch {
+	case s.table.summarizer == nil:
+		s.out.deliver(c, &Answer{Outcome: Failed, Owner: id, Ext: failure(wire.CodeUnsupported, "this server can't list holders")})
 	case !p.mayObserve(c):
 		s.deny(c, id, key, "observe")
-	case s.summary.Grace: // a holder may be missing from the table
-		s.refuseWatch(w, RefusedGracePeriod.String())
-	case crowded && x.Wait > 0 && c.waiters.len == 0 && c.watches.len == 0:
-		s.refuseWatch(w, wire.CodeCrowded)
-	case n >= wire.MaxObservers || s.spaces.overShare(p.observers, n, wire.MaxObservers):
-		s.refuseWatch(w, "observers")
+	case s.table.summary.Grace: // a holder may be missing from the table
+		s.out.deliver(c, w.refusal(RefusedGracePeriod.String()))
+	case crowded && startsToWait:
+		s.out.deliver(c, w.refusal(wire.CodeCrowded))
+	case s.usage.observersFull(p):
+		s.out.deliver(c, w.refusal("observers"))
 	default:
-		s.addWatch(w, x.Wait)
+		s.watches.add(w, x.Wait, &s.flight)
 		s.proposeNext()
-		s.arm()
 	}
 }
 
-func (s *Service) refuseWatch(w *watch, code string) {
-	s.deliver(w.session, Answer{Outcome: Busy, Key: w.key, Owner: w.id, Ext: &wire.Fields{Code: code}})
-}
-
-func (s *Service) addWatch(w *watch, wait time.Duration) {
-	same := s.watches[w.key]
+func (all *watches) add(w *watch, wait time.Duration, f *flight) {
+	same := all.byKey[w.key]
 	if same == nil {
 		same = new(watchers)
-		s.watches[w.key] = same
+		all.byKey[w.key] = same
 	}
 	same.pushBack(&w.inKey, w)
 	w.session.watches.pushBack(&w.inSession, w)
-	s.spaces.of(w.key).observers++
-	end := s.now
-	s.read(func(m *lock.Machine) {
-		if version, _ := m.Version(w.key); version == w.version && wait > 0 {
-			end = (s.now + wait + watchGrain - 1).Truncate(watchGrain)
-		}
-	})
-	s.watchEnds.Add(w, end, s.entries)
+	all.usage.countObserver(w.key, 1)
+
+	var version uint64
+	all.table.read(func(m *lock.Machine) { version, _ = m.Version(w.key) })
+	end := all.table.clock.now
+	if version == w.version && wait > 0 {
+		end = (end + wait + watchGrain - 1).Truncate(watchGrain)
+	}
+	all.ends.Add(w, end, f.number)
 }
 
-func (s *Service) removeWatch(w *watch) {
-	same := s.watches[w.key]
-	if same.remove(&w.inKey); same.len == 0 {
-		delete(s.watches, w.key)
+func (all *watches) remove(w *watch) {
+	same := all.byKey[w.key]
+	same.remove(&w.inKey)
+	if same.len == 0 {
+		delete(all.byKey, w.key)
 	}
 	w.session.watches.remove(&w.inSession)
-	s.spaces.of(w.key).observers--
-	s.watchEnds.Remove(w)
+	all.usage.countObserver(w.key, -1)
+	all.ends.Remove(w)
 }
 
-// answerWatches answers the observers that an applied entry has news for, or whose wait is over.
-func (s *Service) answerWatches(out *lock.Outcome) {
-	if len(s.watches) == 0 {
+func (all *watches) removeAllOf(c *Session) {
+	for c.watches.len > 0 {
+		all.remove(c.watches.first())
+	}
+}
+
+// nextEnd returns when a watch needs the next entry, or never.
+func (all *watches) nextEnd() time.Duration {
+	if at, ok := all.ends.Next(); ok {
+		return at
+	}
+	return never
+}
+
+// answer answers the observers that an applied entry has news for, or whose wait is over.
+func (all *watches) answer(out *lock.Outcome, f *flight) {
+	if len(all.byKey) == 0 {
 		return
 	}
 	for _, c := range out.Changes {
-		s.announceHolders(c.Key)
+		all.announce(c.Key, f)
 	}
-	if s.outcomeLost {
-		for key := range s.watches {
-			s.announceHolders(key)
+	if f.lost { // the lost entry may have changed any key
+		for key := range all.byKey {
+			all.announce(key, f)
 		}
 	}
-	for w, ok := s.watchEnds.First(); ok && w.DueAt() <= s.entry.Elapsed && w.Order() < s.entries; w, ok = s.watchEnds.First() {
-		s.answerWatch(w)
+	for {
+		w, ok := all.ends.First()
+		if !ok || w.DueAt() > f.entry.Elapsed || !w.confirmedBy(f) {
+			return
+		}
+		all.answerOne(w, f)
 	}
 }
 
-func (s *Service) announceHolders(key string) {
-	same := s.watches[key]
-	if same == nil || same.entry == s.entries {
+// announce answers the watches of a key that have another version. Those that came too late for this entry get
+// the next one.
+func (all *watches) announce(key string, f *flight) {
+	same := all.byKey[key]
+	if same == nil || same.entry == f.number {
 		return
 	}
-	version := s.holdersAnswer(key).Version
+	version := all.holders(key, f).Version
 	for _, w := range slices.Collect(same.all()) {
-		switch {
-		case w.version == version:
-		case w.Order() < s.entries:
-			s.answerWatch(w)
-		default:
-			s.watchEnds.Remove(w)
-			s.watchEnds.Add(w, s.now, w.Order())
+		if w.version == version {
+			continue
+		}
+		if w.confirmedBy(f) {
+			all.answerOne(w, f)
+		} else {
+			all.ends.Remove(w)
+			all.ends.Add(w, all.table.clock.now, w.Order())
 		}
 	}
 }
 
-func (s *Service) answerWatch(w *watch) {
-	s.deliver(w.session, Answer{Outcome: Observed, Key: w.key, Owner: w.id, Ext: s.holdersAnswer(w.key)})
-	s.removeWatch(w)
+func (all *watches) answerOne(w *watch, f *flight) {
+	all.out.deliver(w.session, &Answer{Outcome: Observed, Key: w.key, Owner: w.id, Ext: all.holders(w.key, f)})
+	all.remove(w)
 }
 
-// holdersAnswer reads the holders of a watched key, once for each entry.
-func (s *Service) holdersAnswer(key string) *wire.Fields {
-	same := s.watches[key]
-	if same.entry == s.entries {
-		return same.answer
+// holders reads the holders of a watched key, once for each entry.
+func (all *watches) holders(key string, f *flight) *wire.Fields {
+	same := all.byKey[key]
+	if same.entry != f.number {
+		same.entry = f.number
+		all.table.read(func(m *lock.Machine) { same.answer = holderFields(m, key) })
 	}
-	s.read(func(m *lock.Machine) {
-		var list []wire.Holder
-		for g := range m.Holders(key) {
-			if list = append(list, wire.Holder{Token: g.Token, Slots: max(1, g.Slots), Name: g.Holder.Name, Note: g.Note}); len(list) == wire.MaxListed {
-				break
-			}
-		}
-		version, count := m.Version(key)
-		same.entry, same.answer = s.entries, &wire.Fields{Options: wire.Options{Version: version, Count: uint64(count), Holders: wire.EncodeHolders(list)}}
-	})
 	return same.answer
 }
 
-// refuseWatches tells all observers that this node no longer knows the holders.
-func (s *Service) refuseWatches() {
-	for w, ok := s.watchEnds.First(); ok; w, ok = s.watchEnds.First() {
-		s.removeWatch(w)
-		s.refuseWatch(w, RefusedDraining.String())
+func holderFields(m *lock.Machine, key string) *wire.Fields {
+	var list []wire.Holder
+	for g := range m.Holders(key) {
+		list = append(list, wire.Holder{Token: g.Token, Slots: max(1, g.Slots), Name: g.Holder.Name, Note: g.Note})
+		if len(list) == wire.MaxListed {
+			break
+		}
+	}
+	version, holders := m.Version(key)
+	return &wire.Fields{Options: wire.Options{Version: version, Count: uint64(holders), Holders: wire.EncodeHolders(list)}}
+}
+
+// refuseAll tells all observers that this node no longer knows the holders.
+func (all *watches) refuseAll() {
+	for all.ends.Len() > 0 {
+		w, _ := all.ends.First()
+		all.remove(w)
+		all.out.deliver(w.session, w.refusal(RefusedDraining.String()))
 	}
 }

@@ -38,7 +38,7 @@ func TestAnObserverSeesNobodyAndThenEachNewerState(t *testing.T) {
 		o.observe("k", o.wantHolders(leader))
 		w.sleep(3 * time.Second)
 		o.observe("k", o.wantHolders())
-		if o.leave(); w.s.Stats().Observers != 0 || len(w.s.watches) != 0 {
+		if o.leave(); w.s.Stats().Observers != 0 || len(w.s.watches.byKey) != 0 {
 			t.Error("the watch has outlasted its session")
 		}
 	})

@@ -1,0 +1,76 @@
+package service
+
+import (
+	"sync/atomic"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// backlog has the commands that wait for the next entry. Grants are not among them: seal chooses those from the
+// ready queues.
+//
+// Invariant: commands leave each list in the order in which they came. Releases and renewals share one list, so
+// the requests for a token are answered in order. The backlog is empty while the node doesn't serve.
+type backlog struct {
+	tokenRequests []tokenRequest
+	orders        []order
+	notes         []lock.Command // about runs that found their key taken; nobody waits for their results
+
+	handovers int          // queued releases that will also grant the key to a waiter; only counted in a cluster
+	size      atomic.Int64 // for QueuedCommands; only maintained in a cluster
+}
+
+func (b *backlog) empty() bool { return len(b.tokenRequests)+len(b.orders)+len(b.notes) == 0 }
+
+func (b *backlog) addTokenRequest(r *tokenRequest) { b.tokenRequests = append(b.tokenRequests, *r) }
+
+// dropTokenRequests removes the first n releases and renewals.
+func (b *backlog) dropTokenRequests(n int) {
+	b.tokenRequests = drop(b.tokenRequests, n)
+	b.handovers = 0
+}
+
+// addNote queues a note for a job's record, unless there are as many notes as records.
+func (b *backlog) addNote(cmd lock.Command) {
+	if len(b.notes) < lock.MaxJobs {
+		b.notes = append(b.notes, cmd)
+	}
+}
+
+// moveOrders moves all orders, and up to maxRound notes, to the entry that is being sealed.
+func (b *backlog) moveOrders(f *flight) {
+	if len(b.orders)+len(b.notes) == 0 {
+		return
+	}
+	for _, o := range b.orders {
+		f.addOrder(o.command, o.done)
+	}
+	b.orders = drop(b.orders, len(b.orders))
+	n := min(len(b.notes), maxRound)
+	for _, cmd := range b.notes[:n] {
+		f.addOrder(cmd, nil)
+	}
+	b.notes = drop(b.notes, n)
+}
+
+// takeAll empties the backlog, and returns the commands that somebody waits for.
+func (b *backlog) takeAll() ([]tokenRequest, []order) {
+	requests, orders := b.tokenRequests, b.orders
+	b.tokenRequests, b.orders, b.notes, b.handovers = nil, nil, nil, 0
+	return requests, orders
+}
+
+func (b *backlog) publishSize(readyQueues int) {
+	b.size.Store(int64(len(b.orders) + len(b.tokenRequests) + b.handovers + readyQueues))
+}
+
+// QueuedCommands returns the approximate number of commands in the next entry. A release that will grant
+// the key to a waiter counts as two. QueuedCommands takes no lock.
+func (s *Service) QueuedCommands() int { return int(s.backlog.size.Load()) }
+
+// drop removes the first n elements. It keeps the memory of the slice.
+func drop[T any](list []T, n int) []T {
+	rest := copy(list, list[n:])
+	clear(list[rest:])
+	return list[:rest]
+}

@@ -1,0 +1,170 @@
+package service
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// reporter builds the events for the Observer.
+//
+// Invariant: it only reads the state of the service. So the service decides and counts the same with and without an
+// Observer.
+type reporter struct {
+	observer Observer       // may be nil
+	denials  DenialObserver // the observer, or nil
+	table    *table
+	clock    *clock
+	entry    EntryInfo // the last entry that was settled
+
+	// The latest events. They are reused, so that reporting one allocates nothing.
+	acquireEvent AcquireEvent
+	releaseEvent ReleaseEvent
+}
+
+func newReporter(o Observer, t *table, c *clock) reporter {
+	r := reporter{observer: o, table: t, clock: c}
+	r.denials, _ = o.(DenialObserver)
+	return r
+}
+
+// acquire reports the end of an acquire. It returns the observer's callback for the answer, or nil.
+func (r *reporter) acquire(w *waiter, v verdict) (sent func()) {
+	if r.observer == nil {
+		return nil
+	}
+	e := &r.acquireEvent
+	*e = AcquireEvent{}
+	e.Key, e.Owner, e.Holder, e.Namespace = w.key, w.owner, w.session.holder, w.namespace()
+	e.Wait, e.Lease, e.Share = w.waited+w.wait, w.lease, w.share()
+	e.Trace, e.Attempt = w.trace, w.attempt
+	e.Result, e.Refused, e.Token = eventResult(w, v), v.why, v.token
+	if v.why == refusedLevel {
+		e.Refused = 0
+	}
+	e.Reclaimed = w.reclaims && v.token != 0
+	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, w.position
+	if w.proposedAt != 0 {
+		e.Proposed = w.proposedAt - w.parsedAt
+	}
+	r.addCause(e, w)
+	sent = r.observer.AcquireDecided(e)
+	if v.why == RefusedDenied {
+		r.denial(w.session, w.key, w.namespace(), "acquire")
+	}
+	return sent
+}
+
+// eventResult names a verdict for the observer. A claim outlasts its attempts, so the end of one is not always a
+// failure or a new grant.
+func eventResult(w *waiter, v verdict) AcquireResult {
+	switch {
+	case v.why.Final():
+		return AcquireRejected
+	case w.attempt == 0:
+		return v.result
+	case v.result == AcquireUnknown, v.why == RefusedDraining, v.why == RefusedNotProposed:
+		return AcquireInterrupted
+	case v.result == AcquireGranted && w.reclaims:
+		return AcquireReclaimed
+	}
+	return v.result
+}
+
+// addCause adds the grant that an acquire waited for, and the entry that granted it.
+func (r *reporter) addCause(e *AcquireEvent, w *waiter) {
+	q := w.queue
+	switch {
+	case q == nil: // reading the table for a failed try is only worth it in a caller's trace
+		if e.Result == AcquireTimedOut && w.trace != (wire.Trace{}) {
+			e.Behind = r.table.behind(w.key)
+		}
+	case e.Token != 0:
+		e.Entry = r.entry
+		endedEarlier := q.lastEnd.At.Before(e.At) && q.lastEnd.Cooldown == 0
+		if !endedEarlier {
+			e.Behind = q.lastEnd
+		}
+	case e.Wait > 0:
+		e.Behind = r.table.behind(w.key)
+	}
+}
+
+// behind describes the grant or the cooldown that makes a key unavailable, if there is one.
+func (t *table) behind(key string) End {
+	g, taken := t.current(key, t.clock.now)
+	e := End{Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals}
+	if g.Cooling {
+		e.Cooldown = t.cooldownLeft(&g)
+	} else if taken {
+		e.Held = max(0, t.clock.now-g.Since)
+	}
+	return e
+}
+
+// release reports the end of a release. It returns how the grant ended, which is valid until the next
+// release, or nil without an observer.
+func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
+	if r.observer == nil {
+		return nil
+	}
+	e := &r.releaseEvent
+	*e = ReleaseEvent{}
+	e.Key, e.Token, e.Namespace = request.key, request.token, request.space.rules
+	e.Current = result.Status == lock.Released
+	e.Forced = e.Current && request.forced != nil
+	e.Owner, e.Holder, e.Slots, e.Renewals = result.Owner, result.Holder, result.Slots, result.Renewals
+	e.Held, e.Cooldown = result.Held, result.Left
+	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
+	if request.ext != nil {
+		e.Trace, e.Report = request.ext.trace, request.ext.report
+	}
+	if request.session != nil {
+		e.By = request.session.holder
+	}
+	r.observer.ReleaseDecided(e)
+	return &e.End
+}
+
+// renewal reports the end of a renewal.
+func (r *reporter) renewal(request *tokenRequest, result *lock.Result) {
+	if r.observer == nil {
+		return
+	}
+	r.observer.LeaseRenewed(&RenewEvent{
+		Key: request.key, Token: request.token, Holder: request.session.holder, Lease: request.renew,
+		Current: result.Status == lock.Renewed,
+		At:      r.clock.timeOf(r.clock.now), Took: r.clock.now - request.since, Entry: r.entry,
+		Owner: result.Owner, Held: result.Held, Left: result.Left, Renewals: result.Renewals,
+	})
+}
+
+// expiry reports an expired lease, and returns the same as release. now is the time of core/lock, like the times
+// of the grant.
+func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
+	if r.observer == nil {
+		return nil
+	}
+	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Namespace: p.rules, End: End{
+		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true,
+		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry,
+	}}
+	if g.WallEnd != 0 { // it has a minimum
+		e.Cooldown = r.table.behind(g.Key).Cooldown
+	}
+	r.observer.LeaseEnded(e)
+	return &e.End
+}
+
+func (r *reporter) denial(c *Session, key string, rules *Namespace, op string) {
+	if r.denials != nil {
+		r.denials.Denied(&Denial{Namespace: rules, Key: key, Op: op, Identity: c.identity, Holder: c.holder})
+	}
+}
+
+func (r *reporter) gate(g Gate, closed bool) {
+	if r.observer != nil {
+		r.observer.GateChanged(g, closed)
+	}
+}

@@ -1,0 +1,126 @@
+package service
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Tick is the longest time between two entries of a cluster while a key has a grant. Entries replicate
+// the elapsed time. A change of leader extends each lease by the time that was not committed
+// (docs/PROTOCOL.md, section 3), so a leader commits at least this often.
+const Tick = time.Second
+
+// proposeNext proposes the next entry if it has work and no entry is in flight.
+func (s *Service) proposeNext() {
+	if !s.flight.idle() || !s.hasWork() {
+		return
+	}
+	s.seal()
+	s.flight.phase = inFlight
+	out, done := s.table.proposer.Propose(&s.flight.entry)
+	if done {
+		s.settle(out)
+		s.flight.phase = idle
+	}
+}
+
+// hasWork reports whether an entry should be proposed now.
+func (s *Service) hasWork() bool { return s.nextEntry() <= s.clock.now }
+
+// nextEntry returns when the next entry is due: 0 for at once, or never.
+func (s *Service) nextEntry() time.Duration {
+	if !s.role.serves() {
+		return never
+	}
+	// Only a later entry reveals what has become of a lost one.
+	if !s.backlog.empty() || s.queues.ready.len > 0 || s.flight.lost {
+		return 0
+	}
+	next := s.watches.nextEnd()
+	deadline, running := s.table.proposer.NextDeadline() // of a lease, a cooldown or the grace period
+	if running {
+		next = min(next, deadline, s.table.nextOverdue())
+	}
+	if running && s.clustered && !s.table.summary.OnlyCooling { // cooldowns have their wall-clock end instead
+		next = min(next, s.flight.sealedAt+Tick)
+	}
+	if s.table.summary.Planned {
+		next = min(next, s.flight.sealedAt+lock.Beat)
+	}
+	if s.queues.regroupDue {
+		next = min(next, s.queues.regroupEnd)
+	}
+	return next
+}
+
+// seal builds the next entry from the backlog and the ready queues. It chooses the waiters to grant only now,
+// when the outcomes of all earlier entries are known. So the grants of a key come after all its
+// releases, and an exclusive key has at most one.
+func (s *Service) seal() {
+	s.flight.begin(s.clock.now)
+	s.flight.sealedAt = s.clock.now
+	if s.table.nextOverdue() <= s.clock.now {
+		s.flight.addOrder(s.table.overdueCommand(), nil)
+	}
+	s.backlog.moveOrders(&s.flight)
+	s.sealTokenRequests()
+	s.sealGrants()
+}
+
+// sealTokenRequests adds the releases and renewals to the entry, as many as fit.
+func (s *Service) sealTokenRequests() {
+	n := min(len(s.backlog.tokenRequests), s.flight.room())
+	for i := range n {
+		r := &s.backlog.tokenRequests[i]
+		if r.revoke && r.wasHeld {
+			r.revoke = !s.releasedMeanwhile(r)
+		}
+		s.table.writeTokenRequest(s.flight.addTokenRequest(r), r)
+		if r.kind() == lock.KindRelease {
+			s.prepareHandOver(r)
+		}
+	}
+	s.backlog.dropTokenRequests(n)
+}
+
+// prepareHandOver makes the next waiter ready if a release will free its key. So a hand-over takes a single entry.
+func (s *Service) prepareHandOver(r *tokenRequest) {
+	q := s.queues.find(r.key)
+	if q == nil {
+		return
+	}
+	g, held := s.table.proposer.Current(r.key, s.clock.now)
+	mayBeCurrent := g.Token == r.token || g.Slots > 1
+	if !held || !mayBeCurrent {
+		return
+	}
+	s.queues.markReady(q)
+	if q.shared {
+		q.leaving++
+	}
+}
+
+// sealGrants adds grants for the first waiters of ready queues, as many as fit.
+func (s *Service) sealGrants() {
+	limit := maxCommands
+	if !s.clustered {
+		limit = maxRound // the entry is applied under the lock
+	}
+	s.queues.readyExpired(s.clock.now, limit)
+	for range min(s.queues.ready.len, limit) {
+		if s.flight.full() {
+			return
+		}
+		q := s.queues.takeReady()
+		w := q.waiters.first()
+		switch {
+		case s.queues.regrouping(w, s.clock.now):
+			s.queues.blockForRegroup(q)
+		case q.shared:
+			s.sealShared(q)
+		default:
+			s.propose(w)
+		}
+	}
+}

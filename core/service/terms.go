@@ -1,0 +1,74 @@
+package service
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// terms are what the extension adds to an acquire (docs/PROTOCOL.md, section 6).
+type terms struct {
+	stamp    wire.Stamp // every waiter has one
+	claim    lock.Claim
+	minimum  time.Duration
+	options  *options // nil for most acquires
+	attempt  uint32
+	trace    wire.Trace
+	extended bool
+	crowded  bool // see Acquire.Crowded
+}
+
+// options are the rarer terms.
+type options struct {
+	lock.Options
+	clock     time.Duration // the client's Unix time
+	holding   wire.Tokens
+	stateless bool
+	arrivedAt time.Duration // of a stateless attempt
+	run       *jobRun       // nil without a period or a schedule
+}
+
+func optionsOf(a *Acquire) *options {
+	x := &a.Ext.Options
+	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless}
+	o.setSchedule(x)
+	o.Note = x.Note
+	if x.Slots > 1 {
+		o.Slots = uint32(x.Slots)
+	} else {
+		o.Job = x.Job || o.Schedule != lock.Schedule{}
+	}
+	return o
+}
+
+func unix(milliseconds uint64) time.Duration { return time.Duration(milliseconds) * time.Millisecond }
+
+func termsOf(a *Acquire) (t terms) {
+	if x := a.Ext; x != nil {
+		t.extended, t.trace, t.crowded = true, x.Trace, a.Crowded
+		if x.Claim != (wire.Claim{}) {
+			t.claim, t.attempt = lock.NewClaim(a.Key, x.Claim), uint32(x.Attempt)
+			t.stamp, t.minimum = x.Stamp, x.Minimum
+		}
+		if a.Stateless || x.Options != (wire.Options{}) {
+			t.options = optionsOf(a)
+		}
+	}
+	return t
+}
+
+func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
+
+func (t *terms) hasPeriod() bool { return t.options != nil && t.options.run != nil }
+
+func (t *terms) stateless() bool { return t.options != nil && t.options.stateless }
+
+func (t *terms) share() lock.Share {
+	if t.options == nil {
+		return lock.Share{}
+	}
+	return t.options.Share
+}
+
+func (t *terms) slots() uint32 { return max(1, t.share().Slots) }
