@@ -23,6 +23,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
+// Without these, the service would run without claims, jobs and namespaces.
+var (
+	_ service.Summarizer = (*local.Proposer)(nil)
+	_ service.Summarizer = (*replica.Replica)(nil)
+)
+
 // Options has the parts of a node that don't come from its configuration.
 type Options struct {
 	// Logger may be nil.

@@ -59,6 +59,8 @@ func newConn(s *Server, nc net.Conn) *conn {
 	return c
 }
 
+var _ service.TokenSink = (*conn)(nil)
+
 // TokenSum implements service.TokenSink.
 func (c *conn) TokenSum() service.TokenSum { return c.firstToken.sum }
 

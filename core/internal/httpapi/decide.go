@@ -99,6 +99,8 @@ func (*exchange) taken(a service.Answer) service.Answer {
 	return a
 }
 
+var _ service.TokenSink = (*exchange)(nil)
+
 // TokenSum implements service.TokenSink.
 func (e *exchange) TokenSum() service.TokenSum { return e.token }
 
