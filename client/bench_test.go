@@ -3,6 +3,8 @@ package client_test
 import (
 	"context"
 	"fmt"
+	"io"
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -47,6 +49,22 @@ func BenchmarkPair(b *testing.B) {
 // BenchmarkHold is BenchmarkPair for a plain Hold, with a real server.
 func BenchmarkHold(b *testing.B) {
 	broker, _ := clienttest.Start(b)
+	benchmarkHold(b, broker)
+}
+
+// BenchmarkHoldWithLogger shows what the log of long waits costs a Hold that doesn't wait.
+func BenchmarkHoldWithLogger(b *testing.B) {
+	_, server := clienttest.Start(b)
+	logger := slog.New(slog.NewTextHandler(io.Discard, nil))
+	broker, err := client.New(client.Config{Addrs: []string{server.Addr()}, Logger: logger})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer broker.Close()
+	benchmarkHold(b, broker)
+}
+
+func benchmarkHold(b *testing.B, broker *client.Broker) {
 	var worker atomic.Int64
 	b.ReportAllocs()
 	b.SetParallelism(32)

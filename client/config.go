@@ -49,8 +49,8 @@ type Config struct {
 	// who holds a lock. It has 1 to 128 bytes. The default is ProcessName of this program.
 	Name string
 	// Holding has the comma-separated fencing tokens of locks that parent processes hold until this one
-	// ends. Hold sends them, so that operators see deadlocks. The default is TICKETING_HOLDING, which
-	// "ticketing run" sets.
+	// ends. Hold sends them, so that operators see deadlocks, and returns ErrNested instead of waiting
+	// for one of them. The default is TICKETING_HOLDING, which "ticketing run" sets.
 	Holding string
 
 	// Logger receives messages about connections and jobs, and who holds the key during a long wait of

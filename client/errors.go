@@ -53,8 +53,8 @@ var (
 	// ErrInvalidOptions means that an option is out of range, or conflicts with another. The request
 	// had no effect.
 	ErrInvalidOptions = errors.New("invalid options")
-	// ErrNested means that Hold was called with the context of a holder of the same lock, so
-	// it would wait for its own caller. Nothing was sent.
+	// ErrNested means that Hold was called with the context of a holder of the same lock, or
+	// under a "ticketing run" that holds it. So it would wait for its own caller. The lock was not acquired.
 	ErrNested = errors.New("the caller already holds this lock")
 	// ErrBusy means that the server rejected the acquire, because a limit is reached or
 	// the server is stopping. The lock was not acquired. Try again later.

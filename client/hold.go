@@ -31,6 +31,9 @@ type HoldOptions struct {
 	Waiting func(reason string)
 	// OnWait is like Waiting, for programs that act on the state of the wait.
 	OnWait func(WaitStatus)
+	// WaitForParent lets Hold wait for a lock in Config.Holding instead of returning ErrNested. Set it in a
+	// detached process that the "ticketing run" around it doesn't wait for.
+	WaitForParent bool
 	// RenewAfter is how much of the lease may pass before Hold renews it: a twentieth to a third. The
 	// default is a third. Work that needs long to stop can renew earlier, to survive the same outages.
 	RenewAfter time.Duration
@@ -131,7 +134,7 @@ type HoldOptions struct {
 //	ErrDone                    the job has already succeeded in this period
 //	ErrPeriodOver              the period ended during the wait
 //	ErrTimeout                 the wait is over for any reason, such as a full server or none
-//	ErrNested                  ctx belongs to a holder of one of the locks
+//	ErrNested                  ctx belongs to a holder of one of the locks, or a parent process holds one
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed              every server rejects the client token
 //	ErrConfig                  the configuration fits no server, for example because of a wrong CA

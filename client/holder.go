@@ -162,7 +162,7 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (*Ticket, error) {
 	b := h.b
 	k := h.newClaim(holding)
-	t, err := h.attempt(ctx, key, k)
+	t, err := h.attemptUnlessNested(ctx, key, k)
 	now := b.clock.mono()
 	b.mu.Lock()
 	defer b.unlock()

@@ -55,8 +55,7 @@ func (c *heldContext) tokens(b *Broker, keys []string) (wire.Tokens, error) {
 	return tokens.With(c.ticket.token), nil
 }
 
-// inheritedTokens encodes Config.Holding or its default. The tokens only help operators, so it skips
-// malformed ones.
+// inheritedTokens encodes Config.Holding or its default. It skips malformed tokens, which can't hold a lock.
 func inheritedTokens(configured string) (tokens wire.Tokens) {
 	if configured == "" {
 		configured = os.Getenv("TICKETING_HOLDING")

@@ -237,6 +237,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 	o.Minimum, o.Record = r.flags.minimum, r.flags.cooldown > 0
 	o.Shared, o.Note = r.flags.shared, r.flags.note
 	o.Warn = r.warnOfJob
+	o.WaitForParent = true // isNested has decided, and can tell a detached run from a nested one
 	// The default of a third is too late to survive an outage of half a lease, because run needs the last
 	// fifth to stop the command.
 	o.RenewAfter = wholeSeconds(r.flags.lease) / 4

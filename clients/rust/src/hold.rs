@@ -1,11 +1,4 @@
-use std::{
-    env, fmt,
-    future::poll_fn,
-    pin::pin,
-    sync::{Arc, LazyLock},
-    task::Poll,
-    time::Duration,
-};
+use std::{fmt, future::poll_fn, pin::pin, sync::Arc, task::Poll, time::Duration};
 
 use tokio::{
     task::{AbortHandle, JoinSet},
@@ -17,6 +10,7 @@ use crate::{
     acquire::{Attempt, TURN},
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
+    parent,
     requests::Action,
     session::Session,
     terms::Terms,
@@ -43,11 +37,6 @@ const LONGEST_CROWDED_PAUSE: Duration = Duration::from_secs(8);
 const ENDLESS: Duration = MAX_LONG_WAIT.saturating_add(Duration::from_hours(24));
 /// Renewals within this time are sent together.
 const GROUP: Duration = Duration::from_millis(100);
-
-/// The tokens of the `ticketing run` commands around this process.
-static INHERITED: LazyLock<Vec<Token>> = LazyLock::new(|| {
-    env::var("TICKETING_HOLDING").unwrap_or_default().split(',').filter_map(|token| token.parse().ok()).collect()
-});
 
 tokio::task_local! {
     /// The locks of the holds whose work is being polled.
@@ -154,8 +143,8 @@ impl Hold {
     ///
     /// - [`ErrorKind::Held`]: another client holds a lock, and the wait is over or `try_once` is set.
     /// - [`ErrorKind::Timeout`]: the wait is over for any reason, such as a full server or none.
-    /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks. Locks are
-    ///   not reentrant. A spawned task is not inside: it waits for the lock.
+    /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks, or under a
+    ///   `ticketing run` that holds it. Locks are not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
     /// - [`ErrorKind::Unsupported`]: the server is too old for an option. `work` was not called.
     /// - [`ErrorKind::Config`]: no server fits the settings, such as the CA or the client certificate.
@@ -245,7 +234,7 @@ impl Hold {
         let outer = HELD.try_with(Vec::clone).unwrap_or_default();
         let same = outer.iter().filter(|(broker, _)| broker.cluster().same_servers(self.broker.cluster()));
         let own = same.map(|(_, lock)| lock.token()).chain(kept.iter().map(|kept| kept.ticket.token()));
-        INHERITED.iter().copied().chain(own).collect()
+        parent::TOKENS.iter().copied().chain(own).collect()
     }
 
     /// Acquires all locks. If one is lost before the last is granted, all are released, and it starts again.
@@ -295,8 +284,9 @@ impl Hold {
         gave_back: bool,
     ) -> Result<(), Error> {
         for key in keys {
+            let acquire = self.acquire(key, kept, until, waiting, gave_back);
             let ticket = tokio::select! {
-                ticket = self.acquire(key, kept, until, waiting, gave_back) => ticket?,
+                ticket = parent::unless_nested(&self.broker, key, self.terms.slots.unwrap_or(1), acquire) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
             };
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));

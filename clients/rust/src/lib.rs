@@ -21,6 +21,7 @@ mod input;
 mod job;
 mod lock;
 mod observe;
+mod parent;
 mod period;
 mod release;
 mod requests;

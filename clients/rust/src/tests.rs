@@ -13,6 +13,7 @@ mod lab;
 mod mismatch;
 mod observers;
 mod outcomes;
+mod parent;
 mod routes;
 mod schedules;
 mod server;
@@ -49,6 +50,7 @@ fn modules_import_only_those_before_them() {
         "acquire",
         "observe Observer",
         "waiting",
+        "parent",
         "hold Hold",
         "job Job",
         "trace",
