@@ -71,6 +71,12 @@ def serve(directory, *flags):
             process.kill()
 
 
+def lock_port(directory):
+    """Return the address for the commands of the server that `serve` runs in a directory."""
+    lines = map(json.loads, (directory / "log").read_text().split("\n")[:-1])
+    return next(line["listen"] for line in lines if line["msg"] == "serving")
+
+
 @pytest.fixture(scope="session")
 def server(tmp_path_factory):
     directory = tmp_path_factory.mktemp("server")

@@ -9,9 +9,10 @@ import time
 from datetime import datetime
 
 import pytest
-from conftest import ROOT, Proxy, fails, run_python, serve
+from conftest import ROOT, Proxy, fails, lock_port, refuse, run_python, serve
 
 from ticketing_locks import Held, Locks, Rejected, key_for
+from ticketing_locks._input import parse_duration
 from ticketing_locks._values import local_zone
 
 SECRET = "a-secret-of-more-than-sixteen"
@@ -43,6 +44,12 @@ def test_different_names_get_different_valid_keys():
         {"shared": True, "slots": 2},
         {"shared": True, "cooldown": 1},
         {"zone": "UTC"},
+        {"again": True},
+        {"late_after": 60},
+        {"schedule": " "},
+        {"schedule": "@daily", "once_per": "day"},
+        {"schedule": "@daily", "key": ["a", "b"]},
+        *({"key": keys} for keys in ([], ["a", "b c"], [1], None)),
         {"note": "é" * 129},
         {"once_per": "day", "scheduled_at": datetime.fromisoformat("2026-01-01")},
     ],
@@ -65,6 +72,9 @@ def test_invalid_options_fail_at_once(locks, options):
         {"token_file": "/dev/null"},
         {"token_file": "/dev/zero"},
         {"name": "a\nb"},
+        {"poll": 61},
+        {"client_key": __file__},
+        {"client_cert": __file__},
     ],
 )
 def test_an_invalid_configuration_fails_without_showing_the_token(options):
@@ -78,11 +88,94 @@ def test_the_default_address_does_not_replace_a_configured_server(monkeypatch):
     pytest.raises(ValueError, Locks).match("TICKETING_URL")
 
 
-@pytest.mark.skipif(not shutil.which("openssl"), reason="needs openssl")
-def test_tls_and_a_rotated_token_from_variables(tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("text", "result"),
+    [
+        *((text, 90) for text in ("90s", "1m30s", "1.5 min", "1 Minute 30 seconds", "90000ms")),
+        ("90", "add a unit"),
+        *((text, "with a unit") for text in ("1M", "-1s", "s", "1s x", "1,5s")),
+    ],
+)
+def test_durations_are_those_of_the_commands(text, result):
+    if result == 90:
+        assert parse_duration("poll", text) == 90
+    else:
+        pytest.raises(ValueError, parse_duration, "poll", text).match(result)
+
+
+@pytest.mark.parametrize(
+    ("text", "hint"),
+    [
+        (f'"{SECRET}"', "quotes"),
+        (f"web {SECRET}", "without a name"),
+        (f"TICKETING_TOKEN={SECRET}", "name=TOKEN"),
+        (f"{SECRET}\r\n{SECRET}", "several lines"),
+        (f"{SECRET}\a", "control characters"),
+        (f"{SECRET}==", "for another server"),
+    ],
+)
+def test_a_wrong_token_file_gets_a_hint(proxy, tmp_path, text, hint):
+    proxy.always["holders"] = refuse(401, "unauthorized")
+    (tmp_path / "token").write_text(text + "\r\n", "utf-16")
+    with pytest.raises((ValueError, Rejected), match=hint) as caught:
+        Locks(proxy.address, token_file=tmp_path / "token").holders("a")
+    assert SECRET not in str(caught.value)
+
+
+@pytest.mark.parametrize(("path", "hint"), [("~/token", "home"), ("$HOME/token", "variables"), ("'token'", "quotes")])
+def test_a_missing_file_gets_a_hint(path, hint):
+    pytest.raises(FileNotFoundError, Locks, token_file=path).match(hint)
+
+
+def test_a_wrong_port_or_scheme_is_raised_at_once(tmp_path):
+    with serve(tmp_path) as address:
+        fails(Rejected, Locks(lock_port(tmp_path)).hold("a"), "not the lock port")
+        fails(Rejected, Locks("https://" + address).hold("a"), "use http://")
+
+
+@pytest.fixture
+def certificates(tmp_path, monkeypatch):
+    """Create the self-signed pairs cert and key, and cert2 and key2, in the working directory."""
+    if not shutil.which("openssl"):
+        pytest.skip("needs openssl")
     monkeypatch.chdir(tmp_path)
-    command = "openssl req -x509 -newkey ed25519 -nodes -keyout key -out cert -subj /CN=test -addext"
-    subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], check=True)
+    for pair in ("", "2"):
+        command = f"openssl req -x509 -newkey ed25519 -nodes -keyout key{pair} -out cert{pair} -subj /CN=test -addext"
+        subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
+
+
+def test_client_certificates(certificates, tmp_path, monkeypatch):
+    pytest.raises(ValueError, Locks, "a:1", client_cert="cert", client_key="key2").match("doesn't belong")
+    pytest.raises(ValueError, Locks, "a:1", client_cert="cert").match("no private key")
+    with serve(tmp_path, "--tls-cert=cert", "--tls-key=key", "--tls-client-ca=cert2") as address:
+        fails(Rejected, Locks(address).hold("a"), "use https://")
+        fails(Rejected, Locks(address, ca="cert").hold("a"), "TICKETING_CLIENT_CERT")
+        monkeypatch.setenv("TICKETING_CLIENT_CERT", "cert2")
+        monkeypatch.setenv("TICKETING_CLIENT_KEY", "key2")
+        assert Locks(address, ca="cert").hold("a")(list)() == []
+
+        (both := tmp_path / "both").write_text((tmp_path / "cert").read_text() + (tmp_path / "key").read_text())
+        locks = Locks(address, ca="cert", client_cert=both)
+        fails(Rejected, locks.hold("a"), "valid client certificate")
+        both.write_text((tmp_path / "cert2").read_text() + (tmp_path / "key2").read_text(), "utf-8-sig", newline="\r\n")
+        assert locks.hold("a")(list)() == []
+
+
+def test_gevent_may_patch_after_the_client_was_created(certificates, tmp_path, monkeypatch):
+    code = """if True:
+        import ticketing_locks, warnings
+        clients = [ticketing_locks.Locks(), ticketing_locks.Locks(ca="cert")]
+        warnings.simplefilter("ignore")
+        import gevent.monkey
+        gevent.monkey.patch_all()
+        work = [gevent.spawn(locks.hold("a")(gevent.sleep), 0.01) for locks in clients * 2]
+        print([greenlet.get() for greenlet in work])"""
+    monkeypatch.setenv("SSL_CERT_FILE", "cert")
+    with serve(tmp_path, "--tls-cert=cert", "--tls-key=key") as address:
+        assert run_python("https://" + address, code) == f"{[None] * 4}\n"
+
+
+def test_tls_and_a_rotated_token_from_variables(certificates, tmp_path, monkeypatch):
     (tmp_path / "tokens").write_text(SECRET)
     (tmp_path / "token").write_text("an-outdated-token")
     with serve(tmp_path, "--tls-cert=cert", "--tls-key=key", "--client-tokens-file=tokens") as address:

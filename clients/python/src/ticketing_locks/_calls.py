@@ -83,9 +83,11 @@ def check_complete(result: object) -> None:
 
 def _is_lazy(result: object) -> bool:
     """Files and iterators of finished collections are harmless, so not every iterator counts."""
+    if type(result) in (zip, enumerate):
+        return any(map(_is_lazy, result.__reduce__()[1]))  # the iterators that it reads
     from_itertools = isinstance(result, Iterator) and type(result).__module__ == "itertools"
     is_generator = inspect.isgenerator(result) or inspect.isasyncgen(result)
-    return is_generator or from_itertools or isinstance(result, map | filter | zip | enumerate)
+    return is_generator or from_itertools or isinstance(result, map | filter)
 
 
 def _is_streaming_response(result: object) -> bool:

@@ -4,6 +4,7 @@ import logging
 import secrets
 import threading
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timezone
@@ -80,8 +81,8 @@ class Claim:
         self.running = True
         try:
             line = (self._transport.config, self.key)
-            with turn(line, lease, self._wait_left()), self._request("acquire") as request:
-                self.grant = self._acquire(request)
+            with turn(line, lease, self._wait_left()) as is_first, self._request("acquire") as request:
+                self.grant = self._acquire(request, is_first)
             lease.notify()
             with self._request("renew") as request:
                 self._renew(request, self.grant)
@@ -113,7 +114,8 @@ class Claim:
     def _wait_left(self) -> float:
         return max(0, self._options.wait - self._waited())
 
-    def _acquire(self, request: Request) -> Grant:
+    def _acquire(self, request: Request, is_first: Callable[[], bool]) -> Grant:
+        """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
         lease, options, body = self._lease, self._options, self._acquire_fields()
         give_up_after = min(options.wait or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
         late_failures = 0
@@ -125,7 +127,7 @@ class Claim:
             if answer.code == "waiting":
                 lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
                 self._check_ancestors()
-                self._report_holders()
+                self._report_holders(is_first)
                 continue
             if answer.code in VERDICTS:
                 self._may_hold = False
@@ -144,7 +146,7 @@ class Claim:
             late_failures += self._waited() >= give_up_after
             if late_failures > request.round:
                 raise Unavailable(self.key, answer.message, answer.code)
-            if now() >= self._warn_at and not lease.ended:
+            if now() >= self._warn_at and not lease.ended and is_first():
                 log.warning("lock %r: still trying: %s", self.key, answer.message)
                 self._warn_at = now() + NEXT_WARNING
             lease.wait(lease.over, min(request.pause(1), give_up_after - self._waited()))
@@ -220,12 +222,13 @@ class Claim:
             problem = f"{theirs[0].name!r} holds it, and has started this process"
             raise Nested(self.key, f"{problem}: locks are not reentrant, so hold it only there, or use another key")
 
-    def _report_holders(self) -> None:
+    def _report_holders(self, is_first: Callable[[], bool]) -> None:
         waited = self._waited()
         if waited < self._report_after:
             return
         self._report_after = waited + min(2 * waited, MAX_REPORT_INTERVAL)
-        log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, _describe(self._look()))
+        if is_first():
+            log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, _describe(self._look()))
 
     # Renew.
 

@@ -53,10 +53,11 @@ class Response:
 
 
 class Connection:
-    def __init__(self, url: SplitResult, tls: Tls, timeout: float) -> None:
+    def __init__(self, url: SplitResult, tls: Tls, timeout: float, rotation: int) -> None:
+        """Connect to one of the host's addresses. Another `rotation` begins with another one."""
         secure = url.scheme == "https"
         context = tls.context() if secure else None
-        sock = socket.create_connection((url.hostname, url.port or (443 if secure else 80)), timeout)
+        sock = _dial(url.hostname, url.port or (443 if secure else 80), timeout, rotation)
         try:
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
             if context:
@@ -107,6 +108,16 @@ class Connection:
             if not data:
                 raise ConnectionError("the connection closed without an answer")
         raise HTTPException(f"the answer is longer than {MAX_ANSWER} bytes")
+
+
+def _dial(host: str | None, port: int, timeout: float, rotation: int) -> socket.socket:
+    addresses = [str(info[4][0]) for info in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)]
+    first = rotation % len(addresses)
+    *others, last = addresses[first:] + addresses[:first]
+    for address in others:
+        with suppress(OSError):
+            return socket.create_connection((address, port), timeout)
+    return socket.create_connection((last, port), timeout)
 
 
 def wait_readable(connections: Sequence[Connection], timeout: float) -> None:

@@ -7,6 +7,7 @@ taken all of them, the holder never finishes.
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from importlib import import_module
 
 from ._errors import Unavailable
 
@@ -16,10 +17,10 @@ MAX_POOL = 1000  # threads
 @contextmanager
 def spare_thread(key: str) -> Iterator[None]:
     """If the caller is a worker thread of AnyIO, enlarge its pool by one while the block waits."""
-    from_thread, to_thread = sys.modules.get("anyio.from_thread"), sys.modules.get("anyio.to_thread")
-    if not from_thread or not to_thread:
+    if "anyio.to_thread" not in sys.modules:
         yield
         return
+    from_thread, to_thread = import_module("anyio.from_thread"), import_module("anyio.to_thread")
 
     def resize(change: int) -> None:
         limiter = to_thread.current_default_thread_limiter()

@@ -116,7 +116,8 @@ class Tenure:
             return ending
 
         if self.options.is_job and not self.lease.loss():
-            advice = "exit after the block" if error else "the block ignored a cancellation"
+            cancelled = 'its task was cancelled: if the work is complete, call lock.report("succeeded")'
+            advice = "exit after the block" if error else cancelled
             log.warning("lock %r: the job counts as interrupted and may run again: %s", self.keys[0], advice)
         return INTERRUPTED
 

@@ -53,6 +53,7 @@ class Answer:
 class _Node:
     url: SplitResult
     failed: float = -math.inf
+    failures: int = 0  # a host name can have several addresses, and each failure moves on to the next
     not_leader: float = -math.inf  # when it last forwarded a request or failed
     idle: list[tuple[Connection, float, int]] = field(default_factory=list)  # with time and process ID
 
@@ -67,6 +68,7 @@ class _Node:
 
     def fail(self) -> None:
         self.failed = self.not_leader = now()
+        self.failures += 1
         _close_idle([self])  # a load balancer may lead a new connection to a better node
 
 
@@ -187,7 +189,7 @@ class Request:
         headers, node = self._headers(), self._transport.best_node()
         try:
             idle = None if self.failures else node.take_idle()
-            connection = idle or Connection(node.url, self._config.tls, max(timeout, FIRST_TIMEOUT))
+            connection = idle or Connection(node.url, self._config.tls, max(timeout, FIRST_TIMEOUT), node.failures)
         except OSError as error:
             self._timed_out = isinstance(error, TimeoutError)
             unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")

@@ -3,7 +3,7 @@
 import itertools
 import os
 import threading
-from collections.abc import Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 
 from ._lease import Lease
@@ -30,15 +30,23 @@ if hasattr(os, "register_at_fork"):
 
 
 @contextmanager
-def turn(name: Hashable, lease: Lease, timeout: float) -> Iterator[None]:
-    """Wait until the caller is among the first of its line, its hold has ended, or the time is up."""
+def turn(name: Hashable, lease: Lease, timeout: float) -> Iterator[Callable[[], bool]]:
+    """Wait until the caller is among the first of its line, its hold has ended, or the time is up.
+
+    The block gets a function that reports whether the caller is the very first.
+    """
     shared = _lines
+
+    def is_first() -> bool:
+        with shared.mutex:
+            return next(iter(line)) is lease
+
     with shared.mutex:
         line = shared.lines.setdefault(name, {})
         line[lease] = len(line) < MAX_WAITERS
     try:
         lease.wait(lambda: line[lease] or lease.over(), timeout)
-        yield
+        yield is_first
     finally:
         with shared.mutex:
             del line[lease]
