@@ -2,6 +2,8 @@
 # Compares a single server with an echo server (the floor) and with Redis, if it is installed, and prints
 # Markdown tables. See README.md.
 #
+# With the argument "goals", it measures only the rows for goals.sh. With "durable", only the durable server.
+#
 #   BENCH_ROUNDS      number of measurements of each workload (8)
 #   BENCH_SECONDS     length of a measurement in seconds (1.5)
 #   BENCH_PAIRS       number of pairs in the workloads without a fixed length (40000)
@@ -9,12 +11,23 @@
 #   BENCH_TELEMETRY   1: also run telemetry.sh and consoles.sh (1)
 #   BENCH_ETCD        1: also measure etcd, built from its Go module (0)
 #   BENCH_ZOOKEEPER   1: also measure ZooKeeper; requires Debian's package (0)
+#   BENCH_DIR         data directory of the durable servers; must be on a disk, because memory has no fsync (build)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+only=${1:-}
+if [[ $only == goals || $only == durable ]]; then
+  BENCH_GO=0 BENCH_TELEMETRY=0 BENCH_ETCD=0 BENCH_ZOOKEEPER=0
+elif [[ -n $only ]]; then
+  echo "usage: $0 [goals|durable]" >&2
+  exit 2
+fi
 rounds=${BENCH_ROUNDS:-8}
 seconds=${BENCH_SECONDS:-1.5}
 pairs=${BENCH_PAIRS:-40000}
+scratch=${BENCH_DIR:-build}
+mkdir -p "$scratch"
+scratch=$(realpath "$scratch")
 
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
@@ -32,9 +45,23 @@ go_benchmark() {
   cat "$work/out" >>"$results"
 }
 
+# durable WORKERS: measure the two servers that sync before they answer, in random order.
+durable() {
+  local server
+  for server in $(shuf -e durable ${redis:+redis-always}); do
+    if [[ $server == durable ]]; then
+      loop "durable-$1" ticketing "$durable_addr" "$1" -server "${pids[durable]}"
+    else
+      loop "redis-always-$1" redis "$redis_always_addr" "$1" -server "${pids[redis-always]}"
+    fi
+  done
+}
+
 build
 rust=
-if command -v cargo >/dev/null; then
+if [[ -n $only ]]; then
+  say "only the rows for $only"
+elif command -v cargo >/dev/null; then
   (cd clients/rust && cargo build --quiet --locked --release --example bench)
   rust=$(realpath "${CARGO_TARGET_DIR:-clients/rust/target}")/release/examples/bench
 else
@@ -44,16 +71,20 @@ fi
 # Some benchmarks have both ends of thousands of connections in one process.
 ulimit -n "$(ulimit -Hn)"
 
-mapfile -t addrs < <("$peers" ports 6)
+mapfile -t addrs < <("$peers" ports 10)
 echo_addr=${addrs[0]} ticketing_addr=${addrs[1]} redis_addr=${addrs[2]}
 etcd_addr=${addrs[3]} etcd_peer_addr=${addrs[4]} zookeeper_addr=${addrs[5]}
+durable_addr=${addrs[6]} redis_always_addr=${addrs[7]}
 serve echo "$echo_addr" "$peers" echo "$echo_addr"
-serve ticketing "$ticketing_addr" "$ticketing" serve --listen "$ticketing_addr"
+serve ticketing "$ticketing_addr" "$ticketing" serve --listen "$ticketing_addr" --admin-listen "${addrs[8]}"
+serve durable "$durable_addr" "$ticketing" serve --listen "$durable_addr" --admin-listen "${addrs[9]}" --data-dir "$work/durable"
 redis=
 if command -v redis-server >/dev/null; then
-  redis=$(redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/')
+  redis=$(redis_version)
   serve redis "$redis_addr" redis-server --bind 127.0.0.1 --port "${redis_addr#*:}" \
     --save '' --appendonly no --dir "$work"
+  serve redis-always "$redis_always_addr" redis-server --bind 127.0.0.1 --port "${redis_always_addr#*:}" \
+    --save '' --appendonly yes --appendfsync always --dir "$work"
 else
   say "redis-server is not installed: its rows are left out"
 fi
@@ -74,10 +105,14 @@ fi
 
 for ((round = 1; round <= rounds; round++)); do
   say "round $round of $rounds"
+  durable 16
+  durable 64
+  [[ $only != durable ]] || continue
   loop echo-16 echo "$echo_addr" 16 -server "${pids[echo]}"
   loop ticketing-16 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}"
-  [[ -z $redis ]] || loop redis-16 redis "$redis_addr" 16 -server "${pids[redis]}"
   loop ticketing-16-on-4 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}" -keys 4
+  [[ $only != goals ]] || continue
+  [[ -z $redis ]] || loop redis-16 redis "$redis_addr" 16 -server "${pids[redis]}"
   loop echo-64 echo "$echo_addr" 64 -server "${pids[echo]}"
   broker broker-64 --workers 64 --duration "${seconds}s"
   broker broker-64-on-32 --workers 64 --keys 32 --count "$pairs"

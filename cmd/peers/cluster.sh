@@ -264,7 +264,7 @@ for ((round = 1; round <= restarts; round++)); do
   restart
 done
 
-echo "$(machine), etcd $(go -C cmd/peers/etcd list -m -f '{{.Version}}' go.etcd.io/etcd/server/v3);" \
+echo "$(machine), etcd $(etcd_version);" \
   "medians of $rounds rounds of $seconds s, ratios taken inside each round."
 echo
 "$peers" table "$results"

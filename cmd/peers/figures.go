@@ -24,12 +24,6 @@ var namedFigures = []namedFigure{
 	{"observed", "Ticketing: from an acquire until 1,000 observers know the new holder", "ms", "under 100"},
 	{"stall-ticketing", "Ticketing: stall of a key with six clients when the leader is killed", "s", "under 1, never above 2"},
 	{"stall-etcd", "etcd: the same", "s", ""},
-	{"release-single-ticketing", "single server, 16 connections", "% of the release's rate", "at least 95"},
-	{"release-single-acquire", "single server, 64 goroutines with Acquire", "% of the release's rate", "at least 95"},
-	{"release-single-hold", "single server, 64 goroutines with Hold", "% of the release's rate", "at least 90"},
-	{"release-cluster-ticketing", "cluster, 16 connections", "% of the release's rate", "at least 95"},
-	{"release-cluster-acquire", "cluster, 64 goroutines with Acquire", "% of the release's rate", "at least 95"},
-	{"release-cluster-hold", "cluster, 64 goroutines with Hold", "% of the release's rate", "at least 90"},
 }
 
 func writeFigures(out io.Writer, values map[string][]float64) {

@@ -59,15 +59,17 @@ const writerWeight = 1 << 16
 // measurement is the result of one run of the loop. Its JSON has the same names as the output of
 // ticketing bench --json.
 type measurement struct {
-	Peer           string  `json:"peer"`
-	Workers        int     `json:"workers"`
-	Keys           int     `json:"keys"`
-	Pairs          int     `json:"pairs"`
-	Seconds        float64 `json:"seconds"`
-	PairsPerSecond float64 `json:"pairs_per_second"`
-	Acquire        latency `json:"acquire_us"`
-	Server         perPair `json:"server_us"` // zero without load.server
-	DoubleGrants   int64   `json:"double_grants"`
+	Peer           string      `json:"peer"`
+	Workers        int         `json:"workers"`
+	Keys           int         `json:"keys"`
+	Pairs          int         `json:"pairs"`
+	Seconds        float64     `json:"seconds"`
+	PairsPerSecond float64     `json:"pairs_per_second"`
+	Acquire        latency     `json:"acquire_us"`
+	Server         perPair     `json:"server_us"` // zero without load.server
+	Client         perPair     `json:"client_us"` // of this process; zero without load.server
+	Allocations    allocations `json:"allocations"`
+	DoubleGrants   int64       `json:"double_grants"`
 }
 
 // latency has the quantiles of a latency in microseconds.
@@ -84,6 +86,7 @@ type loop struct {
 	reads        int  // as in load
 	held         []atomic.Int32
 	doubleGrants atomic.Int64
+	allPairs     atomic.Int64 // of the workers that have ended, including the warm-up
 	measuring    atomic.Bool
 	stop         atomic.Bool
 }
@@ -94,6 +97,7 @@ type load struct {
 	keys    int           // 0 gives each worker its own
 	length  time.Duration // measured time, after a warm-up of a fifth of it
 	server  int           // PID of the server whose processor time is measured, or 0
+	admin   string        // admin address of the server whose allocations are counted, or ""
 	reads   int           // percentage of pairs with a shared lock
 }
 
@@ -110,6 +114,11 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 		}
 	}
 
+	allocated, err := countAllocations(ctx, how.admin)
+	if err != nil {
+		return measurement{}, err
+	}
+
 	samples := make([][]time.Duration, how.workers)
 	failures := make(chan error, how.workers)
 	var running sync.WaitGroup
@@ -123,7 +132,7 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 	}
 
 	failure := wait(ctx, failures, how.length/5)
-	before, beforeErr := processorTimeOf(how.server)
+	before, beforeErr := processorTimesOf(how.server)
 	l.measuring.Store(true)
 	start := time.Now()
 	if failure == nil {
@@ -131,7 +140,7 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 	}
 	l.measuring.Store(false)
 	took := time.Since(start)
-	after, afterErr := processorTimeOf(how.server)
+	after, afterErr := processorTimesOf(how.server)
 	l.stop.Store(true)
 	running.Wait() // lockers that hang fail when ctx ends
 	if err := cmp.Or(failure, beforeErr, afterErr); err != nil {
@@ -141,8 +150,10 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 	if err != nil {
 		return measurement{}, err
 	}
-	m.Workers, m.Keys, m.Server = how.workers, len(l.keys), after.since(before, m.Pairs)
-	return m, nil
+	m.Workers, m.Keys = how.workers, len(l.keys)
+	m.Server, m.Client = after.server.since(before.server, m.Pairs), after.client.since(before.client, m.Pairs)
+	m.Allocations, err = allocated(l.allPairs.Load())
+	return m, err
 }
 
 func newLoop(workers, keys int) *loop {
@@ -161,7 +172,8 @@ func newLoop(workers, keys int) *loop {
 // the acquires whose pairs ended in the measured time.
 func (l *loop) work(ctx context.Context, client locker, worker int) ([]time.Duration, error) {
 	var samples []time.Duration
-	for i := 0; !l.stop.Load(); i++ {
+	i := 0
+	for ; !l.stop.Load(); i++ {
 		k := worker
 		if !l.ownKey {
 			k = (worker + i) % len(l.keys)
@@ -186,6 +198,7 @@ func (l *loop) work(ctx context.Context, client locker, worker int) ([]time.Dura
 			samples = append(samples, took)
 		}
 	}
+	l.allPairs.Add(int64(i))
 	return samples, nil
 }
 

@@ -120,6 +120,7 @@ func runCommand(args []string, out io.Writer) error {
 	reads := flags.Int("reads", 0, "with hold or etcd-rw: percentage of pairs with a shared lock")
 	length := flags.Duration("time", 5*time.Second, "measured time, after a warm-up of a fifth of it")
 	server := flags.Int("server", 0, "PID of the server, to measure its processor time")
+	admin := flags.String("admin", "", "admin address of a Ticketing server, to count its allocations")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -138,7 +139,7 @@ func runCommand(args []string, out io.Writer) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), *length*6/5+timeout)
 	defer cancel()
-	m, err := measure(ctx, open, split(*addr), load{*workers, *keys, *length, *server, *reads})
+	m, err := measure(ctx, open, split(*addr), load{*workers, *keys, *length, *server, *admin, *reads})
 	if err != nil {
 		return fmt.Errorf("%s: %w", *peer, err)
 	}

@@ -13,8 +13,8 @@ unset TICKETING_CLIENT_TOKENS TICKETING_CLIENT_TOKENS_FILE TICKETING_TOKEN TICKE
 unset "${!OTEL_@}" "${!TRACE_@}"
 
 work=$(mktemp -d -p "${scratch:-${TMPDIR:-/tmp}}")
-results=$work/results
-: >"$results"
+results=${BENCH_RECORD:-$work/results} # goals.sh lets several scripts record into one file
+: >>"$results"
 declare -A pids # of the running servers, by name
 running=        # PID of the current measurement
 
@@ -130,6 +130,10 @@ build() {
   (cd cmd/peers && go build -o "$peers" .)
   go build -o "$ticketing" ./cmd/ticketing
 }
+
+redis_version() { redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/'; }
+
+etcd_version() { go -C cmd/peers/etcd list -m -f '{{.Version}}' go.etcd.io/etcd/server/v3; }
 
 # machine: print the processor and the Go version.
 machine() {

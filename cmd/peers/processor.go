@@ -13,11 +13,8 @@ type processorTime struct{ own, kernel time.Duration }
 // clockTick is the unit of the times in /proc.
 const clockTick = 10 * time.Millisecond
 
-// processorTimeOf returns the processor time of a process so far, or zero for PID 0.
+// processorTimeOf returns the processor time of a process so far.
 func processorTimeOf(pid int) (t processorTime, err error) {
-	if pid == 0 {
-		return t, nil
-	}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return t, err
@@ -35,7 +32,22 @@ func processorTimeOf(pid int) (t processorTime, err error) {
 	return processorTime{time.Duration(own) * clockTick, time.Duration(kernel) * clockTick}, nil
 }
 
-// perPair is the processor time that a server needed for a pair, in microseconds.
+// processorTimes are those of a server and of this process.
+type processorTimes struct{ server, client processorTime }
+
+// processorTimesOf returns the processor times so far, or zeros for PID 0.
+func processorTimesOf(server int) (t processorTimes, err error) {
+	if server == 0 {
+		return t, nil
+	}
+	if t.server, err = processorTimeOf(server); err != nil {
+		return t, err
+	}
+	t.client, err = processorTimeOf(os.Getpid())
+	return t, err
+}
+
+// perPair is the processor time that a process needed for a pair, in microseconds.
 type perPair struct {
 	Own    float64 `json:"own"`
 	Kernel float64 `json:"kernel"`

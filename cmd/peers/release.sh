@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Compares this version with a released one, and prints a Markdown table. Each version runs its own server and
-# its own Go library. See README.md.
+# Compares this version with another commit, and prints a Markdown table: rates, and processor time and allocations
+# per pair. Each version runs its own server and its own Go library. See README.md.
 #
-#   BENCH_RELEASE     the commit to compare with (35354a9)
+#   BENCH_RELEASE     the commit to compare with, such as HEAD or main~3 (35354a9, which is 0.1.0)
 #   BENCH_SETUPS      "single cluster", or one of them
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
-#                     64 goroutines on one broker with Acquire or with Hold
+#                     64 goroutines on one broker with Acquire or with Hold. "acquire256" has 256 goroutines
 #   BENCH_NAMESPACES  number of namespaces of this version's server; the keys are in one of them (0)
 #   BENCH_ROUNDS      number of measurements of each workload (5)
 #   BENCH_SECONDS     length of a measurement in seconds (2)
@@ -47,6 +47,7 @@ configure() {
 }
 
 declare -A programs=([old]=$work/old [new]=$work) addrs
+declare -A pid_at admin_at # of each server, by its client address
 
 # start SETUP VERSION: start a single server or a cluster.
 start() {
@@ -55,6 +56,7 @@ start() {
   if [[ $1 == single ]]; then
     launch "$2" "$program" serve --config "$work/$2.toml" --listen "${ports[0]}" --admin-listen "${ports[1]}"
     addrs[$2]=${ports[0]}
+    pid_at[${ports[0]}]=${pids[$2]} admin_at[${ports[0]}]=${ports[1]}
   else
     for n in 0 1 2; do
       members+=,n$n=${ports[n + 3]}=${ports[n]}
@@ -62,29 +64,38 @@ start() {
     for n in 0 1 2; do
       launch "$2-$n" "$program" serve --config "$work/$2.toml" --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
         --cluster-data-dir "$work/data-$2-$n" --cluster-listen "${ports[n + 3]}" --cluster-members "${members#,}"
+      pid_at[${ports[n]}]=${pids[$2-$n]} admin_at[${ports[n]}]=${ports[n + 6]}
     done
     addrs[$2]=${ports[0]},${ports[1]},${ports[2]}
   fi
   bounded "$peers" ready "${addrs[$2]}"
 }
 
+# run SETUP CLIENT VERSION: measure a workload. In a cluster, the server's figures are those of the leader.
+run() {
+  local server flags
+  case $2 in
+    ticketing) flags=(-peer ticketing -workers 16) ;;
+    acquire256) flags=(-peer acquire -workers 256 -shared) ;;
+    *) flags=(-peer "$2" -workers 64 -shared) ;;
+  esac
+  server=$("$peers" leader "${addrs[$3]}")
+  measure "$3-$1-$2" "${programs[$3]}/peers" run "${flags[@]}" -addr "${addrs[$3]}" -time "${seconds}s" \
+    -server "${pid_at[$server]}" -admin "${admin_at[$server]}"
+}
+
 build
 build_release
 configure "${BENCH_NAMESPACES:-0}"
-declare -A rate
 for setup in ${BENCH_SETUPS:-single cluster}; do
   start "$setup" old
   start "$setup" new
   for ((round = 1; round <= rounds; round++)); do
+    say "round $round of $rounds, $setup"
     for client in ${BENCH_CLIENTS:-ticketing acquire hold}; do
-      flags=(-workers 64 -shared)
-      [[ $client != ticketing ]] || flags=(-workers 16)
       for version in $(shuf -e old new); do
-        bounded "${programs[$version]}/peers" run -peer "$client" -addr "${addrs[$version]}" -time "${seconds}s" "${flags[@]}"
-        rate[$version]=$(sed 's/.*"pairs_per_second":\([0-9]*\).*/\1/' "$work/out")
+        run "$setup" "$client" "$version"
       done
-      say "round $round of $rounds, $setup, $client: ${rate[new]} pairs/s, ${rate[old]} with $release"
-      figure "release-$setup-$client" "$(awk -v new="${rate[new]}" -v old="${rate[old]}" 'BEGIN { print 100 * new / old }')"
     done
   done
   stop KILL "${!pids[@]}"

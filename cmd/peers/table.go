@@ -24,6 +24,10 @@ var workloads = []workload{
 	{"etcd-16", "etcd: 16 clients, a key each"},
 	{"zookeeper-16", "ZooKeeper: 16 clients, a key each"},
 	{"ticketing-16-on-4", "Ticketing: 16 connections on 4 keys"},
+	{"durable-16", "Ticketing with --data-dir: 16 connections, a key each"},
+	{"redis-always-16", "Redis with appendfsync always: 16 connections, a key each"},
+	{"durable-64", "Ticketing with --data-dir: 64 connections, a key each"},
+	{"redis-always-64", "Redis with appendfsync always: 64 connections, a key each"},
 	{"broker-64", "Ticketing: 64 goroutines, a key each, one shared broker"},
 	{"broker-256", "Ticketing: 256 goroutines, a key each, one shared broker"},
 	{"broker-4-on-4", "Ticketing: 4 goroutines on 4 keys, one shared broker, 40,000 pairs"},
@@ -95,14 +99,16 @@ type ratio struct {
 }
 
 var ratios = []ratio{
-	{"16 connections, a key each: Ticketing to the floor", rate("ticketing-16"), rate("echo-16"), "at least 0.90"},
+	{"16 connections, a key each: Ticketing to the floor", rate("ticketing-16"), rate("echo-16"), "at least 0.95"},
 	{"16 connections, a key each: the server's own processor time for a pair, to the floor", own("ticketing-16"), own("echo-16"), "at most 2"},
 	{"16 connections, a key each: Ticketing to Redis", rate("ticketing-16"), rate("redis-16"), "at least 1.4"},
 	{"16 connections, a key each: Redis to the floor", rate("redis-16"), rate("echo-16"), ""},
 	{"16 clients, a key each: etcd to the floor", rate("etcd-16"), rate("echo-16"), ""},
 	{"16 clients, a key each: ZooKeeper to the floor", rate("zookeeper-16"), rate("echo-16"), ""},
-	{"16 connections on 4 keys: Ticketing to the floor", rate("ticketing-16-on-4"), rate("echo-16"), "at least 0.75"},
+	{"16 connections on 4 keys: Ticketing to the floor", rate("ticketing-16-on-4"), rate("echo-16"), "at least 0.85"},
 	{"16 connections on 4 keys: acquire p99 to its p50", p99("ticketing-16-on-4"), p50("ticketing-16-on-4"), "under 10"},
+	{"16 connections, synced to disk: Ticketing to Redis", rate("durable-16"), rate("redis-always-16"), "at least 1.15"},
+	{"64 connections, synced to disk: Ticketing to Redis", rate("durable-64"), rate("redis-always-64"), "at least 1.15"},
 	{"one broker: 64 goroutines to 64 echo connections", rate("broker-64"), rate("echo-64"), "at least 4"},
 	{"one broker: 256 goroutines to 256 echo connections", rate("broker-256"), rate("echo-256"), "at least 8"},
 	{"one broker: 4 goroutines on 4 keys to 4 echo connections", rate("broker-4-on-4"), rate("echo-4"), ""},
@@ -146,6 +152,8 @@ type recorded struct {
 	PairsPerSecond float64          `json:"pairs_per_second"`
 	Acquire        latency          `json:"acquire_us"`
 	Server         perPair          `json:"server_us"`
+	Client         perPair          `json:"client_us"`
+	Allocations    allocations      `json:"allocations"`
 	Errors         map[string]int64 `json:"errors"`
 }
 
@@ -162,9 +170,8 @@ func tableCommand(path string, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if len(run) > 0 {
-		writeMeasurements(out, run)
-	}
+	writeMeasurements(out, run)
+	writeRelease(out, run)
 	writeRatios(out, run, ratios, 2)
 	writeRatios(out, run, telemetryRatios, 3)
 	writeErrors(out, run)
@@ -210,17 +217,19 @@ func readRun(r io.Reader) (rounds, map[string][]float64, []benchmark, error) {
 	return run, figures, benchmarks, lines.Err()
 }
 
+// writeMeasurements writes a table of the workloads that were measured. If there are none, it writes nothing.
 func writeMeasurements(out io.Writer, run rounds) {
-	fmt.Fprint(out, "| workload | pairs/s | lowest to highest | acquire p50 | acquire p99 | server CPU per pair |\n"+
-		"| --- | ---: | ---: | ---: | ---: | ---: |\n")
+	heading := "| workload | pairs/s | lowest to highest | acquire p50 | acquire p99 | server CPU per pair |\n" +
+		"| --- | ---: | ---: | ---: | ---: | ---: |\n"
 	for _, w := range workloads {
 		if len(run[w.name]) == 0 {
 			continue
 		}
 		rates := run.all(rate(w.name))
-		fmt.Fprintf(out, "| %s | %s | %s to %s | %s µs | %s µs | %s |\n", w.title, thousands(median(rates)),
+		fmt.Fprintf(out, "%s| %s | %s | %s to %s | %s µs | %s µs | %s |\n", heading, w.title, thousands(median(rates)),
 			thousands(slices.Min(rates)), thousands(slices.Max(rates)),
 			thousands(median(run.all(p50(w.name)))), thousands(median(run.all(p99(w.name)))), run.processorTime(w.name))
+		heading = ""
 	}
 }
 
@@ -243,10 +252,14 @@ func writeRatios(out io.Writer, run rounds, list []ratio, decimals int) {
 		if len(values) == 0 {
 			continue
 		}
-		fmt.Fprintf(out, "%s| %s | %.*f | %.*f to %.*f | %s |\n", heading, r.title, decimals, median(values),
-			decimals, slices.Min(values), decimals, slices.Max(values), r.goal)
+		fmt.Fprintf(out, "%s| %s | %s | %s |\n", heading, r.title, ratioCells(values, decimals), r.goal)
 		heading = ""
 	}
+}
+
+// ratioCells returns two cells of a row: the median, and the lowest to the highest value.
+func ratioCells(values []float64, decimals int) string {
+	return fmt.Sprintf("%.*f | %.*f to %.*f", decimals, median(values), decimals, slices.Min(values), decimals, slices.Max(values))
 }
 
 // writeErrors lists the errors of each measurement, because they make its results less reliable.
