@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/direct"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -54,7 +55,7 @@ type conn struct {
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{server: s, opened: time.Now()}
 	c.cond.L = &c.mu
-	c.socket = &socket{Conn: nc, of: c, direct: newDirectWrite(nc)}
+	c.socket = &socket{Conn: nc, of: c, direct: direct.New(nc)}
 	c.stream = c.socket
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/direct"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -21,12 +22,16 @@ const writeCheckInterval = 250 * time.Millisecond
 type socket struct {
 	net.Conn
 	of     *conn
-	direct *directWrite // non-blocking writes; nil if not available
+	direct *direct.Socket // nil if not available
 }
 
 // Read implements net.Conn.
-func (s *socket) Read(b []byte) (int, error) {
-	n, err := s.Conn.Read(b)
+func (s *socket) Read(b []byte) (n int, err error) {
+	if s.direct != nil {
+		n, err = s.direct.Read(b)
+	} else {
+		n, err = s.Conn.Read(b)
+	}
 	s.of.traffic.received.Add(uint64(n))
 	return n, err
 }
@@ -49,7 +54,7 @@ func (s *socket) Write(b []byte) (int, error) {
 
 // writeDirectly writes as much as the socket accepts at once.
 func (s *socket) writeDirectly(b []byte) (int, error) {
-	n, err := s.direct.write(b)
+	n, err := s.direct.TryWrite(b)
 	s.of.traffic.sent.Add(uint64(n))
 	return n, err
 }

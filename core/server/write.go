@@ -111,8 +111,7 @@ func (c *conn) flushDirectly() bool {
 		return false
 	}
 	batches.Put(batch)
-	c.endWrite(err)
-	return true
+	return c.endWrite(err)
 }
 
 // writeInBackground completes a write in a new goroutine, and then flushes the queue.
