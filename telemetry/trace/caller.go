@@ -28,6 +28,9 @@ const callerRate = 1000
 // caller returns the span that sent a request, if that is sampled. declined means that the request
 // belongs to a trace that is not.
 func (t *Tracer) caller(c *wire.Trace) (parent id, declined bool) {
+	if *c == (wire.Trace{}) { // most requests
+		return id{}, false
+	}
 	parent = id{trace.TraceID(c[:16]), trace.SpanID(c[16:24])}
 	if !parent.valid() {
 		return id{}, false

@@ -17,6 +17,13 @@ func (g *grants) get(token uint64) (spans grantSpans, known bool) {
 	return spans, known
 }
 
+// has is get without the copy of the spans.
+func (g *grants) has(token uint64) bool {
+	_, newer := g.newer[token]
+	_, older := g.older[token]
+	return newer || older
+}
+
 func (g *grants) set(token uint64, spans grantSpans) {
 	if g.newer == nil || len(g.newer) == grantsKept {
 		g.older, g.newer = g.newer, make(map[uint64]grantSpans)
@@ -35,4 +42,9 @@ func (t *Tracer) spansOf(token uint64) (spans grantSpans, known bool) {
 		spans.acquire = t.salt.acquire(token)
 	}
 	return spans, known
+}
+
+// unrecorded reports whether the tracer doesn't know a current grant, and the ratio has left it out.
+func (t *Tracer) unrecorded(token uint64) bool {
+	return !t.held.has(token) && !t.ratio.samples(t.salt.acquireLow(token))
 }

@@ -224,6 +224,9 @@ func (t *Tracer) LeaseEnded(e *service.LeaseEvent) {
 }
 
 func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace, report lock.Report) {
+	if *from == (wire.Trace{}) && t.unrecorded(e.Token) { // most grants
+		return
+	}
 	spans, known := t.spansOf(e.Token)
 	parent, declined := t.caller(from)
 	if !known && (declined || parent.valid()) {
