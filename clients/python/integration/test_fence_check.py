@@ -224,6 +224,29 @@ def test_a_check_in_a_savepoint_protects_only_that_block(owner, db):
     assert (db.balance(), db.tokens()) == (1, [1])
 
 
+@only("postgresql driver psycopg", without="psycopg2")
+def test_transaction_blocks_of_psycopg(db):
+    with closing(db.connect(autocommit=True)) as connection:
+        with connection.transaction():
+            db.fence.check(connection, grant(2))
+        with connection.transaction(), pytest.raises(ValueError, match="savepoint"), connection.transaction():
+            db.fence.check(connection, grant(3))
+        with connection.transaction():
+            pytest.raises(fence.Stale, db.fence.check, connection, grant(1))
+            pytest.raises(psycopg.errors.InFailedSqlTransaction, connection.execute, "UPDATE accounts SET balance = 1")
+    assert (db.balance(), db.tokens()) == (0, [2])
+
+
+@only("postgresql session")
+def test_an_engine_can_supply_the_connection_that_ends_a_frozen_holder(owner, db):
+    with closing(db.connect()) as frozen, orm.Session(owner.engine) as session:
+        db.fence.check(frozen, grant(1))
+        fence.PostgreSQL(owner.engine.raw_connection, frozen_after=0.05).check(session, grant(2))
+        session.commit()
+        pytest.raises(psycopg.OperationalError, frozen.commit)
+    assert db.tokens() == [2]
+
+
 def test_several_keys(owner, db):
     with ThreadPoolExecutor(1) as pool:
         with owner.begin() as tx:
@@ -233,8 +256,19 @@ def test_several_keys(owner, db):
             tx.write(tx.read() + 1)
         successor.result(TIMEOUT)
     pytest.raises(fence.Stale, deposit, owner, 1000, grant(2, "a"), grant(1, "b"), once=True)
-    pytest.raises(ValueError, deposit, owner, 1000, grant(4, "a"), grant(4, "a"), once=True).match("each key once")
+    pytest.raises(ValueError, deposit, owner, 1000, grant(4, "a"), grant(5, "a")).match("two tokens")
     assert (db.balance(), db.tokens()) == (101, [2, 3])
+
+
+@only("sqlite driver")
+def test_a_hold_of_several_keys_is_fenced_on_each(owner, db, locks, key):
+    with locks.hold([f"{key}-a", f"{key}-b"]) as both:
+        deposit(owner, 1, both, both.of(f"{key}-b"), once=True)
+        assert db.tokens() == [both.tokens[f"{key}-a"], both.tokens[f"{key}-b"]]
+    with locks.hold(f"{key}-b") as successor:
+        deposit(owner, 100, successor)
+    pytest.raises(fence.Stale, deposit, owner, 1000, both)
+    pytest.raises(fence.Stale, deposit_elsewhere, db, 1000, both)
 
 
 @only("driver")

@@ -5,6 +5,7 @@ from contextlib import AbstractContextManager, closing, contextmanager, nullcont
 from typing import Any, Protocol
 
 from .._errors import Error, LockLost
+from .._lock import Lock
 from ._transactions import Plain, Transaction, awaitable_of, database_of, plain, transaction_of
 
 MIGRATE_ATTEMPTS = 3  # of several processes that create the table at once, PostgreSQL fails all but one
@@ -78,8 +79,7 @@ class Fence:
         """Protect the application's current transaction, or raise Stale. Call it first in each transaction.
 
         `target` is Django's connection, SQLAlchemy's session or connection, or a driver's connection or cursor.
-        With `once`, a token that was committed before raises AlreadyApplied. After an exception, the transaction
-        commits nothing.
+        With `once`, a token that was committed before raises AlreadyApplied. A rejection rolls the transaction back.
 
         `first=False` allows a check after other statements or inside a savepoint. It then protects only the rest of the
         innermost block, and the writes must not depend on anything that was read before.
@@ -145,7 +145,8 @@ class Fence:
             raise
 
     def _accept(self, locks: Sequence[Grant]) -> list[Grant]:
-        """Return the locks in the order of their keys, so that two transactions can't wait for each other."""
+        """Return a lock for each key, in the order of the keys, so that two transactions can't wait for each other."""
+        locks = [part for lock in locks for part in _each_key(lock)]
         for lock in locks:
             if not lock.exclusive or not 0 < lock.token < 2**64:
                 raise ValueError(f"cannot fence {lock.key!r}: it needs the token of an exclusive lock")
@@ -154,10 +155,11 @@ class Fence:
                     f"cannot fence {lock.key!r}: after a restart, the server could grant a lock that is still in use; "
                     'start it with "ticketing serve --data-dir DIR", or pass allow_in_memory=True to accept the risk'
                 )
-        keys = [lock.key for lock in locks]
-        if len(set(keys)) < len(keys):
-            raise ValueError(f"cannot fence {keys}: pass each key once")
-        return sorted(locks, key=lambda lock: lock.key)
+        by_key = {lock.key: lock for lock in locks}
+        for lock in locks:
+            if lock.token != by_key[lock.key].token:
+                raise ValueError(f"cannot fence {lock.key!r}: the call has two tokens of this key")
+        return [by_key[key] for key in sorted(by_key)]
 
     def _require_database(self, transaction: Transaction) -> None:
         if transaction.database != self._DATABASE:
@@ -244,6 +246,11 @@ class Fence:
     def _watch(self, transaction: Transaction, lock: Grant) -> AbstractContextManager[None]:
         """Deal with frozen holders while the check waits for them."""
         return nullcontext()
+
+
+def _each_key(lock: Grant) -> Sequence[Grant]:
+    """Split a hold of several keys, because another holder may have taken over any one of them."""
+    return [lock.of(key) for key in lock.tokens] if isinstance(lock, Lock) else [lock]
 
 
 @contextmanager

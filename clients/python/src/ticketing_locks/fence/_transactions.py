@@ -59,6 +59,7 @@ class Plain(Transaction):
     def __init__(self, connection: Any, database: str) -> None:
         self.connection = connection
         self.database = database
+        self.in_savepoint = getattr(connection, "_num_transactions", 0) > 1  # nested transaction blocks of psycopg
 
     def execute(self, statement: str, *parameters: object) -> Result:
         if self.database == "sqlite":
@@ -189,8 +190,9 @@ def database_of(connection: object) -> str:
 
 
 def _of_session(session: Any) -> SQLAlchemy:
-    binds = {session.bind, *getattr(session, "binds", {}).values()} - {None}
-    if len(binds) > 1:
+    binds = getattr(session, "binds", None) or getattr(session, "_Session__binds", {})  # private before version 2.1
+    databases = {session.bind, *binds.values()} - {None}
+    if len(databases) > 1:
         raise ValueError(
             "the session has several databases, and a check protects one: "
             "pass session.connection(bind_arguments={'mapper': Model})"

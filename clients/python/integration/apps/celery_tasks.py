@@ -1,0 +1,32 @@
+"""Celery tasks with synchronous SQLAlchemy on MariaDB."""
+
+import os
+
+import provider
+from celery import Celery
+from sqlalchemy import create_engine
+from sqlalchemy.orm import sessionmaker
+from tables import Account
+
+from ticketing_locks import Locks, fence
+
+app = Celery(config_source="celeryconfig")
+Session = sessionmaker(create_engine(os.environ["DATABASE_URL"]))
+
+locks = Locks()
+guard = fence.MySQL()
+
+
+@app.task
+def deposit(account_id):
+    with locks.hold(f"savings-{account_id}") as lock:
+        amount = provider.call(account_id)
+        with Session.begin() as session:
+            guard.check(session, lock)  # first, then read
+            session.get(Account, account_id).balance += amount
+
+
+@app.task
+@locks.hold(lambda customer: f"invoice-{customer}", once_per="day").or_skip
+def send_invoice(customer):
+    return provider.call(customer)

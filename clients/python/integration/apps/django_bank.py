@@ -1,0 +1,60 @@
+"""A Django project in one file, with ATOMIC_REQUESTS on PostgreSQL."""
+
+import os
+
+import provider
+from django.conf import settings
+from django.core.wsgi import get_wsgi_application
+from django.db import connection, connections, models, transaction
+from django.http import JsonResponse
+from django.urls import path
+
+from ticketing_locks import Locks, fence
+
+database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "test"}
+settings.configure(
+    DATABASES={"default": {**database, "HOST": os.environ["DATABASE_HOST"], "ATOMIC_REQUESTS": True}},
+    ROOT_URLCONF=__name__,
+    ALLOWED_HOSTS=["127.0.0.1"],
+    LOGGING_CONFIG=None,  # errors go to standard error
+)
+application = get_wsgi_application()
+
+
+class Account(models.Model):
+    balance = models.IntegerField()
+
+    class Meta:
+        app_label, db_table = "bank", "accounts"
+
+
+locks = Locks()
+guard = fence.PostgreSQL(lambda: connections.create_connection("default"))
+
+
+@transaction.non_atomic_requests
+def deposit(request, account_id):
+    with locks.hold(f"account-{account_id}", wait=60) as lock:
+        amount = provider.call(account_id)
+        with transaction.atomic():
+            guard.check(connection, lock)  # first, then read
+            account = Account.objects.get(pk=account_id)
+            account.balance += amount
+            account.save()
+    return JsonResponse({"balance": account.balance})
+
+
+def deposit_in_request(request, account_id):
+    """The request's transaction commits after the release."""
+    with locks.hold(f"account-{account_id}", wait=60) as lock:
+        guard.check(connection, lock)
+        account, _ = Account.objects.get_or_create(pk=account_id, defaults={"balance": 0})
+        account.balance += provider.call(account_id)
+        account.save()
+    return JsonResponse({"balance": account.balance})
+
+
+urlpatterns = [
+    path("deposit/<int:account_id>", deposit),
+    path("deposit-in-request/<int:account_id>", deposit_in_request),
+]
