@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Compares the Python library with redis-py's Lock, and prints a Markdown table. It needs redis-server, and
-# a python3 with the package redis. See README.md.
+# Compares the Python library with redis-py's Lock, measures how fast waiting tasks drain, and prints Markdown tables.
+# It needs redis-server, and a python3 with the package redis. See README.md.
 #
 #   BENCH_ROUNDS      number of measurements of each system (3)
 #   BENCH_SECONDS     length of a measurement in seconds (10)

@@ -11,7 +11,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ._errors import AlreadyDone, Error, Held, Nested, PeriodOver, Rejected, Unavailable
-from ._lease import Lease
+from ._lease import MARGIN, Lease
 from ._lock import Grant
 from ._observe import Observation, parse_observation
 from ._options import Options
@@ -27,6 +27,7 @@ FIRST_POLL = 0.25  # the first answer shows that the node works, and brings the 
 POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a node can freeze during it
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
+MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
 FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
@@ -236,7 +237,7 @@ class Claim:
         """Renew until the work ends, even if the hold has lost another of its keys."""
         lease, key = self._lease, self.key
         body = {**self._common, "token": str(grant.token), "lease": millis(lease.length)}
-        due = lease.length * 2 / 3
+        due = max(lease.length * 2 / 3, lease.length * (1 - MARGIN) - MAX_RENEW_INTERVAL)
 
         def stopped() -> bool:
             return lease.ended or lease.inherited() or lease.left(key) <= 0
