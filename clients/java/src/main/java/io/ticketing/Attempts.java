@@ -10,7 +10,8 @@ import java.util.concurrent.TimeUnit;
  * The attempts of one request that is safe to repeat.
  *
  * <p>A frozen node looks like a slow one. So the first attempt gets little time, which leaves room for the next address
- * or a new connection. Each silent attempt doubles that time, so that a slow server gets through too.
+ * or a new connection. Each silent attempt doubles that time, and late answers to other requests raise it, so that a
+ * slow server gets through too.
  */
 final class Attempts {
     /** How long after its poll a working server answers at the latest. */
@@ -43,10 +44,19 @@ final class Attempts {
     /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
     Answer send(String operation, JsonObject body, String traceparent, Duration poll, Duration limit)
             throws InterruptedException {
+        try (Exchanges single = new Exchanges()) {
+            return send(single, operation, body, traceparent, poll, limit);
+        }
+    }
+
+    private Answer send(Exchanges copies, String operation, JsonObject body, String traceparent, Duration poll,
+            Duration limit) throws InterruptedException {
+        Duration usual = Deadline.min(transport.lateness().multipliedBy(2), LONGEST_SILENCE);
+        Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), limit);
         Deadline before = Deadline.now();
         boolean earlierUnknown = hadUnknown;
         hadUnknown = true; // stays so after an interrupt
-        Answer answer = transport.send(operation, body, traceparent, Deadline.min(poll.plus(silence), limit));
+        Answer answer = transport.send(copies, operation, body, traceparent, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
         if (firstSent == null && !answer.is(Answer.UNREACHABLE)) {
             firstSent = before;
@@ -59,6 +69,7 @@ final class Attempts {
             mismatches++;
         } else if (answer.kind() == Kind.SERVER) {
             mismatches = 0;
+            transport.noteLateness(before.elapsed().minus(poll));
         }
         if (answer.is(Answer.OK) || answer.is("waiting")) {
             pause = FIRST_PAUSE;
@@ -66,28 +77,29 @@ final class Attempts {
         return answer;
     }
 
-    /** Sends an attempt that leaves a part of the time for others. */
-    Answer sendWithin(String operation, JsonObject body, String traceparent, Duration left)
+    /** Adds a copy of a request that the server answers at once. It leaves a part of the time for others. */
+    Answer hedge(Exchanges copies, String operation, JsonObject body, String traceparent, Duration left)
             throws InterruptedException {
         Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
-        return send(operation, body, traceparent, Duration.ZERO, share);
+        return send(copies, operation, body, traceparent, Duration.ZERO, share);
     }
 
     /** Repeats a request until it is decided or the time is over. An interrupt stays set, and doesn't stop it. */
     Answer finish(String operation, JsonObject body, String traceparent, Deadline deadline) {
         boolean interrupted = Thread.interrupted();
         Answer answer = Answer.unknown("interrupted");
-        do {
-            try {
-                Duration left = Deadline.max(deadline.left(), FIRST_SILENCE);
-                answer = sendWithin(operation, body, traceparent, left);
-                if (canRetry(answer)) {
-                    pause(deadline.left());
+        try (Exchanges copies = new Exchanges()) {
+            do {
+                try {
+                    answer = hedge(copies, operation, body, traceparent, Deadline.max(deadline.left(), FIRST_SILENCE));
+                    if (canRetry(answer)) {
+                        pause(deadline.left());
+                    }
+                } catch (InterruptedException e) {
+                    interrupted = true;
                 }
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        } while (canRetry(answer) && !deadline.passed());
+            } while (canRetry(answer) && !deadline.passed());
+        }
         if (interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -5,7 +5,7 @@ interface Endpoint {
     /** Sends a request and waits for the answer, until the thread is interrupted. The trace context may be null. */
     Answer exchange(String operation, String json, String traceparent) throws InterruptedException;
 
-    /** Makes later requests use new connections. */
-    default void dropConnections() {
+    /** Makes later requests use new connections, unless that has happened since a failed request was sent. */
+    default void dropConnections(Deadline failedSince) {
     }
 }

@@ -211,7 +211,9 @@ final class Hold {
     private void keep(Grant grant) {
         try {
             while (awaitRenewal(grant)) {
-                renew(grant);
+                try (Exchanges copies = new Exchanges()) {
+                    renew(grant, copies);
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -241,14 +243,14 @@ final class Hold {
     }
 
     /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
-    private void renew(Grant grant) throws InterruptedException {
+    private void renew(Grant grant, Exchanges copies) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.URGENT);
         while (isHeld()) {
             JsonObject renewal = grant.request();
             synchronized (this) {
                 renewal.addProperty("lease", terms.leaseWithin(maximum.left()));
             }
-            Answer answer = attempts.sendWithin("renew", renewal, null, remaining());
+            Answer answer = attempts.hedge(copies, "renew", renewal, null, remaining());
             synchronized (this) {
                 if (answer.is("not_current")) {
                     revoke(grant.key());

@@ -16,6 +16,7 @@ import java.nio.channels.UnresolvedAddressException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -35,14 +36,17 @@ final class HttpEndpoint implements Endpoint {
     private final SSLContext tls;
     private final Supplier<String> token;
     private final boolean needsCluster;
-    private final AtomicReference<Pool> pool;
+    private final AtomicReference<Pool> waiters;
+    /** A client has one thread for all its connections. Renewals and releases must not queue behind many waiters. */
+    private final AtomicReference<Pool> holders;
     /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
     private volatile boolean hasWorked;
 
     /** Java's client can't close its idle connections, so it is replaced when they may be dead. */
     private static final class Pool {
         private final HttpClient http;
-        private volatile boolean mayHaveIdle;
+        private final Deadline created = Deadline.now();
+        private final AtomicBoolean mayHaveIdle = new AtomicBoolean();
 
         Pool(SSLContext tls) {
             var builder = HttpClient.newBuilder()
@@ -60,7 +64,8 @@ final class HttpEndpoint implements Endpoint {
         this.tls = tls;
         this.token = token;
         this.needsCluster = needsCluster;
-        pool = new AtomicReference<>(new Pool(tls));
+        waiters = new AtomicReference<>(new Pool(tls));
+        holders = new AtomicReference<>(new Pool(tls));
     }
 
     @Override
@@ -75,11 +80,12 @@ final class HttpEndpoint implements Endpoint {
         var text = new ByteArrayOutputStream();
         var bounded = BodyHandlers.ofByteArrayConsumer(
                 part -> part.filter(bytes -> text.size() < MAX_ANSWER_BYTES).ifPresent(text::writeBytes));
-        Pool used = pool.get();
+        boolean canWait = operation.equals("acquire") || operation.equals("holders");
+        Pool used = (canWait ? waiters : holders).get();
         Deadline sent = Deadline.now();
         try {
             int status = used.http.send(request(operation, json, secret, traceparent), bounded).statusCode();
-            used.mayHaveIdle = true;
+            used.mayHaveIdle.set(true);
             Answer answer = read(operation, status, text.toString(UTF_8), sent);
             boolean isRejected = answer.is("unauthorized") && secret != null;
             return isRejected ? answer.withMessage("the client token is wrong or revoked" + Credentials.hint(secret))
@@ -90,10 +96,16 @@ final class HttpEndpoint implements Endpoint {
     }
 
     @Override
-    public void dropConnections() {
+    public void dropConnections(Deadline failedSince) {
+        replace(waiters, failedSince);
+        replace(holders, failedSince);
+    }
+
+    private void replace(AtomicReference<Pool> pool, Deadline failedSince) {
         Pool old = pool.get();
-        if (old.mayHaveIdle) { // otherwise a long outage would leave a client, with its thread, for each attempt
-            old.mayHaveIdle = false;
+        boolean isSuspect = old.created.nanos() - failedSince.nanos() < 0;
+        // Without idle connections, a new client would only leave a thread behind for each attempt of a long outage.
+        if (isSuspect && old.mayHaveIdle.getAndSet(false)) {
             pool.compareAndSet(old, new Pool(tls));
         }
     }

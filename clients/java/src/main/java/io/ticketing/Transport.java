@@ -1,15 +1,10 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
-import io.ticketing.Answer.Kind;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Sends requests to one address until that fails, and then to the next. */
@@ -22,9 +17,15 @@ final class Transport {
     });
     static final System.Logger LOG = System.getLogger("io.ticketing");
 
+    private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
+
     private final List<? extends Endpoint> endpoints;
     private final String name;
     private final AtomicInteger current = new AtomicInteger();
+    private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
+
+    private record Lateness(Duration time, Deadline expiry) {
+    }
 
     Transport(List<? extends Endpoint> endpoints, String name) {
         this.endpoints = endpoints;
@@ -44,29 +45,31 @@ final class Transport {
         return new Attempts(this, endpoints.size(), longestPause);
     }
 
-    /** Sends one request. The message of a failure names the address. The trace context may be null. */
-    Answer send(String operation, JsonObject body, String traceparent, Duration timeout) throws InterruptedException {
+    /** Returns how late a recent answer was. It grows when the route, the server or this process is slow. */
+    Duration lateness() {
+        Lateness recent = lateness;
+        return recent.expiry().passed() ? Duration.ZERO : recent.time();
+    }
+
+    /** Takes note of the time by which an answer exceeded its poll. A race can lose a value, which does no harm. */
+    void noteLateness(Duration time) {
+        if (time.compareTo(lateness()) > 0) {
+            lateness = new Lateness(time, Deadline.after(LATENESS_MEMORY));
+        }
+    }
+
+    /** Sends a copy of a request. The message of a failure names the address. The trace context may be null. */
+    Answer send(Exchanges copies, String operation, JsonObject body, String traceparent, Duration timeout)
+            throws InterruptedException {
         int index = current.get();
         Endpoint endpoint = endpoints.get(index);
         String json = body.toString();
-        // HttpClient's own timeout ends with the headers. Its sendAsync needs the common pool, which the work of the
-        // application can occupy for longer than a lease.
-        Future<Answer> exchange = THREADS.submit(() -> endpoint.exchange(operation, json, traceparent));
-        Answer answer;
-        try {
-            answer = exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            String silence = "no answer within " + Durations.show(Duration.ofMillis(timeout.toMillis()));
-            answer = Answer.failure(Kind.SILENCE, Answer.UNKNOWN, silence, null);
-        } catch (ExecutionException e) {
-            answer = Answer.failure(Kind.FAILURE, Answer.UNKNOWN, e.getCause().toString(), e.getCause());
-        } finally {
-            exchange.cancel(true);
-        }
+        Deadline sent = Deadline.now();
+        Answer answer = copies.add(() -> endpoint.exchange(operation, json, traceparent), timeout);
 
         // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
         if (answer.is(Answer.UNKNOWN) || answer.is("no_leader")) {
-            endpoint.dropConnections();
+            endpoint.dropConnections(sent);
         }
         boolean anotherMayWork = answer.isTemporary() && !answer.is("superseded") || answer.is("unauthorized");
         if (anotherMayWork) {

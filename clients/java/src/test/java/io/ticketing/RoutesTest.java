@@ -68,6 +68,19 @@ class RoutesTest {
     }
 
     @Test
+    void lateAnswerToAnEarlierRenewalCounts() throws Exception {
+        proxy.always.put("renew", Proxy::stall);
+        proxy.once.put("renew", (exchange, status, body) -> {
+            Server.await(() -> proxy.sent("renew").size() > 1);
+            Proxy.pass(exchange, status, body);
+        });
+        try (Lock lock = proxied.request(key).lease(ofSeconds(60)).maximum(ofSeconds(30)).hold()) {
+            lock.extend(ofHours(1)); // renews at once, for the whole lease
+            Server.await(() -> lock.remaining().compareTo(ofSeconds(33)) > 0);
+        }
+    }
+
+    @Test
     void releaseThatAProxyRepeatsIsNoLoss() throws Exception {
         proxy.always.put("release", (exchange, status, body) -> {
             var repeat = Server.post("release", proxy.sent("release").get(0).toString());
