@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -48,7 +49,16 @@ func TestJDBCFenceAndSpringBoot(t *testing.T) {
 		t.Errorf("the tests of the fence: got %+v, %v", report, err)
 	}
 
-	testBank(t, cluster, env, target+"/classes:"+target+"/test-classes:"+load(t, jars))
+	classPath := target + "/classes:" + target + "/test-classes:" + load(t, jars)
+	t.Run("the fence and the provider need no Spring", func(t *testing.T) {
+		isSpring := func(jar string) bool { return strings.Contains(jar, "/springframework/") }
+		plain := strings.Join(slices.DeleteFunc(strings.Split(classPath, ":"), isSpring), ":")
+		out := testenv.Run(t, t.TempDir(), env, "java", "-XX:TieredStopAtLevel=1", "-cp", plain, "WithoutSpring")
+		if !strings.Contains(out, "committed") {
+			t.Errorf("got %q", out)
+		}
+	})
+	testBank(t, cluster, env, classPath)
 }
 
 // bank is two instances of a Spring Boot application.

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.ticketing.fence.Fence;
 import io.ticketing.fence.FenceException;
+import io.ticketing.shedlock.TicketingConfiguration;
 import io.ticketing.shedlock.TicketingLockProvider;
 import java.io.IOException;
 import java.sql.Connection;
@@ -23,12 +24,15 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockExtender;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.config.AopConfigUtils;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.sqlite.SQLiteDataSource;
 
 /** What the provider promises beyond ShedLock's suite, with a real server behind a proxy. */
@@ -181,6 +185,23 @@ class ShedLockTest {
         Runnable task = this::loseLock;
         assertThat(assertThrows(LockException.class, () -> provider.executor().executeWithLock(task, job)))
                 .hasMessageContaining("lost");
+    }
+
+    /** A class that allows no proxy. */
+    static final class FinalJob {
+        @SchedulerLock(name = "final")
+        public void run() {
+        }
+    }
+
+    @Test
+    void methodsGetNoProxyUnlessShedLockMakesOne() {
+        try (var context = new AnnotationConfigApplicationContext()) {
+            AopConfigUtils.registerAutoProxyCreatorIfNecessary(context);
+            context.register(TicketingConfiguration.class, FinalJob.class);
+            context.refresh();
+            assertThat(context.getBean(FinalJob.class)).isExactlyInstanceOf(FinalJob.class);
+        }
     }
 
     @Test

@@ -21,6 +21,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -179,6 +181,34 @@ class FenceIT {
             assertFails(STALE, key, () -> fence.check(paused, old));
         }
         assertThat(balance()).isEqualTo(102);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_DRIVER"})
+    void noIsolationLevelLosesAnUpdate(Database database) throws Exception {
+        open(database);
+        for (String level : List.of("READ_UNCOMMITTED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE")) {
+            commit("UPDATE purse SET balance = 0");
+            int isolation = Connection.class.getField("TRANSACTION_" + level).getInt(null);
+            Lock old = nextHolder();
+            Lock next = nextHolder();
+            try (Connection paused = pool.getConnection(); Connection waiting = pool.getConnection()) {
+                paused.setTransactionIsolation(isolation);
+                waiting.setTransactionIsolation(isolation);
+                fence.check(paused, old);
+                CompletableFuture<Void> check = CompletableFuture.runAsync(() -> fence.check(waiting, next));
+                assertThrows(TimeoutException.class, () -> check.get(200, TimeUnit.MILLISECONDS));
+                addAndCommit(paused, 1);
+                try {
+                    check.join();
+                } catch (CompletionException e) { // PostgreSQL's higher levels ask for a retry
+                    assertThat(((SQLException) e.getCause().getCause()).getSQLState()).isEqualTo("40001");
+                    fence.check(waiting, next);
+                }
+                addAndCommit(waiting, 100);
+            }
+            assertThat(balance()).as(level).isEqualTo(101);
+        }
     }
 
     @ParameterizedTest
