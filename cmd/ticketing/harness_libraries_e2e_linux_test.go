@@ -29,10 +29,10 @@ import (
 
 // libraryDriver is a small program around one library. It reads and prints lines:
 //
-//	hold KEY SECONDS   Print "held TOKEN" when the work starts. It lasts until "release" or the loss of the lock.
-//	                   Then print "end ok", "end lost", "end unauthorized" or "end error TEXT".
-//	check              Print "valid" if the work runs and the library says that time remains.
-//	release            End the work.
+//	hold KEY LEASE [WAIT]   Print "held TOKEN" when the work starts. It lasts until "release" or the loss of the lock.
+//	                        Then print "end ok", "end lost", "end unauthorized" or "end error TEXT". Times are seconds.
+//	check                   Print "valid" if the work runs and the library says that time remains.
+//	release                 End the work.
 type libraryDriver struct {
 	t       *testing.T
 	name    string
@@ -157,11 +157,12 @@ func driveGoLibrary() {
 	}
 	for command := range commands {
 		var key string
-		var seconds int
-		if _, err := fmt.Sscanf(command, "hold %s %d", &key, &seconds); err != nil {
+		var lease, wait time.Duration
+		if n, _ := fmt.Sscanf(command, "hold %s %d %d", &key, &lease, &wait); n < 2 {
 			continue
 		}
-		switch err := broker.Hold(context.Background(), []string{key}, client.HoldOptions{Lease: time.Duration(seconds) * time.Second}, work); {
+		options := client.HoldOptions{Lease: lease * time.Second, Wait: wait * time.Second}
+		switch err := broker.Hold(context.Background(), []string{key}, options, work); {
 		case err == nil:
 			fmt.Println("end ok")
 		case errors.Is(err, client.ErrLost):

@@ -30,30 +30,45 @@ type rivals struct {
 	token         uint64 // of the first
 }
 
-// fourLibraries has one pair of rivals for each library.
-type fourLibraries struct {
-	*relayedCluster
+// rivalry has one pair of rivals for each library.
+type rivalry struct {
+	t     *testing.T
 	pairs []*rivals
 }
 
-// The libraries never hold a lock at the same time, whatever fails. They use TLS and client tokens.
-func TestFourLibrariesExcludeEachOther(t *testing.T) {
-	names := []string{"go", "python", "rust", "java"}
-	commands := map[string][]string{
+// libraryCommands builds the drivers.
+func libraryCommands(t *testing.T) map[string][]string {
+	return map[string][]string{
 		"go":     {"env", asLibraryDriver + "=1", thisTest},
 		"python": {"env", "PYTHONPATH=../../clients/python/src", need.Tool(t, "python3"), "../../clients/python/tests/scenario.py"},
 		"rust":   {rustExample(t, "scenario")},
 		"java":   testenv.JavaScenario(t),
 	}
-	bench := rustExample(t, "bench")
-	s := &fourLibraries{relayedCluster: startRelayedCluster(t)}
+}
+
+func startRivalry(t *testing.T, commands map[string][]string, firstEnv, secondEnv []string) *rivalry {
+	s, names := &rivalry{t: t}, []string{"go", "python", "rust", "java"}
 	for i, name := range names {
 		next := names[(i+1)%len(names)]
 		s.pairs = append(s.pairs, &rivals{
-			first:  startLibraryDriver(t, name, commands[name], s.clientEnv("first")),
-			second: startLibraryDriver(t, next, commands[next], s.clientEnv("second")),
+			first:  startLibraryDriver(t, name, commands[name], firstEnv),
+			second: startLibraryDriver(t, next, commands[next], secondEnv),
 		})
 	}
+	return s
+}
+
+// fourLibraries are rivals whose connections pass relays.
+type fourLibraries struct {
+	*relayedCluster
+	*rivalry
+}
+
+// The libraries never hold a lock at the same time, whatever fails. They use TLS and client tokens.
+func TestFourLibrariesExcludeEachOther(t *testing.T) {
+	commands, bench := libraryCommands(t), rustExample(t, "bench")
+	c := startRelayedCluster(t)
+	s := &fourLibraries{c, startRivalry(t, commands, c.clientEnv("first"), c.clientEnv("second"))}
 	s.swallowedReply()
 	s.leaderKills(bench)
 	s.pause()
@@ -61,7 +76,7 @@ func TestFourLibrariesExcludeEachOther(t *testing.T) {
 }
 
 // ask lets the first of each pair ask for a new key.
-func (s *fourLibraries) ask(step string, lease int) {
+func (s *rivalry) ask(step string, lease int) {
 	s.t.Log("step:", step)
 	for _, p := range s.pairs {
 		p.key = step + "/" + p.first.name
@@ -70,7 +85,7 @@ func (s *fourLibraries) ask(step string, lease int) {
 }
 
 // queue waits until the first of each pair holds its key, and lets the second ask for it.
-func (s *fourLibraries) queue() {
+func (s *rivalry) queue() {
 	for _, p := range s.pairs {
 		p.token = p.first.held(0)
 		p.second.send("hold", p.key, scenarioLongLease)
@@ -78,7 +93,7 @@ func (s *fourLibraries) queue() {
 }
 
 // handOver checks that the second of each pair gets the key, but only when the first releases it.
-func (s *fourLibraries) handOver() {
+func (s *rivalry) handOver() {
 	for _, p := range s.pairs {
 		p.first.send("check")
 		p.first.expect("valid")
@@ -93,7 +108,7 @@ func (s *fourLibraries) handOver() {
 
 // takeOver checks that the first of each pair knows of its loss once the second has the key. A stopped
 // process finds the question waiting when it wakes up.
-func (s *fourLibraries) takeOver() {
+func (s *rivalry) takeOver() {
 	for _, p := range s.pairs {
 		p.second.held(p.token)
 		p.first.send("check")
@@ -207,7 +222,7 @@ func (s *fourLibraries) contenders(bench string) (turns []func() error) {
 	})
 }
 
-func (s *fourLibraries) pause() {
+func (s *rivalry) pause() {
 	s.ask("pause", scenarioShortLease)
 	s.queue()
 	for _, p := range s.pairs {

@@ -16,9 +16,10 @@ def read():
     lines.put(None)
 
 
-def hold(key, lease):
+def hold(key, lease, wait=None):
+    limit = {"wait": int(wait)} if wait else {}
     try:
-        with locks.hold(key, lease=int(lease)) as lock:
+        with locks.hold(key, lease=int(lease), **limit) as lock:
             lock.on_lost(lambda: lines.put("release"))
             print("held", lock.token, flush=True)
             for _ in iter(lines.get, "release"):

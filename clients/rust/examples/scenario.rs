@@ -1,4 +1,4 @@
-//! The Rust client in the test of all libraries. It reads `hold KEY LEASE_SECONDS`, `check` and `release`.
+//! The Rust client in the test of all libraries. It reads `hold KEY LEASE_SECONDS [WAIT_SECONDS]`, `check` and `release`.
 
 use std::{env, error::Error, io, process, thread, time::Duration};
 
@@ -21,7 +21,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
         process::exit(0);
     });
     while let Some(command) = commands.recv().await {
-        let ["hold", key, lease] = command.split(' ').collect::<Vec<_>>()[..] else { continue };
+        let words: Vec<_> = command.split(' ').collect();
+        let ["hold", key, lease, ref wait @ ..] = words[..] else { continue };
+        let mut hold = broker.hold([key]).lease(Duration::from_secs(lease.parse()?));
+        if let [seconds] = wait {
+            hold = hold.wait(Duration::from_secs(seconds.parse()?));
+        }
         let work = async |locks: Vec<Lock>| {
             println!("held {}", locks[0].token());
             while commands.recv().await.is_some_and(|command| command != "release") {
@@ -30,7 +35,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
                 }
             }
         };
-        match broker.hold([key]).lease(Duration::from_secs(lease.parse()?)).run(work).await {
+        match hold.run(work).await {
             Ok(()) => println!("end ok"),
             Err(err) if err.is(ErrorKind::Lost) => println!("end lost"),
             Err(err) if err.is(ErrorKind::AuthenticationFailed) => println!("end unauthorized"),

@@ -1,4 +1,5 @@
 import io.ticketing.Lock;
+import io.ticketing.LockRequest;
 import io.ticketing.Locks;
 import io.ticketing.TicketingException;
 import java.time.Duration;
@@ -6,7 +7,7 @@ import java.util.Scanner;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** The Java client in the test of all libraries. It reads "hold KEY LEASE_SECONDS", "check" and "release". */
+/** The Java client in the test of all libraries. It reads "hold KEY LEASE [WAIT]", "check" and "release". */
 final class Scenario {
     private static final BlockingQueue<String> COMMANDS = new LinkedBlockingQueue<>();
 
@@ -22,13 +23,18 @@ final class Scenario {
         while (true) {
             String[] words = COMMANDS.take().split(" ");
             if (words[0].equals("hold")) {
-                System.out.println("end " + hold(locks, words[1], Duration.ofSeconds(Long.parseLong(words[2]))));
+                System.out.println("end " + hold(locks, words));
             }
         }
     }
 
-    private static String hold(Locks locks, String key, Duration lease) throws InterruptedException {
-        try (Lock lock = locks.request(key).lease(lease).hold()) {
+    private static Duration seconds(String number) {
+        return Duration.ofSeconds(Long.parseLong(number));
+    }
+
+    private static String hold(Locks locks, String[] words) throws InterruptedException {
+        LockRequest request = locks.request(words[1]).lease(seconds(words[2]));
+        try (Lock lock = words.length > 3 ? request.tryHold(seconds(words[3])).orElseThrow() : request.hold()) {
             System.out.println("held " + Long.toUnsignedString(lock.token()));
             lock.onLost(() -> COMMANDS.add("release"));
             while (!COMMANDS.take().equals("release")) {
