@@ -133,6 +133,7 @@ func (p *proxied) deadWaitersLeave() {
 
 // pollsHarmNoHolder has two waiters for each node. The polls of the second outlast the proxy's timeout, as those of 0.2.0 do.
 func (p *proxied) pollsHarmNoHolder() {
+	leader, queued := p.Leader(), 0
 	held := p.must("acquire", `{"key": "k", "claim": %q, "lease": "8s"}`, randomClaim())
 	var waiters sync.WaitGroup
 	defer waiters.Wait()
@@ -145,6 +146,8 @@ func (p *proxied) pollsHarmNoHolder() {
 				}
 			})
 		}
+		queued += len(p.Nodes) // the proxy's turn has then sent this poll to each node
+		p.await("the waiters", func() bool { return p.waiters(leader) == queued })
 	}
 	for end := time.Now().Add(17 * time.Second); time.Now().Before(end); time.Sleep(time.Second) {
 		start := time.Now()
