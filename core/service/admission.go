@@ -10,7 +10,7 @@ func (s *Service) checkRules(w *waiter) verdict {
 	case !w.claimed():
 		return undecided
 	case !s.role.draining && !s.table.allows(s.table.claimKind(w.options)):
-		return busy(refusedLevel)
+		return busy(RefusedLevel)
 	case w.attempt <= s.claims.lastAttempt(w.claim):
 		return superseded
 	}

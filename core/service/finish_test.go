@@ -27,7 +27,7 @@ func TestAnAcquireAboveTheFeatureLevelIsReported(t *testing.T) {
 		if len(answers) != 1 || answers[0].Outcome != Failed || answers[0].Ext.Code != wire.CodeLevel || answers[0].Sent == nil {
 			t.Fatalf("got %+v, want Failed with the code level and the observer's callback", answers)
 		}
-		rec.wantEnd(t, 1, AcquireRejected, 0)
+		rec.wantEnd(t, 1, AcquireRejected, RefusedLevel)
 	})
 }
 

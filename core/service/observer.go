@@ -155,7 +155,7 @@ const (
 	RefusedJobs        // the table of job records is full
 	RefusedInMemory    // a period needs a data directory
 	RefusedSchedule    // the schedule or its zone is invalid
-	refusedLevel       // the feature level is too low; its event has no reason
+	RefusedLevel       // the cluster's feature level is too low for the acquire
 )
 
 // Final reports whether a rule rejects the acquire, not the server's load. A client with the extension then gets Failed
@@ -167,7 +167,7 @@ var refusalNames = [...]string{
 	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: "dropped",
 	RefusedCrowded: wire.CodeCrowded, RefusedDenied: wire.CodeDenied, RefusedLockQuota: "lock_quota", RefusedWaiterQuota: "waiter_quota",
 	RefusedZone: wire.CodeZone, RefusedClock: wire.CodeClock, RefusedJobs: wire.CodeJobsFull, RefusedInMemory: wire.CodeInMemory,
-	RefusedSchedule: wire.CodeSchedule,
+	RefusedSchedule: wire.CodeSchedule, RefusedLevel: wire.CodeLevel,
 }
 
 // Refusals returns all reasons.

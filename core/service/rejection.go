@@ -66,7 +66,7 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 	case RefusedInMemory:
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
 			"start it with --data-dir")
-	case refusedLevel:
+	case RefusedLevel:
 		return t.levelTooLow(t.claimKind(w.options))
 	}
 	return &wire.Fields{Code: why.String()}

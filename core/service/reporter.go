@@ -40,9 +40,6 @@ func (r *reporter) acquire(w *waiter, v verdict) (sent func()) {
 	e.Wait, e.Lease, e.Share = w.waited+w.wait, w.lease, w.share()
 	e.Trace, e.Attempt = w.trace, w.attempt
 	e.Result, e.Refused, e.Token = eventResult(w, v), v.why, v.token
-	if v.why == refusedLevel {
-		e.Refused = 0
-	}
 	e.Reclaimed = w.reclaims && v.token != 0
 	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, w.position
 	if w.proposedAt != 0 {

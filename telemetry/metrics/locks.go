@@ -19,7 +19,7 @@ type Locks struct {
 	waits    [service.AcquireRejected + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
-	refusals [service.RefusedSchedule + 1]prometheus.Counter
+	refusals [service.RefusedLevel + 1]prometheus.Counter
 
 	released, notCurrent       prometheus.Counter
 	expiries, forced           prometheus.Counter

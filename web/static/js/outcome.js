@@ -19,6 +19,7 @@ const rules = {
   waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.',
   clock: 'Its clock is far from the server’s, or the job’s record has a time in the future.', schedule: 'Its schedule or time zone is invalid.',
   jobs_full: 'The table of job records is full.', in_memory: 'A schedule or a period needs a server with a data directory.',
+  level: 'It needs a higher feature level. Upgrade all nodes, then finalize the upgrade.',
 };
 
 /**
