@@ -1,0 +1,66 @@
+package lint
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// librarySources are the columns of the table in docs/libraries.md, in their order.
+var librarySources = []struct{ language, folder, suffix string }{
+	{"Go", "client/", ".go"},
+	{"Rust", "clients/rust/src/", ".rs"},
+	{"Python", "clients/python/src/", ".py"},
+	{"Java", "clients/java/src/main/", ".java"},
+}
+
+// libraryCode returns the source below a folder, without tests, lines of comment and docstrings.
+func libraryCode(files []file, folder, suffix string) string {
+	comments := regexp.MustCompile(`(?m)^\s*(//|# |/\*|\* ).*$|(?s:""".*?""")`)
+	var code strings.Builder
+	for _, f := range files {
+		inLibrary := strings.HasPrefix(f.path, folder) && strings.HasSuffix(f.path, suffix)
+		if inLibrary && !f.isTest() && !f.in("tests") {
+			code.Write(comments.ReplaceAll(f.text, nil))
+		}
+	}
+	return code.String()
+}
+
+// tableColumn returns the cells of one column of a page's only table, starting with its heading.
+func tableColumn(page string, column int) (cells []string) {
+	for line := range strings.Lines(page) {
+		row := strings.Split(line, "|")[1:]
+		if column < len(row) {
+			cells = append(cells, row[column])
+		}
+	}
+	return cells
+}
+
+func TestTheTableOfLibrariesUsesRealNames(t *testing.T) {
+	files := tree(t)
+	var page string
+	for _, f := range files {
+		if f.path == "docs/libraries.md" {
+			page = string(f.text)
+		}
+	}
+	for i, library := range librarySources {
+		cells := tableColumn(page, i+1)
+		if len(cells) == 0 || !strings.Contains(cells[0], "["+library.language+"]") {
+			t.Fatalf("docs/libraries.md: column %d must be that of %s", i+2, library.language)
+		}
+		names := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Join(cells, "\n"), -1)
+		if len(names) == 0 {
+			t.Errorf("docs/libraries.md: the column of %s has no names", library.language)
+		}
+		words := regexp.MustCompile(`\w+`).FindAllString(libraryCode(files, library.folder, library.suffix), -1)
+		for _, name := range names {
+			if !slices.Contains(words, name[1]) {
+				t.Errorf("docs/libraries.md: %s is not in the code of the %s library", name[1], library.language)
+			}
+		}
+	}
+}
