@@ -38,7 +38,7 @@ const (
 	WarnOverdueKept
 )
 
-// Warning describes something that can make a job miss a run. The zero value is no warning.
+// Warning describes something that can make a job miss a run. The zero value means none.
 type Warning struct {
 	Kind    WarningKind
 	Message string // what was found, in one line

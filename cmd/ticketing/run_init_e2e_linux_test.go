@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A health check enters the container from outside. The orphans that it leaves are no descendants of the guard.
+// A health check enters the container from outside. The orphans that it leaves don't descend from the guard.
 func TestProcessOneReapsEveryOrphan(t *testing.T) {
 	t.Parallel()
 	skipUnless(t, inContainer+" nsenter --version")

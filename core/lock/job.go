@@ -186,7 +186,7 @@ func (j *Job) isDone(r *Run, earliest time.Duration) bool {
 }
 
 // Expects reports whether the author of a skipped run certainly wants the skip: the same job has succeeded for the
-// same period, and the start is no surprise.
+// same period, and the start is expected.
 func (j *Job) Expects(s *Schedule) bool {
 	done := j.Done()
 	if done.Again { // its author may have meant an earlier period

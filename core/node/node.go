@@ -256,7 +256,7 @@ func (n *Node) Ready() error {
 func (n *Node) Opened() bool { return n.cluster == nil || n.cluster.replica.Opened() }
 
 // Opening returns a number that changes while the node gets on with opening its data. ok is false if an
-// attempt has failed: further attempts repeat its work, which is no progress.
+// attempt has failed: further attempts repeat its work, which doesn't count as progress.
 func (n *Node) Opening() (progress uint64, ok bool) {
 	if n.cluster == nil {
 		return 0, true

@@ -47,7 +47,7 @@ type Job struct {
 	Timeout        time.Duration        // limit for the command; 0 means unlimited
 	KillAfter      time.Duration        // the longest time between TERM and KILL, and for children to finish
 	WaitChildren   bool                 // the children of a finished command have unlimited time
-	FinishesOnTerm bool                 // the command completes its work after TERM, so that is no interrupt
+	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
 	Notify         func(message string) // explains why the job waits
 	Signals        <-chan os.Signal     // forwarded to the command

@@ -120,7 +120,7 @@ func (r *reported) update(state jobs.State, setback lock.Run, now time.Time) (ki
 	}
 	pause := jobPause
 	unchanged := state == r.problem
-	if unchanged && state != "" && state != jobs.Conflict { // a conflict is no reason for a failure
+	if unchanged && state != "" && state != jobs.Conflict { // a conflict doesn't explain a failure
 		pause = reminderPause
 	}
 	switch {
