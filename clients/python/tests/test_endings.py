@@ -239,3 +239,40 @@ def test_the_decorator_cancels_a_returned_task_and_passes_finished_results(fake_
     (done := Future()).set_result(1)
     for result in (done, iter([1]), enumerate("ab"), sys.stdin, StreamingResponse(response=[b"ab"])):
         assert unused.hold("a")(lambda result=result: result)() is result
+
+
+def test_a_thread_that_outlives_its_block_does_not_get_the_outer_lock(fake_locks, unused):
+    async def main():
+        async with unused.hold("outer") as outer:
+            async with unused.hold("inner"):
+                ended = threading.Event()
+                work = asyncio.create_task(asyncio.to_thread(lambda: ended.wait(TIMEOUT) and tl.current_lock()))
+            ended.set()
+            with pytest.raises(LookupError, match="'inner', which has ended"):
+                await work
+            assert tl.current_lock() is outer
+
+    asyncio.run(main())
+
+
+def test_the_outer_lock_is_current_after_a_block_that_ended_in_another_task(fake_locks, unused):
+    async def batches():
+        async with unused.hold("inner"):
+            yield
+
+    async def main():
+        async with unused.hold("outer") as outer:
+            items = batches()
+            await anext(items)
+            await asyncio.ensure_future(anext(items, None))
+            assert tl.current_lock() is outer
+
+    asyncio.run(main())
+
+
+def test_a_decorator_without_a_key_does_not_skip_the_work_in_silence(unused):
+    @unused.hold
+    def ship(order_id):
+        pass
+
+    pytest.raises(TypeError, ship, 7).match("write @locks.hold")

@@ -113,13 +113,14 @@ class Hold:
             weakref.finalize(statement(), tenure.end).atexit = False
         try:
             lock = tenure.acquire(*_nesting.check(tenure, blocks_thread=True))
-            _nesting.enter(tenure)
+            self._entry = _nesting.enter(tenure)
             return lock
         except BaseException:
             tenure.finish()
             raise
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        _nesting.leave(self._tenure, self._entry, error)
         self._tenure.finish(self._tenure.ending(error))
         self._report(error)
 
@@ -131,7 +132,7 @@ class Hold:
         try:
             lock = await tenure.acquire_async(*_nesting.check(tenure, blocks_thread=False))
             self._stopper = _Stopper(tenure, lock, generator)
-            _nesting.enter(tenure)
+            self._entry = _nesting.enter(tenure)
             return lock
         except GeneratorExit:  # a coroutine that is being closed can't wait
             tenure.end()
@@ -141,6 +142,7 @@ class Hold:
             raise
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        _nesting.leave(self._tenure, self._entry, error)
         self._tenure.end(self._tenure.ending(error, self._stopper.told_to_stop()))
         error = self._stopper.close(error)
         if not isinstance(error, GeneratorExit):
@@ -162,6 +164,8 @@ class Hold:
         return self._decorate(function, skip_after=(Held, AlreadyDone))
 
     def _decorate(self, function: Callable[P, R], skip_after: tuple[type[Exception], ...]) -> Callable[P, R]:
+        if not callable(function):  # after a bare @locks.hold, each call of the job arrives here and would do nothing
+            raise TypeError(f'cannot decorate {type(function).__name__}: write @locks.hold("key") above a function')
         inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
             raise TypeError(

@@ -3,7 +3,7 @@
 import asyncio
 import re
 import weakref
-from contextvars import ContextVar
+from contextvars import ContextVar, Token
 
 from ._errors import Nested
 from ._input import variable
@@ -12,7 +12,9 @@ from ._tenure import Tenure
 
 MAX_TOKEN = 2**64 - 1
 
-# Ended holds are filtered out, not reset, because a block can end in another context than it began in.
+Entry = Token[tuple[Tenure, ...]]
+
+# Ended holds can remain here, because a block can end in another context than it began in.
 _entered: ContextVar[tuple[Tenure, ...]] = ContextVar("ticketing_locks", default=())
 
 # The holds that can't end while their event loop is blocked. Only the loop's own thread uses its set.
@@ -25,8 +27,10 @@ def _enclosing() -> list[Tenure]:
 
 def current_lock() -> Lock:
     """Return the lock of the innermost hold, for example in a decorated function."""
-    for tenure in reversed(_enclosing()):
-        if tenure.lock:
+    for tenure in reversed(_entered.get()):
+        if tenure.left_context:  # the lock of an outer block would tell this work that it may go on
+            raise LookupError(f"this thread or task was started under the lock {tenure.keys[0]!r}, which has ended")
+        if tenure.lock and not tenure.lease.ended:
             return tenure.lock
     raise LookupError(
         "this thread or task holds no lock; a new thread, or the endpoint of a def dependency, doesn't inherit one: "
@@ -34,8 +38,21 @@ def current_lock() -> Lock:
     )
 
 
-def enter(tenure: Tenure) -> None:
-    _entered.set((*_enclosing(), tenure))
+def enter(tenure: Tenure) -> Entry:
+    return _entered.set((*_enclosing(), tenure))
+
+
+def leave(tenure: Tenure, entry: Entry, error: BaseException | None) -> None:
+    """Remove a hold from the context in which its block began. The threads and tasks that it started keep it."""
+    if isinstance(error, GeneratorExit):  # the garbage collector can close a generator in the middle of any code
+        return
+    others = tuple(other for other in _entered.get() if other is not tenure)
+    try:
+        _entered.reset(entry)
+    except (ValueError, RuntimeError):  # the block began in another context, or has already ended
+        return
+    _entered.set(others)
+    tenure.left_context = True
 
 
 def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:

@@ -32,6 +32,7 @@ class Tenure:
         self.transport, self.options, self.keys = transport, options, keys
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
+        self.left_context = False  # only work that outlives the block still has this hold in its context
         self._name, self._trace = name, trace
         self._deadline = now() + (options.wait or TRY_TIMEOUT) + LATE_ANSWER
         self._claims: list[Claim] = []
