@@ -44,7 +44,7 @@ type dialect struct {
 	verifyOpen func(ctx context.Context, tx *sql.Tx) error
 }
 
-var postgreSQL = dialect{
+var postgreSQL = &dialect{
 	table: PostgreSQLTable,
 	once: `INSERT INTO ticketing_fences (lock_key, token) VALUES ($1, $2)
 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
@@ -62,7 +62,7 @@ WHERE ticketing_fences.token <= excluded.token`,
 // reported number of rows depends on a driver option (clientFoundRows). MySQL has deprecated
 // VALUES(), but MariaDB has no alternative. FOR UPDATE reads the current row, also if an earlier read of
 // the transaction has taken a snapshot.
-var mySQL = dialect{
+var mySQL = &dialect{
 	table: MySQLTable,
 	once: `INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
 ON DUPLICATE KEY UPDATE accepted = token < VALUES(token), token = GREATEST(token, VALUES(token))`,
@@ -72,7 +72,7 @@ ON DUPLICATE KEY UPDATE accepted = token <= VALUES(token), token = GREATEST(toke
 	verifyOpen: verifyBySavepoint,
 }
 
-var sqlite = dialect{
+var sqlite = &dialect{
 	table: SQLiteTable,
 	once: `INSERT INTO ticketing_fences (lock_key, token) VALUES (?, substr('00000000000000000000' || ?, -20))
 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token

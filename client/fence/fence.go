@@ -62,7 +62,7 @@ type Fence struct {
 	IdleTimeout time.Duration
 
 	db      *sql.DB
-	dialect dialect
+	dialect *dialect // a pointer keeps Fence comparable
 }
 
 // migrateAttempts is how often Migrate tries. If several processes create the table at once,

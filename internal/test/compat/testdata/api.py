@@ -4,6 +4,7 @@ import dataclasses
 import dis
 import importlib
 import inspect
+import pkgutil
 import sys
 import tomllib
 from pathlib import Path
@@ -89,8 +90,9 @@ sys.path.insert(0, str(root / "src"))
 sys.modules["tooz"] = Absent("tooz", (), {"__module__": "tooz"})
 
 module("ticketing_locks")
-for file in (root / "src/ticketing_locks").glob("[a-z]*.py"):
-    module(f"ticketing_locks.{file.stem}")
+for found in pkgutil.iter_modules([str(root / "src/ticketing_locks")]):
+    if not found.name.startswith("_"):
+        module(f"ticketing_locks.{found.name}")
 
 project = tomllib.loads((root / "pyproject.toml").read_text())["project"]
 print("distribution", project["name"])
