@@ -219,6 +219,8 @@ class ShedLockTest {
 
     @Test
     void fenceRefusesAServerInMemory() throws Exception {
+        proxy.always.put("acquire", (exchange, status, body) ->
+                Proxy.pass(exchange, status, body.replace("\"durable\":true", "\"durable\":false")));
         var database = new SQLiteDataSource();
         var fence = new Fence(database);
         SimpleLock run = provider.lock(job).orElseThrow();
