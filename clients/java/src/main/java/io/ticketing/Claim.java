@@ -100,7 +100,10 @@ final class Claim {
             Attempts cancels = locks.transport.attempts(LONGEST_CANCEL_PAUSE);
             Answer answer = cancels.finish("cancel", request(), null, deadline);
             if (!answer.is(Answer.OK)) {
-                Transport.LOG.log(Level.WARNING,
+                // A port with another protocol can reset the connection before its refusal arrives. That looks like an
+                // acquire with an unknown result, but settings that have never worked have locked nothing.
+                boolean hasWrongSettings = answer.kind() == Answer.Kind.MISMATCH && !locks.transport.hasWorked();
+                Transport.LOG.log(hasWrongSettings ? Level.DEBUG : Level.WARNING,
                         "cancel \"{0}\": the key may stay locked for its lease or minimum: {1}", key, answer);
             }
         } finally {

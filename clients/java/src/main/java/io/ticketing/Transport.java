@@ -23,6 +23,7 @@ final class Transport {
     private final String name;
     private final AtomicInteger current = new AtomicInteger();
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
+    private volatile boolean hasWorked;
 
     private record Lateness(Duration time, Deadline expiry) {
     }
@@ -43,6 +44,11 @@ final class Transport {
     /** Starts a series of attempts with pauses of up to this time. */
     Attempts attempts(Duration longestPause) {
         return new Attempts(this, endpoints.size(), longestPause);
+    }
+
+    /** Reports whether a server has ever answered this client. */
+    boolean hasWorked() {
+        return hasWorked;
     }
 
     /** Returns how late a recent answer was. It grows when the route, the server or this process is slow. */
@@ -66,6 +72,9 @@ final class Transport {
         String json = body.toString();
         Deadline sent = Deadline.now();
         Answer answer = copies.add(() -> endpoint.exchange(operation, json, traceparent), timeout);
+        if (answer.kind() == Answer.Kind.SERVER) {
+            hasWorked = true;
+        }
 
         // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
         if (answer.is(Answer.UNKNOWN) || answer.is("no_leader")) {

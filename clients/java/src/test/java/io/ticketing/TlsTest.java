@@ -111,4 +111,29 @@ class TlsTest {
         assertFailsAtOnce(Locks.builder().urls("http://" + ADDRESS), "use https://");
         assertFailsAtOnce(client().urls(Server.url().replace("http:", "https:")), "use http://");
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void brokenConnectionBeforeARefusalWarnsOnlyIfTheAddressHasWorked(boolean hasWorked) throws Exception {
+        Proxy proxy = new Proxy();
+        try {
+            Locks locks = Locks.builder().urls(proxy.url()).build();
+            if (hasWorked) {
+                locks.holders(key);
+            }
+            Proxy.Fault refuse = (exchange, status, body) -> Proxy.pass(exchange, 400, "this is an HTTPS server");
+            proxy.once.put("acquire", Proxy::swallow);
+            proxy.always.put("acquire", refuse);
+            proxy.always.put("cancel", refuse);
+            assertThat(fails("unreachable", () -> locks.hold(key))).hasMessageContaining("use https://");
+            Server.await(() -> !proxy.sent("cancel").isEmpty());
+            if (hasWorked) {
+                Server.await(() -> Checks.logged(key).toString().contains("may stay locked"));
+            } else {
+                assertThat(Checks.logged(key)).isEmpty();
+            }
+        } finally {
+            proxy.stop();
+        }
+    }
 }
