@@ -12,14 +12,24 @@ const (
 	// give up too soon: among five nodes, one search in ten needs more than ten dials.
 	searchStep = 25 * time.Millisecond
 	// searchSilence is how long the serving session may owe an answer before the search starts. No
-	// session to a follower may be open that would name a new leader.
-	searchSilence = 2 * time.Second
+	// session to a follower may be open that would name a new leader. With the default timers, the
+	// followers start an election after this time.
+	searchSilence = 500 * time.Millisecond
+	// firstHandshakeDelay is how long a handshake delays the next dial, because its node may be frozen. Each
+	// dial adds handshakeDelayStep, up to redialTimeout, so that handshakes also succeed on a slow network. The
+	// first delay outlasts the 250 ms after which a server rejects a client token.
+	firstHandshakeDelay = 300 * time.Millisecond
+	handshakeDelayStep  = 50 * time.Millisecond
 )
 
 // search is the progress of the search for the leader at one address.
 type search struct {
 	dials int
 	next  time.Duration // time of the next dial; 0 if none is planned
+}
+
+func (s *search) handshakeDelay() time.Duration {
+	return min(firstHandshakeDelay+time.Duration(s.dials)*handshakeDelayStep, redialTimeout)
 }
 
 // searchLeader starts or schedules the dials of the search. Callers hold b.mu, as for all functions
@@ -50,10 +60,10 @@ func (b *Broker) searchAt(n *node, now time.Duration) {
 	worthwhile := false // without a connection, the slot dials by itself
 	for _, sl := range n.slots {
 		if sl.dialing {
-			notBefore = max(notBefore, sl.since+redialTimeout)
+			notBefore = max(notBefore, sl.since+n.search.handshakeDelay())
 		}
 		if s := sl.sess; s != nil && s.state != sessionEnded {
-			worthwhile = worthwhile || n.extended || s.awaited == awaitingReady && len(b.cfg.Addrs) == 1
+			worthwhile = worthwhile || n.extended || s.state == sessionOpening && len(b.cfg.Addrs) == 1
 			if s.state == sessionOpening {
 				handshakes = append(handshakes, s)
 			}
@@ -80,7 +90,7 @@ func (b *Broker) searchAt(n *node, now time.Duration) {
 	case len(n.slots) < maxSessions:
 		n.search = search{dials: n.search.dials + 1}
 		b.addSlot(n)
-		b.sweepBy(now + redialTimeout)
+		b.sweepBy(now + n.search.handshakeDelay())
 	}
 }
 

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -12,7 +13,7 @@ func TestClusterBehindOneAddress(t *testing.T) {
 	}{
 		"kill":      {(*member).kill, 300 * time.Millisecond},
 		"step down": {func(m *member) { m.service.Follow("") }, 1500 * time.Millisecond},
-		"freeze":    {func(m *member) { m.mute.Store(true) }, 4 * time.Second},
+		"freeze":    {func(m *member) { m.mute.Store(true) }, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {
@@ -37,6 +38,65 @@ func TestClusterBehindOneAddress(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAFrozenLeaderBehindOneAddressFailsNoShortWait(t *testing.T) {
+	for _, wasConnected := range []bool{true, false} {
+		inLab(t, func(l *lab) {
+			c := l.realCluster()
+			frozen, follower, next := c.members[2], c.members[0], c.members[1]
+			c.route(testAddr, frozen, frozen, follower, frozen, frozen, follower, next)
+			var b *Broker
+			if wasConnected {
+				b = l.broker()
+				l.holdKeys(b, HoldOptions{}, "k").succeed()
+			}
+			frozen.mute.Store(true)
+			c.elect(1)
+			if !wasConnected {
+				b = l.broker()
+			}
+			h := l.holdKeys(b, HoldOptions{Wait: 3 * time.Second}, "k")
+			l.sleep(3 * time.Second)
+			h.succeed()
+		})
+	}
+}
+
+func TestALongWaitAtAHealthyLeaderStartsNoSearch(t *testing.T) {
+	inLab(t, func(l *lab) {
+		c := l.realCluster()
+		balancer := c.route(testAddr, c.leader)
+		holder := l.holdKeys(l.broker(), HoldOptions{}, "k")
+		holder.wantWorking(true)
+		b := l.broker()
+		waiter := l.holdKeys(b, HoldOptions{}, "k")
+		l.sleep(10 * time.Minute)
+		plain := l.acquire(b, "k", time.Minute)
+		l.sleep(30 * time.Second)
+		holder.succeed()
+		waiter.succeed()
+		plain.wantTicket().Close()
+		l.sleep(time.Minute)
+		if n := balancer.dialCount(); n != 2 {
+			l.Errorf("%d dials by two brokers", n)
+		}
+	})
+}
+
+func TestSearchCompletesSlowHandshakesBesideAFrozenNode(t *testing.T) {
+	inLab(t, func(l *lab) {
+		c := l.realCluster()
+		frozen := c.members[0]
+		frozen.mute.Store(true)
+		balancer := c.route(testAddr, append([]*member{frozen}, slices.Repeat([]*member{c.leader}, 99)...)...)
+		forward := balancer.auto
+		balancer.auto = func(p *peer) {
+			time.Sleep(600 * time.Millisecond)
+			forward(p)
+		}
+		l.acquire(l.broker(), "k", 6*time.Second).wantTicket().Close()
+	})
 }
 
 func TestSearchPassesANodeWithoutALeader(t *testing.T) {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"log/slog"
 	"net"
 	"sync"
@@ -355,6 +356,9 @@ func (b *Broker) noteEnd(sl *slot, s *session, err error, now time.Duration) {
 			level: levelOf(err),
 		})
 		return
+	}
+	if errors.Is(err, errReplaced) {
+		return // the client gave up this handshake for another one
 	}
 	level := levelOf(err)
 	if sl.fails > 0 {

@@ -165,6 +165,10 @@ func (b *Broker) sweepSent(s *session, now time.Duration) (owed time.Duration) {
 		if c.answerDueAt <= now {
 			owed = min(owed, c.answerDueAt)
 		}
+		isIgnored := c.claimed && !c.inQueue && c.sentAt.mono >= s.lastRead // a claim gets at least a Q at once
+		if isIgnored {
+			owed = min(owed, c.sentAt.mono)
+		}
 	})
 	s.sentReleases.each(func(c *call) {
 		owed = min(owed, c.answerDueAt)

@@ -172,7 +172,7 @@ func (s *session) markSent(c *call, now instant) {
 		s.traced = append(s.traced, c.timeline)
 	}
 	if c.blocking() {
-		s.b.sweepBy(now.mono + probePause(c.lease))
+		s.b.sweepBy(now.mono + min(probePause(c.lease), searchSilence))
 	}
 }
 

@@ -443,7 +443,14 @@ impl State {
     pub fn silence(&self) -> Option<Duration> {
         let asked = self.sent.front().and_then(|change| change.sent).map(|sent| sent.timer);
         let probed = self.probe.sent.map(|sent| sent.timer);
-        [asked, probed, self.named].into_iter().flatten().min().map(|since| since.max(self.last_read).elapsed())
+        // A claim gets at least a `Q` at once.
+        let unqueued = self.acquires.values().filter(|call| call.is_claimed() && !call.queued);
+        let ignored = unqueued.filter_map(|call| Some(call.sent?.timer)).filter(|sent| *sent >= self.last_read).min();
+        [asked, probed, ignored, self.named]
+            .into_iter()
+            .flatten()
+            .min()
+            .map(|since| since.max(self.last_read).elapsed())
     }
 
     /// Asks for a probe if an acquire has waited for longer than the pause between probes. Observers need

@@ -32,8 +32,9 @@ const READ_BUFFER: usize = 32 << 10;
 const TICK: Duration = Duration::from_millis(100);
 /// How long a server may owe an answer, or accept no data, before the session is closed.
 const SILENT_TIME: Duration = Duration::from_secs(10);
-/// How long the serving session may owe an answer before the search for another leader starts.
-const SEARCH_TIME: Duration = Duration::from_secs(2);
+/// How long the serving session may owe an answer before the search for another leader starts. With the
+/// default timers, the followers start an election after this time.
+const SEARCH_TIME: Duration = Duration::from_millis(500);
 
 /// What a session needs from the set of all nodes.
 pub(crate) trait Router {

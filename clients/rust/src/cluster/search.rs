@@ -14,6 +14,11 @@ use crate::{
 /// The first pause between two dials, and what each dial adds to it. Doubling would give up too soon:
 /// among five nodes, one search in ten needs more than ten dials.
 const STEP: Duration = Duration::from_millis(25);
+/// How long a handshake delays the next dial, because its node may be frozen, and what each dial adds to that.
+/// So handshakes also succeed on a slow network. The first delay outlasts the 250 ms after which a server rejects a
+/// client token.
+const FIRST_HANDSHAKE_DELAY: Duration = Duration::from_millis(300);
+const HANDSHAKE_DELAY_STEP: Duration = Duration::from_millis(50);
 
 /// The progress of the search at one address.
 #[derive(Default)]
@@ -22,16 +27,22 @@ pub(super) struct Search {
     dials: u32,
 }
 
+impl Search {
+    fn handshake_delay(&self) -> Duration {
+        (FIRST_HANDSHAKE_DELAY + HANDSHAKE_DELAY_STEP * self.dials).min(REDIAL_TIME)
+    }
+}
+
 impl Cluster {
     /// Connects to an address. The node behind it may be cut off from the others and never get ready, so
     /// the search goes on beside a slow handshake.
     pub(super) async fn open(&self, route: &Route, search: &mut Search) -> Result<Connection, Error> {
         let open = || connect::open(&self.config, &route.addr, || self.lease_at_risk(&route.addr));
         let more = async {
-            sleep(REDIAL_TIME).await;
+            sleep(search.handshake_delay()).await;
             loop {
                 self.until_next_dial(route, search).await;
-                if let Ok(Ok(connection)) = timeout(REDIAL_TIME, open()).await {
+                if let Ok(Ok(connection)) = timeout(search.handshake_delay(), open()).await {
                     return connection;
                 }
             }

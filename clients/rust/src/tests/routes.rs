@@ -21,7 +21,7 @@ async fn the_client_dials_until_it_reaches_the_leader() {
             followers.push(node.session_at(ready, 0).await);
         }
         let mut leader = node.session_at(ready, 3).await;
-        assert_eq!(leader.next('A', "k").await.fields().attempt, attempt);
+        assert_eq!(leader.answer('A', "k", b'Q').await.fields().attempt, attempt);
         assert!((millis(250)..millis(700)).contains(&began.elapsed()), "{:?}", began.elapsed());
         for mut follower in followers {
             follower.closed(millis(150)).await;
@@ -39,7 +39,7 @@ async fn a_silent_leader_starts_the_search() {
         let asked = old.next('A', "k").await;
         let began = Instant::now();
         let _follower = node.session_at("La:1\n", 0).await;
-        assert_eq!(began.elapsed().as_secs(), 3, "1 s until the probe, and 2 s of silence");
+        assert!((millis(500)..millis(700)).contains(&began.elapsed()), "{:?}", began.elapsed());
         if recovers {
             old.quiet(secs(30)).await;
             old.grant(&asked, 7).await;
@@ -48,6 +48,24 @@ async fn a_silent_leader_starts_the_search() {
             assert_eq!(node.session_at("Lb:1\n", 3).await.next('A', "k").await.fields().attempt, 2);
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_frozen_leader_fails_no_short_wait() {
+    let (broker, mut node, _) = balancer();
+    let hold = start(broker.hold(["k"]).wait(secs(3)));
+    let mut old = node.session_at("La:1\n", 3).await;
+    old.next('A', "k").await;
+    let mut others = Vec::new();
+    for _ in 0..2 {
+        others.push(node.accept().await); // the frozen node again
+        others.push(node.accept().await);
+        others.push(node.session_at("Lb:1\n", 0).await);
+    }
+    let mut leader = node.session_at("Lb:1\n", 3).await;
+    leader.answer('A', "k", b'A').await;
+    leader.answer('R', "k", b'R').await;
+    hold.await.unwrap().unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -64,7 +82,7 @@ async fn a_second_route_takes_over_only_when_the_first_ends() {
     let mut direct = net.node("a:1");
     start(broker.hold(["k"]));
     let mut first = node.session_at("La:1\n", 3).await;
-    first.next('A', "k").await;
+    first.answer('A', "k", b'Q').await;
     let mut second = direct.session_at("La:1\n", 3).await;
     tokio::join!(first.quiet(secs(60)), second.quiet(secs(60)));
     drop(first);
