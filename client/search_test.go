@@ -92,7 +92,7 @@ func TestSearchCompletesSlowHandshakesBesideAFrozenNode(t *testing.T) {
 		balancer := c.route(testAddr, append([]*member{frozen}, slices.Repeat([]*member{c.leader}, 99)...)...)
 		forward := balancer.auto
 		balancer.auto = func(p *peer) {
-			time.Sleep(600 * time.Millisecond)
+			l.sleep(600 * time.Millisecond)
 			forward(p)
 		}
 		l.acquire(l.broker(), "k", 6*time.Second).wantTicket().Close()
