@@ -52,6 +52,7 @@ func (s *Service) Acquire(c *Session, request Acquire) {
 
 // receive fills a zero record with a request.
 func (w *waiter) receive(c *Session, request *Acquire, t *terms, now time.Duration) {
+	w.state = checking
 	w.session, w.key, w.owner = c, request.Key, request.Owner
 	w.lease, w.wait = request.Lease, request.Wait
 	w.parsedAt = now
