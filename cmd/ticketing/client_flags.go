@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -113,6 +114,7 @@ func (f *clientFlags) setCertificate(p *program, cfg *client.Config) error {
 	hasFlag := cert != "" || key != ""
 	if !hasFlag && cfg.TLS.Mode != client.TLSOff {
 		cert, key = input.Path(p.getenv("TICKETING_CLIENT_CERT")), input.Path(p.getenv("TICKETING_CLIENT_KEY"))
+		key = cmp.Or(key, cert) // as in the libraries, one file can have both
 		names = "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
 	}
 	switch {

@@ -49,9 +49,10 @@ func TestTheClientCertificateComesFromFlagsOrVariables(t *testing.T) {
 		want  string
 	}{
 		"variables":       {clientFlags{tls: true}, both, "env.pem env-key.pem <nil>"},
+		"one file":        {clientFlags{tls: true}, both[:1], "env.pem env.pem <nil>"},
 		"flags win":       {clientFlags{tls: true, cert: "a.pem", key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
 		"without TLS":     {clientFlags{}, both, "  <nil>"},
-		"one is missing":  {clientFlags{tls: true}, both[:1], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
+		"one is missing":  {clientFlags{tls: true}, both[1:], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
 		"half of a flag":  {clientFlags{tls: true, cert: "a.pem"}, both, "--cert and --key must be used together"},
 		"flag, but plain": {clientFlags{cert: "a.pem", key: "a-key.pem"}, nil, "--cert requires --tls or --ca"},
 	} {

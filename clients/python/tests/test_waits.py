@@ -61,6 +61,7 @@ def test_a_wait_for_the_enclosing_run_is_an_error(server, proxy, key, monkeypatc
     monkeypatch.setenv("TICKETING_HOLDING", f"x,{token},{2**64}")
     fails(tl.Nested, proxy.locks.hold(key), "'run' holds it")
     fails(tl.Nested, proxy.locks.hold(key, wait=0.01))
+    fails(tl.Nested, proxy.locks.hold(key, wait=0))  # after Held, the job would be skipped in silence
     assert proxy.sent("acquire")[0]["holding"] == [token]
 
     post(server, "release", key=key, token=token)

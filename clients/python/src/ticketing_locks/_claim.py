@@ -70,7 +70,7 @@ class Claim:
         self._common = {"key": key, "name": caller.name}
         self._id = secrets.token_hex(16)
         self._may_hold = False  # an attempt may have been granted
-        self._ancestors_checked = not caller.ancestors or not caller.options.wait
+        self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
 

@@ -67,7 +67,9 @@ def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
         if not outer.lock or not outer.transport.shares_servers(tenure.transport):
             continue
         if outer.lease.inherited():
-            ancestors += outer.lock.tokens.values()
+            # A forked worker may try its parent's key. A script may not try that of its run: it would skip its job.
+            if tenure.options.wait:
+                ancestors += outer.lock.tokens.values()
         elif not outer.lease.over():
             for key in set(outer.keys).intersection(tenure.keys):
                 raise Nested(key, "locks are not reentrant: call the inner function directly, or use another key")
