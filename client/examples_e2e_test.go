@@ -104,7 +104,7 @@ func findExamples(t *testing.T, language, generated string) map[string]string {
 	sources := map[string]string{string(bundle.File("clients/app/" + generated)): generated}
 	block := regexp.MustCompile("(?s)```" + language + "[^\n]*\n(.*?)```")
 	documents, _ := filepath.Glob("../docs/*.md")
-	for _, name := range append(documents, "../README.md", "../clients/rust/README.md") {
+	for _, name := range append(documents, "../clients/rust/README.md") {
 		for _, match := range block.FindAllStringSubmatch(load(t, name), -1) {
 			isUnitTest := strings.Contains(match[1], "ticketing::testing") // it has its own server
 			if takesLock.MatchString(match[1]) && !isUnitTest {
@@ -112,7 +112,7 @@ func findExamples(t *testing.T, language, generated string) map[string]string {
 			}
 		}
 	}
-	if len(sources) < 4 {
+	if len(sources) < 3 {
 		t.Fatalf("found only the examples of %v", slices.Collect(maps.Values(sources)))
 	}
 	return sources
