@@ -178,7 +178,8 @@ func TestReleaseThatNginxRepeatsSucceeds(t *testing.T) {
 	p.url = p.StartProxy("nginx",
 		"10.0.0.1:5227", lossy.Listener.Addr().String(),
 		"10.0.0.2:5227", p.Nodes[1].HTTP+" backup", "10.0.0.3:5227", p.Nodes[2].HTTP+" backup",
-		"location /v1/ {", "location /v1/ { proxy_next_upstream error non_idempotent;", "500ms;", "10s;").URL
+		"location /v1/ {", "location /v1/ { proxy_next_upstream error non_idempotent;",
+		"proxy_ssl_verify on;", "", "500ms;", "10s;").URL
 
 	held := p.must("acquire", `{"key": "k", "claim": %q}`, randomClaim())
 	p.must("release", `{"key": "k", "token": %q, "name": "test"}`, held.Token)
