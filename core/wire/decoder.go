@@ -54,9 +54,10 @@ type framer struct {
 	n    int    // length of the incomplete frame in part
 	part [MaxFrame]byte
 
-	body    *body // the last extended frame; nil while the extension is off
-	maxBody int
-	long    []byte // an incomplete extended frame, which may not fit into part
+	body      *body // the last extended frame; nil while the extension is off
+	maxBody   int   // of the longest kind
+	isRequest bool
+	long      []byte // an incomplete extended frame, which may not fit into part
 }
 
 // feed provides the next input. It is dropped after an error.
@@ -100,12 +101,12 @@ func (f *framer) nextExtended() ([]byte, bool) {
 		f.long = append(f.long, data[:min(len(data), extendedHeader+f.maxBody+1-before)]...)
 		data = f.long
 	}
-	size := f.maxBody
+	size := bodyHeader
 	if len(data) >= extendedHeader {
 		size = int(binary.BigEndian.Uint16(data[1:]))
 	}
 	switch end := extendedHeader + size; {
-	case size > f.maxBody:
+	case size > f.limit(data):
 		f.fail(LineTooLong)
 	case size < bodyHeader || len(data) > end && data[end] != '\n':
 		f.fail(BadRequest)
@@ -116,6 +117,14 @@ func (f *framer) nextExtended() ([]byte, bool) {
 		return data[:end], true
 	}
 	return nil, false
+}
+
+// limit returns the longest body of the extended frame that starts with data. A request's kind can lower it.
+func (f *framer) limit(data []byte) int {
+	if f.isRequest && len(data) > extendedHeader {
+		return maxRequestBody(Op(data[extendedHeader]))
+	}
+	return f.maxBody
 }
 
 func (f *framer) partial() bool { return f.n > 0 || len(f.long) > 0 }
@@ -228,7 +237,9 @@ func (d *RequestDecoder) Err() error { return d.f.err }
 func (d *RequestDecoder) Partial() bool { return d.f.partial() }
 
 // Extend makes the decoder accept extended frames. A server calls it after Hello.
-func (d *RequestDecoder) Extend() { d.f.body, d.f.maxBody = new(body), MaxBody }
+func (d *RequestDecoder) Extend() {
+	d.f.body, d.f.maxBody, d.f.isRequest = new(body), MaxReleaseBody, true
+}
 
 // parseRequest checks the fields in the order that the protocol defines: lease, key. lastKey is a
 // valid key or empty.

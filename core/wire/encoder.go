@@ -23,7 +23,10 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(140, x.Scheduled).flag(141, x.NoOverdue)
 	e = e.number(142, x.Tick).number(143, x.SucceededAt).text(144, x.SucceededBy).number(145, x.SucceededFor).flag(146, x.Expected)
 	e = e.duration(147, x.OtherPeriod).text(148, x.OtherSchedule).text(149, x.OtherZone).text(150, x.OtherHolder).flag(151, x.Conflict)
-	dst = e.flag(152, x.SucceededAgain)
+	e = e.flag(152, x.SucceededAgain)
+	e = e.flag(153, x.Stoppable).duration(154, x.WarnAfter).number(155, x.AlertAfter)
+	e = e.flag(156, x.Stop).text(157, x.By).text(158, x.Reason).number(159, x.PausedUntil)
+	dst = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
 	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
 	return append(dst, '\n')
 }

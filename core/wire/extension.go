@@ -18,7 +18,7 @@ const (
 	OpFailed Op = 'F'
 	// OpDone means that an acquire was skipped, because its job has succeeded in this period.
 	OpDone Op = 'D'
-	// OpObserve asks who holds a key. As a reply, it lists the holders.
+	// OpObserve asks who holds a key. As a reply, it lists the holders. With a token, it watches that grant for a stop.
 	OpObserve Op = 'O'
 )
 
@@ -26,6 +26,8 @@ const (
 const (
 	// MaxBody is the longest body of an extended request in bytes.
 	MaxBody = 2048
+	// MaxReleaseBody replaces MaxBody for OpRelease, which can have an Output. Servers before version 0.3.0 don't accept it.
+	MaxReleaseBody = MaxBody + MaxOutput
 	// MaxReplyBody is that of a reply. Only OpObserve exceeds MaxBody.
 	MaxReplyBody = 32 << 10
 	// MaxLongWait is the longest wait of an extended acquire.
@@ -34,6 +36,8 @@ const (
 	MaxCooldown = 7 * 24 * time.Hour
 	// MaxMessage is the longest code or message of a reply in bytes.
 	MaxMessage = 256
+	// MaxTraceState is the longest TraceState in bytes.
+	MaxTraceState = 512
 	// CrowdedPercent is the share of the connections above which no further one may start to wait with
 	// a claim. The rest is for holders that reconnect.
 	CrowdedPercent = 90
@@ -45,6 +49,8 @@ const (
 	ShareLevel = 5
 	// ScheduleLevel is the feature level that Schedule, Again, NoOverdue and OutcomeInterrupted need.
 	ScheduleLevel = 6
+	// PauseLevel is the feature level that stops, pauses, WarnAfter, AlertAfter, Output and an OpObserve with a token need.
+	PauseLevel = 7
 )
 
 // Codes of OpFailed.
@@ -103,8 +109,11 @@ type Fields struct {
 	Serving  bool          // OpState
 	Waited   time.Duration // acquire: since its first attempt
 	Trace    Trace         // acquire, release
+	// TraceState is the W3C tracestate of Trace. Observers ignore an invalid one.
+	TraceState string
 	Options
 	JobInfo
+	Intervention
 
 	// Code and Message are the reason of OpFailed and OpBusy. In a decoded request, a Code means that
 	// the request is invalid, and must be answered with OpFailed.

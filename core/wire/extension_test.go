@@ -37,11 +37,19 @@ type extensionVector struct {
 		OtherSchedule                              string        `json:"other_schedule"`
 		OtherZone                                  string        `json:"other_zone"`
 		OtherHolder                                string        `json:"other_holder"`
+
+		By, Reason, Output string
+		TraceState         string `json:"trace_state"`
+		Stoppable, Stop    uint64
+		WarnAfter          time.Duration `json:"warn_after"`
+		AlertAfter         uint64        `json:"alert_after"`
+		SkipPaused         uint64        `json:"skip_paused"`
+		PausedUntil        uint64        `json:"paused_until"`
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"testdata/extension.json", "testdata/options.json", "testdata/schedule.json"} {
+	for _, name := range []string{"testdata/extension.json", "testdata/options.json", "testdata/schedule.json", "testdata/pause.json"} {
 		var more []extensionVector
 		data, err := os.ReadFile(name)
 		if err == nil {
@@ -60,11 +68,15 @@ func (v *extensionVector) body() body {
 	f := v.Fields
 	b := body{Op(v.Kind[0]), v.ID, f.Token, f.Key, Fields{
 		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
-		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message,
+		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message, TraceState: f.TraceState,
 	}}
 	holding, _ := hex.DecodeString(f.Holding)
 	holders, _ := hex.DecodeString(f.Holders)
+	output, _ := hex.DecodeString(f.Output)
+	b.Intervention = Intervention{Stop: f.Stop == 1, PausedUntil: f.PausedUntil, By: f.By, Reason: f.Reason}
 	b.Options = Options{
+		Stoppable: f.Stoppable == 1, SkipPaused: f.SkipPaused == 1, WarnAfter: f.WarnAfter * ms, AlertAfter: f.AlertAfter,
+		Output: string(output),
 		Period: f.Period * ms, Start: f.Start, PeriodEnd: f.PeriodEnd, Zone: f.Zone, Clock: f.Clock, Overdue: f.Overdue * ms,
 		Job: f.Job == 1, Outcome: f.Outcome, Exit: f.Exit, Slots: f.Slots, Note: f.Note, Version: f.Version, Count: f.Count,
 		Holders:  EncodeHolders(Holders(holders).List()),

@@ -37,7 +37,7 @@ type field struct {
 // fields is sorted by tag.
 var fields = [...]field{
 	{1, "key", "ARKCO", MaxKey},
-	{2, "token", "RK", math.MaxUint64},
+	{2, "token", "RKO", math.MaxUint64},
 	{3, "lease", "AK", uint64(MaxLease * time.Second)},
 	{4, "wait", "AO", uint64(MaxLongWait)},
 	{5, "claim", "AC", 0},
@@ -82,6 +82,16 @@ var fields = [...]field{
 	{150, "other_holder", "", MaxKey},
 	{151, "conflict", "", 1},
 	{152, "succeeded_again", "", 1},
+	{153, "stoppable", "A", 1},
+	{154, "warn_after", "A", uint64(MaxWarnAfter)},
+	{155, "alert_after", "A", MaxAlertAfter},
+	{156, "stop", "", 1},
+	{157, "by", "", MaxBy},
+	{158, "reason", "", MaxReason},
+	{159, "paused_until", "", math.MaxInt64},
+	{160, "skip_paused", "A", 1},
+	{161, "output", "R", MaxOutput},
+	{162, "trace_state", "AR", MaxTraceState},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -179,6 +189,26 @@ func (b *body) value(tag byte) any {
 		return &b.Conflict
 	case 152:
 		return &b.SucceededAgain
+	case 153:
+		return &b.Stoppable
+	case 154:
+		return &b.WarnAfter
+	case 155:
+		return &b.AlertAfter
+	case 156:
+		return &b.Stop
+	case 157:
+		return &b.By
+	case 158:
+		return &b.Reason
+	case 159:
+		return &b.PausedUntil
+	case 160:
+		return &b.SkipPaused
+	case 161:
+		return (*rawBytes)(&b.Output)
+	case 162:
+		return (*rawBytes)(&b.TraceState)
 	}
 	panic("wire: a field has no value")
 }
@@ -219,6 +249,9 @@ func (f *field) decode(value []byte, into any) bool {
 	case *string:
 		*v = string(value)
 		return uint64(len(value)) <= f.limit && utf8.Valid(value)
+	case *rawBytes:
+		*v = rawBytes(value)
+		return uint64(len(value)) <= f.limit
 	case *Tokens:
 		*v = Tokens(value)
 		return uint64(len(value)) <= f.limit && len(value)%8 == 0
@@ -264,7 +297,7 @@ func (b *body) missing() string {
 	case b.op == OpObserve && b.Wait > MaxObserveWait:
 		return "a wait of at most 60 s"
 	case b.op != OpAcquire:
-	case !claimed && (b.needsRecord() || b.Slots > 1 || b.Note != ""):
+	case !claimed && (b.needsRecord() || b.Slots > 1 || b.Note != "" || b.Stoppable):
 		return "a claim"
 	case b.Slots > 1 && (b.Minimum != 0 || b.needsRecord()):
 		return "an exclusive lock, because it has a minimum, a period, a schedule or overdue"
@@ -294,11 +327,19 @@ func (b *body) missingForSchedule() string {
 	return ""
 }
 
+// maxRequestBody returns the longest body of a kind of request.
+func maxRequestBody(kind Op) int {
+	if kind == OpRelease {
+		return MaxReleaseBody
+	}
+	return MaxBody
+}
+
 // Check returns an error if a server would fail this extended request as invalid or unsupported.
 func (r Request) Check() error {
 	frame := r.Append(nil)
-	if len(frame) > extendedHeader+MaxBody+1 {
-		return fmt.Errorf("the request is longer than %d bytes", MaxBody)
+	if limit := maxRequestBody(r.Op); len(frame) > extendedHeader+limit+1 {
+		return fmt.Errorf("the request is longer than %d bytes", limit)
 	}
 	if x := new(body).request(frame[:len(frame)-1]).Ext; x.Code != "" {
 		return errors.New(x.Message)

@@ -68,6 +68,12 @@ type Options struct {
 	Again     bool          // with Period or Schedule: run although the period is done
 	NoOverdue bool          // acquire: remove the record's Overdue
 
+	Stoppable  bool          // acquire with a claim: the holder ends its work when an operator asks it to stop
+	SkipPaused bool          // acquire: don't wait while the job is paused
+	WarnAfter  time.Duration // run of a job: it is slow after this time; 0 means the default
+	AlertAfter uint64        // run of a job: failures alert once this many periods in a row have one; 0 means 1
+	Output     string        // release: the last output of the work, any bytes; don't send it below PauseLevel
+
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
 	Note  string // acquire: for observers
 
