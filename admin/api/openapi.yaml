@@ -824,6 +824,43 @@ components:
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
       properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}}
+    RunDetails:
+      description: "one run of a job, with what the server remembers beside the job's record"
+      type: object
+      additionalProperties: false
+      required: [key, run, job, has_output]
+      properties:
+        key: {type: string}
+        run: {$ref: "#/components/schemas/JobRun"}
+        job: {type: boolean, description: "the key has a job record"}
+        address: {type: string, description: "of the holder"}
+        waited_ms: {type: integer, description: "how long it waited for the lock; missing if that is not known"}
+        trace_id: {type: string, description: "missing if no trace was recorded"}
+        log_url: {type: string, description: "from admin.log_url; always http or https"}
+        has_output: {type: boolean, description: "GET /run/output has its output"}
+    RunOutput:
+      type: object
+      additionalProperties: false
+      required: [output, bytes]
+      properties:
+        output: {type: string, description: "the end of what the run printed, or its error. Invalid UTF-8 is replaced by U+FFFD. It can contain control characters"}
+        bytes: {type: integer, description: "its length as it was sent. At 4096, the beginning is probably missing"}
+    Totals:
+      description: "counts of a key, a client or the server. They cover the time from since_ms on, which can be shorter than the requested range"
+      type: object
+      additionalProperties: false
+      required: [since_ms, whole_range, grants, succeeded, failed, expired, timeout, rejected, max_wait_ms]
+      properties:
+        since_ms: {type: integer, description: "in ms before now"}
+        whole_range: {type: boolean, description: "false if the counts begin later than the range"}
+        program: {type: string, description: "present if one process was requested: the counts are those of all processes of this program"}
+        grants: {type: integer, description: "grants that have ended"}
+        succeeded: {type: integer, description: "grants whose holders reported a success"}
+        failed: {type: integer, description: "grants whose holders reported a failure, a signal, a time limit or an interruption"}
+        expired: {type: integer}
+        timeout: {type: integer}
+        rejected: {type: integer, description: "for load or by a rule"}
+        max_wait_ms: {type: integer, description: "0 if it was less than 100 ms"}
     Timeline:
       type: object
       additionalProperties: false
