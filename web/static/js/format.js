@@ -1,4 +1,5 @@
 // Formats numbers, times and keys. No side effects, so that it can be tested without a browser.
+import { utc, wallTime } from './zone.js';
 
 /** @param {number} n @returns {string} */
 export function count(n) {
@@ -60,7 +61,13 @@ export function bytes(n) {
 
 /** @param {Date} at */
 export function clock(at) {
-  return at.toTimeString().slice(0, 8);
+  return wallTime(at).slice(11);
+}
+
+/** Formats a day, as in 3 Feb. @param {Date} at @param {boolean} [withYear] */
+export function day(at, withYear = false) {
+  const year = withYear ? 'numeric' : undefined;
+  return at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year, timeZone: utc.value ? 'UTC' : undefined });
 }
 
 /**
@@ -68,15 +75,16 @@ export function clock(at) {
  * @param {Date} at @param {Date} now
  */
 export function moment(at, now) {
-  if (at.toDateString() === now.toDateString()) return clock(at);
-  const day = at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year: at.getFullYear() === now.getFullYear() ? undefined : 'numeric' });
-  return `${day}, ${clock(at).slice(0, 5)}`;
+  const then = wallTime(at), today = wallTime(now);
+  if (then.slice(0, 10) === today.slice(0, 10)) return clock(at);
+  const otherYear = then.slice(0, 4) !== today.slice(0, 4);
+  return `${day(at, otherYear)}, ${clock(at).slice(0, 5)}`;
 }
 
 /** Formats the round times of an axis. Midnight shows as its date. @param {number[]} list by Date.now() */
 export function axisLabels(list) {
   const letters = list.some((at) => at % 60000) ? 8 : 5;
-  return list.map((at) => new Date(at)).map((at) => (clock(at) === '00:00:00' ? at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' }) : clock(at).slice(0, letters)));
+  return list.map((at) => new Date(at)).map((at) => (clock(at) === '00:00:00' ? day(at) : clock(at).slice(0, letters)));
 }
 
 /**

@@ -1,6 +1,7 @@
 // The data of a timeline: the history of a key or client, created from events. No side effects.
 import { hostOf, programOf } from './format.js';
 import { resultOf } from './outcome.js';
+import { afterMidnight } from './zone.js';
 
 /**
  * An event from the API.
@@ -123,13 +124,13 @@ export function gaps({ from_ms, complete_since_ms, minutes }) {
   return list;
 }
 
-/** Returns at most "most" round local times for an axis. @param {number} from @param {number} to @param {number} most */
+/** Returns at most "most" round times for an axis. @param {number} from @param {number} to @param {number} most */
 export function ticks(from, to, most) {
   const steps = [0.25, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1440, 2880, 7200, 10080];
   const seconds = 60 * (steps.find((minutes) => (to - from) / (minutes * 60000) <= most) ?? 20160);
   const list = new Set();
   // Counts on the wall clock from midnight, so that the times stay round when daylight saving time changes.
-  for (let i = 0, at = -Infinity; at <= to; at = new Date(from).setHours(0, 0, seconds * i++, 0)) if (at >= from) list.add(at);
+  for (let i = 0, at = -Infinity; at <= to; at = afterMidnight(from, seconds * i++)) if (at >= from) list.add(at);
   return /** @type {number[]} */ ([...list]);
 }
 

@@ -9,9 +9,9 @@ import { get, probeFeed, Problem } from './api.js';
 export const session = signal(/** @type {Session | null | undefined} */ (undefined));
 export const feedState = signal('connecting');
 /** The node that serves this console. In a cluster, most data comes from the leader instead. */
-export const thisNode = signal(/** @type {any} */ (null));
+export const thisNode = signal(/** @type {Api.Node | null} */ (null));
 /** The last response of GET /overview and its time. It comes from the leader, or from this node if there is none. */
-export const overview = signal(/** @type {{data: any, at: number} | null} */ (null));
+export const overview = signal(/** @type {{data: Api.Overview, at: number} | null} */ (null));
 /** Why there is no true view of the locks, or ''. */
 export const outage = computed(() => overview.value?.data.node.outage ?? '');
 /** When the feed last sent data. */

@@ -89,7 +89,7 @@ function Contended({ of, at }) {
 /** @param {{waits: any[]}} props */
 function Longest({ waits }) {
   return html`<section class="card flush span-6"><header><h2>Longest current waits</h2><span class="muted">of each key</span></header>
-    ${waits.length === 0 ? html`<${NoWaiters} waiters=${overview.value?.data.locks.waiters}><p>To see a queue, run this command in two terminals:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${NoWaiters}>` : html`<div class="scroll" tabindex="0"><table>
+    ${waits.length === 0 ? html`<${NoWaiters} waiters=${overview.value?.data.locks?.waiters}><p>To see a queue, run this command in two terminals:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${NoWaiters}>` : html`<div class="scroll" tabindex="0"><table>
       <thead><tr><th scope="col">Key</th><th scope="col" class="wider">Client</th><th scope="col" class="num">Waiting for</th></tr></thead>
       <tbody>${waits.slice(0, listRows).map((w) => html`<tr class="row" key=${w.key}><td class="of-key"><${Key} of=${w.key}/><div class="narrow early"><${Who} of=${w} brief/></div></td><td class="wider of-name"><${Who} of=${w} brief/></td>
         <td class="num">${duration(w.waited_ms)}</td></tr>`)}</tbody></table></div>`}</section>`;

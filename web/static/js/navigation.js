@@ -1,0 +1,129 @@
+// The console's pages, in the sections of the main navigation.
+import { useState } from '../vendor/hooks.mjs';
+import { html } from './ui.js';
+import { currentPage, href } from './state.js';
+import { Admission } from './pages/admission.js';
+import { Audit } from './pages/audit.js';
+import { ClientPage } from './pages/client.js';
+import { Cluster } from './pages/cluster.js';
+import { Connections } from './pages/connections.js';
+import { Deploy } from './pages/deploy.js';
+import { JobPage } from './pages/job.js';
+import { Jobs } from './pages/jobs.js';
+import { KeyPage } from './pages/key.js';
+import { Keys } from './pages/keys.js';
+import { Live } from './pages/live.js';
+import { Namespaces } from './pages/namespaces.js';
+import { Overview } from './pages/overview.js';
+import { Traces } from './pages/traces.js';
+
+/**
+ * @typedef {object} Page
+ * @property {string} path
+ * @property {(props: {}) => Content} show
+ * @property {string} [tab] its name among the tabs of its section
+ * @property {string[]} [subject] on the page of one item: the parameters that name the item
+ * @property {boolean} [inOutage] it works without a serving node. Other pages show the outage instead
+ */
+
+/** @typedef {{name: string, icon: string, pages: Page[]}} Section its link opens the first page */
+
+/** @type {Section[]} */
+const sections = [
+  { name: 'Overview', icon: 'M2 9l6-6 6 6M4 8v6h8V8', pages: [{ path: '/', show: Overview, inOutage: true }] },
+  {
+    name: 'Jobs',
+    icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4',
+    pages: [
+      { path: '/jobs', show: Jobs },
+      { path: '/job', show: JobPage, subject: ['key'] },
+    ],
+  },
+  {
+    name: 'Keys',
+    icon: 'M2 3h12M2 8h12M2 13h12',
+    pages: [
+      { path: '/keys', show: Keys },
+      { path: '/key', show: KeyPage, subject: ['key'] },
+    ],
+  },
+  {
+    name: 'History',
+    icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
+    pages: [
+      // The place of { path: '/history', show: History, tab: 'Events', inOutage: true },
+      { path: '/live', show: Live, tab: 'Live' },
+      { path: '/traces', show: Traces, tab: 'Traces', inOutage: true },
+      { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },
+    ],
+  },
+  // The place of { name: 'Contention', icon: 'M2 3h12M2 8h7M2 13h3', pages: [{ path: '/contention', show: Contention }] },
+  {
+    name: 'Clients',
+    icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2',
+    pages: [
+      { path: '/connections', show: Connections, tab: 'Connections', inOutage: true },
+      { path: '/namespaces', show: Namespaces, tab: 'Namespaces' },
+      { path: '/client', show: ClientPage, subject: ['name'] },
+    ],
+  },
+  {
+    name: 'Cluster',
+    icon: 'M8 2v4M8 6l-5 6M8 6l5 6M6 2h4M1 12h4M11 12h4',
+    pages: [
+      { path: '/cluster', show: Cluster, tab: 'Members', inOutage: true },
+      { path: '/admission', show: Admission, tab: 'Limits' },
+      { path: '/deploy', show: Deploy, tab: 'Deploy', inOutage: true },
+    ],
+  },
+];
+
+/** How many sections the navigation of a phone always shows. The others are below "More". */
+const phoneSections = 4;
+
+/** Returns the current page and its section. Both are undefined for an unknown address. */
+export function currentPlace() {
+  const { path } = currentPage();
+  const section = sections.find(({ pages }) => pages.some((page) => page.path === path));
+  return { section, page: section?.pages.find((page) => page.path === path) };
+}
+
+/** @param {{path: string}} props */
+function Icon({ path }) {
+  return html`<svg viewBox="0 0 16 16" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linecap="round"
+    stroke-linejoin="round" aria-hidden="true"><path d=${path} /></svg>`;
+}
+
+/** The main navigation. @param {{children: Content}} props children: shown at its end */
+export function Rail({ children }) {
+  const [open, setOpen] = useState(false);
+  const current = currentPlace().section;
+  const further = sections.slice(phoneSections);
+  const links = sections.map(
+    (section) => html`<a class="page ${further.includes(section) ? 'further' : ''}" href=${href(section.pages[0].path)}
+      aria-current=${section === current ? 'page' : undefined} onClick=${() => setOpen(false)}>
+      <${Icon} path=${section.icon} />${section.name}
+    </a>`,
+  );
+  const currentIsFurther = further.some((section) => section === current);
+  return html`<nav class="rail ${open ? 'open' : ''}" aria-label="Pages">
+    <a class="brand" href="#/"><img src="icon.svg" alt="" />Ticketing</a>
+    ${links}
+    <button type="button" class="menu ${currentIsFurther ? 'current' : ''}" aria-expanded=${open} onClick=${() => setOpen(!open)}>
+      <${Icon} path=${open ? 'M3 6l5 5 5-5' : 'M3 10l5-5 5 5'} />${open ? 'Less' : 'More'}
+    </button>
+    <div class="rest">${children}</div>
+  </nav>`;
+}
+
+/** The links between the pages of a section. */
+export function Tabs() {
+  const { section, page: current } = currentPlace();
+  if (!section || !current?.tab) return null;
+  const links = section.pages
+    .filter((page) => page.tab)
+    .map(
+      (page) => html`<a href=${href(page.path)} aria-current=${page === current ? 'page' : undefined}>${page.tab}</a>`,
+    );
+  return html`<nav class="tabs" aria-label=${section.name}>${links}</nav>`;
+}

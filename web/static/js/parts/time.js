@@ -1,0 +1,14 @@
+// A point in time, in the zone that the user has chosen.
+import { html } from '../ui.js';
+import { moment } from '../format.js';
+import { wallTime, zoneName } from '../zone.js';
+
+/**
+ * Shows a time, with its date unless that is today. The tooltip has the full time and the zone.
+ * @param {{at: number | string}} props at: Unix milliseconds, or a time from the API
+ */
+export function Time({ at }) {
+  const date = new Date(at);
+  const full = `${wallTime(date).replace('T', ' ')} ${zoneName()}`;
+  return html`<time datetime=${date.toJSON()} title=${full}>${moment(date, new Date())}</time>`;
+}
