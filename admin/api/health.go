@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // The states of Health, from the best to the worst.
@@ -23,6 +24,8 @@ type Health struct {
 	Deadlocks []Deadlock `json:"deadlocks,omitempty"`
 	// Warnings don't change the State, because scripts that restart nodes wait until that is healthy.
 	Warnings []Notice `json:"warnings,omitempty"`
+	// Jobs don't change the State either. It is nil if none raises an alert.
+	Jobs *jobs.Alerts `json:"jobs,omitempty"`
 }
 
 // Notice describes a problem and what to do about it.

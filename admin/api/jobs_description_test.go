@@ -47,6 +47,7 @@ func eventfulJobs(now time.Duration) []*lock.Job {
 	conflict.Plan.LateAt = now + day
 	return []*lock.Job{
 		&late, &conflict,
+		{Key: "slow", Period: time.Hour, Running: lock.Run{Token: 1, Start: tick}},
 		{Key: "impossible", Created: now + day},
 		{Key: "overdue", Created: tick, Period: day, PeriodEnd: now + day, Overdue: time.Hour},
 	}
@@ -71,7 +72,10 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w, d := newWorld(t), readDescription(t)
 	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
-	seen := map[string]bool{"cooldown_until": true} // it is not in a record
+	seen := map[string]bool{"cooldown_until": true, "stoppable": true} // they are not in a record
+	for _, field := range []string{"alert_after", "pause", "stop", "stopped"} {
+		seen[field] = true // the table doesn't store them yet
+	}
 	check := func(path, query string) {
 		var got any
 		w.get(path+query, &got)

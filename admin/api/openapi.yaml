@@ -742,7 +742,7 @@ components:
       patternProperties: {"^(under_way)$": {deprecated: true}}
       additionalProperties: false
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
-      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
+      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, stoppable: {type: boolean, description: "the holder can be asked to stop"}, stop: {$ref: "#/components/schemas/Stop"}}
     Waiter:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
@@ -903,7 +903,7 @@ components:
       type: object
       additionalProperties: false
       required: [row, holder, queue, queue_total, grants]
-      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, job: {type: boolean, description: "the key has a job record"}}
+      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, job: {type: boolean, description: "the key has a job record"}, pause: {$ref: "#/components/schemas/Pause", description: "while its job is paused"}}
     Holder:
       type: object
       additionalProperties: false
@@ -999,11 +999,20 @@ components:
           description: "failed reloads, and a failed post to the webhook. They don't change the state"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
+        jobs:
+          description: "present while jobs raise alerts. They don't change state"
+          type: object
+          additionalProperties: false
+          required: [alerting, states, message]
+          properties:
+            alerting: {type: integer}
+            states: {type: object, additionalProperties: {type: integer}, description: "the number of these jobs by state"}
+            message: {type: string, description: "for people, such as: 3 jobs need attention (2 failing, 1 slow)"}
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
           items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
-    JobState: {type: string, enum: [impossible, overdue, late, failing, missed, conflict, cut_short, running, idle, succeeded, finished], description: "the first that applies. The first six are bad. People see finished as result unknown"}
+    JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "the first that applies. Those up to slow are bad, except paused. People see finished as result unknown"}
     JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
     Jobs:
       type: object
@@ -1013,7 +1022,7 @@ components:
     Job:
       type: object
       additionalProperties: false
-      required: [key, state, text, created, runs, now]
+      required: [key, state, text, created, runs, now, alerting]
       properties:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
@@ -1033,6 +1042,32 @@ components:
         last_failure: {$ref: "#/components/schemas/JobRun"}
         runs: {type: array, items: {$ref: "#/components/schemas/JobRun"}, description: "oldest first"}
         now: {type: string, format: date-time, description: "the server's time"}
+        alerting: {type: boolean, description: "its state is bad, and alert_after doesn't tolerate that"}
+        alert_after: {type: integer, description: "how many periods in a row without a success raise an alert; absent for 1"}
+        warn_after_ms: {type: integer, description: "how long a run may last before the job is slow; absent if there is no limit yet"}
+        slow_at: {type: string, format: date-time, description: "when the current run is too long. The state may be a more urgent one than slow"}
+        pause: {$ref: "#/components/schemas/Pause", description: "while it lasts"}
+        stop: {$ref: "#/components/schemas/Stop", description: "the request to the current run"}
+        stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
+    Pause:
+      description: "an operator's order to skip the runs of a job"
+      type: object
+      additionalProperties: false
+      required: [since, until, by, reason]
+      properties:
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        by: {type: string}
+        reason: {type: string}
+    Stop:
+      description: "an operator's request to end the work of a grant"
+      type: object
+      additionalProperties: false
+      required: [by, reason, at]
+      properties:
+        by: {type: string}
+        reason: {type: string}
+        at: {type: string, format: date-time}
     JobSchedule:
       type: object
       additionalProperties: false
@@ -1051,7 +1086,7 @@ components:
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
-        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked], description: "the first two are successes. With the last three, nothing ran"}
+        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused], description: "the first two are successes. With the last four, nothing ran"}
         text: {type: string, description: "for people"}
         code: {type: integer, description: "the exit code or the signal"}
         token: {type: string}
@@ -1066,6 +1101,7 @@ components:
         again: {type: boolean, description: "it was to run even if its period was done"}
         periods: {type: integer, description: "with not_asked: how many periods, or up to 100 ticks; period_end is that of the last"}
         outage: {type: boolean, description: "with not_asked: the server was unavailable"}
+        stopped: {$ref: "#/components/schemas/Stop"}
     Cluster:
       type: object
       additionalProperties: false

@@ -144,7 +144,7 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)
 	if all := a.allJobs(); len(all) > 0 {
-		f.Jobs = jobs.Count(all, time.Now())
+		f.Jobs, f.Health.Jobs = jobs.Survey(all, time.Now())
 	}
 	f.Namespaces = a.fullestNamespaces()
 	for _, l := range a.Locks.Longest(longestRows) {

@@ -28,6 +28,8 @@ func advice(j *lock.Job, state State, now time.Time) string {
 		return failingAdvice(j, ran, now)
 	case Missed:
 		return "To make up for it, " + howToRun(j, missed, now)
+	case Slow:
+		return "The state ends with the run."
 	case Conflict:
 		return conflictAdvice(j.Rival(unix(now)))
 	}

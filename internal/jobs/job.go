@@ -30,7 +30,15 @@ type Job struct {
 	Runs        []Run     `json:"runs"` // oldest first
 	Now         time.Time `json:"now"`  // by the server's clock
 
-	// CooldownUntil is not in the record, so Describe doesn't set it.
+	Alerting   bool      `json:"alerting"`                // see Alerting
+	AlertAfter int       `json:"alert_after,omitempty"`   // periods in a row without a success that raise an alert
+	WarnAfter  int64     `json:"warn_after_ms,omitempty"` // the limit in effect; 0 for none
+	SlowAt     time.Time `json:"slow_at,omitzero"`        // while it runs
+	Pause      *Pause    `json:"pause,omitempty"`         // while it lasts
+	Stop       *Stop     `json:"stop,omitempty"`          // of the current run
+
+	// These are not in the record, so Describe doesn't set them.
+	Stoppable     bool      `json:"stoppable,omitempty"` // the current run can be asked to stop
 	CooldownUntil time.Time `json:"cooldown_until,omitzero"`
 }
 
@@ -59,6 +67,8 @@ func Describe(j *lock.Job, now time.Time) Job {
 	if rival != nil {
 		f.Conflict = parsePlan(rival).describe(now)
 	}
+	f.Alerting = Alerting(j, now)
+	f.WarnAfter, f.SlowAt = WarnAfter(j).Milliseconds(), SlowAt(j)
 	f.Text = f.reason(j, now)
 	f.Advice = advice(j, f.State, now)
 	return f

@@ -19,6 +19,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return f.overdueReason(j)
 	case f.State == Late:
 		return f.lateReason()
+	case f.State == Slow:
+		return slowReason(j, now)
 	case f.State == Conflict:
 		return conflictReason(f.Schedule, f.Conflict)
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:

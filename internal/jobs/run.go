@@ -15,6 +15,7 @@ const (
 	OutcomeRunning  = "running"
 	OutcomeWaiting  = "waiting"   // a client has asked, and a run can still start in its period
 	OutcomeNotAsked = "not_asked" // one or more periods without a request
+	OutcomePaused   = "paused"    // one or more periods that a pause has skipped
 )
 
 // exitNotStarted is what "ticketing run" reports if it can't start the command. A command can exit with it too.
@@ -37,6 +38,7 @@ type Run struct {
 	Again     bool      `json:"again,omitempty"`   // it was to run even if its period was done
 	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked: how many; PeriodEnd is that of the last
 	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
+	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
 }
 
 var endingTexts = map[lock.Ending]string{

@@ -160,7 +160,7 @@ func TestATickMayWaitForTheRunOfAnEarlierOne(t *testing.T) {
 	w := newTable(t)
 	token := w.apply(w.command(nightly, "1 02:00"))
 	w.ask(nightly, "2 02:00")
-	w.want("2 03:00", Running, "running waiting", "")
+	w.want("2 03:00", Slow, "running waiting", "")
 	w.end(token, "2 03:00", lock.Succeeded)
 	w.want("2 03:01", Missed, "succeeded missed", "missed: the key was held by a job[1]")
 }

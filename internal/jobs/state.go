@@ -14,13 +14,16 @@ import (
 type State string
 
 // A job has the first of these states that applies. So a failing job stays failing during its next attempt.
+// Slow follows the other bad states, so that an alert for one of them doesn't end when a run hangs.
 const (
 	Impossible State = "impossible" // its record has a time in the future
+	Paused     State = "paused"     // an operator has paused it
 	Overdue    State = "overdue"    // no success for longer than its limit
 	Late       State = "late"       // no client asked in time for a tick of its schedule
 	Failing    State = "failing"    // the last run failed, was interrupted, or lost its lock
 	Missed     State = "missed"     // a client asked, but no run started in time
 	Conflict   State = "conflict"   // its clients disagree about the schedule
+	Slow       State = "slow"       // the current run lasts longer than its limit
 	CutShort   State = "cut_short"  // the last run succeeded, but its children had to be stopped
 	Running    State = "running"
 	Idle       State = "idle" // it has not run yet, or no client asked in its last period
@@ -29,7 +32,7 @@ const (
 )
 
 // States lists all states, the most urgent first.
-var States = []State{Impossible, Overdue, Late, Failing, Missed, Conflict, CutShort, Running, Idle, Succeeded, Finished}
+var States = []State{Impossible, Overdue, Late, Failing, Missed, Conflict, Slow, CutShort, Paused, Running, Idle, Succeeded, Finished}
 
 // StateNames lists the States for an error message.
 func StateNames() string {
@@ -71,6 +74,8 @@ func StateOf(j *lock.Job, now time.Time) State {
 		return Missed
 	case j.Rival(unix(now)) != nil:
 		return Conflict
+	case IsSlow(j, now):
+		return Slow
 	case ran.Ending == lock.CutShort:
 		return CutShort
 	case j.Running.Token != 0:

@@ -1,0 +1,105 @@
+package jobs
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// The default limit for the duration of a run.
+const (
+	slowFactor = 3               // times the longest recent success
+	slowMargin = 5 * time.Minute // but at least this much more than that success
+	// firstRunLimit is the limit of a job that has periods, but no success to compare with.
+	firstRunLimit = 24 * time.Hour
+)
+
+// WarnAfter returns how long a run may last before its job is slow. It is 0 if there is no limit: a job with
+// neither a success nor a period may be a service that runs for months.
+func WarnAfter(j *lock.Job) time.Duration {
+	longest, known := longestSuccess(j)
+	limit := max(slowFactor*longest, longest+slowMargin)
+	period := periodLength(j)
+	switch {
+	case period == 0 && !known:
+		return 0
+	case period == 0:
+		return limit
+	case !known:
+		return min(period, firstRunLimit)
+	}
+	return min(period, limit)
+}
+
+// SlowAt returns when the current run is too long. It is zero without a run, or without a limit.
+func SlowAt(j *lock.Job) time.Time {
+	if j.Running.Token == 0 {
+		return time.Time{}
+	}
+	limit := WarnAfter(j)
+	if limit == 0 {
+		return time.Time{}
+	}
+	return Time(j.Running.Start + limit)
+}
+
+// IsSlow reports whether the current run is too long. The job's state may be a more urgent one than Slow.
+func IsSlow(j *lock.Job, now time.Time) bool {
+	at := SlowAt(j)
+	return !at.IsZero() && now.After(at)
+}
+
+// longestSuccess returns the longest duration of the recent successes. If the job has never reported an outcome,
+// its runs without one count as successes.
+func longestSuccess(j *lock.Job) (longest time.Duration, known bool) {
+	finishedCounts := !j.HasReported()
+	consider := func(r *lock.Run) {
+		counts := r.Ending.Success() || r.Ending == lock.Finished && finishedCounts
+		if counts {
+			longest, known = max(longest, r.End-r.Start), true
+		}
+	}
+	consider(&j.LastSuccess)
+	for i := range j.Runs {
+		consider(&j.Runs[i])
+	}
+	return longest, known
+}
+
+// periodLength returns the length of the current run's period, or else of the job's latest one. It is 0 without periods.
+func periodLength(j *lock.Job) time.Duration {
+	if j.Running.PlanID != 0 {
+		return j.Running.PeriodEnd - j.Running.For
+	}
+	return cmp.Or(j.Running.Period, j.Plan.Next-j.Plan.Tick, j.Period)
+}
+
+// slowReason describes a current run that is too long.
+func slowReason(j *lock.Job, now time.Time) string {
+	text := "still running for " + roughly(unix(now)-j.Running.Start)
+	longest, known := longestSuccess(j)
+	if !known {
+		return text + ", with no earlier success to compare"
+	}
+	return text + ", normally " + roughly(longest)
+}
+
+// roughly formats a duration for a sentence: 40 ms, 2 s, 6 min, 3 h 10 min, 4 days.
+func roughly(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d < time.Second:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%d s", d/time.Second)
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	case d >= 2*day:
+		return fmt.Sprintf("%d days", d/day)
+	case d%time.Hour < time.Minute:
+		return fmt.Sprintf("%d h", d/time.Hour)
+	}
+	return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+}
