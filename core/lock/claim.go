@@ -28,12 +28,14 @@ const (
 
 // terms are what ClaimLevel adds to a row. Plain grants have none. Like a row, they never change.
 type terms struct {
-	claim   Claim
-	attempt uint32 // the last one that received the grant
-	phase   phase
-	minimum time.Duration // machine time until which the key is unavailable anyway; 0 for none
-	wallEnd time.Duration // Unix time at which the minimum or the cooldown ends
-	share   *Share        // nil if it is zero
+	claim     Claim
+	attempt   uint32 // the last one that received the grant
+	phase     phase
+	stoppable bool
+	minimum   time.Duration // machine time until which the key is unavailable anyway; 0 for none
+	wallEnd   time.Duration // Unix time at which the minimum or the cooldown ends
+	share     *Share        // nil if it is zero
+	stop      *Stop         // may be nil
 }
 
 // allTerms returns a copy of the row's terms, which are zero if it has none.
@@ -56,7 +58,7 @@ func (m *Machine) termsOf(c *Command) *terms {
 	if c.Kind == KindGrant {
 		return nil
 	}
-	t := &terms{claim: c.Claim, attempt: c.Attempt}
+	t := &terms{claim: c.Claim, attempt: c.Attempt, stoppable: c.Stoppable && c.Kind == KindHold}
 	share := c.share()
 	if share != (Share{}) {
 		t.share = new(share)
@@ -86,9 +88,9 @@ func (m *Machine) revoke(c *Command, out *Outcome) Result {
 	if c.Attempt == 0 && c.Claim == (Claim{}) {
 		report.Ending = Revoked
 	}
-	m.endRun(g, report, 0)
-	m.remove(g)
 	r := m.result(g, Released)
+	r.Job = m.endRun(g, report, 0)
+	m.remove(g)
 	if r.Token = g.token(); g.cooling() {
 		r.Status = CooldownEnded
 	}

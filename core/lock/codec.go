@@ -194,7 +194,8 @@ func (d *decoder) terms() *terms {
 	if !d.bool() {
 		return nil
 	}
-	t := &terms{d.claim(), d.uint32(), phase(d.byte()), d.time(maxTime + maxLease), d.time(maxTime + maxLease), nil}
+	t := &terms{claim: d.claim(), attempt: d.uint32(), phase: phase(d.byte())}
+	t.minimum, t.wallEnd = d.time(maxTime+maxLease), d.time(maxTime+maxLease)
 	if t.phase > afterExpiry || t.phase != holding && t.minimum != 0 {
 		d.fail()
 	}

@@ -57,7 +57,7 @@ const (
 	KindRevoke Kind = 10
 	// KindCool is KindRelease with a cooldown.
 	KindCool Kind = 11
-	// KindOverdue ends the cooldowns whose wall-clock end has passed.
+	// KindOverdue ends the cooldowns and pauses whose wall-clock end has passed.
 	KindOverdue Kind = 12
 	// KindStart is KindClaim for the run of a job.
 	KindStart Kind = 13
@@ -67,7 +67,7 @@ const (
 	KindAwait Kind = 15
 	// KindReset erases the period's end and the zone of a job that isn't running.
 	KindReset Kind = 16
-	// KindForget removes the record of a job that isn't running.
+	// KindForget removes the record of a job that is neither running nor paused.
 	KindForget Kind = 17
 	// KindShare is KindClaim with slots or a note. An exclusive one can also be the run of a job.
 	KindShare Kind = 18
@@ -80,8 +80,17 @@ const (
 	// KindClear is KindReset, and also erases the times that are in the future. If the record's Plan has
 	// one, that of the command replaces it.
 	KindClear Kind = 22
+	// KindHold is KindClaim that can be Stoppable, and can have any Options.
+	KindHold Kind = 23
+	// KindStop asks the holder of a stoppable grant to end its work. With a Cooldown, it also pauses the job
+	// for at least that time.
+	KindStop Kind = 24
+	// KindPause pauses a job for the time in Cooldown.
+	KindPause Kind = 25
+	// KindResume ends the pause of a job.
+	KindResume Kind = 26
 
-	lastKind = KindClear
+	lastKind = KindResume
 )
 
 // Command is one operation of an entry.
@@ -95,12 +104,14 @@ type Command struct {
 	Member *Member       // KindMember
 	Level  uint32        // KindLevel
 
-	Attempt  uint32        // KindClaim, KindRevoke
-	Claim    Claim         // KindClaim, KindRevoke
-	Cooldown time.Duration // KindCool; KindClaim: the minimum
-	Wall     time.Duration // KindClaim, KindCool, KindOverdue: the leader's Unix time
+	Stoppable bool          // KindHold
+	Attempt   uint32        // KindClaim, KindRevoke
+	Claim     Claim         // KindClaim, KindRevoke
+	Cooldown  time.Duration // KindCool; KindClaim: the minimum; KindStop, KindPause: the pause
+	Wall      time.Duration // KindClaim, KindCool, KindOverdue, KindStop, KindPause, KindResume: the leader's Unix time
 
-	Options *Options // KindStart, KindAwait, KindShare, KindRun, KindAsk, KindClear
+	Options *Options // KindStart, KindAwait, KindShare, KindRun, KindAsk, KindClear; KindHold: may be nil
+	Cause   *Cause   // KindStop, KindPause
 	Report  Report   // KindFinish: an ending up to CutShort; KindInterrupt: Interrupted
 
 	Recovery *Recovery // KindRecover, KindRestore
@@ -112,13 +123,22 @@ type Options struct {
 	Job bool // the key gets a record
 	Schedule
 	Share
+	Alerts // only KindHold has them
 }
 
 func (c *Command) share() Share {
-	if c.Kind != KindShare && c.Kind != KindRun {
+	hasShare := c.Kind == KindShare || c.Kind == KindRun || c.Kind == KindHold && c.Options != nil
+	if !hasShare {
 		return Share{}
 	}
 	return c.Options.Share
+}
+
+func (c *Command) alerts() Alerts {
+	if c.Kind != KindHold {
+		return Alerts{}
+	}
+	return c.Options.Alerts
 }
 
 func (c *Command) isJob() bool { return c.Options != nil && c.Options.Job && c.share().Slots <= 1 }
@@ -150,7 +170,7 @@ type Status uint8
 const (
 	// Granted: the key was granted with the token in the result.
 	Granted Status = iota + 1
-	// Held: the key has no room for another grant, or the job to reset is running.
+	// Held: the key has no room for another grant or is paused, or the job to reset is running.
 	Held
 	// Exhausted: no token is available, because no epoch has started yet or because none is
 	// left. In the second case, no key can ever be granted again, but releases still work.
@@ -160,7 +180,7 @@ const (
 	// Renewed: the grant was extended. It ends with its new lease or at its previous
 	// deadline, whichever is later.
 	Renewed
-	// NotCurrent: the key has no current grant with this token.
+	// NotCurrent: the key has no current grant with this token, or the job to resume is not paused.
 	NotCurrent
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
 	// Releases still work.
@@ -170,6 +190,7 @@ const (
 	// Refused: the member is invalid, its ID was removed before, or there are already
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
 	// granted before the restore. Or a grant that is not exclusive was released with a cooldown.
+	// Or the grant to stop is not stoppable, or the job to forget is paused.
 	Refused
 	// Reclaimed: the claim already had the grant. It was renewed, and belongs to this attempt now.
 	Reclaimed
@@ -186,11 +207,14 @@ const (
 	OtherZone
 	// JobsFull: the job needs a record and none can make room, so nothing was granted.
 	JobsFull
+	// NoRecord: the key to pause or to resume has no job record. Nothing has changed.
+	NoRecord
 )
 
 // Result is the outcome of one command with its details.
 type Result struct {
 	Status Status
+	Job    bool   // Granted, Released: the grant is the run of a job
 	Slots  uint32 // of the grant that was released or renewed
 	Token  uint64 // Granted, Reclaimed, and what KindRevoke has ended
 
@@ -200,6 +224,7 @@ type Result struct {
 	Held     time.Duration // since the grant
 	Left     time.Duration // Renewed, Reclaimed: until the deadline; Released: the cooldown
 	Renewals uint64        // how often the grant was renewed
+	Stop     *Stop         // nil unless an operator has asked it to stop
 }
 
 // Outcome is the effect of an entry.
@@ -219,6 +244,8 @@ type Outcome struct {
 	Cooled []string
 	// Changes has every grant and cooldown that was added or removed, except by a restore.
 	Changes []Change
+	// Intervened has the keys whose pause began, changed or ended, or that have a grant that was asked to stop.
+	Intervened []string
 }
 
 // Change says that a key has one grant or cooldown more (1) or less (-1).
@@ -238,9 +265,12 @@ type Grant struct {
 	Lease    time.Duration // as requested last, by the acquire or a renewal
 	Renewals uint64        // how often the grant was renewed
 
-	Claim   Claim
-	Cooling bool          // nobody holds the key, and Deadline is the end of the cooldown
-	WallEnd time.Duration // Unix time at which its minimum or cooldown ends; 0 without one
+	Claim     Claim
+	Stoppable bool          // its holder acts on a Stop
+	Job       bool          // only in Outcome.Ended: it was the run of a job
+	Stop      *Stop         // nil unless an operator has asked it to stop; it must not be changed
+	Cooling   bool          // nobody holds the key, and Deadline is the end of the cooldown
+	WallEnd   time.Duration // Unix time at which its minimum or cooldown ends; 0 without one
 
 	Share
 	Holders int // only from Machine.Current, for a key that is not held exclusively

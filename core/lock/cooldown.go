@@ -43,7 +43,8 @@ func (m *Machine) end(g *grant, how phase, cooldown, wall time.Duration) time.Du
 	if left <= 0 {
 		return 0
 	}
-	if t.phase, t.minimum = how, 0; cooldown > 0 {
+	t.phase, t.minimum, t.stoppable, t.stop = how, 0, false, nil
+	if cooldown > 0 {
 		t.wallEnd = max(t.wallEnd, wall+cooldown)
 	}
 	if how == afterRelease { // so the grant has arrived, and a cancel can't void its minimum
@@ -53,10 +54,11 @@ func (m *Machine) end(g *grant, how phase, cooldown, wall time.Duration) time.Du
 	return left
 }
 
-// endOverdue ends the cooldowns whose wall-clock end is not after wall. It removes at most MaxEnded.
+// endOverdue ends the cooldowns and pauses whose wall-clock end is not after wall, but at most MaxEnded of each.
 // The others count as ended for the rest of the entry.
 func (m *Machine) endOverdue(wall time.Duration, out *Outcome) {
 	m.overdue = wall
+	m.endPauses(&m.jobs.pauses.wallEnds, wall, out)
 	for range MaxEnded {
 		c, ok := m.cooldowns.ends.First()
 		if !ok || c.DueAt() > wall {

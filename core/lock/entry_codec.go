@@ -53,6 +53,14 @@ import (
 //
 // A plan is its ID (8), and unless that is 0: text, zone, late after (8), holder, since (8), tick (8), next (8),
 // late at (8), rival (1).
+//
+// Format 7 adds:
+//
+//	hold    as claim, then stoppable (1), whether it has options (1), and if so: slots (4), note, job (1); for a job:
+//	        the schedule, its ticks, warn after (8), alert after (4)
+//	stop    key, token (8), pause (8), wall (8), by, reason
+//	pause   key, pause (8), wall (8), by, reason
+//	resume  key, wall (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -81,7 +89,7 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 func appendCommand(dst []byte, c *Command) []byte {
 	dst = append(dst, byte(c.Kind))
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun, KindHold:
 		dst = appendKey(dst, c.Key)
 		dst = appendUint64(dst, c.Owner)
 		dst = appendLease(dst, c.Lease)
@@ -89,6 +97,9 @@ func appendCommand(dst []byte, c *Command) []byte {
 			return dst
 		}
 		dst = appendWall(appendLease(appendClaim(dst, c.Claim, c.Attempt), c.Cooldown), c.Wall)
+		if c.Kind == KindHold {
+			return appendHold(dst, c)
+		}
 		if c.Kind == KindRun {
 			dst = appendShare(dst, c.Options.Share)
 			return appendTicks(appendSchedule(dst, &c.Options.Schedule), &c.Options.Schedule)
@@ -111,6 +122,12 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendUint32(dst, c.Report.Code)
 	case KindClear:
 		return appendPlan(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Plan)
+	case KindStop:
+		return appendPause(appendUint64(appendKey(dst, c.Key), c.Token), c)
+	case KindPause:
+		return appendPause(appendKey(dst, c.Key), c)
+	case KindResume:
+		return appendWall(appendKey(dst, c.Key), c.Wall)
 	case KindReset, KindForget:
 		return appendKey(dst, c.Key)
 	case KindRevoke:
@@ -176,10 +193,14 @@ func DecodeEntry(src []byte, e *Entry) error {
 func (d *decoder) command(c *Command) error {
 	*c = Command{Kind: Kind(d.byte())}
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun, KindHold:
 		c.Key, c.Owner, c.Lease, c.Holder = d.key(), d.uint64(), d.time(maxLease), d.holder()
 		if c.Kind != KindGrant {
 			c.Claim, c.Attempt, c.Cooldown, c.Wall = d.claim(), d.uint32(), d.time(maxLease), d.time(maxTime)
+		}
+		if c.Kind == KindHold {
+			d.hold(c)
+			break
 		}
 		if c.Kind == KindStart {
 			c.Options = &Options{Job: true}
@@ -204,6 +225,14 @@ func (d *decoder) command(c *Command) error {
 		c.Report = Report{Interrupted, d.uint32()}
 	case KindClear:
 		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Schedule: Schedule{Plan: d.plan()}}
+	case KindStop:
+		c.Key, c.Token = d.key(), d.uint64()
+		d.pause(c)
+	case KindPause:
+		c.Key = d.key()
+		d.pause(c)
+	case KindResume:
+		c.Key, c.Wall = d.key(), d.time(maxTime)
 	case KindReset, KindForget:
 		c.Key = d.key()
 	case KindRevoke:

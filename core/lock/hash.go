@@ -20,6 +20,9 @@ func (h *hasher) of(g *grant) uint64 {
 		if g.terms.share != nil {
 			h.buf = appendShare(h.buf, *g.terms.share)
 		}
+		if g.terms.stoppable {
+			h.buf = appendStopTerms(h.buf, g.terms)
+		}
 	}
 	return xxhash.Sum64(h.buf)
 }
@@ -30,13 +33,16 @@ func (h *hasher) ofJob(j *Job) uint64 {
 	}
 	h.buf = appendJob(h.buf[:0], j)
 
-	// A record that ScheduleLevel has not changed keeps its hash, so raising the level needs no new sum.
-	older := len(h.buf)
-	h.buf = appendJobTicks(h.buf, j)
-	if len(bytes.TrimLeft(h.buf[older:], "\x00")) == 0 {
-		h.buf = h.buf[:older]
+	// A record that a level has not changed keeps its hash, so raising the level needs no new sum.
+	used := len(h.buf)
+	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause} {
+		start := len(h.buf)
+		h.buf = appendLevel(h.buf, j)
+		if len(bytes.TrimLeft(h.buf[start:], "\x00")) > 0 {
+			used = len(h.buf)
+		}
 	}
-	return xxhash.Sum64(h.buf)
+	return xxhash.Sum64(h.buf[:used])
 }
 
 func (h *hasher) add(g *grant) {

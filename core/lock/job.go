@@ -35,6 +35,12 @@ type Schedule struct {
 	NoOverdue bool          // remove the record's Overdue
 }
 
+// Alerts say when operators want to hear about a job. The table only stores them. Zero means the default.
+type Alerts struct {
+	WarnAfter  time.Duration // a run is slow after this time
+	AlertAfter uint32        // failures alert once this many periods in a row have one
+}
+
 // NeedsScheduleLevel reports whether only KindRun and KindAsk can carry the schedule.
 func (s *Schedule) NeedsScheduleLevel() bool {
 	return s.Plan.ID != 0 || s.Chosen || s.Again || s.NoOverdue
@@ -109,6 +115,10 @@ type Run struct {
 	PlanID uint64        // 0 without a Plan
 	Chosen bool          // see Schedule
 	Again  bool          // see Schedule
+
+	// These are zero below PauseLevel.
+	Paused  bool // only if Missed: a pause has held the period back, so it is skipped on purpose
+	Stopped Stop // an operator has asked it to stop, whatever its ending is
 }
 
 // samePeriod reports whether two runs belong to the same period. Two schedules can share a tick, but not its end.
@@ -156,6 +166,17 @@ type Job struct {
 	done     Run           // see Done
 	finished time.Duration // the end of the last Finished run
 	reported bool          // a run has reported an outcome
+
+	// These are zero below PauseLevel.
+
+	// Pause is the current or the last one.
+	Pause Pause
+	// Alerts are those of the last run that started without Again.
+	Alerts
+	// FailedPeriods counts the periods with a failure since the last success. Each run without a period counts as one.
+	// Periods without a run neither count nor end the series. It is 0 after a failure at a lower level.
+	FailedPeriods uint32
+	lastFailed    failedPeriod
 }
 
 // Prevents returns Skipped or OtherZone if the record prevents a run, and otherwise 0. j may be nil.

@@ -30,30 +30,35 @@ func (m *Machine) periodOf(c *Command) Run {
 	return c.Options.period()
 }
 
-func (m *Machine) startRun(c *Command, token uint64) {
+// startRun records a new grant, and reports whether it is the run of a job.
+func (m *Machine) startRun(c *Command, token uint64) bool {
 	if !c.isJob() || !m.hasRoomForJob(c) {
-		return
+		return false
 	}
 	j, run := m.useJob(c), m.periodOf(c)
 	run.Token, run.Holder, run.Start = token, cmp.Or(c.Holder.Name, c.Holder.Addr), c.Wall
 	j.Running = run
+	if !c.Options.Again {
+		j.Alerts = c.alerts()
+	}
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
 	m.putJob(j)
+	return true
 }
 
 // missed returns the entry that says that no run of a period has started.
 func missed(period Run, asked time.Duration) Run {
-	period.Report, period.Token, period.Holder = Report{Ending: Missed}, 0, ""
+	period.Report, period.Token, period.Holder, period.Stopped = Report{Ending: Missed}, 0, "", Stop{}
 	period.Start, period.End = asked, period.PeriodEnd
 	return period
 }
 
-// endRun records the end of a grant, if it is the run of a job. Without an ending, the run never
+// endRun records the end of a grant, and reports whether it was the run of a job. Without an ending, the run never
 // began. wall may be 0.
-func (m *Machine) endRun(g *grant, report Report, wall time.Duration) {
+func (m *Machine) endRun(g *grant, report Report, wall time.Duration) bool {
 	old := m.Job(g.key)
 	if old == nil || old.Running.Token != g.token() {
-		return
+		return false
 	}
 	j, run := new(*old), old.Running
 	j.Running = Run{}
@@ -61,9 +66,13 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) {
 	if m.level >= ScheduleLevel {
 		j.noteEnd(run)
 	}
+	if m.level >= PauseLevel {
+		j.countFailures(&run)
+	}
 	switch {
 	case report.Ending == 0:
 		run = missed(run, run.Start)
+		run.Paused = j.Paused()
 	case report.Ending.Success():
 		j.LastSuccess = run
 		m.complete(j, run)
@@ -74,6 +83,7 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) {
 		j.addRun(run)
 	}
 	m.putJob(j)
+	return true
 }
 
 // noteEnd keeps the facts that later runs would displace from Runs.
@@ -120,13 +130,23 @@ func (m *Machine) await(c *Command) Status {
 	j := m.useJob(c)
 	if misses {
 		run := missed(m.periodOf(c), c.Wall)
-		if g := m.grants[c.Key]; g != nil {
-			run.Holder = cmp.Or(g.holder.Name, g.holder.Addr)
+		run.Paused = j.heldBack(c.Wall)
+		if !run.Paused {
+			run.Holder = m.inTheWay(c.Key)
 		}
 		j.addRun(run)
 	}
 	m.putJob(j)
 	return Done
+}
+
+// inTheWay names the holder of a key, or returns "". Below PauseLevel, the last holder of a cooling key counts too.
+func (m *Machine) inTheWay(key string) string {
+	g := m.grants[key]
+	if g == nil || g.cooling() && m.level >= PauseLevel {
+		return ""
+	}
+	return cmp.Or(g.holder.Name, g.holder.Addr)
 }
 
 // reset applies KindReset, KindClear and KindForget.
@@ -136,6 +156,8 @@ func (m *Machine) reset(c *Command) Status {
 		return NotCurrent
 	case old.Running.Token != 0:
 		return Held
+	case c.Kind == KindForget && old.Paused(): // the job would run at once
+		return Refused
 	case c.Kind == KindForget:
 		m.removeJob(c.Key)
 	default:
@@ -164,6 +186,10 @@ func (j *Job) eraseFuture(now time.Duration, current *Plan) {
 		j.Plan, j.Unasked = *current, 0
 	}
 	j.dropFalseOutages(now)
+	j.dropFalsePause(now)
+	if j.lastFailed.start > limit {
+		j.FailedPeriods, j.lastFailed = 0, failedPeriod{}
+	}
 	j.Created, j.Used, j.finished = min(j.Created, now), min(j.Used, now), min(j.finished, now)
 }
 

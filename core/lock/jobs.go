@@ -15,8 +15,9 @@ type jobs struct {
 
 	// minor has the records without a period or a problem, also below ScheduleLevel, where nothing reads it.
 	// So raising the level or restoring an older backup needs no conversion.
-	minor   due.Queue[*minorRow]
+	minor   due.Queue[*keyRow]
 	planned int // records with a Plan
+	pauses  pauses
 
 	wallOffset time.Duration // the leader's Unix time minus the machine's time; 0 below ScheduleLevel
 }
@@ -24,10 +25,12 @@ type jobs struct {
 type jobRow struct {
 	due.Slot
 	job   *Job
-	minor *minorRow // may be nil
+	minor *keyRow    // may be nil
+	pause *pauseRows // nil unless the job is paused
 }
 
-type minorRow struct {
+// keyRow is the place of a record in a further queue.
+type keyRow struct {
 	due.Slot
 	key string
 }
@@ -54,7 +57,7 @@ func (m *Machine) putJob(j *Job) {
 		m.jobs.byKey = make(map[string]*jobRow)
 	}
 	spareAt := max(j.Used, j.PeriodEnd+MaxSkew)
-	inUse := j.Overdue != 0 || j.Plan.ID != 0 || j.Running.Token != 0
+	inUse := j.Overdue != 0 || j.Plan.ID != 0 || j.Running.Token != 0 || j.Paused()
 	if inUse {
 		spareAt = math.MaxInt64
 	}
@@ -65,11 +68,14 @@ func (m *Machine) putJob(j *Job) {
 
 	matters := inUse || j.Period != 0 || j.PeriodEnd != 0 || j.Failing()
 	if !matters {
-		row.minor = &minorRow{key: j.Key}
+		row.minor = &keyRow{key: j.Key}
 		m.jobs.minor.Add(row.minor, j.Used, m.jobs.changes)
 	}
 	if j.Plan.ID != 0 {
 		m.jobs.planned++
+	}
+	if j.Paused() {
+		row.pause = m.jobs.pauses.add(j, m.jobs.changes)
 	}
 	m.hasher.sum += m.hasher.ofJob(j)
 }
@@ -86,6 +92,9 @@ func (m *Machine) removeJob(key string) {
 	}
 	if row.job.Plan.ID != 0 {
 		m.jobs.planned--
+	}
+	if row.pause != nil {
+		m.jobs.pauses.remove(row.pause)
 	}
 	m.hasher.sum -= m.hasher.ofJob(row.job)
 }
@@ -127,6 +136,7 @@ func (m *Machine) useJob(c *Command) *Job {
 		j.done = j.Done() // while Period is still that of a success from a lower level
 	}
 	j.dropFalseOutages(c.Wall)
+	j.dropFalsePause(c.Wall)
 	m.noteWall(c.Wall)
 	j.Used = c.Wall
 	j.adopt(&c.Options.Schedule)

@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 6
+const Level = 7
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -19,6 +19,8 @@ const (
 	// ScheduleLevel adds KindRun, KindAsk, KindInterrupt and KindClear. From it on, job records know to which start
 	// a success belongs, and those that matter are the last to make room.
 	ScheduleLevel = 6
+	// PauseLevel adds KindHold, KindStop, KindPause and KindResume. From it on, job records count their failed periods.
+	PauseLevel = 7
 )
 
 // features says for operators what each level adds.
@@ -28,6 +30,7 @@ var features = [Level + 1]string{
 	JobLevel:      "job records, and jobs that run once per period",
 	ShareLevel:    "semaphores, shared locks and notes",
 	ScheduleLevel: "jobs with a schedule, repeated and interrupted runs",
+	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -52,6 +55,8 @@ func (k Kind) Level() uint32 {
 		return JobLevel
 	case k < KindRun:
 		return ShareLevel
+	case k < KindHold:
+		return ScheduleLevel
 	}
-	return ScheduleLevel
+	return PauseLevel
 }

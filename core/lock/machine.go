@@ -63,6 +63,7 @@ func New() *Machine {
 // have expired at the entry's time end before the commands run.
 func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Results, out.Ended, out.Cooled = out.Results[:0], out.Ended[:0], out.Cooled[:0]
+	out.Intervened = out.Intervened[:0]
 	m.changes = slices.Grow(out.Changes[:0], len(e.Commands))
 	if e.First != 0 {
 		m.tokens.seed(e.First)
@@ -76,6 +77,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	}
 	out.Epoch, out.Now = m.clock.epoch, m.clock.now
 	m.sweep(out)
+	m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
 	}
@@ -109,8 +111,9 @@ func (m *Machine) expire(g *grant, out *Outcome) {
 	if g.cooling() {
 		out.Cooled = append(out.Cooled, g.key)
 	} else {
-		out.Ended = append(out.Ended, g.export())
-		m.endRun(g, Report{Ending: Lost}, 0)
+		ended := g.export()
+		ended.Job = m.endRun(g, Report{Ending: Lost}, 0)
+		out.Ended = append(out.Ended, ended)
 	}
 	m.end(g, afterExpiry, 0, 0)
 }
@@ -138,7 +141,7 @@ func (m *Machine) findCurrent(first *grant, token uint64, claim Claim, out *Outc
 func (m *Machine) apply(c *Command, out *Outcome) Result {
 	m.level = max(m.level, c.Kind.Level())
 	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare, KindRun:
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun, KindHold:
 		return m.grant(c, out)
 	case KindRelease, KindCool, KindFinish, KindInterrupt:
 		return m.release(c)
@@ -153,6 +156,12 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.await(c)}
 	case KindReset, KindForget, KindClear:
 		return Result{Status: m.reset(c)}
+	case KindStop:
+		return Result{Status: m.stop(c, out)}
+	case KindPause:
+		return Result{Status: m.pause(c, out)}
+	case KindResume:
+		return Result{Status: m.resume(c, out)}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:
@@ -188,6 +197,12 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	if status := m.checkJob(c); status != 0 {
 		return Result{Status: status}
 	}
+	if m.stillPaused(c.Key, out) {
+		if c.isJob() {
+			m.await(c)
+		}
+		return Result{Status: Held}
+	}
 	if !m.fits(first, slots) {
 		return Result{Status: Held}
 	}
@@ -197,8 +212,8 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	}
 	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease, terms: m.termsOf(c)}
 	m.add(g, m.clock.now+c.Lease, token)
-	m.startRun(c, token)
-	return Result{Status: Granted, Token: token}
+	isRun := m.startRun(c, token)
+	return Result{Status: Granted, Token: token, Job: isRun}
 }
 
 func (m *Machine) release(c *Command) Result {
@@ -212,8 +227,8 @@ func (m *Machine) release(c *Command) Result {
 	if c.Cooldown > 0 && g.shared() {
 		return Result{Status: Refused}
 	}
-	m.endRun(g, cmp.Or(c.Report, Report{Ending: Finished}), c.Wall)
 	r := m.result(g, Released)
+	r.Job = m.endRun(g, cmp.Or(c.Report, Report{Ending: Finished}), c.Wall)
 	r.Left = m.end(g, afterRelease, c.Cooldown, c.Wall)
 	return r
 }
@@ -268,7 +283,10 @@ func (m *Machine) current(key string, token uint64) *grant {
 
 // result returns the result of releasing or renewing the grant.
 func (m *Machine) result(g *grant, s Status) Result {
-	return Result{Status: s, Slots: g.share().Slots, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals}
+	return Result{
+		Status: s, Slots: g.share().Slots, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals,
+		Stop: g.stop(),
+	}
 }
 
 // add adds a row to the table. The token of a grant must be higher than those of all other grants.
@@ -307,6 +325,6 @@ func (g *grant) export() Grant {
 	return Grant{
 		Key: g.key, Token: g.token(), Owner: g.owner, Holder: g.holder,
 		Since: g.since, Deadline: g.DueAt(), Lease: g.lease, Renewals: g.renewals,
-		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd, Share: g.share(),
+		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd, Share: g.share(), Stoppable: t.stoppable, Stop: t.stop,
 	}
 }

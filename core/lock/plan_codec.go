@@ -52,11 +52,8 @@ func (d *decoder) runTick(r *Run) {
 // appendJobTicks appends only zeros for a record of a lower level.
 func appendJobTicks(b []byte, j *Job) []byte {
 	b = appendRun(b, &j.done)
-	for _, r := range []*Run{&j.done, &j.Running, &j.LastSuccess, &j.LastFailure} {
+	for _, r := range j.allRuns() {
 		b = appendRunTick(b, r)
-	}
-	for i := range j.Runs {
-		b = appendRunTick(b, &j.Runs[i])
 	}
 	b = appendPlan(b, &j.Plan)
 	b = append(b, byte(len(j.Replaced)))
@@ -73,11 +70,8 @@ func appendJobTicks(b []byte, j *Job) []byte {
 
 func (d *decoder) jobTicks(j *Job) {
 	j.done = d.run(CutShort)
-	for _, r := range []*Run{&j.done, &j.Running, &j.LastSuccess, &j.LastFailure} {
+	for _, r := range j.allRuns() {
 		d.runTick(r)
-	}
-	for i := range j.Runs {
-		d.runTick(&j.Runs[i])
 	}
 	j.Plan = d.plan()
 	for range d.byte() {

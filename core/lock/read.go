@@ -178,6 +178,9 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 					g.terms.share = new(share)
 				}
 			}
+			if m.level >= PauseLevel && g.terms != nil {
+				d.stopTerms(g.terms)
+			}
 			if d.bad || token <= last || !m.validGrant(&g, deadline, token) {
 				d.fail()
 				return

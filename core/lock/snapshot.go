@@ -37,6 +37,10 @@ import (
 // success that is done; for that and each of its runs: for (8), period (8), plan ID (8), chosen (1), again (1); its plan
 // as in entries, the number of replaced plans (1), those plans, unasked (8), finished (8), the number of
 // outages (1), outages (16 each), reported (1).
+//
+// From format 7 on, terms continue with stoppable (1), whether there is a stop (1), and if so: by, reason, at (8).
+// Each job continues with its pause: since (8), until (8), by, reason, deadline (8), ended (1); warn after (8),
+// alert after (4), failed periods (4), the last of those (16); and for the same runs as above: the stop, paused (1).
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -101,6 +105,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		if s.level >= ShareLevel && g.terms != nil {
 			w.buf = appendShare(w.buf, g.share())
 		}
+		if s.level >= PauseLevel && g.terms != nil {
+			w.buf = appendStopTerms(w.buf, g.terms)
+		}
 		w.flushChunk()
 	}
 	slices.SortFunc(s.jobs, func(a, b *jobRow) int { return cmp.Compare(a.Order(), b.Order()) })
@@ -108,6 +115,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		w.buf = appendJob(w.buf, row.job)
 		if s.level >= ScheduleLevel {
 			w.buf = appendJobTicks(w.buf, row.job)
+		}
+		if s.level >= PauseLevel {
+			w.buf = appendJobPause(w.buf, row.job)
 		}
 		w.flushChunk()
 	}

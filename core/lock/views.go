@@ -87,15 +87,24 @@ func (m *Machine) Epoch() uint64 { return m.clock.epoch }
 // Elapsed returns the elapsed time of the latest epoch at its latest entry.
 func (m *Machine) Elapsed() time.Duration { return m.clock.elapsed }
 
-// NextDeadline returns the machine time at which the next lease or the grace period ends,
-// whichever is earlier.
+// NextDeadline returns the machine time at which the next lease, cooldown or pause or the grace period ends.
 func (m *Machine) NextDeadline() (time.Duration, bool) {
-	lease, hasLease := m.leases.Next()
-	grace, inGrace := m.GraceUntil()
-	if hasLease && inGrace {
-		return min(lease, grace), true
+	next, running := m.leases.Next()
+	if grace, inGrace := m.GraceUntil(); inGrace {
+		next, running = earlier(next, running, grace), true
 	}
-	return max(lease, grace), hasLease || inGrace // at least one of the times is 0
+	if pause, paused := m.jobs.pauses.deadlines.Next(); paused {
+		next, running = earlier(next, running, pause), true
+	}
+	return next, running
+}
+
+// earlier returns the earlier of two times, of which the first may not exist.
+func earlier(a time.Duration, exists bool, b time.Duration) time.Duration {
+	if exists {
+		return min(a, b)
+	}
+	return b
 }
 
 // GraceUntil returns the machine time at which the grace period after a restore or a
@@ -132,10 +141,12 @@ type Summary struct {
 	Level uint32
 	// Era is higher at the start of each epoch than ever before, even after a restore.
 	Era uint64
-	// Cooling is the number of keys that cool down, and WallEnd the Unix time at which the first ends.
+	// Cooling is the number of keys that cool down, and Paused that of paused jobs. WallEnd is the Unix time at which
+	// the first of all these ends.
 	Cooling int
+	Paused  int
 	WallEnd time.Duration
-	// OnlyCooling means that cooldowns run, but no lease and no grace period.
+	// OnlyCooling means that cooldowns or pauses run, but no lease and no grace period.
 	OnlyCooling bool
 	// Grace means that the grace period is not over.
 	Grace bool
@@ -147,8 +158,12 @@ type Summary struct {
 func (m *Machine) Summary() Summary {
 	s := Summary{Level: m.level, Era: addTokens(m.tokens.last, m.clock.epoch), Cooling: m.cooldowns.ends.Len()}
 	s.WallEnd, _ = m.cooldowns.ends.Next()
+	s.Paused = m.jobs.pauses.wallEnds.Len()
+	if end, paused := m.jobs.pauses.wallEnds.Next(); paused {
+		s.WallEnd = earlier(s.WallEnd, s.Cooling > 0, end)
+	}
 	s.Grace = m.clock.graceEnd != 0
 	s.Planned = m.jobs.planned > 0
-	s.OnlyCooling = s.Cooling > 0 && s.Cooling == m.Len() && !s.Grace
+	s.OnlyCooling = s.Cooling+s.Paused > 0 && s.Cooling == m.Len() && !s.Grace
 	return s
 }

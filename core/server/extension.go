@@ -13,6 +13,7 @@ type extendedService interface {
 	RenewWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
 	CancelClaim(c *service.Session, id uint64, key string, secret wire.Claim)
 	Observe(c *service.Session, id uint64, key string, x *wire.Fields, crowded bool)
+	WatchGrant(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
 	AbandonAttempt(key string, token uint64, attempt uint32)
 }
 
@@ -38,7 +39,11 @@ func (c *conn) handleExtended(req *wire.Request) {
 	case wire.OpCancel:
 		s.CancelClaim(c.session, req.Owner, req.Key, x.Claim)
 	case wire.OpObserve:
-		s.Observe(c.session, req.Owner, req.Key, x, c.server.crowded.Load())
+		if req.Token != 0 {
+			s.WatchGrant(c.session, req.Owner, req.Key, req.Token, x)
+		} else {
+			s.Observe(c.session, req.Owner, req.Key, x, c.server.crowded.Load())
+		}
 	default: // the decoder has found a mistake
 		c.Deliver(service.Answer{Outcome: service.Failed, Owner: req.Owner, Ext: new(*x)})
 	}

@@ -111,6 +111,7 @@ type prospect struct {
 	current lock.Grant // the key's grant or cooldown
 	held    bool       // current makes the key unavailable
 	own     bool       // the acquire's claim has the key
+	paused  bool       // its job is paused, so the key is taken even if it is free
 	taken   bool       // the acquire would have to wait, unless own is set
 }
 
@@ -129,7 +130,8 @@ func (s *Service) lookAtKey(p *prospect, w *waiter) {
 	}
 	// Acquires with slots can arrive together. An exclusive one waits behind any other.
 	behindOthers := p.queue != nil && (p.queue.parked > 0 || w.slots() == 1)
-	p.taken = behindOthers || !w.fits(&p.current, p.held)
+	p.paused = s.table.pause(w.key) != nil
+	p.taken = p.paused || behindOthers || !w.fits(&p.current, p.held)
 }
 
 // place rejects, grants or queues an acquire.
@@ -137,7 +139,7 @@ func (s *Service) place(w *waiter) {
 	var p prospect
 	s.lookAtKey(&p, w)
 	v := s.admit(w, &p)
-	if !v.ends() && p.free() && s.canApplyAtOnce() {
+	if !v.ends() && p.free() && !p.paused && s.canApplyAtOnce() {
 		v = s.grantAtOnce(w)
 	}
 	if v.ends() {
@@ -177,6 +179,8 @@ func (s *Service) startWaiting(w *waiter, p *prospect) {
 	s.park(w)
 	s.enqueue(w)
 	switch {
+	case p.queue == nil && p.paused:
+		s.queues.blockForPause(q)
 	case p.queue == nil: // the queue is new
 		s.queues.block(q, p.current.Token, p.current.Deadline)
 	case q.waiters.first() == w: // its stamp is older than all others

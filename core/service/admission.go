@@ -9,7 +9,7 @@ func (s *Service) checkRules(w *waiter) verdict {
 		return busy(RefusedDenied)
 	case !w.claimed():
 		return undecided
-	case !s.role.draining && !s.table.allows(s.table.claimKind(w.options)):
+	case !s.role.draining && !s.table.allows(s.table.claimKind(&w.terms)):
 		return busy(RefusedLevel)
 	case w.attempt <= s.claims.lastAttempt(w.claim):
 		return superseded
@@ -52,7 +52,7 @@ func (s *Service) checkLimits(w *waiter, p *prospect) verdict {
 		return undecided
 	case s.table.summary.Grace: // the grant may have ended in the lost data, and TimedOut would skip a job
 		return busy(RefusedGracePeriod)
-	case w.wait == 0:
+	case w.wait == 0, s.table.skipsPause(w):
 		return timedOut
 	case w.crowded && w.claimed() && w.session.waiters.len == 0:
 		return busy(RefusedCrowded)
@@ -65,6 +65,8 @@ func (s *Service) mayStillWait(w *waiter) verdict {
 	q := w.queue
 	switch {
 	case w.waitEnd <= s.clock.now: // always true for an immediate attempt
+		return timedOut
+	case s.table.skipsPause(w):
 		return timedOut
 	case !q.space.mayLock(w.session):
 		return busy(RefusedDenied)

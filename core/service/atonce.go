@@ -32,7 +32,7 @@ func (s *Service) grantAtOnce(w *waiter) verdict {
 		return undecided
 	}
 	s.marks.add(w.key)
-	return granted(r.Token)
+	return granted(r)
 }
 
 // canReleaseAtOnce reports whether a request is a release that concerns no waiter, and can have an entry of its own.

@@ -13,7 +13,7 @@ const wallSlack = 100 * time.Millisecond
 // setSteadyClock sets the clock by which cooldowns become overdue. The node does that when it starts to serve.
 func (t *table) setSteadyClock() { t.steady.set(t.clock.unixOffset(), t.clock.now) }
 
-// setCooldown gives a command its cooldown or minimum, which may be 0, and the Unix time from which that counts.
+// setCooldown gives a command its cooldown, minimum or pause, which may be 0, and the Unix time from which that counts.
 func (t *table) setCooldown(c *lock.Command, d time.Duration) {
 	c.Cooldown, c.Wall = d, t.clock.wall()
 	if d > 0 {
@@ -34,15 +34,15 @@ func (t *table) cooldownLeft(g *lock.Grant) time.Duration {
 	return min(g.Deadline, t.overdueAt(g.WallEnd)) - t.clock.now
 }
 
-// nextOverdue returns when the first cooldown is overdue, or never.
+// nextOverdue returns when the first cooldown or pause is overdue, or never.
 func (t *table) nextOverdue() time.Duration {
-	if t.summary.Cooling == 0 {
+	if t.summary.Cooling+t.summary.Paused == 0 {
 		return never
 	}
 	return t.overdueAt(t.summary.WallEnd)
 }
 
-// overdueCommand ends the cooldowns that the replicated time has missed, for example in an outage.
+// overdueCommand ends the cooldowns and pauses that the replicated time has missed, for example in an outage.
 func (t *table) overdueCommand() lock.Command {
 	return lock.Command{Kind: lock.KindOverdue, Wall: t.clock.now + t.steady.offset - wallSlack}
 }

@@ -1,12 +1,17 @@
 package service
 
-import "github.com/ticketing-io/ticketing/core/wire"
+import (
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
 
 // verdict is how an acquire ends. The zero verdict means that it goes on.
 type verdict struct {
 	result AcquireResult
-	why    Refusal // only for AcquireBusy
-	token  uint64  // of the grant that the table has made for it, or 0
+	why    Refusal    // only for AcquireBusy
+	token  uint64     // of the grant that the table has made for it, or 0
+	isRun  bool       // that grant is new, and the run of a job
+	stop   *lock.Stop // of that grant, if an earlier attempt got it
 }
 
 var (
@@ -14,6 +19,7 @@ var (
 	timedOut   = verdict{result: AcquireTimedOut}
 	cancelled  = verdict{result: AcquireCancelled}
 	skipped    = verdict{result: AcquireSkipped}
+	paused     = verdict{result: AcquirePaused}
 	superseded = verdict{result: AcquireInterrupted}
 	gone       = verdict{result: AcquireGone}
 	redirected = verdict{result: AcquireRedirected}
@@ -21,7 +27,9 @@ var (
 	exhausted  = verdict{result: AcquireExhausted}
 )
 
-func granted(token uint64) verdict { return verdict{result: AcquireGranted, token: token} }
+func granted(r *lock.Result) verdict {
+	return verdict{result: AcquireGranted, token: r.Token, isRun: r.Job, stop: r.Stop}
+}
 
 func busy(why Refusal) verdict { return verdict{result: AcquireBusy, why: why} }
 
@@ -51,13 +59,15 @@ func (s *Service) finish(w *waiter, v verdict) {
 func (s *Service) overrule(w *waiter, v verdict) verdict {
 	switch {
 	case w.session.closed:
-		return verdict{result: AcquireGone, token: v.token}
+		return verdict{result: AcquireGone, token: v.token, isRun: v.isRun}
 	case v.result == AcquireGranted, v.result == AcquireUnknown, v.result == AcquireExhausted:
 		return v // a cancel can't take back a grant, or keep the session open
 	case w.cancelled:
 		return cancelled
 	case v.result == AcquireTimedOut && s.table.periodDone(w):
 		return skipped
+	case v.result == AcquireTimedOut && s.table.pause(w.key) != nil:
+		return paused
 	}
 	return v
 }
@@ -97,7 +107,7 @@ func (s *Service) answer(w *waiter, v verdict, sent func()) {
 		s.end(w.session, EndNotActive, "")
 	default:
 		a := Answer{Outcome: outcomes[v.result], Key: w.key, Token: v.token, Owner: w.owner, Sent: sent}
-		s.addFields(&a, w, v.why)
+		s.addFields(&a, w, v)
 		s.out.deliver(w.session, &a)
 		return
 	}
@@ -111,13 +121,15 @@ var outcomes = [...]Outcome{
 	AcquireGranted:     Granted,
 	AcquireTimedOut:    TimedOut,
 	AcquireCancelled:   TimedOut,
+	AcquirePaused:      TimedOut,
 	AcquireBusy:        Busy,
 	AcquireInterrupted: Failed,
 	AcquireSkipped:     Skipped,
 }
 
 // addFields completes the answer to an acquire for a client with the extension.
-func (s *Service) addFields(a *Answer, w *waiter, why Refusal) {
+func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
+	why := v.why
 	if why.Final() && (w.extended || w.session.extended) {
 		a.Outcome, a.Ext = Failed, s.table.rejection(w, why)
 		return
@@ -141,11 +153,13 @@ func (s *Service) addFields(a *Answer, w *waiter, why Refusal) {
 		if w.stateless() {
 			a.Ext = &wire.Fields{Waited: s.flight.entry.Elapsed - w.options.arrivedAt}
 		}
+		a.Ext = withStop(a.Ext, v.stop)
 	case TimedOut:
 		g, _ := s.table.current(w.key, s.clock.now)
 		if g.Cooling {
 			a.Ext = &wire.Fields{Cooldown: s.table.cooldownLeft(&g)}
 		}
+		a.Ext = withPause(a.Ext, s.table.pause(w.key))
 	}
 	s.table.addJobInfo(a, w)
 }

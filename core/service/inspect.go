@@ -12,8 +12,8 @@ type LongWait struct {
 	Waiter
 }
 
-// Key returns the current state of a key. If the key is not active or this node does not serve,
-// only the name is set.
+// Key returns the current state of a key. If this node does not serve, only the name is set. A key that is not
+// active has at most a Pause beside that.
 func (s *Service) Key(key string) Key {
 	s.lock(nil)
 	defer s.mu.Unlock()
@@ -90,7 +90,9 @@ func (s *Service) view(key string) Key {
 	return s.withQueue(k)
 }
 
+// withQueue adds what concerns the waiters to the view of a key.
 func (s *Service) withQueue(k Key) Key {
+	k.Pause = s.table.pause(k.Key)
 	q := s.queues.find(k.Key)
 	if q == nil {
 		return k

@@ -8,12 +8,14 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Errors of ResetJob. In both cases, nothing has changed.
+// Errors of ResetJob. In all cases, nothing has changed.
 var (
 	// ErrNoJob means that the key has no job record.
 	ErrNoJob = errors.New("no such job")
 	// ErrJobRunning means that the job holds its key.
 	ErrJobRunning = errors.New("the job is running")
+	// ErrJobPaused means that the job to forget is paused. Without its record, it would run at once.
+	ErrJobPaused = errors.New("the job is paused: resume it first")
 )
 
 // Jobs returns the job records of this node's table, also on a follower. They have no order, and must not
@@ -39,7 +41,7 @@ func (t *table) job(key string) (j *lock.Job) {
 
 // ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and from lock.ScheduleLevel
 // on, it erases the times that are in the future. With forget, it removes the whole record.
-// It calls done like ProposeCommand, which can also get ErrNoJob or ErrJobRunning.
+// It calls done like ProposeCommand, which can also get ErrNoJob, ErrJobRunning or ErrJobPaused.
 func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 	var j *lock.Job
 	var level uint32
@@ -64,6 +66,8 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 			err = ErrNoJob
 		case lock.Held:
 			err = ErrJobRunning
+		case lock.Refused:
+			err = ErrJobPaused
 		}
 		done(err)
 	})

@@ -36,6 +36,7 @@ const (
 	AcquireReclaimed                 // a later attempt of a claim received the grant of an earlier one
 	AcquireSkipped                   // its job has already succeeded in this period
 	AcquireRejected                  // by a rule, not for load; AcquireEvent.Refused is the reason
+	AcquirePaused                    // instead of AcquireTimedOut while its job is paused
 )
 
 // String returns the result's name in metrics and traces.
@@ -65,6 +66,8 @@ func (r AcquireResult) String() string {
 		return "skipped"
 	case AcquireRejected:
 		return "rejected"
+	case AcquirePaused:
+		return "paused"
 	}
 	return "none"
 }
@@ -88,9 +91,11 @@ type AcquireEvent struct {
 	Behind End
 	Entry  EntryInfo // the entry that granted it
 
-	Trace     wire.Trace // the caller's; may be zero
-	Attempt   uint32     // of its claim; 0 without one
-	Reclaimed bool       // an earlier attempt got this grant, so it is not a new one
+	Trace      wire.Trace // the caller's; may be zero
+	TraceState string     // the W3C tracestate of Trace, unchecked
+	Job        bool       // its grant is the run of a job; without a new grant: it asked for that
+	Attempt    uint32     // of its claim; 0 without one
+	Reclaimed  bool       // an earlier attempt got this grant, so it is not a new one
 
 	lock.Share            // as requested
 	Namespace  *Namespace // nil if the key is in none
@@ -124,6 +129,8 @@ type End struct {
 	Holder   lock.Holder
 	Renewals uint64        // number of renewals
 	Forced   bool          // an operator released it
+	Job      bool          // it was the run of a job
+	Stopped  bool          // an operator had asked it to stop
 	Expired  bool          // its lease expired; otherwise it was released
 	At       time.Time     // when the end was decided
 	Took     time.Duration // for a release: from parsing it to the decision
@@ -194,10 +201,12 @@ type ReleaseEvent struct {
 	End                // Held is only set if Current is true
 	Trace   wire.Trace // the caller's; may be zero
 
-	Report    lock.Report // the caller's; may be zero
-	By        lock.Holder // the caller; zero for an operator and for an undelivered grant
-	Slots     uint32      // of the grant; 0 if it was exclusive
-	Namespace *Namespace  // nil if the key is in none
+	TraceState string      // as in an AcquireEvent
+	Output     string      // the caller's, of any bytes; it is stored nowhere else
+	Report     lock.Report // the caller's; may be zero
+	By         lock.Holder // the caller; zero for an operator and for an undelivered grant
+	Slots      uint32      // of the grant; 0 if it was exclusive
+	Namespace  *Namespace  // nil if the key is in none
 }
 
 // RenewEvent is the end of one renewal. Renewals of token 0 are not reported.

@@ -32,6 +32,10 @@ type order struct {
 func (s *Service) ProposeCommand(cmd lock.Command, done func(lock.Result, error)) {
 	s.lock(nil)
 	defer s.unlock()
+	s.proposeOrder(cmd, done)
+}
+
+func (s *Service) proposeOrder(cmd lock.Command, done func(lock.Result, error)) {
 	switch {
 	case !s.role.serves():
 		s.out.answerOrder(done, lock.Result{}, ErrNotServing)

@@ -71,8 +71,8 @@ func (q *queue) remove(w *waiter) {
 // queues has the queue of each key, and knows what each waits for.
 //
 // Invariant: a key has a queue exactly while it has an undecided acquire. Each queue waits for exactly one of three
-// events: the end of the key's grant (it is in blocked), the next entry (it is in ready), or the outcome of the entry
-// in flight (it has proposed acquires). A queue in none of these would hang, and one in two would be granted twice.
+// events: the end of the key's grant or pause (it is in blocked), the next entry (it is in ready), or the outcome of the
+// entry in flight (it has proposed acquires). A queue in none of these would hang, and one in two would be granted twice.
 // timeouts has exactly the acquires that can time out.
 type queues struct {
 	byKey    map[string]*queue
@@ -174,6 +174,9 @@ func (all *queues) blockForRegroup(q *queue) {
 	all.regroupDue = true
 }
 
+// blockForPause makes the first waiter wait for the entry that ends the pause of its key.
+func (all *queues) blockForPause(q *queue) { all.block(q, 0, never) }
+
 // updateTimeout starts or stops the timeout of an acquire whose state has changed.
 func (all *queues) updateTimeout(w *waiter) {
 	if w.Queued() {
@@ -200,7 +203,7 @@ func (all *queues) anyUnproposed() *waiter {
 }
 
 // reschedule looks up the key's current grant to find out what the first waiter waits for: the end
-// of that grant, or the next entry. It is needed when the outcome of an entry doesn't say.
+// of that grant or of a pause, or the next entry. It is needed when the outcome of an entry doesn't say.
 func (s *Service) reschedule(q *queue) {
 	if q.empty() { // finish has dropped it
 		return
@@ -212,9 +215,12 @@ func (s *Service) reschedule(q *queue) {
 	}
 	w := q.waiters.first()
 	sealDecides := q.shared && w.state == arriving // sealShared proposes it or parks it
-	if sealDecides || w.fits(&g, held) {
+	switch {
+	case w.state == parked && s.table.pause(q.key) != nil:
+		s.queues.blockForPause(q)
+	case sealDecides || w.fits(&g, held):
 		s.queues.markReady(q)
-	} else {
+	default:
 		s.queues.block(q, g.Token, g.Deadline)
 	}
 }

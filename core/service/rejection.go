@@ -67,7 +67,7 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
 			"start it with --data-dir")
 	case RefusedLevel:
-		return t.levelTooLow(t.claimKind(w.options))
+		return t.levelTooLow(t.claimKind(&w.terms))
 	}
 	return &wire.Fields{Code: why.String()}
 }

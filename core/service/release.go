@@ -40,6 +40,9 @@ type tokenTerms struct {
 	cooldown time.Duration
 	report   lock.Report
 	trace    wire.Trace
+
+	// Only observers get these.
+	traceState, output string
 }
 
 // undelivered returns the release of a grant that never reached its client.
@@ -73,7 +76,7 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x)}
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x), traceState: x.TraceState, output: x.Output}
 	s.submit(&tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
 }
 
@@ -148,8 +151,8 @@ func (s *Service) proposeTokenRequest(r *tokenRequest) {
 	s.proposeNext()
 }
 
-// answerTokenRequest ends a release or renewal that the table has decided.
-func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome) {
+// answerTokenRequest ends a release or renewal that the table has decided. stop is that of a renewed grant, or nil.
+func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome, stop *lock.Stop) {
 	s.uncountTokenRequest(r)
 	switch {
 	case r.forced != nil:
@@ -157,7 +160,7 @@ func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome) {
 	case r.session != nil:
 		a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
 		if r.ext != nil {
-			a.Owner, a.Ext = r.ext.id, noFields
+			a.Owner, a.Ext = r.ext.id, withStop(noFields, stop)
 		}
 		if outcome == Failed {
 			a.Ext = sharedCooldownFields

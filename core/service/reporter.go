@@ -38,9 +38,13 @@ func (r *reporter) acquire(w *waiter, v verdict) (sent func()) {
 	*e = AcquireEvent{}
 	e.Key, e.Owner, e.Holder, e.Namespace = w.key, w.owner, w.session.holder, w.namespace()
 	e.Wait, e.Lease, e.Share = w.waited+w.wait, w.lease, w.share()
-	e.Trace, e.Attempt = w.trace, w.attempt
+	e.Trace, e.TraceState, e.Attempt = w.trace, w.traceState, w.attempt
 	e.Result, e.Refused, e.Token = eventResult(w, v), v.why, v.token
 	e.Reclaimed = w.reclaims && v.token != 0
+	e.Job = v.isRun
+	if v.token == 0 || e.Reclaimed {
+		e.Job = w.options != nil && w.options.Job
+	}
 	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, w.position
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
@@ -74,7 +78,8 @@ func (r *reporter) addCause(e *AcquireEvent, w *waiter) {
 	q := w.queue
 	switch {
 	case q == nil: // reading the table for a failed try is only worth it in a caller's trace
-		if e.Result == AcquireTimedOut && w.trace != (wire.Trace{}) {
+		failedTry := e.Result == AcquireTimedOut || e.Result == AcquirePaused
+		if failedTry && w.trace != (wire.Trace{}) {
 			e.Behind = r.table.behind(w.key)
 		}
 	case e.Token != 0:
@@ -113,9 +118,11 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	e.Forced = e.Current && request.forced != nil
 	e.Owner, e.Holder, e.Slots, e.Renewals = result.Owner, result.Holder, result.Slots, result.Renewals
 	e.Held, e.Cooldown = result.Held, result.Left
+	e.Job, e.Stopped = result.Job, result.Stop != nil
 	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
+		e.TraceState, e.Output = request.ext.traceState, request.ext.output
 	}
 	if request.session != nil {
 		e.By = request.session.holder
@@ -144,7 +151,7 @@ func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
 		return nil
 	}
 	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Namespace: p.rules, End: End{
-		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true,
+		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
 		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry,
 	}}
 	if g.WallEnd != 0 { // it has a minimum

@@ -38,11 +38,11 @@ func (s *Service) nextEntry() time.Duration {
 		return 0
 	}
 	next := s.watches.nextEnd()
-	deadline, running := s.table.proposer.NextDeadline() // of a lease, a cooldown or the grace period
+	deadline, running := s.table.proposer.NextDeadline() // of a lease, a cooldown, a pause or the grace period
 	if running {
 		next = min(next, deadline, s.table.nextOverdue())
 	}
-	if running && s.clustered && !s.table.summary.OnlyCooling { // cooldowns have their wall-clock end instead
+	if running && s.clustered && !s.table.summary.OnlyCooling { // the others have a wall-clock end
 		next = min(next, s.flight.sealedAt+Tick)
 	}
 	if s.table.summary.Planned {

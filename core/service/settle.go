@@ -35,6 +35,9 @@ func (s *Service) settle(out *lock.Outcome) {
 			s.settleRelease(&p.request, r)
 		}
 	}
+	for _, key := range out.Intervened {
+		s.intervened(key)
+	}
 	s.flight.answerProbes(&s.out)
 	s.watches.answer(out, &s.flight)
 	if s.flight.lost {
@@ -77,7 +80,7 @@ func (s *Service) grantEnded(key string, end *End) {
 func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 	q, deadline := w.queue, s.flight.entry.Elapsed+w.lease
 	w.reclaims = r.Status == lock.Reclaimed
-	if r.Status == lock.Held { // for example, a renewal was in flight when the lease ended
+	if r.Status == lock.Held { // for example, a renewal was in flight when the lease ended, or the job is paused
 		s.requeue(w)
 	} else {
 		s.finish(w, verdictOf(r))
@@ -108,7 +111,7 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 func verdictOf(r *lock.Result) verdict {
 	switch r.Status {
 	case lock.Granted, lock.Reclaimed:
-		return granted(r.Token)
+		return granted(r)
 	case lock.Superseded:
 		return superseded
 	case lock.Skipped:
@@ -149,17 +152,17 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 			s.events.release(request, r)
 		}
 	}
-	s.answerTokenRequest(request, outcome)
+	s.answerTokenRequest(request, outcome, nil)
 }
 
 func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
 	s.events.renewal(request, r)
 	if r.Status != lock.Renewed {
-		s.answerTokenRequest(request, NotCurrent)
+		s.answerTokenRequest(request, NotCurrent, nil)
 		return
 	}
 	s.grantExtended(request.key, request.token, s.flight.entry.Elapsed+r.Left)
-	s.answerTokenRequest(request, Renewed)
+	s.answerTokenRequest(request, Renewed, r.Stop)
 }
 
 // grantExtended makes the waiters of a renewed key wait for the new deadline. If the first waiter is
@@ -184,6 +187,7 @@ func (s *Service) recheckQueues() {
 	s.flight.lost = false
 	s.marks.missAll()
 	for _, q := range s.queues.byKey {
+		s.skipPaused(q)
 		s.reschedule(q)
 	}
 }

@@ -9,7 +9,7 @@ const (
 	// Granted means that the client holds the key, with the token in the answer.
 	Granted Outcome = iota + 1
 	// TimedOut means that the key was not granted during the wait, that an immediate attempt found
-	// it taken, or that the client cancelled the acquire.
+	// it taken, that its job is paused, or that the client cancelled the acquire.
 	TimedOut
 	// Busy means that the server rejected the acquire without granting it. Refusal lists the
 	// reasons.
@@ -28,7 +28,7 @@ const (
 	State
 	// Skipped means that the acquire's job has already succeeded in its period.
 	Skipped
-	// Observed has the holders of a key.
+	// Observed has the holders of a key, or the state of a watched grant.
 	Observed
 )
 
@@ -37,7 +37,7 @@ type Answer struct {
 	Outcome Outcome
 	Attempt uint32 // only for Granted with a claim, for AbandonAttempt
 	Key     string
-	Token   uint64       // only for Granted, Released, Renewed and NotCurrent
+	Token   uint64       // only for Granted, Released, Renewed, NotCurrent, and Observed for WatchGrant
 	Owner   uint64       // the owner of an acquire, or the ID of an extended request
 	Ext     *wire.Fields // set for an extended request; it must not be changed
 	// Sent must be called once the answer has been written, or when it never will be. It may be

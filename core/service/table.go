@@ -25,8 +25,8 @@ type Proposer interface {
 	Len() int
 	// Oldest returns the keys with the oldest grants, oldest first, at most limit.
 	Oldest(limit int) []string
-	// NextDeadline returns when the next lease expires or the grace period ends, whichever is
-	// earlier. It returns false if there is neither.
+	// NextDeadline returns when the next lease, cooldown or pause or the grace period ends.
+	// It returns false if there is none.
 	NextDeadline() (at time.Duration, ok bool)
 }
 
@@ -107,17 +107,22 @@ func (t *table) writeGrant(cmd *lock.Command, w *waiter) {
 	if !w.claimed() {
 		return
 	}
-	cmd.Kind, cmd.Claim, cmd.Attempt = t.claimKind(w.options), w.claim, w.attempt
+	cmd.Kind, cmd.Claim, cmd.Attempt = t.claimKind(&w.terms), w.claim, w.attempt
+	cmd.Stoppable = w.stoppable && cmd.Kind == lock.KindHold
 	t.setCooldown(cmd, w.minimum)
-	if cmd.Kind != lock.KindClaim {
+	if cmd.Kind != lock.KindClaim && w.options != nil {
 		cmd.Options = &w.options.Options
 	}
 }
 
-// claimKind returns the command that grants a claim with these options, which may be nil. A mere wish for
-// a job record is dropped below its level.
-func (t *table) claimKind(o *options) lock.Kind {
+// claimKind returns the command that grants a claim with these terms. A mere wish for a job record,
+// for stops or for alerts is dropped below its level.
+func (t *table) claimKind(x *terms) lock.Kind {
+	o := x.options
+	needsHold := x.stoppable || o != nil && o.Alerts != lock.Alerts{}
 	switch {
+	case needsHold && t.allows(lock.KindHold):
+		return lock.KindHold
 	case o == nil:
 		return lock.KindClaim
 	case o.Job && o.NeedsScheduleLevel():

@@ -9,35 +9,39 @@ import (
 
 // terms are what the extension adds to an acquire (docs/PROTOCOL.md, section 6).
 type terms struct {
-	stamp    wire.Stamp // every waiter has one
-	claim    lock.Claim
-	minimum  time.Duration
-	options  *options // nil for most acquires
-	attempt  uint32
-	trace    wire.Trace
-	extended bool
-	crowded  bool // see Acquire.Crowded
+	stamp      wire.Stamp // every waiter has one
+	claim      lock.Claim
+	minimum    time.Duration
+	options    *options // nil for most acquires
+	attempt    uint32
+	trace      wire.Trace
+	traceState string
+	stoppable  bool
+	extended   bool
+	crowded    bool // see Acquire.Crowded
 }
 
 // options are the rarer terms.
 type options struct {
 	lock.Options
-	clock     time.Duration // the client's Unix time
-	holding   wire.Tokens
-	stateless bool
-	arrivedAt time.Duration // of a stateless attempt
-	run       *jobRun       // nil without a period or a schedule
+	clock      time.Duration // the client's Unix time
+	holding    wire.Tokens
+	stateless  bool
+	skipPaused bool
+	arrivedAt  time.Duration // of a stateless attempt
+	run        *jobRun       // nil without a period or a schedule
 }
 
 func optionsOf(a *Acquire) *options {
 	x := &a.Ext.Options
-	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless}
+	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless, skipPaused: x.SkipPaused}
 	o.setSchedule(x)
 	o.Note = x.Note
 	if x.Slots > 1 {
 		o.Slots = uint32(x.Slots)
 	} else {
-		o.Job = x.Job || o.Schedule != lock.Schedule{}
+		o.Alerts = lock.Alerts{WarnAfter: x.WarnAfter, AlertAfter: uint32(x.AlertAfter)}
+		o.Job = x.Job || o.Schedule != lock.Schedule{} || o.Alerts != lock.Alerts{}
 	}
 	return o
 }
@@ -46,12 +50,13 @@ func unix(milliseconds uint64) time.Duration { return time.Duration(milliseconds
 
 func termsOf(a *Acquire) (t terms) {
 	if x := a.Ext; x != nil {
-		t.extended, t.trace, t.crowded = true, x.Trace, a.Crowded
+		t.extended, t.trace, t.traceState, t.crowded = true, x.Trace, x.TraceState, a.Crowded
 		if x.Claim != (wire.Claim{}) {
 			t.claim, t.attempt = lock.NewClaim(a.Key, x.Claim), uint32(x.Attempt)
-			t.stamp, t.minimum = x.Stamp, x.Minimum
+			t.stamp, t.minimum, t.stoppable = x.Stamp, x.Minimum, x.Stoppable
 		}
-		if a.Stateless || x.Options != (wire.Options{}) {
+		hasRareTerms := x.Options != wire.Options{Stoppable: x.Stoppable}
+		if a.Stateless || hasRareTerms {
 			t.options = optionsOf(a)
 		}
 	}

@@ -26,13 +26,18 @@ type Key struct {
 	// describe the grant that sets the limit.
 	Holders int
 	lock.Share
+
+	Stoppable bool       // the holder acts on a stop
+	Stop      *lock.Stop // nil unless an operator has asked the holder to stop
+	// Pause is nil unless the key's job is paused. That alone doesn't make the key active. Holders doesn't set it.
+	Pause *lock.Pause
 }
 
 // grantView returns the view of a grant, whose times are on the clock of now.
 func grantView(g *lock.Grant, now time.Duration) Key {
 	k := Key{
 		Key: g.Key, Held: true, Token: g.Token, Owner: g.Owner, Holder: g.Holder, Lease: g.Lease, Renewals: g.Renewals,
-		HeldFor: max(0, now-g.Since), Left: max(0, g.Deadline-now), Share: g.Share,
+		HeldFor: max(0, now-g.Since), Left: max(0, g.Deadline-now), Share: g.Share, Stoppable: g.Stoppable, Stop: g.Stop,
 	}
 	if g.Slots > 1 {
 		k.Holders = g.Holders

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
@@ -12,19 +11,30 @@ import (
 // watchGrain is the grid on which the waits of observers end, so that one entry confirms many.
 const watchGrain = 250 * time.Millisecond
 
-// watch is an unanswered request for the holders of a key.
+// watch is an unanswered request for the holders of a key, or for the stop of one grant.
 type watch struct {
 	due.Slot // in watches.ends; ordered by the number of the last entry that was sealed before it arrived
 	session  *Session
 	id       uint64
 	key      string
 	version  uint64
+	token    uint64 // of the grant; 0 for all holders
 
 	inKey, inSession link[watch]
 }
 
 // confirmedBy reports whether the entry was sealed after the watch arrived.
 func (w *watch) confirmedBy(f *flight) bool { return w.Order() < f.number }
+
+// hasNews reports whether the table has something that the observer doesn't know.
+func (w *watch) hasNews(m *lock.Machine) bool {
+	if w.token == 0 {
+		version, _ := m.Version(w.key)
+		return version != w.version
+	}
+	g, held := m.Grant(w.key, w.token)
+	return !held || g.Stop != nil
+}
 
 func (w *watch) refusal(code string) *Answer {
 	return &Answer{Outcome: Busy, Key: w.key, Owner: w.id, Ext: &wire.Fields{Code: code}}
@@ -33,8 +43,9 @@ func (w *watch) refusal(code string) *Answer {
 // watchers are the watches of one key.
 type watchers struct {
 	list[watch]
-	answer *wire.Fields
-	entry  uint64 // after which answer was read
+	answer    *wire.Fields
+	entry     uint64 // after which answer was read
+	announced uint64 // the last entry whose changes were announced
 }
 
 // watches has the requests of observers, until the holders of their key change or their wait ends.
@@ -57,6 +68,17 @@ func newWatches(t *table, u *usage, out *outbox) watches {
 // Observe answers with the holders of a key when their version is not x.Version, or x.Wait has passed. It
 // blocks like a probe. crowded is the same as in an Acquire.
 func (s *Service) Observe(c *Session, id uint64, key string, x *wire.Fields, crowded bool) {
+	s.watch(&watch{session: c, id: id, key: key, version: x.Version}, x.Wait, crowded)
+}
+
+// WatchGrant answers when the grant with this token has been asked to stop or has ended, or x.Wait has passed. It
+// blocks like a probe. A crowded server accepts it, because a holder keeps its connection anyway.
+func (s *Service) WatchGrant(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.watch(&watch{session: c, id: id, key: key, token: token}, x.Wait, false)
+}
+
+func (s *Service) watch(w *watch, wait time.Duration, crowded bool) {
+	c, id, key := w.session, w.id, w.key
 	s.lock(c)
 	defer s.unlock()
 	served := s.await(c, kindProbe)
@@ -64,14 +86,15 @@ func (s *Service) Observe(c *Session, id uint64, key string, x *wire.Fields, cro
 		s.turnAway(c)
 		return
 	}
-	w := &watch{session: c, id: id, key: key, version: x.Version}
 	p := s.usage.spaces.of(key)
-	startsToWait := x.Wait > 0 && c.waiters.len == 0 && c.watches.len == 0
+	startsToWait := wait > 0 && c.waiters.len == 0 && c.watches.len == 0
 	switch {
 	case s.table.summarizer == nil:
 		s.out.deliver(c, &Answer{Outcome: Failed, Owner: id, Ext: failure(wire.CodeUnsupported, "this server can't list holders")})
 	case !p.mayObserve(c):
 		s.deny(c, id, key, "observe")
+	case w.token != 0 && !s.table.allows(lock.KindStop):
+		s.out.deliver(c, &Answer{Outcome: Failed, Owner: id, Ext: s.table.levelTooLow(lock.KindStop)})
 	case s.table.summary.Grace: // a holder may be missing from the table
 		s.out.deliver(c, w.refusal(RefusedGracePeriod.String()))
 	case crowded && startsToWait:
@@ -79,7 +102,7 @@ func (s *Service) Observe(c *Session, id uint64, key string, x *wire.Fields, cro
 	case s.usage.observersFull(p):
 		s.out.deliver(c, w.refusal("observers"))
 	default:
-		s.watches.add(w, x.Wait, &s.flight)
+		s.watches.add(w, wait, &s.flight)
 		s.proposeNext()
 	}
 }
@@ -94,10 +117,10 @@ func (all *watches) add(w *watch, wait time.Duration, f *flight) {
 	w.session.watches.pushBack(&w.inSession, w)
 	all.usage.countObserver(w.key, 1)
 
-	var version uint64
-	all.table.read(func(m *lock.Machine) { version, _ = m.Version(w.key) })
+	var news bool
+	all.table.read(func(m *lock.Machine) { news = w.hasNews(m) })
 	end := all.table.clock.now
-	if version == w.version && wait > 0 {
+	if !news && wait > 0 {
 		end = (end + wait + watchGrain - 1).Truncate(watchGrain)
 	}
 	all.ends.Add(w, end, f.number)
@@ -136,6 +159,9 @@ func (all *watches) answer(out *lock.Outcome, f *flight) {
 	for _, c := range out.Changes {
 		all.announce(c.Key, f)
 	}
+	for _, key := range out.Intervened {
+		all.announce(key, f)
+	}
 	if f.lost { // the lost entry may have changed any key
 		for key := range all.byKey {
 			all.announce(key, f)
@@ -150,18 +176,23 @@ func (all *watches) answer(out *lock.Outcome, f *flight) {
 	}
 }
 
-// announce answers the watches of a key that have another version. Those that came too late for this entry get
+// announce answers the watches of a key that have news. Those that came too late for this entry get
 // the next one.
 func (all *watches) announce(key string, f *flight) {
 	same := all.byKey[key]
-	if same == nil || same.entry == f.number {
+	if same == nil || same.announced == f.number {
 		return
 	}
-	version := all.holders(key, f).Version
-	for _, w := range slices.Collect(same.all()) {
-		if w.version == version {
-			continue
+	same.announced = f.number
+	var informed []*watch
+	all.table.read(func(m *lock.Machine) {
+		for w := range same.all() {
+			if w.hasNews(m) {
+				informed = append(informed, w)
+			}
 		}
+	})
+	for _, w := range informed {
 		if w.confirmedBy(f) {
 			all.answerOne(w, f)
 		} else {
@@ -172,7 +203,13 @@ func (all *watches) announce(key string, f *flight) {
 }
 
 func (all *watches) answerOne(w *watch, f *flight) {
-	all.out.deliver(w.session, &Answer{Outcome: Observed, Key: w.key, Owner: w.id, Ext: all.holders(w.key, f)})
+	a := Answer{Outcome: Observed, Key: w.key, Token: w.token, Owner: w.id}
+	if w.token == 0 {
+		a.Ext = all.holders(w.key, f)
+	} else {
+		all.table.read(func(m *lock.Machine) { a.Ext = grantFields(m, w.key, w.token) })
+	}
+	all.out.deliver(w.session, &a)
 	all.remove(w)
 }
 
@@ -196,6 +233,17 @@ func holderFields(m *lock.Machine, key string) *wire.Fields {
 	}
 	version, holders := m.Version(key)
 	return &wire.Fields{Options: wire.Options{Version: version, Count: uint64(holders), Holders: wire.EncodeHolders(list)}}
+}
+
+// heldFields says that a watched grant is current.
+var heldFields = &wire.Fields{Options: wire.Options{Count: 1}}
+
+func grantFields(m *lock.Machine, key string, token uint64) *wire.Fields {
+	g, held := m.Grant(key, token)
+	if !held {
+		return noFields
+	}
+	return withStop(heldFields, g.Stop)
 }
 
 // refuseAll tells all observers that this node no longer knows the holders.

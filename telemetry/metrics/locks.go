@@ -15,8 +15,8 @@ type Locks struct {
 	buffer     buffer
 	namespaces map[string]*NamespaceCounts // by prefix; guarded by the buffer's lock
 
-	acquires [service.AcquireRejected + 1]prometheus.Counter
-	waits    [service.AcquireRejected + 1]prometheus.Observer // nil for results without a wait
+	acquires [service.AcquirePaused + 1]prometheus.Counter
+	waits    [service.AcquirePaused + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
 	refusals [service.RefusedLevel + 1]prometheus.Counter
@@ -75,7 +75,7 @@ func newLocks(f factory) *Locks {
 
 func (l *Locks) makeAcquires(f factory) {
 	acquires := f.counters("ticketing_acquires_total", "Total number of finished acquires by outcome.", "outcome")
-	for result := service.AcquireGranted; result <= service.AcquireRejected; result++ {
+	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
 	l.longWaitsAbandoned = f.counter("ticketing_long_waits_abandoned_total",

@@ -24,7 +24,7 @@ type Ring struct {
 	mu      sync.Mutex
 	recent  []request // a ring buffer once it is full
 	next    int
-	slowest [service.AcquireRejected + 1][]request // by result, the slowest first
+	slowest [service.AcquirePaused + 1][]request // by result, the slowest first
 }
 
 func newRing(build func(*request) *Trace) *Ring { return &Ring{build: build} }

@@ -1,0 +1,27 @@
+package lock
+
+import (
+	"math"
+	"time"
+)
+
+// failedPeriod is the last period that Job.FailedPeriods counts. It is zero for a run without a period.
+type failedPeriod struct{ start, end time.Duration } // as Run.For and Run.PeriodEnd
+
+// countFailures updates FailedPeriods with a run that has ended.
+//
+// A run that makes up for an earlier period says nothing about the latest ones, so it neither counts nor ends the series.
+func (j *Job) countFailures(run *Run) {
+	latest := max(j.lastFailed.start, j.done.For)
+	makesUp := (run.Again || run.Chosen) && run.PeriodEnd != 0 && run.PeriodEnd <= latest
+	cures := run.Ending.Success() || run.Ending == Finished && !j.NeedsSuccess()
+	isCounted := run.PeriodEnd != 0 && run.PeriodEnd == j.lastFailed.end
+	switch {
+	case run.Ending == 0, makesUp:
+	case cures:
+		j.FailedPeriods, j.lastFailed = 0, failedPeriod{}
+	case run.Ending != Finished && !isCounted:
+		j.FailedPeriods = min(j.FailedPeriods, math.MaxUint32-1) + 1
+		j.lastFailed = failedPeriod{run.For, run.PeriodEnd}
+	}
+}

@@ -1,0 +1,163 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// Errors of Stop, Pause and Resume. In all cases, nothing has changed.
+var (
+	// ErrLevel means that the feature level is below lock.PauseLevel.
+	ErrLevel = fmt.Errorf(`stop and pause need feature level %d: upgrade all nodes, then run "ticketing upgrade finalize"`, lock.PauseLevel)
+	// ErrNotCurrent means that the key has no grant with this token, or no longer has.
+	ErrNotCurrent = errors.New("the grant has ended")
+	// ErrNotStoppable means that the holder has not said that it acts on a stop.
+	ErrNotStoppable = errors.New("the holder's client can't be asked to stop")
+	// ErrPauseLength means that a pause is not positive, or longer than lock.MaxPause.
+	ErrPauseLength = fmt.Errorf("a pause must be longer than 0 and at most %d days", lock.MaxPause/(24*time.Hour))
+	// ErrNotPaused means that the job to resume is not paused.
+	ErrNotPaused = errors.New("the job is not paused")
+)
+
+// Stop asks the holder of a grant to end its work. The grant stays until it is released or expires. Unless pause is 0,
+// the same commit pauses the job for at least that time. by and reason are cut to lock.MaxBy and lock.MaxReason.
+//
+// It calls done like ProposeCommand, which can also get ErrLevel, ErrNotCurrent or ErrNotStoppable, and with a pause,
+// ErrNoJob or ErrPauseLength. Asking again succeeds, and keeps the first request.
+func (s *Service) Stop(key string, token uint64, by, reason string, pause time.Duration, done func(error)) {
+	if pause < 0 || pause > lock.MaxPause {
+		done(ErrPauseLength)
+		return
+	}
+	s.intervene(lock.Command{Kind: lock.KindStop, Key: key, Token: token, Cooldown: pause, Cause: causeOf(by, reason)}, done)
+}
+
+// Pause lets nobody acquire the key of a job for the time d, which replaces that of a current pause. It ends no grant.
+// It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrPauseLength.
+func (s *Service) Pause(key string, d time.Duration, by, reason string, done func(error)) {
+	if d <= 0 || d > lock.MaxPause {
+		done(ErrPauseLength)
+		return
+	}
+	s.intervene(lock.Command{Kind: lock.KindPause, Key: key, Cooldown: d, Cause: causeOf(by, reason)}, done)
+}
+
+// Resume ends the pause of a job. It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrNotPaused.
+func (s *Service) Resume(key string, done func(error)) {
+	s.intervene(lock.Command{Kind: lock.KindResume, Key: key}, done)
+}
+
+// causeOf returns texts that the table can store, and that a client accepts in a reply.
+func causeOf(by, reason string) *lock.Cause {
+	return &lock.Cause{By: input.Truncate(by, lock.MaxBy), Reason: input.Truncate(reason, lock.MaxReason)}
+}
+
+// intervene proposes a stop, a pause or a resume.
+func (s *Service) intervene(cmd lock.Command, done func(error)) {
+	if len(cmd.Key) > lock.MaxKey { // no entry could hold it
+		done(ErrNoJob)
+		return
+	}
+	answer := func(r lock.Result, err error) {
+		if err == nil {
+			err = interventionError(cmd.Kind, r.Status)
+		}
+		done(err)
+	}
+
+	s.lock(nil)
+	defer s.unlock()
+	if s.role.serves() && !s.table.allows(cmd.Kind) {
+		s.out.answerOrder(answer, lock.Result{}, ErrLevel)
+		return
+	}
+	s.table.setCooldown(&cmd, cmd.Cooldown)
+	s.proposeOrder(cmd, answer)
+}
+
+func interventionError(kind lock.Kind, status lock.Status) error {
+	switch {
+	case status == lock.NoRecord:
+		return ErrNoJob
+	case status == lock.Refused:
+		return ErrNotStoppable
+	case status == lock.NotCurrent && kind == lock.KindResume:
+		return ErrNotPaused
+	case status == lock.NotCurrent:
+		return ErrNotCurrent
+	}
+	return nil
+}
+
+// pause returns the pause that makes a key unavailable, or nil. It ignores one that is over, which the next entry
+// ends first.
+func (t *table) pause(key string) *lock.Pause {
+	if t.summary.Paused == 0 {
+		return nil
+	}
+	var p *lock.Pause
+	t.read(func(m *lock.Machine) {
+		j := m.Job(key)
+		if !j.Paused() {
+			return
+		}
+		deadline := j.Pause.Deadline - m.Now() + m.Elapsed()
+		if min(deadline, t.overdueAt(j.Pause.Until)) > t.clock.now {
+			p = &j.Pause
+		}
+	})
+	return p
+}
+
+// skipsPause reports whether an acquire must end now, because its job is paused.
+func (t *table) skipsPause(w *waiter) bool {
+	return w.options != nil && w.options.skipPaused && t.pause(w.key) != nil
+}
+
+// intervened updates the waiters of a key whose pause may have begun or ended.
+func (s *Service) intervened(key string) {
+	s.marks.add(key)
+	if q := s.queues.find(key); q != nil {
+		s.skipPaused(q)
+		s.reschedule(q)
+	}
+}
+
+// skipPaused answers the waiters of a queue that don't wait for the end of a pause.
+func (s *Service) skipPaused(q *queue) {
+	if s.table.pause(q.key) == nil {
+		return
+	}
+	for w := q.waiters.first(); w != nil; {
+		next := w.inQueue.next()
+		if w.state == parked && s.table.skipsPause(w) {
+			s.finish(w, timedOut)
+		}
+		w = next
+	}
+}
+
+// withPause returns the fields of a TimedOut answer with the pause, which may be nil.
+func withPause(x *wire.Fields, p *lock.Pause) *wire.Fields {
+	if p == nil {
+		return x
+	}
+	x = new(*x) // other answers may share it
+	x.Intervention = wire.Intervention{PausedUntil: milliseconds(p.Until), By: p.By, Reason: p.Reason}
+	return x
+}
+
+// withStop returns the fields of an answer about a grant with its stop, which may be nil.
+func withStop(x *wire.Fields, stop *lock.Stop) *wire.Fields {
+	if stop == nil {
+		return x
+	}
+	x = new(*x)
+	x.Intervention = wire.Intervention{Stop: true, By: stop.By, Reason: stop.Reason}
+	return x
+}
