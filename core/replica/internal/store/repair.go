@@ -87,7 +87,7 @@ func (l *logFiles) open(describe func(*mark)) (_ *Log, err error) {
 		return nil, err
 	}
 	log.WAL, err = wal.Open(l.dir, wal.WithSegmentSize(int(l.SegmentSize)), wal.WithMetaStore(l.meta), wal.WithLogger(l.RaftLogger),
-		wal.WithSegmentFiler(segment.NewFiler(l.dir, markingFiles{l.vfs, l.mark})))
+		wal.WithSegmentFiler(segment.NewFiler(l.dir, markingFiles{zeroingFiles{l.vfs}, l.mark})))
 	if errors.Is(err, types.ErrCorrupt) {
 		return nil, Damaged(l.dir, "%v", err)
 	}

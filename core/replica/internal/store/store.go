@@ -120,7 +120,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.Log.Close(), s.mark.commit(func(m *mark) { m.Closed = true }), s.mark.file.Close())
 }
 
-// segmentFiles creates log files only if the disk has enough space.
+// segmentFiles creates log files only if the disk has enough space, and syncs no more of them than is needed.
 type segmentFiles struct{ types.VFS }
 
 // Create creates a file and allocates its space. A file that doesn't fit would use up the rest of the disk.
@@ -128,7 +128,13 @@ func (f segmentFiles) Create(dir, name string, size uint64) (types.WritableFile,
 	if err := checkRoom(dir, size); err != nil {
 		return nil, err
 	}
-	return f.VFS.Create(dir, name, size)
+	file, err := f.VFS.Create(dir, name, size)
+	return withDataSync(file), err
+}
+
+func (f segmentFiles) OpenWriter(dir, name string) (types.WritableFile, error) {
+	file, err := f.VFS.OpenWriter(dir, name)
+	return withDataSync(file), err
 }
 
 // checkRoom returns an error if the disk has less than size bytes available.
