@@ -124,7 +124,7 @@ func (s *session) setAwaited(what string) {
 
 func (s *session) startTLS(cfg *tls.Config) error {
 	s.setAwaited(awaitingTLS)
-	conn := tls.Client(s.raw, cfg)
+	conn := tls.Client(s.conn, cfg)
 	err := conn.Handshake()
 	var plain tls.RecordHeaderError
 	switch {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // replyBatch is how many replies are handled while the broker's mu is held once. More would
@@ -114,7 +115,7 @@ type cancel struct {
 
 func newSession(b *Broker, sl *slot, raw net.Conn) *session {
 	s := &session{
-		b: b, slot: sl, node: sl.node, raw: raw, conn: raw, silentSince: never,
+		b: b, slot: sl, node: sl.node, raw: raw, conn: direct.Conn(raw), silentSince: never,
 		buf:   make([]byte, readBuffer),
 		batch: make([]wire.Reply, 0, replyBatch),
 		wake:  make(chan struct{}, 1),

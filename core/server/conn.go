@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/internal/direct"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // conn is a connection. Its reader goroutine runs run. The fields after mu are guarded by

@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/internal/direct"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // errSlow means that the client doesn't read its replies.
