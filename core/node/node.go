@@ -27,6 +27,7 @@ import (
 var (
 	_ service.Summarizer = (*local.Proposer)(nil)
 	_ service.Summarizer = (*replica.Replica)(nil)
+	_ replica.Settler    = (*service.Service)(nil)
 )
 
 // Options has the parts of a node that don't come from its configuration.

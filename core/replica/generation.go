@@ -45,6 +45,7 @@ type generation struct {
 	leadership leadership
 	ballots    ballots
 	pace       pace
+	replies    replies       // of the proposing loop
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start

@@ -144,6 +144,7 @@ func (p *proposing) setEpoch(epoch uint64, tell func()) {
 
 // propose is the proposing loop of a generation. It commits one entry after the other.
 func (g *generation) propose() {
+	defer g.replies.wait()
 	p := &g.r.proposing
 	for {
 		select {
@@ -170,13 +171,18 @@ func (g *generation) commit(next *proposal) {
 	out, err := g.apply(next.data, func() { p.settle(next, service.Lost) })
 	switch {
 	case err == nil:
-		if !p.settle(next, func() { service.Applied(out) }) {
+		var unflushed []flusher
+		if !p.settle(next, func() { unflushed = queueAnswers(service, out) }) {
 			return
 		}
+		took := time.Since(start)
 		if o := g.r.opts.Observer; o != nil {
-			o.Committed(next.commands, time.Since(start))
+			o.Committed(next.commands, took)
 		}
-		g.gather(next.commands, time.Since(start))
+		nextIsDue := g.replies.send(unflushed, next.commands, took, service.QueuedCommands)
+		if !nextIsDue {
+			g.gather(next.commands, time.Since(start))
+		}
 	case notProposed(err):
 		if !p.settle(next, service.Refused) {
 			return

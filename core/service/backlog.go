@@ -30,7 +30,7 @@ func (b *backlog) dropTokenRequests(n int) {
 	b.handovers = 0
 }
 
-// addNote queues a note for a job's record, unless there are as many notes as records.
+// addNote queues a note for a job's record. It drops the note if lock.MaxJobs notes are queued.
 func (b *backlog) addNote(cmd lock.Command) {
 	if len(b.notes) < lock.MaxJobs {
 		b.notes = append(b.notes, cmd)

@@ -94,7 +94,7 @@ func (s *Service) moveUp(q *queue, firstLeft bool) {
 func (s *Service) answer(w *waiter, v verdict, sent func()) {
 	switch v.result {
 	case AcquireGone:
-		// Nobody will learn this token, so the next entry releases the grant. A stateless client may have
+		// No client will get this token, so the next entry releases the grant. A stateless client may have
 		// the token from an earlier attempt, so its grant stays until it is released or expires.
 		if v.token != 0 && !w.stateless() {
 			s.backlog.addTokenRequest(undelivered(w.key, v.token, w.attempt, s.clock.now))

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -54,19 +55,27 @@ func (o *outbox) unlockAndSend(mu *sync.Mutex) {
 		mu.Unlock()
 		return
 	}
-	dirty := append(make([]*Session, 0, fewSessions), o.dirty...)
-	for _, c := range dirty {
-		c.dirty = false
-	}
-	clear(o.dirty)
+	dirty := o.takeDirty(make([]Flusher, 0, fewSessions))
 	callbacks := o.callbacks
-	o.dirty, o.callbacks = o.dirty[:0], nil
+	o.callbacks = nil
 	mu.Unlock()
 
-	for _, c := range dirty {
-		c.sink.Flush()
+	for _, sink := range dirty {
+		sink.Flush()
 	}
 	for _, f := range callbacks {
 		f()
 	}
+}
+
+// takeDirty appends the sinks of the dirty sessions to a list. The caller must have them flushed.
+func (o *outbox) takeDirty(list []Flusher) []Flusher {
+	list = slices.Grow(list, len(o.dirty))
+	for _, c := range o.dirty {
+		c.dirty = false
+		list = append(list, c.sink)
+	}
+	clear(o.dirty)
+	o.dirty = o.dirty[:0]
+	return list
 }

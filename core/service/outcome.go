@@ -8,13 +8,24 @@ import "github.com/ticketing-io/ticketing/core/lock"
 
 // Applied reports the outcome of the entry in flight. The service answers its requests.
 func (s *Service) Applied(out *lock.Outcome) {
+	for _, sink := range s.Settle(out) {
+		sink.Flush()
+	}
+}
+
+// Flusher is the part of a Sink that sends its queued answers.
+type Flusher = interface{ Flush() }
+
+// Settle is Applied, but only queues the answers. The caller must flush each result, from any goroutine.
+func (s *Service) Settle(out *lock.Outcome) (unflushed []Flusher) {
 	s.lock(nil)
 	defer s.unlock()
 	if !s.flight.inFlight() {
-		return
+		return nil
 	}
 	s.settle(out)
 	s.cond.Broadcast()
+	return s.out.takeDirty(nil)
 }
 
 // Lost reports that the outcome of the entry in flight is unknown. The entry may have been applied,

@@ -21,7 +21,7 @@ func (t *terms) fits(g *lock.Grant, held bool) bool {
 // sealShared proposes grants for a ready queue whose key can have several holders.
 //
 // The rule: waiters enter in the order of the queue, as long as each fits beside the holders and those before it.
-// Nobody overtakes a waiter that must stay. Each further holder needs room in the quota and in the limit of keys.
+// Later waiters stay behind one that must wait. Each further holder needs room in the quota and in the limit of keys.
 func (s *Service) sealShared(q *queue) {
 	g, held := s.table.current(q.key, s.clock.now)
 	f := newForecast(&g, held, q.leaving, s.flight.lost)
