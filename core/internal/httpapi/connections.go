@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/sockopt"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
@@ -23,6 +24,9 @@ const (
 	firstID = 1_000_000_000_000
 	// maxSubject is how many bytes of a client certificate's subject are kept for display.
 	maxSubject = 256
+	// abandonedAfter is how long a request must have been in a closed socket to count as abandoned. A tool such as
+	// netcat closes its side right after a request, and still reads the answer.
+	abandonedAfter = 100 * time.Millisecond
 )
 
 // connections limits the open connections. At the limit, a new one replaces one without a request in progress.
@@ -68,7 +72,22 @@ func (c *conn) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
+// isAbandoned reports whether the caller left before its request was read, as happens while this process is frozen.
+// Package http notices that too, but only while the request is already on its way to the leader.
+//
+// A TLS client sends data when it closes, so the age of its request is unknown.
+func (c *conn) isAbandoned(hasTLS bool) bool {
+	tcp, ok := c.Conn.(*net.TCPConn)
+	if !ok {
+		return false
+	}
+	closed, silence := sockopt.PeerClosed(tcp)
+	return closed && (hasTLS || silence >= abandonedAfter)
+}
+
 type connKey struct{}
+
+func connOfRequest(req *http.Request) *conn { return req.Context().Value(connKey{}).(*conn) }
 
 func withConn(ctx context.Context, nc net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, connOf(nc))
@@ -123,7 +142,7 @@ func (cs *connections) add(nc net.Conn) *conn {
 
 // begin protects the connection of a valid request until its answer is written.
 func (cs *connections) begin(req *http.Request, token, name string) {
-	c := req.Context().Value(connKey{}).(*conn)
+	c := connOfRequest(req)
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.unlist(c)

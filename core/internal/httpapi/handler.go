@@ -52,7 +52,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Connection", "close") // a load balancer can then choose another node
 	}
 	if a.Code == codeUnknown && req.Context().Err() != nil {
-		a.Code = "disconnected"
+		a.Code = codeDisconnected
 	}
 	s.Observer.HTTPAnswered(name, a.Code, forwarded)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // else the write fails too
@@ -83,6 +83,9 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 	r, err := operations[name].parse(c.Body, time.Now())
 	if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false
+	}
+	if r.op == wire.OpAcquire && connOfRequest(req).isAbandoned(req.TLS != nil) {
+		return abandoned(), false // nobody would release its grant
 	}
 	s.conns.begin(req, from.name, r.name)
 	if r.Wait > 0 {

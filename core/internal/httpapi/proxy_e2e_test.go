@@ -34,11 +34,11 @@ type answered struct {
 	Code, Token string
 }
 
-// startProxied uses slow timers, so that a busy machine causes no election.
+// slowTimers keep a busy machine from causing an election.
+var slowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
+
 func startProxied(t *testing.T) *proxied {
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: []string{
-		"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s",
-	}})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: slowTimers})
 	return &proxied{Cluster: c, t: t, web: &http.Client{Transport: &http.Transport{TLSClientConfig: c.TLSConfig()}}}
 }
 
@@ -76,9 +76,8 @@ func (p *proxied) await(what string, condition func() bool) {
 	}
 }
 
-// waiters returns the number of waiters of all keys, from the metrics of the leader.
-func (p *proxied) waiters(leader *testcluster.Node) (n int) {
-	request, _ := http.NewRequest(http.MethodGet, leader.AdminURL+"/metrics", nil)
+func (p *proxied) metrics(n *testcluster.Node) string {
+	request, _ := http.NewRequest(http.MethodGet, n.AdminURL+"/metrics", nil)
 	request.Header.Set("Authorization", "Bearer "+p.AdminToken())
 	response, err := p.web.Do(request)
 	if err != nil {
@@ -86,7 +85,13 @@ func (p *proxied) waiters(leader *testcluster.Node) (n int) {
 	}
 	defer response.Body.Close()
 	metrics, _ := io.ReadAll(response.Body)
-	_, value, _ := strings.Cut(string(metrics), "\nticketing_waiters ")
+	return string(metrics)
+}
+
+// waiters returns the number of waiters of all keys, from the metrics of the leader.
+func (p *proxied) waiters(leader *testcluster.Node) (n int) {
+	metrics := p.metrics(leader)
+	_, value, _ := strings.Cut(metrics, "\nticketing_waiters ")
 	if _, err := fmt.Sscan(value, &n); err != nil {
 		p.t.Fatalf("no number of waiters in:\n%s", metrics)
 	}

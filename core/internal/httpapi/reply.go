@@ -12,9 +12,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Codes of errors, besides those of wire.OpFailed. codeOK is only for metrics.
+// Codes of errors, besides those of wire.OpFailed. codeOK and codeDisconnected are only for metrics.
 const (
 	codeOK           = "ok"
+	codeDisconnected = "disconnected"
 	codeHeld         = "held"
 	codeWaiting      = "waiting"
 	codeDone         = "done"
@@ -121,6 +122,13 @@ var (
 
 	tokenNotCurrent = problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
 )
+
+// abandoned is the reply for a caller that has left.
+func abandoned() reply {
+	a := unknown.reply()
+	a.Code = codeDisconnected
+	return a
+}
 
 func busy(reason string) problem {
 	return problem{Code: codeBusy, Reason: reason, Message: "the server can't take this request now (" + reason + "): repeat it after a pause"}

@@ -45,7 +45,7 @@ var layers = map[string][]string{
 	"core/coretest":     {"core"},
 	"internal":          {},
 
-	"core/internal/httpapi": {"core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
+	"core/internal/httpapi": {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
 	"internal/jobs":         {"core/lock"},
 
 	"internal/test/testcluster": {"deploy"},

@@ -1,2 +1,2 @@
-// Package sockopt sets the socket options that package net lacks. See UserTimeout.
+// Package sockopt has the socket options that package net lacks. See UserTimeout and PeerClosed.
 package sockopt

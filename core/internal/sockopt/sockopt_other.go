@@ -9,3 +9,6 @@ import (
 
 // UserTimeout returns nil, because this system has no such option. Its default timeout applies.
 func UserTimeout(time.Duration) func(network, address string, c syscall.RawConn) error { return nil }
+
+// PeerClosed returns false, because only Linux is asked. Here a close shows only after all data is read.
+func PeerClosed(syscall.Conn) (closed bool, silence time.Duration) { return false, 0 }
