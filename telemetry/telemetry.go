@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -77,9 +78,27 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 	}
 	t.tracer = trace.New(trace.Config{
 		Sample: settings.Sample, Callers: settings.Callers, Slow: c.Node.Trace.Slow, HashKeys: c.Node.Trace.HashKeys,
-		Node: c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
+		Address: address(c.Node),
+		Node:    c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
 	})
 	return t, nil
+}
+
+// address returns the address that clients use for this node, or "" if it listens on all interfaces and names none.
+func address(c config.Config) string {
+	if c.Advertise != "" {
+		return c.Advertise
+	}
+	for _, m := range c.Cluster.Members {
+		if m.ID == c.Cluster.NodeID {
+			return m.Client
+		}
+	}
+	host, port, _ := net.SplitHostPort(c.Listen)
+	if host == "" || port == "0" || net.ParseIP(host).IsUnspecified() {
+		return ""
+	}
+	return c.Listen
 }
 
 // salt returns the text that distinguishes this cluster's trace IDs from those of others. It is
@@ -106,7 +125,7 @@ func (t *Telemetry) tracing() metrics.Tracing {
 	return metrics.Tracing{
 		Sampled: t.tracer.Recorded(trace.ReasonRatio), Slow: t.tracer.Recorded(trace.ReasonSlow),
 		Unknown: t.tracer.Recorded(trace.ReasonUnknown), Linked: t.tracer.Recorded(trace.ReasonLinked),
-		Caller: t.tracer.Recorded(trace.ReasonCaller), Limited: t.tracer.Limited(),
+		Caller: t.tracer.Recorded(trace.ReasonCaller), Failed: t.tracer.Recorded(trace.ReasonFailed), Limited: t.tracer.Limited(),
 		DroppedTraces: t.tracer.Dropped(), DroppedSpans: exporter.Lost(), ExportFailures: exporter.Failures(),
 	}
 }
@@ -127,6 +146,26 @@ func (t *Telemetry) Traces() *trace.Ring { return t.tracer.Ring() }
 
 // Service returns the observer for core/service. It is a service.DenialObserver too.
 func (t *Telemetry) Service() service.Observer { return serviceObserver{t} }
+
+// Acquire counts an acquire and may record its trace. It is the observer's AcquireDecided, but also returns the ID of
+// that trace, or "".
+func (t *Telemetry) Acquire(e *service.AcquireEvent) (traceID string, answered func()) {
+	id, answered := t.tracer.Acquire(e)
+	t.metrics.Acquire(e, id)
+	return trace.Text(id), answered
+}
+
+// Release is like Acquire, for a release. It returns only the trace of a run that failed.
+func (t *Telemetry) Release(e *service.ReleaseEvent) (traceID string) {
+	t.metrics.Release(e)
+	return trace.Text(t.tracer.Release(e))
+}
+
+// Expiry is like Release, for an expired lease.
+func (t *Telemetry) Expiry(e *service.LeaseEvent) (traceID string) {
+	t.metrics.LeaseEnded(e)
+	return trace.Text(t.tracer.LeaseEnded(e))
+}
 
 // Server returns the observer for core/server.
 func (t *Telemetry) Server() server.Observer { return t.metrics.Connections }
@@ -154,26 +193,19 @@ type serviceObserver struct{ *Telemetry }
 
 // AcquireDecided counts an acquire and may record its trace.
 func (l serviceObserver) AcquireDecided(e *service.AcquireEvent) (answered func()) {
-	id, answered := l.tracer.Acquire(e)
-	l.metrics.Acquire(e, id)
+	_, answered = l.Acquire(e)
 	return answered
 }
 
 // ReleaseDecided counts a release and may record its trace.
-func (l serviceObserver) ReleaseDecided(e *service.ReleaseEvent) {
-	l.tracer.Release(e)
-	l.metrics.Release(e)
-}
+func (l serviceObserver) ReleaseDecided(e *service.ReleaseEvent) { l.Release(e) }
 
 // LeaseRenewed counts a renewal. Renewals are not traced, because a lock that is held for months
 // has millions of them.
 func (l serviceObserver) LeaseRenewed(e *service.RenewEvent) { l.metrics.Renewal(e) }
 
 // LeaseEnded counts an expired lease and may record its trace.
-func (l serviceObserver) LeaseEnded(e *service.LeaseEvent) {
-	l.tracer.LeaseEnded(e)
-	l.metrics.LeaseEnded(e)
-}
+func (l serviceObserver) LeaseEnded(e *service.LeaseEvent) { l.Expiry(e) }
 
 // GateChanged counts and logs that an admission limit starts or stops rejecting acquires.
 func (l serviceObserver) GateChanged(g service.Gate, closed bool) {

@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
 // Locks is the part of service.Service that the API uses.
@@ -85,6 +86,8 @@ type Config struct {
 	Table       *table.Table
 	Events      *events.Recorder
 	Memory      share.Memory
+	Runs        *runs.Store
+	LogURL      func() string            // the template of admin.log_url; may be nil
 	Refused     func() map[string]uint64 // rejected acquires since the start, by reason (service.Refusal)
 	Traces      Traces                   // nil if tracing is disabled
 	Audit       *audit.Log               // nil if it is not configured; actions are then rejected
@@ -186,6 +189,8 @@ func (a *API) routes() []route {
 		get("/search", a.search, "q", "match", "limit"),
 		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after").with(needsCopy),
 		get("/job", a.job, "key").with(needsCopy),
+		get("/run", a.runDetails, "key", "token").with(needsCopy),
+		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory),
 		get("/timeline", a.timeline, "key", "client", "since", "before").with(needsHistory),
 		get("/client", a.client, "name"),
 		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),

@@ -115,6 +115,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 	w.acquire(c, "k", time.Minute)
 	w.runJob("report", lock.Failed)
 	w.deadlock("a", "b")
+	run := "?key=backup&token=" + w.failWith("backup", "disk full")
 	w.act("close-connection", `{"connection":"`+w.api.idOf(12)+`","reason":"a test"}`)
 	w.node.state = node.State{
 		Clustered: true, ID: "n1", Role: replica.Leader, Leader: replica.Member{ID: "n1", Client: "a:2", Admin: "a:3"}, Term: 4, Serving: true,
@@ -127,6 +128,9 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
 		request += map[string]string{"/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web", "/release-preview": "?client=web"}[path]
+		if strings.HasPrefix(path, "/run") {
+			request += run
+		}
 		var got any
 		w.get(request, &got)
 		for _, fault := range d.check(path, schema, got) {

@@ -117,6 +117,32 @@ paths:
           description: "OK"
           content: {application/json: {schema: {$ref: "#/components/schemas/Job"}}}
         default: {$ref: "#/components/responses/Problem"}
+  /run:
+    get:
+      summary: "Get one run of a job; 404 if the server doesn't remember it"
+      x-role: viewer
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/RunDetails"}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /run/output:
+    get:
+      summary: "Get the output that a run sent with its release; 404 if none is kept"
+      x-role: operator
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/RunOutput"}}}
+        default: {$ref: "#/components/responses/Problem"}
   /search:
     get:
       summary: "Find keys in the history and the job records, and programs that held locks"
@@ -769,7 +795,7 @@ components:
         note: {type: string}
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
@@ -1112,7 +1138,7 @@ components:
       patternProperties: {"^(took_ms|kept_for)$": {deprecated: true}}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
-      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, or linked from another trace"}}
+      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed run"}}
     Traces:
       type: object
       additionalProperties: false

@@ -22,6 +22,9 @@ var trueInAnOutage = []string{
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
 }
 
+// aboutThePast lists the routes that answer in an outage with local=1.
+var aboutThePast = []string{"/timeline", "/run/output"}
+
 var (
 	fullDisk = node.State{Role: node.Single, Durable: true, Reason: errDisk.Error()}
 	follower = node.State{Clustered: true, ID: "n1", Role: replica.Follower, Leader: replica.Member{ID: "n2"}}
@@ -51,7 +54,7 @@ func TestEveryRouteSaysThatTheNodeIsOutOfService(t *testing.T) {
 					t.Errorf("%s%s: the header has the reason %q, want %q", rt.path, query, reason, st.Reason)
 				}
 				refused := got.Code == http.StatusServiceUnavailable && strings.Contains(got.Body.String(), "out of service: "+st.Reason)
-				answers := slices.Contains(trueInAnOutage, rt.path) || rt.path+query == "/timeline?local=1"
+				answers := slices.Contains(trueInAnOutage, rt.path) || slices.Contains(aboutThePast, rt.path) && query != ""
 				if refused == answers {
 					t.Errorf("%s%s with %q: got %d %.200s", rt.path, query, st.Reason, got.Code, got.Body)
 				}
@@ -69,7 +72,7 @@ func TestFollowerShowsOnlyWhatItHasACopyOf(t *testing.T) {
 	for _, rt := range w.api.routes() {
 		got := w.send(rt, "?local=1")
 		refused := got.Code == http.StatusServiceUnavailable && strings.Contains(got.Body.String(), "not the leader; the leader is n2")
-		answers := slices.Contains(trueInAnOutage, rt.path) || slices.Contains([]string{"/jobs", "/job", "/timeline"}, rt.path)
+		answers := slices.Contains(trueInAnOutage, rt.path) || slices.Contains(append([]string{"/jobs", "/job", "/run"}, aboutThePast...), rt.path)
 		if refused == answers {
 			t.Errorf("%s: got %d %.200s", rt.path, got.Code, got.Body)
 		}

@@ -180,4 +180,7 @@ func (a *API) findTrace(id, span string) (found *Trace) {
 	return found
 }
 
-var traceOutcomes = []string{"granted", "timeout", "cancelled", "busy", "disconnected", "exhausted", "unknown", "redirected", "interrupted", "reclaimed", "skipped", "rejected"}
+var traceOutcomes = []string{
+	"granted", "timeout", "cancelled", "busy", "disconnected", "exhausted", "unknown", "redirected", "interrupted", "reclaimed",
+	"skipped", "rejected", "paused",
+}

@@ -24,6 +24,7 @@ const (
 	Timeout    Kind = "timeout"
 	Busy       Kind = "busy"
 	Skipped    Kind = "skipped"  // its job has already succeeded in this period
+	Paused     Kind = "paused"   // its job is paused
 	Rejected   Kind = "rejected" // by a rule, which Text names
 
 	Reclaimed     Kind = "reclaimed"      // a claim that was sent again received its grant

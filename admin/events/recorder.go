@@ -101,7 +101,7 @@ func signal(c chan struct{}) {
 func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 	// The end of a grant has neither its wait nor its note.
 	granted := e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed
-	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped
+	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped || e.Result == service.AcquirePaused
 	if !needed && !unusual(e) && r.watches.Load() == 0 {
 		return nil
 	}
@@ -120,12 +120,12 @@ func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 }
 
 // unusual reports whether people may ask about an acquire later. That excludes attempts with wait 0
-// on a locked key, skipped runs, and redirected or interrupted acquires, because the leader records their end.
+// on a locked key, skipped and paused runs, and redirected or interrupted acquires, because the leader records their end.
 func unusual(e *service.AcquireEvent) bool {
 	switch e.Result {
 	case service.AcquireTimedOut:
 		return e.Wait > 0
-	case service.AcquireRedirected, service.AcquireInterrupted, service.AcquireSkipped:
+	case service.AcquireRedirected, service.AcquireInterrupted, service.AcquireSkipped, service.AcquirePaused:
 		return false
 	case service.AcquireGranted, service.AcquireReclaimed, service.AcquireCancelled, service.AcquireGone:
 		return e.Waited >= SlowWait

@@ -112,7 +112,7 @@ func (s *Store) totals() minutes {
 
 // snapshot returns everything before a cursor, for one iteration. Unlike a series of calls of Part, it
 // ends even if the keys change faster than they are read.
-func (s *Store) snapshot() (iter.Seq[*Part], Cursor) {
+func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first := &Part{Began: s.began, Lost: s.lost, Pushed: s.pushed, Minutes: slices.Clone(s.all)}
@@ -120,7 +120,7 @@ func (s *Store) snapshot() (iter.Seq[*Part], Cursor) {
 	for entry := s.recent.Back(); entry != nil; entry = entry.Prev() {
 		names = append(names, entry.Value.(*key).name)
 	}
-	return func(yield func(*Part) bool) {
+	return func(yield func(any) bool) {
 		for p := first; yield(p) && len(log)+len(names) > 0; {
 			p = &Part{Began: first.Began}
 			for ; len(log) > 0 && len(p.Events) < partEvents; log = log[1:] {

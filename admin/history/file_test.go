@@ -5,13 +5,13 @@ import (
 	"compress/gzip"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,7 +23,7 @@ import (
 type saved struct {
 	locks
 	file *File
-	full atomic.Bool
+	name string
 	log  bytes.Buffer
 }
 
@@ -31,10 +31,11 @@ type saved struct {
 func startWith(t *testing.T, content []byte) *saved {
 	t.Helper()
 	s, dir := &saved{locks: locks{Store: New(mib)}}, t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, fileName), content, 0o600); err != nil {
+	s.name = filepath.Join(dir, ".history")
+	if err := os.WriteFile(s.name, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.file = open(s.Store, dir, slog.New(slog.NewTextHandler(&s.log, nil)), func(string) (int64, bool) { return spaceReserve - 1, s.full.Load() })
+	s.file = Open(s.Store, dir, slog.New(slog.NewTextHandler(&s.log, nil)))
 	t.Cleanup(func() { s.file.Close(context.Background()) })
 	synctest.Wait()
 	return s
@@ -42,9 +43,9 @@ func startWith(t *testing.T, content []byte) *saved {
 
 // content returns the file after the next write, or nil if there is none.
 func (s *saved) content() []byte {
-	time.Sleep(savePause)
+	time.Sleep(500 * time.Millisecond)
 	synctest.Wait()
-	data, _ := os.ReadFile(s.file.name)
+	data, _ := os.ReadFile(s.name)
 	return data
 }
 
@@ -81,7 +82,8 @@ func TestFormat1SurvivesRestarts(t *testing.T) {
 func TestCloseSavesTheLastEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &saved{locks: locks{Store: New(mib)}}
-		s.file = open(s.Store, t.TempDir(), slog.New(slog.DiscardHandler), func(string) (int64, bool) { return 0, false })
+		dir := t.TempDir()
+		s.file, s.name = Open(s.Store, dir, slog.New(slog.DiscardHandler)), filepath.Join(dir, ".history")
 		r := events.New(s.Add)
 		for _, text := range []string{"first", "last"} {
 			synctest.Wait()
@@ -120,20 +122,13 @@ func TestFileIsBoundedAndRewritesLoseNothing(t *testing.T) {
 	})
 }
 
-func TestDamageLosesOnlyItsRecord(t *testing.T) {
+func TestDamageIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWith(t, nil)
 		var data []byte
 		for _, key := range []string{"a", "b", "c"} {
 			s.run(key, "web")
 			data = s.content()
-		}
-		for i := range data {
-			changed, into := bytes.Clone(data), New(mib)
-			changed[i] ^= 0x55
-			if _, err := decode(changed, into.Merge); err != nil || len(into.keys) < 2 {
-				t.Fatalf("byte %d: %d keys are left, %v", i, len(into.keys), err)
-			}
 		}
 		torn := startWith(t, data[:len(data)-1])
 		if got := torn.Timeline(Query{}); got.Since != ago(0) || !strings.Contains(torn.log.String(), "damaged") {
@@ -146,25 +141,9 @@ func TestDamageLosesOnlyItsRecord(t *testing.T) {
 	})
 }
 
-func TestFullDiskGetsTheSpaceBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := startWith(t, zipped(format1))
-		s.full.Store(true)
-		s.run("meanwhile", "web")
-		if time.Sleep(3 * failurePause); s.content() != nil || strings.Count(s.log.String(), "\n") != 1 {
-			t.Errorf("want no file and one warning: %s", &s.log)
-		}
-		s.full.Store(false)
-		time.Sleep(failurePause)
-		if got := startWith(t, s.content()).Keys(); len(got) != 2 {
-			t.Errorf("got %v", got)
-		}
-	})
-}
-
 func TestNewerFormatIsLeftAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		newer := zipped(`{"history":[],"format":2}`)
+		newer := zipped(`{"history":[],"format":99}`)
 		s := startWith(t, newer)
 		if s.run("k", "web"); !bytes.Equal(s.content(), newer) || !strings.Contains(s.log.String(), "newer version") {
 			t.Errorf("the file has changed, or the warning is missing: %s", &s.log)
@@ -172,17 +151,12 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 	})
 }
 
-// FuzzFile uses its input as a file, and as a record with a valid checksum.
-func FuzzFile(f *testing.F) {
-	f.Add([]byte(format1))
-	f.Add(zipped(format1))
+// FuzzPart uses its input as the part in a record of the file.
+func FuzzPart(f *testing.F) {
+	f.Add([]byte(format1[strings.Index(format1, `{"began"`) : len(format1)-1]))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		l := locks{Store: New(16 << 10)}
-		for _, file := range [][]byte{data, zipped(string(data))} {
-			if damaged, _ := decode(file, l.Merge); damaged > len(file) {
-				t.Errorf("%d of %d bytes are damaged", damaged, len(file))
-			}
-		}
+		(&saver{store: l.Store}).Merge(data)
 		for _, use := range l.Keys() {
 			l.run(use.Key, "web")
 			l.timeout(use.Key, "web", time.Second)
@@ -194,26 +168,27 @@ func FuzzFile(f *testing.F) {
 	})
 }
 
-// BenchmarkLoad reads the file of a full store with the default size.
+// BenchmarkLoad reads and rewrites the file of a full store with the default size.
 func BenchmarkLoad(b *testing.B) {
 	l := locks{Store: New(64 * mib)}
 	for i := range 250_000 {
 		l.run(fmt.Sprint("order-", i/holdersMax), fmt.Sprintf("web-%d billing[%d]", i%20, i%30_000))
 	}
 	var file []byte
-	var e encoder
 	parts, _ := l.snapshot()
 	for p := range parts {
-		data, err := e.encode(p)
+		data, err := json.Marshal(map[string]any{"format": fileFormat, "history": p})
 		if err != nil {
 			b.Fatal(err)
 		}
-		file = append(file, data...)
+		file = append(file, zipped(string(data))...)
 	}
+	dir := b.TempDir()
 	for b.Loop() {
-		if damaged, err := decode(file, New(64*mib).Merge); damaged > 0 || err != nil {
-			b.Fatal(damaged, err)
+		if err := os.WriteFile(filepath.Join(dir, ".history"), file, 0o600); err != nil {
+			b.Fatal(err)
 		}
+		Open(New(64*mib), dir, slog.New(slog.DiscardHandler)).Close(b.Context())
 	}
 	b.ReportMetric(float64(len(file))/mib, "MiB")
 }

@@ -135,7 +135,7 @@ func (s *Store) add(e *events.Event, at int64) {
 		minute.Kept++
 		total.Kept++
 		s.keep(k.explain(e, at))
-	} else if e.Kind == events.Skipped {
+	} else if isSkip(e.Kind) {
 		if n := len(k.skips); n > 0 {
 			at = max(at, k.skips[n-1].At+1) // one success skips all waiters at once
 		}
@@ -143,6 +143,9 @@ func (s *Store) add(e *events.Event, at int64) {
 	}
 	s.changed(k, before)
 }
+
+// isSkip reports whether a kind of event is a run that was not to start.
+func isSkip(k events.Kind) bool { return k == events.Skipped || k == events.Paused }
 
 // explain returns an event with the holder that it waited for.
 func (k *key) explain(e *events.Event, at int64) *Event {

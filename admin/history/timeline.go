@@ -138,7 +138,7 @@ func (e *Event) ID() string {
 	if e.isOfGrant() {
 		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
 	}
-	if e.Kind == events.Skipped { // its time is only unique for its key
+	if isSkip(e.Kind) { // its time is only unique for its key
 		return strconv.FormatInt(e.At, 10) + "-" + e.Key
 	}
 	return strconv.FormatInt(e.At, 10)

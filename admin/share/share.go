@@ -1,4 +1,4 @@
-// Package share copies the history and the charts between the nodes of a cluster, so that a new
+// Package share copies the history, the charts and other tables between the nodes of a cluster, so that a new
 // leader has them. Followers copy continuously from the leader. A new leader also asks each other
 // node once for what it missed. Start with Run.
 package share
@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/kept"
 )
 
 const (
@@ -38,6 +39,7 @@ const (
 type Memory struct {
 	History *history.Store
 	Charts  *charts.Charts
+	Tables  map[string]kept.Table // by name
 }
 
 // Cursor says what has been copied from another node. All values are Unix times in µs, by its
@@ -45,17 +47,20 @@ type Memory struct {
 type Cursor struct {
 	history.Cursor
 	Points int64 `json:"points"`
+	// Tables names the tables to send. A node of an earlier release asks for none.
+	Tables map[string]int64 `json:"tables,omitempty"`
 }
 
 // Part is a part of a node's Memory.
 type Part struct {
-	History history.Part `json:"history"`
-	Charts  charts.Part  `json:"charts"`
+	History history.Part         `json:"history"`
+	Charts  charts.Part          `json:"charts"`
+	Tables  map[string]TablePart `json:"tables,omitempty"`
 }
 
 // Part returns the changes after a cursor, the oldest first.
 func (m Memory) Part(after Cursor) Part {
-	return Part{m.History.Part(after.Cursor), m.Charts.Part(after.Points)}
+	return Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables)}
 }
 
 // Config configures Run.
@@ -83,7 +88,7 @@ type copier struct {
 
 // Run copies until the context ends.
 func Run(ctx context.Context, c Config) {
-	copier := &copier{Config: c}
+	copier := &copier{Config: c, complete: c.cursorAt(0)}
 	for {
 		select {
 		case <-time.After(copier.step(ctx)):
@@ -130,8 +135,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 // setLeads handles a change between leader and follower.
 func (c *copier) setLeads(leads bool, st node.State) {
 	if c.leads && len(c.copied) > 0 { // it knew everything that happened until now
-		now := time.Now().UnixMicro()
-		c.complete = Cursor{history.Cursor{Events: now, Keys: now}, now}
+		c.complete = c.cursorAt(time.Now().UnixMicro())
 	}
 	c.leads, c.from = leads, ""
 	c.lastAsked, c.copied = map[string]time.Time{}, map[string]bool{}
@@ -168,12 +172,26 @@ func (c *copier) copy(ctx context.Context, from replica.Member) (more bool, err 
 	}
 	c.History.Merge(&p.History)
 	c.Charts.Merge(&p.Charts)
-	c.at = Cursor{p.History.Next, p.Charts.Next}
-	return p.History.More, nil
+	tables, more := c.mergeTables(p.Tables)
+	c.at = Cursor{p.History.Next, p.Charts.Next, tables}
+	return more || p.History.More, nil
 }
 
 // back returns the cursor for continuing from another node.
 func (c Cursor) back() Cursor {
 	by := overlap.Microseconds()
-	return Cursor{history.Cursor{Events: max(0, c.Events-by), Keys: max(0, c.Keys-by)}, max(0, c.Points-by)}
+	tables := map[string]int64{}
+	for name, stamp := range c.Tables {
+		tables[name] = max(0, stamp-by)
+	}
+	return Cursor{history.Cursor{Events: max(0, c.Events-by), Keys: max(0, c.Keys-by)}, max(0, c.Points-by), tables}
+}
+
+// cursorAt returns the cursor after everything up to a Unix time in µs.
+func (m Memory) cursorAt(at int64) Cursor {
+	tables := map[string]int64{}
+	for name := range m.Tables {
+		tables[name] = at
+	}
+	return Cursor{history.Cursor{Events: at, Keys: at}, at, tables}
 }

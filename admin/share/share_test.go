@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -18,6 +19,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
 // nodes is a cluster whose nodes copy from each other.
@@ -70,7 +74,7 @@ func (n *nodes) start(id string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	store := history.New(8 << 20)
 	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: n.leads(id), Held: 1} })
-	started := &one{Memory{store, lines}, func() { cancel(); lines.Close() }}
+	started := &one{Memory{History: store, Charts: lines, Tables: map[string]kept.Table{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
 	n.mu.Lock()
 	n.up[id] = started
 	n.mu.Unlock()
@@ -183,6 +187,32 @@ func TestHistorySurvivesElectionsAndRestarts(t *testing.T) {
 		}
 		if len(f.Series.Held) < 100 || gaps > 4 {
 			t.Errorf("charts: got %d points and %d gaps: %s", len(f.Series.Held), gaps, fmt.Sprint(f.Series.Held))
+		}
+	})
+}
+
+func TestTablesSurviveElections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const outputs = 200 // more than fit into one part
+		n := newNodes(t, "a", "b", "c")
+		store := func(id string) *runs.Store { return n.node(id).Tables["runs"].(*runs.Store) }
+		output := strings.Repeat("\xff", 4096)
+		for i := range outputs {
+			store("a").Released(&service.ReleaseEvent{Key: fmt.Sprint(i), Current: true, End: service.End{Token: 7, Job: true}, Output: output}, "")
+		}
+		if p := n.node("a").Part(Cursor{}); len(p.Tables) > 0 {
+			t.Error("a node of an earlier release receives tables")
+		}
+		time.Sleep(5 * time.Second)
+		n.kill("a")
+		n.kill("c")
+		n.start("c")
+		n.elect("c")
+		time.Sleep(5 * time.Second)
+		for i := range outputs {
+			if r, _ := store("c").Find(fmt.Sprint(i), 7); string(r.Output) != output {
+				t.Fatalf("output %d has %d bytes", i, len(r.Output))
+			}
 		}
 	})
 }

@@ -25,6 +25,7 @@ const (
 const (
 	defaultHTTPConnections = 4096
 	defaultHistory         = 64 // MiB
+	defaultOutput          = 16 // MiB
 )
 
 // Values of Config.LogFormat.
@@ -83,6 +84,8 @@ type Admin struct {
 	AllowedHosts    []string `toml:"allowed_hosts" value:"HOST,..." help:"additional host names that the admin server accepts in requests"`
 	AuditFile       string   `toml:"audit_file" value:"FILE" help:"audit log file; by default audit.jsonl in the data directory, or else a file in the user's state directory"`
 	HistoryMemory   int      `toml:"history_memory" value:"MIB" help:"memory in MiB for what the console remembers of past locks, 8 to 1024"`
+	OutputMemory    int      `toml:"output_memory" value:"MIB" help:"memory in MiB for the runs of jobs and their kept output, 4 to 256"`
+	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"link from a run to your logs, in which the server replaces {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`
 	Cert            string   `toml:"cert" value:"FILE" reload:"true" help:"TLS certificate for the admin server, PEM with its chain"`
 	Key             string   `toml:"key" value:"FILE" reload:"true" help:"private key for admin.cert, PEM"`
 }
@@ -120,7 +123,7 @@ func Default() Config {
 		LogLevel:        slog.LevelInfo,
 		LogFormat:       LogText,
 		HTTP:            HTTP{MaxConnections: defaultHTTPConnections},
-		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: defaultHistory},
+		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: defaultHistory, OutputMemory: defaultOutput},
 		Cluster: Cluster{
 			Listen:            loopbackAddr(DefaultClusterPort),
 			Heartbeat:         500 * time.Millisecond,

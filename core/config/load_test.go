@@ -67,6 +67,8 @@ func TestKeys(t *testing.T) {
 		admin.allowed_hosts TICKETING_ADMIN_ALLOWED_HOSTS admin-allowed-hosts
 		admin.audit_file TICKETING_ADMIN_AUDIT_FILE admin-audit-file
 		admin.history_memory TICKETING_ADMIN_HISTORY_MEMORY admin-history-memory
+		admin.output_memory TICKETING_ADMIN_OUTPUT_MEMORY admin-output-memory
+		admin.log_url TICKETING_ADMIN_LOG_URL admin-log-url
 		admin.cert TICKETING_ADMIN_CERT admin-cert
 		admin.key TICKETING_ADMIN_KEY admin-key
 		cluster.node_id TICKETING_CLUSTER_NODE_ID cluster-node-id
@@ -120,6 +122,8 @@ var samples = map[string]struct{ text, toml string }{
 	"admin.allowed_hosts":    {"a,b", `["a", "b"]`},
 	"admin.audit_file":       {"/u", `"/u"`},
 	"admin.history_memory":   {"100", `100`},
+	"admin.output_memory":    {"32", `32`},
+	"admin.log_url":          {"https://l/{key}", `"https://l/{key}"`},
 	"admin.cert":             {"/c", `"/c"`},
 	"admin.key":              {"/k", `"/k"`},
 	"cluster.node_id":        {"n", `"n"`},
@@ -309,7 +313,7 @@ func TestNeedRestart(t *testing.T) {
 	}) {
 		t.Errorf("applied on SIGHUP, but reported: %v", got)
 	}
-	if want := len(Keys()) - 13; len(got) != want {
+	if want := len(Keys()) - 14; len(got) != want {
 		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}

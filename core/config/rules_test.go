@@ -56,7 +56,7 @@ func TestEveryFaultIsReported(t *testing.T) {
 			t.Errorf("%s: got a source, want none", f)
 		}
 	}
-	want := "client_tokens_file admin.listen cluster.listen max_waiters max_total_waiters max_connections http.max_connections admin.history_memory trace.slow_threshold log_format cluster.data_dir cluster.heartbeat_timeout cluster.election_timeout cluster.leader_lease_timeout cluster.snapshot_interval cluster.snapshot_threshold advertise"
+	want := "client_tokens_file admin.listen cluster.listen max_waiters max_total_waiters max_connections http.max_connections admin.history_memory admin.output_memory trace.slow_threshold log_format cluster.data_dir cluster.heartbeat_timeout cluster.election_timeout cluster.leader_lease_timeout cluster.snapshot_interval cluster.snapshot_threshold advertise"
 	if strings.Join(got, " ") != want {
 		t.Errorf("got %q", got)
 	}

@@ -129,7 +129,7 @@ func TestHelpStatesTheRange(t *testing.T) {
 			t.Errorf("%s: %s is not in the help: %s", f.Key, limits, h)
 		}
 	}
-	if ranges != 11 {
-		t.Errorf("checked %d ranges, want 11", ranges)
+	if ranges != 12 {
+		t.Errorf("checked %d ranges, want 12", ranges)
 	}
 }

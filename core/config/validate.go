@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/logurl"
 )
 
 // Ranges of settings. Those of waiters and connections are in package wire.
@@ -30,6 +31,9 @@ const (
 	// be copied from another node within minutes.
 	minHistory = 8
 	maxHistory = 1024
+	// admin.output_memory in MiB. The minimum is far above what one key can use.
+	minOutput = 4
+	maxOutput = 256
 	// No acquire waits longer than maxTraceSlow.
 	minTraceSlow = time.Millisecond
 	maxTraceSlow = 255 * time.Second
@@ -136,6 +140,10 @@ func (c *checker) ranges() {
 	inRange(c, "max_connections", c.MaxConnections, minConnections, wire.MaxConnections)
 	inRange(c, "http.max_connections", c.HTTP.MaxConnections, minConnections, wire.MaxConnections)
 	inRange(c, "admin.history_memory", c.Admin.HistoryMemory, minHistory, maxHistory)
+	inRange(c, "admin.output_memory", c.Admin.OutputMemory, minOutput, maxOutput)
+	if err := logurl.Check(c.Admin.LogURL); err != nil {
+		c.fault("admin.log_url", "%v", err)
+	}
 	inRange(c, "trace.sample_ratio", c.Trace.Sample, 0, 1)
 	inRange(c, "trace.slow_threshold", c.Trace.Slow, minTraceSlow, maxTraceSlow)
 	if f := c.LogFormat; f != LogText && f != LogJSON {

@@ -78,6 +78,7 @@ func (m *Metrics) knowsLocks() bool {
 // Tracing has the totals of the tracer since the start.
 type Tracing struct {
 	Sampled, Slow, Unknown, Linked uint64 // recorded traces by reason
+	Failed                         uint64 // recorded runs that did not succeed
 	DroppedTraces                  uint64 // dropped before they were recorded
 	DroppedSpans                   uint64 // not sent to the collector
 	ExportFailures                 uint64 // batches that could not be exported

@@ -23,7 +23,8 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")
 	s.recorded = s.counter("ticketing_traces_recorded_total", "Total number of recorded traces by reason.", "reason")
-	s.limited = s.counter("ticketing_traces_rate_limited_total", "Total number of requests that their caller sampled, but that exceeded the rate limit for traces.")
+	s.limited = s.counter("ticketing_traces_rate_limited_total",
+		"Total number of failed runs, and of requests that their caller sampled, that exceeded the rate limit for traces.")
 	s.dropped = s.counter("ticketing_telemetry_dropped_total", "Total number of spans that did not reach the collector, and of traces dropped before they were recorded.", "signal")
 	s.failures = s.counter("ticketing_telemetry_export_failures_total", "Total number of span batches that could not be exported to the collector.")
 	return s
@@ -57,6 +58,7 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	s.recorded(ch, float64(t.Slow), "slow")
 	s.recorded(ch, float64(t.Unknown), "unknown")
 	s.recorded(ch, float64(t.Linked), "link")
+	s.recorded(ch, float64(t.Failed), "failed")
 	s.dropped(ch, float64(t.DroppedSpans), "spans")
 	s.dropped(ch, float64(t.DroppedTraces), "traces")
 	s.failures(ch, float64(t.ExportFailures))

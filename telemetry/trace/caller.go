@@ -45,20 +45,26 @@ func (t *Tracer) caller(c *wire.Trace) (parent id, declined bool) {
 	return parent, false
 }
 
-// withinRate counts a request that its caller has sampled, and reports whether callerRate allows it.
-func (t *Tracer) withinRate() bool {
-	if now := time.Now(); now.Sub(t.second) >= time.Second {
-		t.second, t.inSecond = now, 0
+// rate counts the traces of one kind in the current second. It is guarded by the service's lock.
+type rate struct {
+	second   time.Time
+	inSecond int
+}
+
+// within counts a trace, and reports whether callerRate allows it.
+func (t *Tracer) within(r *rate) bool {
+	if now := time.Now(); now.Sub(r.second) >= time.Second {
+		r.second, r.inSecond = now, 0
 	}
-	if t.inSecond == callerRate {
+	if r.inSecond == callerRate {
 		t.limited.Add(1)
 		return false
 	}
-	t.inSecond++
+	r.inSecond++
 	return true
 }
 
-// Limited returns how many requests were sampled by their callers, but exceeded the rate limit.
+// Limited returns how many failed runs, and requests that their callers had sampled, exceeded the rate limit.
 func (t *Tracer) Limited() uint64 {
 	if t == nil {
 		return 0

@@ -36,6 +36,7 @@ type Exporter struct {
 	batches   sdk.SpanProcessor
 	collector *otlptrace.Exporter
 	resource  *resource.Resource
+	scope     instrumentation.Scope
 	log       *slog.Logger
 	capacity  int64
 	queued    atomic.Int64 // spans in batches, at most capacity
@@ -69,6 +70,7 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
 	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue)}
+	e.scope = instrumentation.Scope{Name: scope, Version: s.Version}
 	e.batches = sdk.NewBatchSpanProcessor(e, sdk.WithMaxQueueSize(batches.Queue), sdk.WithMaxExportBatchSize(batches.Batch),
 		sdk.WithBatchTimeout(batches.Delay), sdk.WithExportTimeout(batches.Timeout))
 	return e, nil
@@ -99,16 +101,23 @@ func (e *Exporter) export(list []*Trace) {
 	}
 }
 
+// linkTargets says what the link of each kind of span leads to.
+var linkTargets = map[string]string{
+	SpanAcquire: "holder_acquire", SpanQueue: "holder_end", SpanRelease: "acquire", SpanExpire: "acquire", SpanRun: "acquire",
+}
+
 // span converts a span for the SDK. It has no other constructor for finished spans than that of its
 // tests.
 func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 	id := func(span trace.SpanID) trace.SpanContext {
-		return trace.NewSpanContext(trace.SpanContextConfig{TraceID: t.ID, SpanID: span, TraceFlags: trace.FlagsSampled})
+		return trace.NewSpanContext(trace.SpanContextConfig{
+			TraceID: t.ID, SpanID: span, TraceFlags: trace.FlagsSampled, TraceState: t.State,
+		})
 	}
 	stub := tracetest.SpanStub{
 		Name: s.Name, SpanContext: id(s.ID), SpanKind: trace.SpanKindServer,
 		StartTime: s.Start, EndTime: s.End, Attributes: s.Attributes,
-		Resource: e.resource, InstrumentationScope: instrumentation.Scope{Name: scope},
+		Resource: e.resource, InstrumentationScope: e.scope,
 	}
 	switch {
 	case !s.Parent.IsValid():
@@ -117,8 +126,11 @@ func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 	default:
 		stub.Parent, stub.SpanKind = id(s.Parent), trace.SpanKindInternal
 	}
+	if s.Name == SpanRun { // it is not a request
+		stub.SpanKind = trace.SpanKindInternal
+	}
 	for _, l := range s.Links {
-		stub.Links = append(stub.Links, sdk.Link{SpanContext: l})
+		stub.Links = append(stub.Links, sdk.Link{SpanContext: l, Attributes: []attribute.KeyValue{linkAttr.String(linkTargets[s.Name])}})
 	}
 	if s.Error != "" {
 		stub.Status = sdk.Status{Code: codes.Error, Description: s.Error}

@@ -5,7 +5,10 @@ package trace
 const grantsKept = 8192
 
 // grantSpans are the spans of a grant. Those that are not recorded are zero.
-type grantSpans struct{ caller, acquire, end id }
+type grantSpans struct {
+	caller, acquire, end id
+	state                string // the caller's tracestate, until the grant ends
+}
 
 // grants maps tokens to spans. It forgets the older half when the newer one is full.
 type grants struct{ newer, older map[uint64]grantSpans }

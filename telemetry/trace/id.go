@@ -17,6 +17,9 @@ const (
 	endHigh
 	endLow
 	endRoot
+	runHigh
+	runLow
+	runRoot
 )
 
 // id identifies a trace by its ID and that of its root span.
@@ -48,6 +51,11 @@ func (s salt) acquireLow(token uint64) uint64 { return s.mix(token, acquireLow) 
 // end returns the ID of the release or expiry that ends the grant with token.
 func (s salt) end(token uint64) id {
 	return newID(s.mix(token, endHigh), s.mix(token, endLow), s.mix(token, endRoot))
+}
+
+// run returns the ID of the span that covers the failed run with token.
+func (s salt) run(token uint64) id {
+	return newID(s.mix(token, runHigh), s.mix(token, runLow), s.mix(token, runRoot))
 }
 
 func newID(high, low, span uint64) (i id) {
@@ -89,3 +97,11 @@ func newRatio(fraction float64) ratio {
 // samples reports whether a trace with this lower half of its ID is sampled. It decides like the
 // sampler of the OpenTelemetry SDK, so that all participants of a trace agree.
 func (r ratio) samples(low uint64) bool { return ratio(low>>1) < r }
+
+// Text returns a trace ID in hexadecimal, or "" for the zero ID.
+func Text(id trace.TraceID) string {
+	if id == (trace.TraceID{}) {
+		return ""
+	}
+	return id.String()
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"net"
 	"net/netip"
 	"strconv"
 	"time"
@@ -24,48 +25,58 @@ const (
 	SpanDeliver = "deliver" // from the outcome to writing the reply
 	SpanRelease = "release"
 	SpanExpire  = "expire"
+	SpanRun     = "run" // a run of a job that did not succeed, from its grant to its end
 )
 
 // Span attributes.
 const (
-	keyAttr        = attribute.Key("ticketing.key")
-	keyHashAttr    = attribute.Key("ticketing.key_hash")
-	ownerAttr      = attribute.Key("ticketing.owner")  // a string, since attributes have no uint64
-	tokenAttr      = attribute.Key("ticketing.token")  // like the owner
-	clientAttr     = attribute.Key("ticketing.client") // the client's name
-	addressAttr    = attribute.Key("client.address")   // from OpenTelemetry's semantic conventions
-	portAttr       = attribute.Key("client.port")
-	renewalsAttr   = attribute.Key("ticketing.renewals")
-	waitAttr       = attribute.Key("ticketing.wait_s")
-	leaseAttr      = attribute.Key("ticketing.lease_s")
-	outcomeAttr    = attribute.Key("ticketing.outcome")
-	refusedAttr    = attribute.Key("ticketing.rejection_reason")
-	positionAttr   = attribute.Key("ticketing.queue_position")
-	holderAttr     = attribute.Key("ticketing.holder") // name or address of the client that held the key
-	behindAttr     = attribute.Key("ticketing.holder_token")
-	lastHolderAttr = attribute.Key("ticketing.last_holder") // replaces the holder if the key was only cooling down
-	cooldownAttr   = attribute.Key("ticketing.cooldown_s")
-	attemptAttr    = attribute.Key("ticketing.attempt")
-	nodeAttr       = attribute.Key("ticketing.node")
-	roleAttr       = attribute.Key("ticketing.role")
-	reasonAttr     = attribute.Key("ticketing.sampling_reason")
-	heldAttr       = attribute.Key("ticketing.held_s")
-	slotsAttr      = attribute.Key("ticketing.slots")
-	workAttr       = attribute.Key("ticketing.work.outcome")
-	exitCodeAttr   = attribute.Key("ticketing.work.exit_code")
-	signalAttr     = attribute.Key("ticketing.work.signal")
-	lagAttr        = attribute.Key("ticketing.expiry_lag_s")
-	indexAttr      = attribute.Key("ticketing.raft.index")
-	termAttr       = attribute.Key("ticketing.raft.term")
-	commandsAttr   = attribute.Key("ticketing.raft.commands")
+	keyAttr         = attribute.Key("ticketing.key")
+	keyHashAttr     = attribute.Key("ticketing.key_hash")
+	ownerAttr       = attribute.Key("ticketing.owner")  // a string, since attributes have no uint64
+	tokenAttr       = attribute.Key("ticketing.token")  // like the owner
+	clientAttr      = attribute.Key("ticketing.client") // the client's name
+	addressAttr     = attribute.Key("client.address")   // from OpenTelemetry's semantic conventions
+	portAttr        = attribute.Key("client.port")
+	renewalsAttr    = attribute.Key("ticketing.renewals")
+	waitAttr        = attribute.Key("ticketing.wait_s") // the earlier name of waitLimitAttr
+	waitLimitAttr   = attribute.Key("ticketing.wait_limit_s")
+	waitedAttr      = attribute.Key("ticketing.waited_s")
+	namespaceAttr   = attribute.Key("ticketing.namespace")
+	linkAttr        = attribute.Key("ticketing.link")
+	serverAttr      = attribute.Key("server.address")
+	serverPortAttr  = attribute.Key("server.port")
+	errorTypeAttr   = attribute.Key("error.type")
+	processExitAttr = attribute.Key("process.exit.code")
+	leaseAttr       = attribute.Key("ticketing.lease_s")
+	outcomeAttr     = attribute.Key("ticketing.outcome")
+	refusedAttr     = attribute.Key("ticketing.rejection_reason")
+	positionAttr    = attribute.Key("ticketing.queue_position")
+	holderAttr      = attribute.Key("ticketing.holder") // name or address of the client that held the key
+	behindAttr      = attribute.Key("ticketing.holder_token")
+	lastHolderAttr  = attribute.Key("ticketing.last_holder") // replaces the holder if the key was only cooling down
+	cooldownAttr    = attribute.Key("ticketing.cooldown_s")
+	attemptAttr     = attribute.Key("ticketing.attempt")
+	nodeAttr        = attribute.Key("ticketing.node")
+	roleAttr        = attribute.Key("ticketing.role")
+	reasonAttr      = attribute.Key("ticketing.sampling_reason")
+	heldAttr        = attribute.Key("ticketing.held_s")
+	slotsAttr       = attribute.Key("ticketing.slots")
+	workAttr        = attribute.Key("ticketing.work.outcome")
+	exitCodeAttr    = attribute.Key("ticketing.work.exit_code")
+	signalAttr      = attribute.Key("ticketing.work.signal")
+	lagAttr         = attribute.Key("ticketing.expiry_lag_s")
+	indexAttr       = attribute.Key("ticketing.raft.index")
+	termAttr        = attribute.Key("ticketing.raft.term")
+	commandsAttr    = attribute.Key("ticketing.raft.commands")
 )
 
-// Trace is the trace of one acquire, release or expiry. Those of one caller's trace have the same ID.
+// Trace is the trace of one acquire, release, expiry or failed run. Those of one caller's trace have the same ID.
 type Trace struct {
 	ID      trace.TraceID
-	Key     string // or its hash, with Config.HashKeys
-	Outcome string // of an acquire; "" for a release or expiry
-	Spans   []Span // starts with the root
+	Key     string           // or its hash, with Config.HashKeys
+	Outcome string           // of an acquire, or OutcomeRunFailed; "" for a release or expiry
+	State   trace.TraceState // the caller's
+	Spans   []Span           // starts with the root
 }
 
 // Duration returns the duration of the root span.
@@ -79,7 +90,7 @@ type Span struct {
 	Start, End time.Time
 	Attributes []attribute.KeyValue
 	Links      []trace.SpanContext
-	Error      string // set only if the server caused the failure
+	Error      string // set only for a failed run, or if the server caused the failure
 }
 
 // faults describes the outcomes that are the server's fault.
@@ -89,10 +100,37 @@ var faults = map[service.AcquireResult]string{
 }
 
 func (t *Tracer) traceOf(q *request) *Trace {
-	if q.acquire != nil {
-		return t.acquireTrace(q)
+	var built *Trace
+	switch {
+	case q.acquire != nil:
+		built = t.acquireTrace(q)
+	case q.reason == ReasonFailed:
+		built = t.runTrace(q)
+	default:
+		built = t.endTrace(q)
 	}
-	return t.endTrace(q)
+	built.Spans[0].Attributes = t.appendPlace(built.Spans[0].Attributes, q)
+	if q.parent.valid() {
+		built.State, _ = trace.ParseTraceState(q.state) // W3C Trace Context allows dropping an invalid one
+	}
+	return built
+}
+
+// appendPlace appends the namespace and the server of a request.
+func (t *Tracer) appendPlace(list []attribute.KeyValue, q *request) []attribute.KeyValue {
+	namespace := q.namespace
+	if q.acquire != nil {
+		namespace = q.acquire.Namespace
+	}
+	if namespace != nil && !t.config.HashKeys { // a prefix is a part of the key
+		list = append(list, namespaceAttr.String(namespace.Prefix))
+	}
+	host, port, err := net.SplitHostPort(t.config.Address)
+	if err != nil {
+		return list
+	}
+	number, _ := strconv.Atoi(port)
+	return append(list, serverAttr.String(host), serverPortAttr.Int(number))
 }
 
 func (t *Tracer) acquireTrace(q *request) *Trace {
@@ -103,7 +141,8 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 		ID: q.id.span, Parent: q.parent.span, Name: SpanAcquire, Start: received, End: q.over, Error: faults[e.Result],
 		Attributes: append(t.common(e.Key, e.Owner, e.Token, e.Holder, q.reason),
 			outcomeAttr.String(e.Result.String()), roleAttr.String(t.role(e.Result)),
-			waitAttr.Float64(e.Wait.Seconds()), leaseAttr.Float64(e.Lease.Seconds()), positionAttr.Int(e.Position)),
+			waitAttr.Float64(e.Wait.Seconds()), leaseAttr.Float64(e.Lease.Seconds()), positionAttr.Int(e.Position),
+			waitLimitAttr.Float64(e.Wait.Seconds()), waitedAttr.Float64(e.Waited.Seconds())),
 	}
 	if e.Refused != 0 {
 		root.Attributes = append(root.Attributes, refusedAttr.String(e.Refused.String()))
@@ -163,9 +202,9 @@ func (t *Tracer) endTrace(q *request) *Trace {
 	}
 	if e.Expired {
 		root.Name, root.Start = SpanExpire, decided.Add(-e.Lag)
-		root.Attributes = append(root.Attributes, lagAttr.Float64(e.Lag.Seconds()), workAttr.String(lock.Lost.String()))
+		root.Attributes = append(root.Attributes, lagAttr.Float64(e.Lag.Seconds()))
 	}
-	root.Attributes = appendReport(root.Attributes, q.report)
+	root.Attributes = appendReport(root.Attributes, q.ending())
 	root.Attributes = append(root.Attributes, entryAttributes(e.Entry)...)
 	if e.Cooldown > 0 {
 		root.Attributes = append(root.Attributes, cooldownAttr.Float64(e.Cooldown.Seconds()))
@@ -189,7 +228,7 @@ func appendReport(list []attribute.KeyValue, r lock.Report) []attribute.KeyValue
 
 // common returns the attributes that every root span has.
 func (t *Tracer) common(key string, owner, token uint64, holder lock.Holder, reason Reason) []attribute.KeyValue {
-	list := make([]attribute.KeyValue, 0, 14)
+	list := make([]attribute.KeyValue, 0, 20)
 	if t.config.HashKeys {
 		list = append(list, keyHashAttr.String(t.key(key)))
 	} else {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -43,6 +42,8 @@ type Config struct {
 	HashKeys bool
 	// Node is the ID of this node, or "" for a single server.
 	Node string
+	// Address is the address that clients connect to, as HOST:PORT. It may be empty.
+	Address string
 	// Salt makes trace IDs unique. It must be the same on all nodes of a cluster and different for
 	// each cluster.
 	Salt string
@@ -68,12 +69,16 @@ const (
 	ReasonUnknown // the outcome is unknown
 	ReasonLinked  // another recorded trace links to it
 	ReasonCaller  // the caller has sampled its trace
+	ReasonFailed  // a run of a job did not succeed
 	reasonCount
 )
 
 // String returns the reason as in metrics and span attributes.
 func (w Reason) String() string {
-	return [...]string{ReasonRatio: "ratio", ReasonSlow: "slow", ReasonUnknown: "unknown", ReasonLinked: "link", ReasonCaller: "caller"}[w]
+	return [...]string{
+		ReasonRatio: "ratio", ReasonSlow: "slow", ReasonUnknown: "unknown", ReasonLinked: "link", ReasonCaller: "caller",
+		ReasonFailed: "failed",
+	}[w]
 }
 
 // Tracer records the traces of one node. Acquire, Release and LeaseEnded are called under the
@@ -85,9 +90,8 @@ type Tracer struct {
 	ring   *Ring
 
 	// Guarded by the service's lock.
-	held, ended grants    // separate, so that many short grants don't displace a long one
-	second      time.Time // start of the current period of callerRate
-	inSecond    int
+	held, ended       grants // separate, so that many short grants don't displace a long one
+	callers, failures rate   // separate, so that busy callers don't hide a failed run
 
 	limited atomic.Uint64
 	dropped atomic.Uint64
@@ -108,13 +112,15 @@ type request struct {
 	acquire *service.AcquireEvent // nil for the end of a grant
 	over    time.Time             // when it was enqueued; for an acquire, after its reply was written
 	parent  id                    // the caller's span; may be zero
+	state   string                // the caller's tracestate; only with a parent
 	grant   grantSpans            // of the grant that the acquire waited for, or that has ended
 	wanted  bool                  // a caller's trace links to it
 
 	// For the end of a grant:
-	key    string
-	end    service.End
-	report lock.Report
+	key       string
+	namespace *service.Namespace
+	end       service.End
+	report    lock.Report
 }
 
 // took returns the duration of an acquire, including its reply.
@@ -157,7 +163,7 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 	parent, declined := t.caller(&e.Trace)
 	reason := ReasonRatio
 	switch {
-	case parent.valid() && t.withinRate():
+	case parent.valid() && t.within(&t.callers):
 		reason = ReasonCaller
 	case t.ratio.samples(low) && !declined:
 	case e.Result == service.AcquireUnknown:
@@ -175,7 +181,7 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 		own = t.salt.acquire(e.Token)
 	}
 	own = own.below(parent)
-	return own.trace, t.record(&request{id: own, parent: parent, reason: reason}, e)
+	return own.trace, t.record(&request{id: own, parent: parent, state: e.TraceState, reason: reason}, e)
 }
 
 // waitContinues reports whether the client will send the acquire again. Only the end of its wait can
@@ -188,7 +194,7 @@ func waitContinues(e *service.AcquireEvent) bool {
 // record prepares the trace of an acquire. It is complete when answered is called.
 func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 	if e.Token != 0 {
-		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id})
+		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id, state: p.state})
 	}
 	if b := &e.Behind; b.Token != 0 {
 		var ended bool
@@ -197,7 +203,9 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 		}
 		if !b.At.IsZero() && !p.grant.end.valid() {
 			if p.grant.end = t.salt.end(b.Token); !p.grant.acquire.valid() {
-				t.enqueue(request{id: p.grant.end, reason: ReasonLinked, key: e.Key, end: *b, wanted: p.parent.valid()})
+				t.enqueue(request{
+					id: p.grant.end, reason: ReasonLinked, key: e.Key, namespace: e.Namespace, end: *b, wanted: p.parent.valid(),
+				})
 				if p.parent.valid() || t.config.Callers != OnlyCallers {
 					t.ended.set(b.Token, p.grant) // one release can let many waiters in
 				}
@@ -207,46 +215,6 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 	copied := *e // e is only valid during this call
 	p.acquire = &copied
 	return func() { t.enqueue(*p) }
-}
-
-// Release records the end of a released grant, if its acquire was recorded or its caller asks for it.
-func (t *Tracer) Release(e *service.ReleaseEvent) {
-	if t != nil && e.Current {
-		t.grantEnded(e.Key, &e.End, &e.Trace, e.Report)
-	}
-}
-
-// LeaseEnded records the end of an expired grant, if its acquire was recorded.
-func (t *Tracer) LeaseEnded(e *service.LeaseEvent) {
-	if t != nil {
-		t.grantEnded(e.Key, &e.End, new(wire.Trace), lock.Report{})
-	}
-}
-
-func (t *Tracer) grantEnded(key string, e *service.End, from *wire.Trace, report lock.Report) {
-	if *from == (wire.Trace{}) && t.unrecorded(e.Token) { // most grants
-		return
-	}
-	spans, known := t.spansOf(e.Token)
-	parent, declined := t.caller(from)
-	if !known && (declined || parent.valid()) {
-		spans = grantSpans{} // the caller has decided about the acquire, too
-	}
-	if spans.caller.valid() && parent.trace != spans.caller.trace {
-		parent = spans.caller
-	}
-	reason := ReasonLinked
-	if !spans.acquire.valid() {
-		reason = ReasonCaller
-	}
-	if reason == ReasonLinked || parent.valid() && t.withinRate() {
-		spans.end = t.salt.end(e.Token).below(parent)
-		t.enqueue(request{id: spans.end, parent: parent, reason: reason, key: key, end: *e, report: report, grant: spans})
-	}
-	if known || spans.end.valid() {
-		t.held.remove(e.Token)
-		t.ended.set(e.Token, spans)
-	}
 }
 
 // enqueue queues a finished request for run, or drops it.

@@ -35,6 +35,9 @@ func show(t *Trace) string {
 		}
 		fmt.Fprintf(&b, "%s%s %v–%v", indent, s.Name, s.Start.Sub(start), s.End.Sub(start))
 		for _, a := range s.Attributes {
+			if a.Key == waitLimitAttr || a.Key == waitedAttr { // see TestWaitAndPlaceAttributes
+				continue
+			}
 			fmt.Fprintf(&b, " %s=%s", strings.TrimPrefix(string(a.Key), "ticketing."), a.Value.String())
 		}
 		for range s.Links {
@@ -262,6 +265,7 @@ func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 	return answered
 }
 func (o observer) ReleaseDecided(e *service.ReleaseEvent) { o.Release(e) }
+func (o observer) LeaseEnded(e *service.LeaseEvent)       { o.Tracer.LeaseEnded(e) }
 func (observer) LeaseRenewed(*service.RenewEvent)         {}
 func (observer) GateChanged(service.Gate, bool)           {}
 

@@ -46,6 +46,7 @@ var layers = map[string][]string{
 	"internal":          {},
 
 	"core/internal/httpapi": {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
+	"internal/runs":         {"core/lock", "core/service"},
 	"internal/jobs":         {"core/lock"},
 
 	"internal/test/testcluster": {"deploy"},

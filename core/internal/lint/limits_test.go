@@ -64,6 +64,7 @@ var limitRows = map[string]string{
 	"admin credentials":                             "access.maxCredentials, access.maxName, deploy.maxAdmins",
 	"admin.allowed_hosts":                           "config.maxAllowedHosts",
 	"admin.history_memory":                          "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
+	"admin.output_memory":                           "config.defaultOutput<<20, config.minOutput<<20, config.maxOutput<<20",
 	"connections to the admin port":                 "admin.connectionsMax",
 	"consoles with live updates, on each node":      "feed.MaxConsoles, feed.adminReserved",
 	"console sessions of a credential":              "access.maxSessions",
@@ -93,7 +94,7 @@ var limitRows = map[string]string{
 	"a JSON answer that a command reads":            "adminclient.maxResponse, main.maxEventLine",
 	"an answer from another node":                   "control.maxResponse, forward.maxAnswer",
 	"a line of the audit log":                       "audit.maxLine",
-	"a record in the history file":                  "history.recordMax",
+	"a record in the history file":                  "kept.recordMax",
 
 	"a server waits for a client to send or accept the next part of a backup":     "node.SnapshotTime",
 	"a command waits for the next part, or for a sign that the restore continues": "adminclient.TransferTimeout",
@@ -117,7 +118,7 @@ var limitSentences = map[string]string{
 	"| skipped runs of a job | the":    "history.skipsMax",
 	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
 	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
-	"| less than":                      "history.spaceReserve",
+	"| less than":                      "kept.spaceReserve",
 }
 
 var (

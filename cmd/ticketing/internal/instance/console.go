@@ -126,9 +126,10 @@ func (c *console) build(i *Instance) {
 	n := i.node
 	c.table = table.New(n.Service())
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
-	memory := share.Memory{History: i.history, Charts: c.charts}
+	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName()}
 	config := api.Config{
 		Locks: n.Service(), Connections: n.Clients(), Node: n, Table: c.table, Events: c.events, Memory: memory,
+		Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		Refused: func() map[string]uint64 { return refusedOf(i.telemetry.Counts()) },
 		Audit:   c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance, Namespaces: i.namespaces,

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
@@ -63,31 +64,36 @@ func settingsOf(cfg *config.Config) []api.Setting {
 
 // observers passes the service's events to telemetry and to the history.
 type observers struct {
-	telemetry service.Observer
+	telemetry *telemetry.Telemetry
+	runs      *runs.Store
 	events    *events.Recorder
 }
 
 func (o observers) AcquireDecided(e *service.AcquireEvent) (answered func()) {
+	trace, answered := o.telemetry.Acquire(e)
 	o.events.AcquireDecided(e)
-	return o.telemetry.AcquireDecided(e)
+	o.runs.Acquired(e, trace)
+	return answered
 }
 
 func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
+	trace := o.telemetry.Release(e)
 	o.events.ReleaseDecided(e)
-	o.telemetry.ReleaseDecided(e)
+	o.runs.Released(e, trace)
 }
 
 func (o observers) LeaseRenewed(e *service.RenewEvent) {
 	o.events.LeaseRenewed(e)
-	o.telemetry.LeaseRenewed(e)
+	o.telemetry.Service().LeaseRenewed(e)
 }
 
 func (o observers) LeaseEnded(e *service.LeaseEvent) {
+	trace := o.telemetry.Expiry(e)
 	o.events.LeaseEnded(e)
-	o.telemetry.LeaseEnded(e)
+	o.runs.Expired(e, trace)
 }
 
 func (o observers) GateChanged(g service.Gate, closed bool) {
 	o.events.GateChanged(g, closed)
-	o.telemetry.GateChanged(g, closed)
+	o.telemetry.Service().GateChanged(g, closed)
 }

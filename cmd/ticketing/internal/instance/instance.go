@@ -16,6 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
@@ -57,7 +59,8 @@ type Instance struct {
 	node         *node.Node
 	telemetry    *telemetry.Telemetry
 	history      *history.Store
-	historyFile  *history.File // nil without a data directory
+	runs         *runs.Store
+	files        []*kept.File // of the history and the tables; none without a data directory
 	events       *events.Recorder
 	console      *console
 	notifier     notifier
@@ -74,14 +77,14 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 		return nil, EnvironmentError{err}
 	}
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
-	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add)}
+	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.loaded(c.Node)
 	if i.node, err = node.Start(ctx, c.Node, i.observe(node.Options{Logger: c.Logger, Level: c.Level})); err != nil {
 		i.stopWatching(ctx)
 		return nil, err
 	}
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
-		i.historyFile = history.Open(past, dir, c.Logger)
+		i.openFiles(dir)
 	}
 	if err := i.watch(ctx); err != nil {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), failedStartTime)
@@ -191,11 +194,9 @@ func (i *Instance) stopWatching(ctx context.Context) {
 		err = i.console.stop(ctx)
 	}
 	i.events.Close()
-	if i.historyFile != nil {
-		saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), historyEndTime)
-		defer cancel()
-		defer i.historyFile.Close(saving)
-	}
+	saving, cancelSaving := context.WithTimeout(context.WithoutCancel(ctx), historyEndTime)
+	defer cancelSaving()
+	defer i.closeFiles(saving)
 	if err := errors.Join(err, i.telemetry.Shutdown(ctx)); err != nil {
 		i.Logger.Debug("some telemetry could not be sent", "error", err)
 	}

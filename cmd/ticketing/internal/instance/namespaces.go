@@ -14,7 +14,9 @@ import (
 var _ service.DenialObserver = observers{}
 
 // Denied implements service.DenialObserver.
-func (o observers) Denied(d *service.Denial) { o.telemetry.(service.DenialObserver).Denied(d) }
+func (o observers) Denied(d *service.Denial) {
+	o.telemetry.Service().(service.DenialObserver).Denied(d)
+}
 
 // namespaces returns the namespaces for the console.
 func (i *Instance) namespaces() (list []api.Namespace) {

@@ -11,7 +11,7 @@ var _ node.HTTPObserver = (*metrics.Connections)(nil)
 
 // observe sends the node's events to its telemetry.
 func (i *Instance) observe(o node.Options) node.Options {
-	o.Service = observers{i.telemetry.Service(), i.events}
+	o.Service = observers{telemetry: i.telemetry, events: i.events, runs: i.runs}
 	o.Server, o.Replica = i.telemetry.Server(), i.telemetry.Replica()
 	return o
 }

@@ -1,4 +1,4 @@
-package history
+package kept
 
 import (
 	"bytes"
@@ -6,24 +6,31 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strconv"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
-// A history file is a series of gzip members. Each has one record as a line of JSON, and its own checksum.
+// A file is a series of gzip members. Each has one record as a line of JSON, and its own checksum.
 // Records can repeat each other, and any of them can be missing.
 const (
-	fileFormat = 1
-	gzipMagic  = "\x1f\x8b\x08"
+	gzipMagic = "\x1f\x8b\x08"
 	// recordMax is the limit for an uncompressed record in bytes. Usual ones have up to 200 KiB.
 	recordMax = 32 << 20
 )
 
-var errNewerFormat = errors.New("a newer version wrote the file")
+var (
+	errNewerFormat = errors.New("a newer version wrote the file")
+	errNoFormat    = errors.New("the record has no format")
+)
 
-type record struct {
-	Format  int  `json:"format"`
-	History Part `json:"history"`
+// record has the members "format" and Spec.Name.
+type record map[string]json.RawMessage
+
+// format returns 0 if the record has no valid one.
+func (r record) format() int {
+	n, _ := strconv.Atoi(string(r["format"]))
+	return n
 }
 
 // encoder creates records. It reuses its buffers.
@@ -33,7 +40,7 @@ type encoder struct {
 }
 
 // encode returns a record, which is valid until the next call.
-func (e *encoder) encode(p *Part) (_ []byte, err error) {
+func (e *encoder) encode(spec Spec, part any) (_ []byte, err error) {
 	if e.zip == nil {
 		if e.zip, err = gzip.NewWriterLevel(nil, gzip.BestSpeed); err != nil {
 			return nil, err
@@ -41,23 +48,26 @@ func (e *encoder) encode(p *Part) (_ []byte, err error) {
 	}
 	e.buf.Reset()
 	e.zip.Reset(&e.buf)
-	err = errors.Join(json.NewEncoder(e.zip).Encode(record{fileFormat, *p}), e.zip.Close())
+	members := map[string]any{"format": spec.Format, spec.Name: part}
+	err = errors.Join(json.NewEncoder(e.zip).Encode(members), e.zip.Close())
 	return e.buf.Bytes(), err
 }
 
-// decode calls each for the intact records of a file, and returns the number of other bytes. It fails only
+// decode calls merge for the intact records of a file, and returns the number of other bytes. It fails only
 // with errNewerFormat.
-func decode(data []byte, each func(*Part)) (damaged int, err error) {
+func decode(data []byte, spec Spec, merge func(json.RawMessage) error) (damaged int, err error) {
 	var zip gzip.Reader
 	for len(data) > 0 {
 		var r record
 		rest := bytes.NewReader(data)
 		err := readRecord(&zip, rest, &r)
-		if r.Format > fileFormat {
+		if r.format() > spec.Format {
 			return damaged, errNewerFormat
 		}
-		if err == nil && r.Format == fileFormat {
-			each(&r.History)
+		if err == nil {
+			err = merge(r[spec.Name])
+		}
+		if err == nil {
 			data = data[len(data)-rest.Len():]
 			continue
 		}
@@ -80,5 +90,11 @@ func readRecord(zip *gzip.Reader, from *bytes.Reader, r *record) error {
 	if len(line) == recordMax {
 		return bytes.ErrTooLarge
 	}
-	return bounded.Records.JSON(line, r)
+	if err := bounded.Records.JSON(line, r); err != nil {
+		return err
+	}
+	if r.format() < 1 {
+		return errNoFormat
+	}
+	return nil
 }

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/logurl"
+)
+
+// RunDetails is the answer to GET /run.
+type RunDetails struct {
+	Key       string   `json:"key"`
+	Run       jobs.Run `json:"run"`
+	Job       bool     `json:"job"` // the key has a job record
+	Address   string   `json:"address,omitempty"`
+	Waited    *int64   `json:"waited_ms,omitempty"`
+	TraceID   string   `json:"trace_id,omitempty"`
+	LogURL    string   `json:"log_url,omitempty"`
+	HasOutput bool     `json:"has_output"`
+}
+
+// RunOutput is the answer to GET /run/output.
+type RunOutput struct {
+	Output string `json:"output"` // valid UTF-8, but it can have control characters
+	Bytes  int    `json:"bytes"`  // as sent
+}
+
+// runParameters returns the key and the token that name a run.
+func runParameters(r *http.Request) (key string, token uint64, err error) {
+	v := r.URL.Query()
+	if !validKey(v.Get("key")) {
+		return "", 0, badRequest(messageInvalidKey)
+	}
+	token, err = parseToken(v.Get("token"))
+	return v.Get("key"), token, err
+}
+
+func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
+	key, token, err := runParameters(r)
+	if err != nil {
+		return err
+	}
+	record := a.jobOf(key)
+	run, recorded := recordedRun(record, token)
+	kept, isKept := a.Runs.Find(key, token)
+	if !recorded && !isKept {
+		return &answer.Problem{
+			Status: http.StatusNotFound, Code: answer.NotFound, Message: "run not found: token " + decimal(token) + " of " + quoted(key),
+			Hint: "The server remembers the last runs of each job, and some earlier failures. To list the last ones: ticketing jobs KEY",
+		}
+	}
+	if !recorded {
+		run = kept.Record()
+	}
+	endUnknown := !recorded && run.Ending == 0 && a.Locks.Key(key).Token != token
+	if endUnknown { // its leader died before another node had copied the end
+		run.Ending, run.End = lock.Finished, run.Start
+	}
+
+	now := time.Now()
+	f := RunDetails{
+		Key: key, Run: *jobs.RunOf(run, now), Job: record != nil,
+		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
+	}
+	f.LogURL = a.logURL(&f, now)
+	answer.JSON(w, f)
+	return nil
+}
+
+// recordedRun finds a run in a job's record, which may be nil.
+func recordedRun(j *lock.Job, token uint64) (run lock.Run, found bool) {
+	if j == nil {
+		return run, false
+	}
+	for _, run := range slices.Concat(j.Runs, []lock.Run{j.Running, j.LastFailure, j.LastSuccess}) {
+		if run.Token == token {
+			return run, true
+		}
+	}
+	return run, false
+}
+
+func (a *API) logURL(f *RunDetails, now time.Time) string {
+	if a.LogURL == nil {
+		return ""
+	}
+	end := f.Run.End
+	if f.Run.Outcome == jobs.OutcomeRunning {
+		end = now
+	}
+	return logurl.Fill(a.LogURL(), logurl.Run{
+		Key: f.Key, Token: f.Run.Token, Client: f.Run.Client, Host: f.Run.Host, TraceID: f.TraceID, Start: f.Run.Start, End: end,
+	})
+}
+
+func (a *API) runOutput(w http.ResponseWriter, r *http.Request) error {
+	key, token, err := runParameters(r)
+	if err != nil {
+		return err
+	}
+	kept, _ := a.Runs.Find(key, token)
+	if len(kept.Output) == 0 {
+		return &answer.Problem{
+			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no output is kept for this run",
+			Hint: "A run sends its output if it has --keep-output and doesn't succeed. Newer output replaces older.",
+		}
+	}
+	answer.JSON(w, RunOutput{Output: strings.ToValidUTF8(string(kept.Output), "\uFFFD"), Bytes: len(kept.Output)})
+	return nil
+}

@@ -1,0 +1,48 @@
+package instance
+
+import (
+	"context"
+	"sync"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/runs"
+)
+
+// keptTable is a table that the nodes copy from each other, and that each saves in a file.
+type keptTable struct {
+	kept.Spec
+	kept.Table
+}
+
+// tables returns what the server keeps beside the history. A file may double before it is rewritten.
+func (i *Instance) tables() []keptTable {
+	return []keptTable{
+		{kept.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
+	}
+}
+
+func (i *Instance) tablesByName() map[string]kept.Table {
+	all := map[string]kept.Table{}
+	for _, t := range i.tables() {
+		all[t.Name] = t.Table
+	}
+	return all
+}
+
+// openFiles starts to load and save the history and the tables in the data directory.
+func (i *Instance) openFiles(dir string) {
+	i.files = append(i.files, history.Open(i.history, dir, i.Logger))
+	for _, t := range i.tables() {
+		i.files = append(i.files, kept.OpenTable(t.Table, t.Spec, dir, i.Logger))
+	}
+}
+
+// closeFiles saves the last changes, until the context ends.
+func (i *Instance) closeFiles(ctx context.Context) {
+	var closing sync.WaitGroup
+	for _, f := range i.files {
+		closing.Go(func() { f.Close(ctx) })
+	}
+	closing.Wait()
+}

@@ -1,0 +1,148 @@
+package kept
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+var spec = Spec{Name: "words", Format: 2, Limit: 1 << 20}
+
+// words is a Table whose stamps are positions. Each part has one word.
+type words struct {
+	mu   sync.Mutex
+	list []string
+}
+
+func (w *words) all() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.list)
+}
+
+func (w *words) add(word string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !slices.Contains(w.list, word) {
+		w.list = append(w.list, word)
+	}
+}
+
+func (w *words) Stamp() int64 { return int64(len(w.all())) }
+
+func (w *words) Changes(after int64) (rows any, next int64, more bool) {
+	rest := w.all()[after:]
+	if len(rest) == 0 {
+		return nil, after, false
+	}
+	return rest[0], after + 1, len(rest) > 1
+}
+
+func (w *words) Merge(rows json.RawMessage) error {
+	var word string
+	err := json.Unmarshal(rows, &word)
+	if err == nil {
+		w.add(word)
+	}
+	return err
+}
+
+// saved is a table with a file. It needs a synctest bubble.
+type saved struct {
+	words
+	file *File
+	full atomic.Bool
+	log  bytes.Buffer
+}
+
+// startWith starts on a directory whose file has this content, as after kill -9.
+func startWith(t *testing.T, content []byte) *saved {
+	t.Helper()
+	s, dir := new(saved), t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, ".words"), content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	free := func(string) (int64, bool) { return spaceReserve - 1, s.full.Load() }
+	s.file = open(&tableContent{Table: s}, spec, dir, slog.New(slog.NewTextHandler(&s.log, nil)), free)
+	t.Cleanup(func() { s.file.Close(context.Background()) })
+	synctest.Wait()
+	return s
+}
+
+// content returns the file after the next write, or nil if there is none.
+func (s *saved) content() []byte {
+	time.Sleep(savePause)
+	synctest.Wait()
+	data, _ := os.ReadFile(s.file.name)
+	return data
+}
+
+func fileOf(format int, list ...string) (file []byte) {
+	var e encoder
+	for _, word := range list {
+		data, _ := e.encode(Spec{Name: spec.Name, Format: format}, word)
+		file = append(file, data...)
+	}
+	return file
+}
+
+func TestTableSurvivesRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startWith(t, fileOf(1, "a", "b"))
+		s.add("c")
+		s.add("d")
+		if got := s.content(); !bytes.Equal(got, fileOf(2, "a", "b", "c", "d")) {
+			t.Errorf("got a file with %v", startWith(t, got).all())
+		}
+		if info, err := os.Stat(s.file.name); err != nil || info.Mode().Perm()&0o077 != 0 && filepath.Separator == '/' {
+			t.Errorf("others can read the file: %v, %v", info, err)
+		}
+	})
+}
+
+func TestDamageLosesOnlyItsRecord(t *testing.T) {
+	data := fileOf(2, "a", "b", "c")
+	for i := range data {
+		changed, into := bytes.Clone(data), new(words)
+		changed[i] ^= 0x55
+		if _, err := decode(changed, spec, into.Merge); err != nil || len(into.list) < 2 {
+			t.Fatalf("byte %d: %v are left, %v", i, into.list, err)
+		}
+	}
+}
+
+func TestFullDiskGetsTheSpaceBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startWith(t, fileOf(2, "before"))
+		s.full.Store(true)
+		s.add("meanwhile")
+		time.Sleep(3 * failurePause)
+		if s.content() != nil || strings.Count(s.log.String(), "\n") != 1 {
+			t.Errorf("want no file and one warning: %s", &s.log)
+		}
+		s.full.Store(false)
+		time.Sleep(failurePause)
+		if got := startWith(t, s.content()).all(); len(got) != 2 {
+			t.Errorf("got %v", got)
+		}
+	})
+}
+
+func FuzzFile(f *testing.F) {
+	f.Add(fileOf(2, "a", "b"))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		if damaged, _ := decode(file, spec, new(words).Merge); damaged > len(file) {
+			t.Errorf("%d of %d bytes are damaged", damaged, len(file))
+		}
+	})
+}

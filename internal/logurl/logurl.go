@@ -1,0 +1,76 @@
+// Package logurl checks and fills the template of the setting admin.log_url, which links a run to a site's logs.
+package logurl
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxTemplate is the longest template in bytes.
+const maxTemplate = 2048
+
+// margin widens the time range, because the clocks of the server and of the log differ.
+const margin = 5 * time.Second
+
+// Run has the values of the placeholders.
+type Run struct {
+	Key, Token, Client, Host, TraceID string
+	Start, End                        time.Time
+}
+
+// placeholder doesn't match other braces, such as those of a query in JSON.
+var placeholder = regexp.MustCompile(`\{[a-z_]+\}`)
+
+func (r *Run) values() map[string]string {
+	start, end := r.Start.Add(-margin).UTC(), r.End.Add(margin).UTC()
+	return map[string]string{
+		"{key}": r.Key, "{token}": r.Token, "{client}": r.Client, "{host}": r.Host, "{trace_id}": r.TraceID,
+		"{start}": start.Format(time.RFC3339), "{start_ms}": strconv.FormatInt(start.UnixMilli(), 10),
+		"{end}": end.Format(time.RFC3339), "{end_ms}": strconv.FormatInt(end.UnixMilli(), 10),
+	}
+}
+
+// Check returns what is wrong with a template. An empty one is valid.
+func Check(template string) error {
+	if template == "" {
+		return nil
+	}
+	if len(template) > maxTemplate {
+		return fmt.Errorf("the URL is longer than %d bytes", maxTemplate)
+	}
+	known := new(Run).values()
+	for _, name := range placeholder.FindAllString(template, -1) {
+		if _, ok := known[name]; !ok {
+			return fmt.Errorf("unknown placeholder %.40s: use %s", name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+		}
+	}
+	// Clients choose their names and keys, so those must not decide which site a link opens. Parse rejects braces in a host.
+	u, err := url.Parse(template)
+	switch {
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
+		return errors.New("invalid URL: start with https:// or http:// and a host without placeholders")
+	case u.User != nil:
+		return errors.New("the URL has a user or a password, which every viewer of the console would see")
+	}
+	return nil
+}
+
+// Fill returns the link for a run. It is empty if the template is, or if the run lacks one of its values.
+func Fill(template string, r Run) string {
+	values, complete := r.values(), true
+	link := placeholder.ReplaceAllStringFunc(template, func(name string) string {
+		complete = complete && values[name] != ""
+		return strings.ReplaceAll(url.QueryEscape(values[name]), "+", "%20") // a plus is a space only in a query
+	})
+	if !complete {
+		return ""
+	}
+	return link
+}

@@ -1,0 +1,110 @@
+// Package runs remembers what a job's record doesn't have: how long each run waited, its trace, and its output. Start
+// with Store.
+//
+// Output can contain secrets. It goes straight from the service's event into the Store, and so never reaches the
+// events, the history or the traces.
+package runs
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// Format is the number of the file format, whose rows are the JSON of Run.
+const Format = 1
+
+// Run is a run of a job, or another grant whose release had output. A leader may have seen only its start or its end.
+type Run struct {
+	Key     string `json:"key"`
+	Token   uint64 `json:"token"`
+	Job     bool   `json:"job,omitempty"`
+	Client  string `json:"client,omitempty"`
+	Address string `json:"address,omitempty"`
+	Start   int64  `json:"start,omitempty"`  // Unix time in ms
+	Waited  *int64 `json:"waited,omitempty"` // ms; nil if that is not known
+	Trace   string `json:"trace,omitempty"`
+
+	End    int64       `json:"end,omitempty"` // Unix time in ms
+	Ending lock.Ending `json:"ending,omitempty"`
+	Code   uint32      `json:"code,omitempty"`
+	Output []byte      `json:"output,omitempty"` // never modified
+}
+
+// Record returns the run as a job's record has it.
+func (r *Run) Record() lock.Run {
+	return lock.Run{
+		Report: lock.Report{Ending: r.Ending, Code: r.Code}, Token: r.Token, Holder: cmp.Or(r.Client, r.Address),
+		Start: time.Duration(r.Start) * time.Millisecond, End: time.Duration(r.End) * time.Millisecond,
+	}
+}
+
+// complete adds what another report knows about the same run. It returns false if that was nothing.
+func (r *Run) complete(other *Run) (changed bool) {
+	if r.Waited == nil && other.Waited != nil {
+		r.Waited, changed = other.Waited, true
+	}
+	ends := r.Ending == 0 && other.Ending != 0
+	if ends {
+		r.End, r.Ending, r.Code, changed = other.End, other.Ending, other.Code, true
+	}
+	if other.Trace != "" && (ends || r.Trace == "") { // the trace of the end has the failure
+		r.Trace, changed = other.Trace, true
+	}
+	if len(r.Output) == 0 && len(other.Output) > 0 {
+		r.Output, changed = other.Output, true
+	}
+	return changed
+}
+
+// Acquired records the start of a job's run. trace is the ID of the acquire's trace, or "".
+func (s *Store) Acquired(e *service.AcquireEvent, trace string) {
+	if !e.Job || e.Token == 0 {
+		return
+	}
+	s.add(&Run{
+		Key: e.Key, Token: e.Token, Job: true, Client: e.Holder.Name, Address: e.Holder.Addr,
+		Start: time.Now().UnixMilli(), Waited: new(e.Waited.Milliseconds()), Trace: trace,
+	})
+}
+
+// Released records the end of a job's run, and the output of any grant.
+func (s *Store) Released(e *service.ReleaseEvent, trace string) {
+	switch {
+	case !e.Job && e.Output == "": // most releases
+	case !e.Current:
+		s.addLateOutput(e.Key, e.Token, []byte(e.Output))
+	case e.Forced:
+		s.ended(e.Key, &e.End, lock.Report{Ending: lock.Revoked}, "", trace)
+	default:
+		s.ended(e.Key, &e.End, e.Report, e.Output, trace)
+	}
+}
+
+// Expired records the end of a job's run whose lease expired.
+func (s *Store) Expired(e *service.LeaseEvent, trace string) {
+	if e.Job {
+		s.ended(e.Key, &e.End, lock.Report{Ending: lock.Lost}, "", trace)
+	}
+}
+
+func (s *Store) ended(key string, e *service.End, report lock.Report, output, trace string) {
+	now := time.Now()
+	s.add(&Run{
+		Key: key, Token: e.Token, Job: e.Job, Client: e.Holder.Name, Address: e.Holder.Addr, Trace: trace,
+		Start: now.Add(-e.Held).UnixMilli(), End: now.UnixMilli(), Ending: cmp.Or(report.Ending, lock.Finished), Code: report.Code,
+		Output: []byte(output),
+	})
+}
+
+// addLateOutput keeps the output of a release that found its grant ended. The lock was lost, or the release was sent
+// again after a failover.
+func (s *Store) addLateOutput(key string, token uint64, output []byte) {
+	known, found := s.Find(key, token)
+	if found && !known.Ending.Success() {
+		known.Output = output
+		s.add(&known)
+	}
+}
