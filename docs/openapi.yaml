@@ -13,7 +13,10 @@ paths:
     post:
       operationId: acquire
       summary: Acquire a lock. Only status 200 is a grant.
-      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Trace"}]
+      parameters:
+        - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/Trace"}
+        - {$ref: "#/components/parameters/TraceState"}
       requestBody:
         required: true
         content:
@@ -51,7 +54,10 @@ paths:
     post:
       operationId: release
       summary: Release a lock, and report how its job ended.
-      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Trace"}]
+      parameters:
+        - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/Trace"}
+        - {$ref: "#/components/parameters/TraceState"}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Release"}}}
@@ -117,6 +123,11 @@ components:
       in: header
       description: The W3C trace context. An invalid one is ignored.
       schema: {type: string}
+    TraceState:
+      name: tracestate
+      in: header
+      description: Belongs to traceparent. One that is invalid or longer than 512 bytes is ignored.
+      schema: {type: string}
   responses:
     NotCurrent:
       description: The token doesn't hold the lock.
@@ -142,6 +153,7 @@ components:
     Tick: {type: string, format: date-time, description: "With schedule: the tick to which the run belongs."}
     PeriodEnd: {type: string, format: date-time, description: "With schedule or once_per: when the run's period ends."}
     Warning: {type: string, description: The job's record has another period or schedule. Show it to the job's author.}
+    Stop: {type: boolean, description: "An operator asks you to end the work. Renew until it has ended, and then release as interrupted."}
     Acquire:
       type: object
       additionalProperties: false
@@ -169,6 +181,10 @@ components:
         started_at: {type: string, format: date-time, description: "When the run started; it selects the period. With claim, this or scheduled_at is required."}
         again: {type: boolean, description: Run although the period is done.}
         clock: {type: string, format: date-time, description: Your time now. Needs schedule or once_per.}
+        warn_after: {type: string, format: ticketing-duration, description: "Report the run as slow after this time, up to 365d. The default depends on recent successes."}
+        alert_after: {type: integer, minimum: 1, maximum: 1000, description: Alert only after failures in this many periods in a row.}
+        stoppable: {type: boolean, description: You end your work when the answer to a renewal has stop.}
+        skip_paused: {type: boolean, description: Answer held at once while the job is paused.}
         holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: The locks that you hold while you wait.}
     Renew:
       type: object
@@ -189,6 +205,7 @@ components:
         cooldown: {type: string, format: ticketing-duration, description: "The key stays unavailable this long, up to 7d."}
         outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted], description: Only succeeded and cut_short complete a period.}
         exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: The exit code or signal. Needs outcome.}
+        output: {type: string, description: For the page of a job's run. The server keeps the last 4096 bytes.}
         name: {$ref: "#/components/schemas/Name"}
     Cancel:
       type: object
@@ -218,11 +235,17 @@ components:
         tick: {$ref: "#/components/schemas/Tick"}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         warning: {$ref: "#/components/schemas/Warning"}
+        stop: {$ref: "#/components/schemas/Stop"}
+        by: {type: string, description: "With stop: the operator."}
+        reason: {type: string, description: "With stop: the operator's reason."}
     Renewed:
       type: object
       required: [valid_ms]
       properties:
         valid_ms: {$ref: "#/components/schemas/Validity"}
+        stop: {$ref: "#/components/schemas/Stop"}
+        by: {type: string, description: "With stop: the operator."}
+        reason: {type: string, description: "With stop: the operator's reason."}
     Released:
       type: object
       required: [released]
@@ -254,7 +277,9 @@ components:
             unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
             method, too_large or media_type. Later versions can add codes.
         message: {type: string}
-        reason: {type: string, description: "With busy: the limit."}
+        reason: {type: string, description: "With busy: the limit. With paused_until: the operator's reason."}
+        paused_until: {type: string, format: date-time, description: "With held, waiting or period_over: the job is paused until then."}
+        by: {type: string, description: "With paused_until: the operator."}
         stamp: {$ref: "#/components/schemas/Stamp"}
         cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
         known_ms: {type: integer, format: int64, minimum: 0, description: "With not_current of a release that has a name: no copy sent within this time took effect."}

@@ -38,6 +38,8 @@ type call struct {
 	Crowded   bool          // the caller's node has no connection left for a further waiter
 	Delay     time.Duration // since the request arrived; never too long
 	Stamp     []byte        // from an earlier leader; may be nil
+
+	TraceState string // the tracestate header
 }
 
 // exchange is a session for one request.
@@ -169,7 +171,7 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	case !failed:
 		return success(body)
 	case a.Outcome == service.Queued:
-		p = waiting
+		p = waiting.withPause(pauseOf(s.Service.Job(r.key)))
 		p.jobInfo = jobInfoOf(&r, e.place.Load())
 		s.background(func() {
 			ctx, cancel := context.WithTimeout(from.valid, linger)
@@ -200,7 +202,10 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 
 // prepare adds to a request what its body doesn't say.
 func (s *Server) prepare(c *call, r *request) {
-	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(c, r)
+	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(r)
+	if r.Trace != (wire.Trace{}) {
+		r.TraceState = c.TraceState
+	}
 	if r.Claim != (wire.Claim{}) {
 		// A claim is bound to its key, not to a client token: that can be replaced or renamed before a repeat.
 		var bound [len(r.Claim) + wire.MaxKey]byte

@@ -62,7 +62,8 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 
 // answer checks a request for an operation, and has the leader decide it.
 func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (a reply, forwarded bool) {
-	c := &call{Operation: name, Client: bearer(req.Header.Get("Authorization")), Addr: req.RemoteAddr, Trace: req.Header.Get("Traceparent")}
+	c := &call{Operation: name, Client: bearer(req.Header.Get("Authorization")), Addr: req.RemoteAddr}
+	c.Trace, c.TraceState = req.Header.Get("Traceparent"), traceStateOf(req.Header["Tracestate"])
 	from, ok := s.client(c.Client)
 	if !ok {
 		s.Logger.Debug("HTTP request rejected: invalid client token", "remote", req.RemoteAddr)
@@ -73,9 +74,10 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 		return p.reply(), false
 	}
 	var err error
-	c.Body, err = readBody(w, req)
+	limit := operations[name].bodyLimit()
+	c.Body, err = readBody(w, req, limit)
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
-		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", maxBody)), false
+		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", limit)), false
 	} else if err != nil {
 		return failure(wire.CodeInvalid, "the body is incomplete"), false
 	}
@@ -100,9 +102,9 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 }
 
 // readBody allocates only what a body of known length needs.
-func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
-	if req.ContentLength <= 0 || req.ContentLength > maxBody {
-		return io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+func readBody(w http.ResponseWriter, req *http.Request, limit int64) ([]byte, error) {
+	if req.ContentLength <= 0 || req.ContentLength > limit {
+		return io.ReadAll(http.MaxBytesReader(w, req.Body, limit))
 	}
 	body := make([]byte, req.ContentLength)
 	_, err := io.ReadFull(req.Body, body)

@@ -63,16 +63,17 @@ type world struct {
 	leader   atomic.Value
 	frozen   atomic.Bool // no node answers a new stream
 	acquires sync.Map    // the last service.AcquireEvent by key
+	releases sync.Map    // the last service.ReleaseEvent by key
 }
 
 func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
 	w.acquires.Store(e.Key, *e)
 	return nil
 }
-func (*world) ReleaseDecided(*service.ReleaseEvent) {}
-func (*world) LeaseRenewed(*service.RenewEvent)     {}
-func (*world) LeaseEnded(*service.LeaseEvent)       {}
-func (*world) GateChanged(service.Gate, bool)       {}
+func (w *world) ReleaseDecided(e *service.ReleaseEvent) { w.releases.Store(e.Key, *e) }
+func (*world) LeaseRenewed(*service.RenewEvent)         {}
+func (*world) LeaseEnded(*service.LeaseEvent)           {}
+func (*world) GateChanged(service.Gate, bool)           {}
 
 type testNode struct {
 	*world

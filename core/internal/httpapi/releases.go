@@ -26,17 +26,25 @@ const (
 // releaseID identifies the copies of one release. Its name keeps it apart from another client's release of the token.
 type releaseID struct {
 	token uint64
-	body  uint64 // a hash
+	terms uint64 // a hash of releaseTerms
+}
+
+// releaseTerms are the same in all copies of a release. The output is not, because a client may repeat a release without it.
+type releaseTerms struct {
+	key, name     string
+	cooldown      time.Duration
+	outcome, exit uint64
 }
 
 var releaseSeed = maphash.MakeSeed()
 
 // releaseIDOf returns the zero ID for other requests, and for a release without a name.
-func releaseIDOf(c *call, r *request) releaseID {
+func releaseIDOf(r *request) releaseID {
 	if r.op != wire.OpRelease || r.name == "" {
 		return releaseID{}
 	}
-	return releaseID{r.token, maphash.Bytes(releaseSeed, c.Body)}
+	terms := releaseTerms{r.key, r.name, r.Cooldown, r.Outcome, r.Exit}
+	return releaseID{r.token, maphash.Comparable(releaseSeed, terms)}
 }
 
 // releases remembers the releases that this node has carried out. Each token has one slot, which it shares with others.

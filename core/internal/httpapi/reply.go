@@ -78,6 +78,10 @@ type problem struct {
 	Known    *int64       `json:"known_ms,omitempty"`
 	Success  *lastSuccess `json:"success,omitempty"`
 	jobInfo
+
+	// During a pause, Reason is that of the operator.
+	PausedUntil time.Time `json:"paused_until,omitzero"`
+	By          string    `json:"by,omitempty"`
 }
 
 // lastSuccess is the reason for a skip.
@@ -170,10 +174,12 @@ type grant struct {
 	Exclusive bool   `json:"exclusive"`
 	Durable   bool   `json:"durable"`
 	jobInfo
+	stopInfo
 }
 
 type renewal struct {
 	Valid int64 `json:"valid_ms"`
+	stopInfo
 }
 
 type release struct {
@@ -198,9 +204,10 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 	switch a.Outcome {
 	case service.Granted:
 		waited := c.Delay + a.Ext.Waited
-		return grant{r.key, a.Token, (waited - waited/driftShare + r.Lease).Milliseconds(), r.Slots <= 1, s.Durable, jobInfoOf(r, a.Ext)}
+		valid := waited - waited/driftShare + r.Lease
+		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)}
 	case service.Renewed:
-		return renewal{r.Lease.Milliseconds()}
+		return renewal{r.Lease.Milliseconds(), stopInfoOf(a.Ext)}
 	case service.Released:
 		return release{true}
 	case service.NotCurrent:
@@ -221,7 +228,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 			r.PeriodEnd = a.Ext.PeriodEnd
 			r.endWaitAt(r.PeriodEnd)
 		}
-		p := timeout(r, a.Ext.Cooldown, took)
+		p := timeout(r, a.Ext, took)
 		p.jobInfo = jobInfoOf(r, a.Ext)
 		return p
 	case service.Busy:
@@ -246,10 +253,20 @@ func skip(r *request, x *wire.Fields) problem {
 	return p
 }
 
-func timeout(r *request, cooldown, took time.Duration) problem {
+func timeout(r *request, x *wire.Fields, took time.Duration) problem {
+	skipsPause := r.SkipPaused && x.PausedUntil != 0
 	switch {
+	case skipsPause:
+		return problem{Code: codeHeld}.withPause(x.Intervention)
 	case took < r.Wait: // it was cancelled, so the key may be free
 		return superseded
+	}
+	return fullWait(r, x.Cooldown).withPause(x.Intervention)
+}
+
+// fullWait returns the problem of an acquire that has waited as long as it may.
+func fullWait(r *request, cooldown time.Duration) problem {
+	switch {
 	case r.untilPeriodEnd:
 		return problem{Code: codePeriodOver, Message: "the period has ended without a success, and the key is still locked"}
 	case cooldown > 0:

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -30,9 +31,9 @@ type operation struct {
 var operations = map[string]operation{
 	"acquire": {wire.OpAcquire, []string{"key"}, strings.Fields(
 		"lease wait claim poll stamp waited name slots shared note minimum job overdue once_per zone scheduled_at clock holding " +
-			"schedule late_after again started_at")},
+			"schedule late_after again started_at stoppable skip_paused warn_after alert_after")},
 	"renew":   {wire.OpRenew, []string{"key", "token"}, []string{"lease", "name"}},
-	"release": {wire.OpRelease, []string{"key", "token"}, []string{"cooldown", "outcome", "exit", "name"}},
+	"release": {wire.OpRelease, []string{"key", "token"}, []string{"cooldown", "outcome", "exit", "output", "name"}},
 	"cancel":  {wire.OpCancel, []string{"key", "claim"}, []string{"name"}},
 	"holders": {wire.OpObserve, []string{"key"}, []string{"version", "wait"}},
 }
@@ -49,6 +50,14 @@ type request struct {
 	untilPeriodEnd bool
 	// inComingPeriod is the same request for the next period, if the caller may be early for that. Otherwise it is nil.
 	inComingPeriod *request
+}
+
+// bodyLimit returns the longest body in bytes.
+func (o operation) bodyLimit() int64 {
+	if o.op == wire.OpRelease {
+		return maxReleaseBody
+	}
+	return maxBody
 }
 
 // open returns how long the request can stay unanswered on a working server.
@@ -77,6 +86,9 @@ type draft struct {
 // parse reads a body that arrived at the given time. Its errors never contain a claim.
 func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
 	d := &draft{request: request{op: o.op}}
+	if o.op == wire.OpRelease {
+		body = withValidOutput(body)
+	}
 	if err := o.decode(body, d); err != nil {
 		return nil, err
 	}
@@ -99,7 +111,9 @@ func (o operation) parse(body []byte, arrived time.Time) (*request, error) {
 
 // isPlain reports whether a request has only fields that no rule of the protocol limits further than decode does.
 func (r *request) isPlain() bool {
-	return r.op != wire.OpObserve && r.Fields == wire.Fields{Lease: r.Lease, Wait: r.Wait, Waited: r.Waited, Claim: r.Claim}
+	plain := wire.Fields{Lease: r.Lease, Wait: r.Wait, Waited: r.Waited, Claim: r.Claim}
+	plain.Stoppable = r.Stoppable
+	return r.op != wire.OpObserve && r.Fields == plain
 }
 
 // check applies the rules of the protocol. It is slow, because it encodes and decodes a frame.
@@ -183,9 +197,19 @@ func (d *draft) set(name string, v value) (err error) {
 	case "stamp":
 		d.Stamp, err = v.stamp()
 	case "slots":
-		d.Slots, err = v.number(1)
+		d.Slots, err = v.number(1, math.MaxUint32)
 	case "exit":
-		d.Exit, err = v.number(0)
+		d.Exit, err = v.number(0, math.MaxUint32)
+	case "stoppable":
+		d.Stoppable, err = v.boolean()
+	case "skip_paused":
+		d.SkipPaused, err = v.boolean()
+	case "warn_after":
+		d.WarnAfter, err = v.duration(0, wire.MaxWarnAfter)
+	case "alert_after":
+		d.AlertAfter, err = v.number(1, wire.MaxAlertAfter)
+	case "output":
+		d.Output, err = v.output()
 	case "shared":
 		d.shared, err = v.boolean()
 	case "job":
@@ -210,10 +234,21 @@ func (d *draft) completeAcquire(arrived time.Time) error {
 		return errors.New("poll and stamp need a claim")
 	case d.poll == 0 && d.Wait > maxOpenWait:
 		return errors.New("a wait of more than 1 hour needs a claim and poll")
+	case (d.shared || d.Slots > 1) && (d.WarnAfter != 0 || d.AlertAfter != 0):
+		return errors.New("warn_after and alert_after need an exclusive lock")
 	case d.shared:
 		d.Slots = wire.Unlimited
 	}
 	return d.completeJob(arrived)
+}
+
+// traceStateOf joins the tracestate headers. It drops a state that is too long, and the tracer ignores an invalid one.
+func traceStateOf(headers []string) string {
+	state := strings.Join(headers, ",")
+	if len(state) > wire.MaxTraceState {
+		return ""
+	}
+	return state
 }
 
 // traceOf reads a traceparent header. As W3C Trace Context demands, it ignores an invalid one.

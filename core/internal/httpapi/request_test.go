@@ -21,27 +21,31 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // mistakes are bodies of an acquire, with a part of their error.
 var mistakes = map[string]string{
-	``:                                  "one JSON object",
-	`{"key": "k"} {}`:                   "one JSON object",
-	"{\"key\": \"\xff\"}":               "line 1, column 10: this is neither UTF-8",
-	`{}`:                                `missing field "key"`,
-	`{"Key": "k"}`:                      `unknown field "Key"`,
-	`{"key": "k", "key": "l"}`:          "repeated field",
-	`{"key": "k", "cooldown": "1s"}`:    "unknown field",
-	`{"key": "k\r"}`:                    `must not contain '\r'`,
-	`{"key": "\ud800\\ufffd"}`:          "surrogate",
-	`{"key": "k", "once_per": null}`:    "null",
-	`{"key": "k", "once_per": ""}`:      "invalid once_per",
-	`{"key": "k", "lease": 30}`:         "with a unit",
-	`{"key": "k", "lease": "0s"}`:       "invalid lease",
-	`{"key": "k", "lease": "250001ms"}`: "invalid lease",
-	`{"key": "k", "wait": "-1ns"}`:      "invalid wait",
-	`{"key": "k", "wait": "2h"}`:        "needs a claim and poll",
-	`{"key": "k", "poll": "1s"}`:        "need a claim",
-	`{"key": "k", "slots": 0}`:          "invalid slots",
-	`{"key": "k", "holding": [1]}`:      "in quotes",
+	``:                                   "one JSON object",
+	`{"key": "k"} {}`:                    "one JSON object",
+	"{\"key\": \"\xff\"}":                "line 1, column 10: this is neither UTF-8",
+	`{}`:                                 `missing field "key"`,
+	`{"Key": "k"}`:                       `unknown field "Key"`,
+	`{"key": "k", "key": "l"}`:           "repeated field",
+	`{"key": "k", "cooldown": "1s"}`:     "unknown field",
+	`{"key": "k\r"}`:                     `must not contain '\r'`,
+	`{"key": "\ud800\\ufffd"}`:           "surrogate",
+	`{"key": "k", "once_per": null}`:     "null",
+	`{"key": "k", "once_per": ""}`:       "invalid once_per",
+	`{"key": "k", "lease": 30}`:          "with a unit",
+	`{"key": "k", "lease": "0s"}`:        "invalid lease",
+	`{"key": "k", "lease": "250001ms"}`:  "invalid lease",
+	`{"key": "k", "wait": "-1ns"}`:       "invalid wait",
+	`{"key": "k", "wait": "2h"}`:         "needs a claim and poll",
+	`{"key": "k", "poll": "1s"}`:         "need a claim",
+	`{"key": "k", "slots": 0}`:           "invalid slots",
+	`{"key": "k", "holding": [1]}`:       "in quotes",
+	`{"key": "k", "alert_after": 0}`:     "from 1 to 1000",
+	`{"key": "k", "alert_after": 1001}`:  "from 1 to 1000",
+	`{"key": "k", "warn_after": "366d"}`: "invalid warn_after",
 
 	`{"key": "k", "slots": 1, "shared": true}`:                      "exclude each other",
+	`{"key": "k", "shared": true, "warn_after": "1s"}`:              "exclusive lock",
 	`{"key": "k", "slots": 2, "minimum": "1s"}`:                     "exclusive lock",
 	`{"key": "k", "claim": "nightly-report-2026-03-01-live-1"}`:     "random UUID",
 	`{"key": "k", "claim": "00000000-0000-4000-8000-000000000042"}`: "random UUID",
@@ -76,7 +80,7 @@ func TestRepeatedPollStaysInItsPeriod(t *testing.T) {
 			Clock: uint64(now.UnixMilli()), Overdue: 26 * time.Hour, Job: true, Scheduled: true, Holding: wire.Tokens("").With(1<<64 - 1),
 		}
 		r, err := operations["acquire"].parse([]byte(daily), now)
-		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(r, 0, r.Wait).Code != codePeriodOver {
+		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(r, new(wire.Fields), r.Wait).Code != codePeriodOver {
 			t.Errorf("at %v: got %+v, %v", now, r, err)
 		}
 	}
@@ -110,6 +114,8 @@ func FuzzParse(f *testing.F) {
 	f.Add("\ufeff" + daily)
 	f.Add(inUTF16(daily))
 	f.Add(`{"key": "k", "token": "7", "outcome": "failed", "exit": 3}`)
+	f.Add(`{"key": "k", "stoppable": true, "skip_paused": true, "warn_after": "1h", "alert_after": 3}`)
+	f.Add(`{"key": "k", "token": "7", "output": "\u0000\ud800` + "\xff" + `"}`)
 	f.Add("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	f.Fuzz(func(t *testing.T, text string) {
 		if trace := traceOf(text); trace != (wire.Trace{}) && [16]byte(trace[:]) == [16]byte{} {

@@ -17,12 +17,15 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
 	// maxBody and maxHeader are in bytes. The longest valid body fits even if all its text is escaped.
 	maxBody   = 8 << 10
 	maxHeader = 16 << 10
+	// maxReleaseBody adds room for an output whose bytes are all escaped as \u0000.
+	maxReleaseBody = maxBody + 6*wire.MaxOutput
 	// readTime limits the TLS handshake, and the transfer of a request.
 	readTime = 10 * time.Second
 	// idleTime is longer than the usual minute of load balancers, so that they close a connection first.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"math/bits"
 	"slices"
 	"strconv"
@@ -94,10 +93,10 @@ func (v value) decimal(least uint64) (uint64, error) {
 	return n, nil
 }
 
-func (v value) number(least uint64) (uint64, error) {
+func (v value) number(least, most uint64) (uint64, error) {
 	n, err := strconv.ParseUint(string(v), 10, 32)
-	if err != nil || n < least {
-		return 0, fmt.Errorf("use a whole number from %d to %d", least, uint32(math.MaxUint32))
+	if err != nil || n < least || n > most {
+		return 0, fmt.Errorf("use a whole number from %d to %d", least, most)
 	}
 	return n, nil
 }

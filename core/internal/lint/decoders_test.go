@@ -16,7 +16,7 @@ var ownLimits = map[string]string{
 	"internal/legacy/fields.go":                 "it reads what this process has just encoded",
 	"cmd/ticketing/internal/job/guard_linux.go": "it reads a pipe from its own parent",
 	"cmd/ticketing/internal/support/filter.go":  "it decodes one string",
-	"core/internal/httpapi/value.go":            "a body has 8 KiB and flat fields, and each pass costs throughput",
+	"core/internal/httpapi/value.go":            "a body has 32 KiB at most and flat fields, and each pass costs throughput",
 	"core/replica/note.go":                      "a note has 64 KiB and a checksum",
 	"core/replica/recover.go":                   "a peers file has 64 KiB and flat fields",
 	"core/replica/internal/store":               "it reads its own metadata, and reports anything else as damage",

@@ -84,7 +84,7 @@ var limitRows = map[string]string{
 
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
 
-	"the body of a request for a lock over HTTP":    "httpapi.maxBody",
+	"the body of a request for a lock over HTTP":    "httpapi.maxBody, httpapi.maxReleaseBody",
 	"a query string in the admin API":               "api.maxQuery",
 	"the JSON of an action in the admin API":        "api.maxBody",
 	"the reason for an action":                      "api.maxReason",
