@@ -78,12 +78,16 @@ func (c *conn) read() {
 			continue
 		case o.claim.cancel:
 			s.CancelClaim(c.session, o.Owner, o.Key, o.claim.secret)
+		case o.watches != 0:
+			s.WatchGrant(c.session, o.Owner, o.Key, o.watches, &wire.Fields{Wait: o.Wait})
 		case o.observes:
 			s.Observe(c.session, o.Owner, o.Key, &wire.Fields{Wait: o.Wait, Options: o.options}, false)
 		case o.acquire():
 			s.Acquire(c.session, o.request())
 		case o.cooldown > 0 || o.options.Outcome != 0:
 			s.ReleaseWith(c.session, 0, o.Key, o.Token, &wire.Fields{Cooldown: o.cooldown, Options: o.options})
+		case o.renewal() && o.options.Stoppable:
+			s.RenewWith(c.session, 0, o.Key, o.Token, &wire.Fields{Lease: o.Lease})
 		case o.renewal():
 			s.Renew(c.session, o.Key, o.Token, o.Lease)
 		default:
@@ -212,6 +216,8 @@ func (c *conn) answer(a service.Answer) {
 			switch {
 			case a.Outcome == service.Queued:
 				return
+			case a.Outcome == service.Observed && o.watches != 0:
+				c.run.node.cluster.Ledger.watched(o, a.Ext.Options)
 			case a.Outcome == service.Observed:
 				c.run.node.cluster.Ledger.observed(o, a.Ext.Options)
 			case a.Outcome == service.Failed && a.Ext.Code == wire.CodeOverQuota:

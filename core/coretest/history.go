@@ -68,8 +68,10 @@ type Operation struct {
 	options  wire.Options
 
 	observes bool         // it asks for the holders; otherwise it is like an acquire that is never granted
+	watches  uint64       // with observes: it asks only about the grant with this token
 	applied  uint64       // the ledger's last index when it asked
 	seen     wire.Options // its answer
+	stopped  bool         // its answer has a stop
 
 	Outcome  Outcome
 	call     moment // when the client sent the request
@@ -85,6 +87,8 @@ func (o *Operation) renewal() bool { return o.Owner == 0 && o.Lease != 0 }
 func (o *Operation) String() string {
 	what := fmt.Sprintf("release %d", o.Token)
 	switch {
+	case o.watches != 0:
+		what = fmt.Sprintf("watch %d wait=%v count=%d stop=%t", o.watches, o.Wait, o.seen.Count, o.stopped)
 	case o.observes:
 		what = fmt.Sprintf("observe wait=%v holders=%v", o.Wait, o.seen.Holders.List())
 	case o.options.Outcome != 0:
@@ -103,7 +107,7 @@ func (o *Operation) String() string {
 			what += fmt.Sprintf(" canceled=%v", o.canceled.at)
 		}
 	case o.renewal():
-		what = fmt.Sprintf("renew %d lease=%v", o.Token, o.Lease)
+		what = fmt.Sprintf("renew %d lease=%v stop=%t", o.Token, o.Lease, o.stopped)
 	}
 	return fmt.Sprintf("[%12v %12v] client %d, %s: %s %s -> %v %d", o.call.at, o.end.at, o.Client, o.Node, o.Key, what, o.Outcome, o.Token)
 }
@@ -116,6 +120,7 @@ type History struct {
 	owners     uint64
 	calls      map[uint64]time.Duration // when each acquire was sent, by owner
 	operations []*Operation
+	stops      []stopRequest
 }
 
 // NewHistory returns an empty history that starts now.
@@ -165,7 +170,7 @@ func (h *History) Accept(o *Operation) {
 func (h *History) setFields(o *Operation, x *wire.Fields) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o.stamp, o.seen = cmp.Or(x.Stamp, o.stamp), x.Options
+	o.stamp, o.seen, o.stopped = cmp.Or(x.Stamp, o.stamp), x.Options, x.Stop
 }
 
 // Cancel records that the client cancels an acquire.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -34,6 +35,7 @@ type Grant struct {
 	claim   lock.Claim // zero after a recovery
 	attempt uint32
 	doubted bool // a renewal was rejected during a grace period
+	stopped bool // an operator has asked it to stop
 	revoked bool // canceled, or released because it was undelivered
 
 	share     lock.Share
@@ -79,6 +81,7 @@ type Ledger struct {
 	tokens          map[uint64]*Grant        // all grants by token
 	cools           map[string]bool          // keys whose last grant had a minimum or a cooldown
 	succeeded       map[string]time.Duration // the latest doneUntil of a success, by key
+	pauses          map[string]jobPause
 	quota           int
 	outcomes        map[position]*lock.Outcome
 	mayLose, forked bool // see loss.go
@@ -97,6 +100,7 @@ func NewLedger(h *History, durable func(index uint64, data []byte) error) *Ledge
 		owners:    make(map[uint64]*Grant),
 		tokens:    make(map[uint64]*Grant),
 		cools:     make(map[string]bool),
+		pauses:    make(map[string]jobPause),
 		outcomes:  make(map[position]*lock.Outcome),
 	}
 }
@@ -228,8 +232,11 @@ func (l *Ledger) deleted(node string, logs []raft.Log) {
 }
 
 func sameOutcome(a, b *lock.Outcome) bool {
-	return a.Epoch == b.Epoch && slices.Equal(a.Results, b.Results) && slices.Equal(a.Ended, b.Ended)
+	return a.Epoch == b.Epoch && slices.EqualFunc(a.Results, b.Results, sameContent) && slices.EqualFunc(a.Ended, b.Ended, sameContent)
 }
+
+// sameContent follows pointers, which differ between nodes.
+func sameContent[T comparable](a, b T) bool { return a == b || reflect.DeepEqual(a, b) }
 
 // append records an entry that no node has applied before.
 func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, out *lock.Outcome) {
@@ -324,6 +331,9 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		l.checkRun(index, c, true)
 	case lock.Granted:
 		l.checkRun(index, c, false)
+		if l.paused(c.Key) {
+			l.violation("entry %d grants %s with token %d during a pause", index, c.Key, r.Token)
+		}
 		if !room {
 			l.violation("entry %d grants %s with token %d, but its %d holders leave no room", index, c.Key, r.Token, len(holders))
 		}
@@ -339,15 +349,22 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 			return
 		}
 		l.reclaimed(index, t, c)
+		l.checkStop(index, t, &r)
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
 	case lock.Done:
+		l.notePauses(c)
+		if c.Kind == lock.KindStop && t == nil {
+			l.violation("entry %d stops %s, token %d, which is not current", index, c.Key, c.Token)
+		} else if c.Kind == lock.KindStop {
+			t.stopped = true
+		}
 		if c.Kind == lock.KindRecover {
 			for _, t := range l.grants {
 				t.claim = lock.Claim{}
 			}
 		}
 	case lock.Held:
-		if room && !l.cools[c.Key] {
+		if room && !l.cools[c.Key] && !l.paused(c.Key) {
 			l.violation("entry %d rejects an acquire of %s, but the key has room", index, c.Key)
 		}
 	case lock.Released:
@@ -355,6 +372,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 			l.violation("entry %d releases %s, token %d, which is not current", index, c.Key, c.Token)
 			return
 		}
+		l.checkStop(index, t, &r)
 		t.revoked = c.Kind == lock.KindRevoke
 		l.cools[c.Key] = !t.revoked && (l.cools[c.Key] || c.Cooldown > 0)
 		if isSuccess(uint64(c.Report.Ending)) {
@@ -366,6 +384,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 			l.violation("entry %d renews %s, token %d, which is not current", index, c.Key, c.Token)
 			return
 		}
+		l.checkStop(index, t, &r)
 		t.Renewals++
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
 	case lock.NotCurrent:
@@ -450,12 +469,15 @@ func (l *Ledger) adopt(m *lock.Machine) {
 		left := g.Deadline - m.Now()
 		t := &Grant{
 			Key: g.Key, Token: g.Token, Owner: g.Owner, Lease: left, Renewals: int(g.Renewals), Begun: at,
-			notBefore: l.previous + left, notAfter: at + left, gaps: l.gaps, share: g.Share,
+			notBefore: l.previous + left, notAfter: at + left, gaps: l.gaps, share: g.Share, stopped: g.Stop != nil,
 		}
 		l.open[t.Key] = append(l.open[t.Key], t)
 		l.grants = append(l.grants, t)
 	}
 	for _, j := range m.Jobs() {
+		if j.Paused() {
+			l.pauses[j.Key] = jobPause{j.Pause.Deadline, j.Pause.Until}
+		}
 		l.succeeded[j.Key] = j.PeriodEnd
 		if j.Plan.ID != 0 {
 			l.succeeded[j.Key] = j.Done().For + time.Millisecond

@@ -56,7 +56,7 @@ func checkObservers(operations []Operation) error {
 	keys := tenures(operations)
 	for i := range operations {
 		o := &operations[i]
-		if o.Outcome != Observed {
+		if o.Outcome != Observed || o.watches != 0 {
 			continue
 		}
 		for _, t := range keys[o.Key] {

@@ -59,6 +59,9 @@ func simulate(t *testing.T, s Simulation, total map[string]int) {
 		if o.Outcome == Granted && o.slots() > 1 {
 			total["grants with several slots"]++
 		}
+		if o.stopped {
+			total["answers with a stop"]++
+		}
 	}
 	if !r.Lossy {
 		total["histories checked with porcupine"]++

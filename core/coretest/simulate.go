@@ -105,6 +105,9 @@ func (s Simulation) Run() (r Result) {
 	for key := 0; s.Options && key < jobKey; key++ {
 		clients.Go(func() { s.watch(working, c.NewClient(s.Clients+1+key), keyName(key)) })
 	}
+	if s.Options {
+		clients.Go(func() { c.intervene(working, rand.New(rand.NewPCG(s.Seed, 4))) })
+	}
 	clients.Go(func() {
 		for ; working.Err() == nil; pause(working, time.Second) {
 			c.checkAlarms()
@@ -130,7 +133,8 @@ func (s Simulation) Run() (r Result) {
 		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants(), s.clockSteps), r.Err)
 	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
-		checkPeriods(operations, r.Lossy), c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
+		checkPeriods(operations, r.Lossy), c.History.checkStops(r.Lossy),
+		c.Ledger.CheckLateness(commitSlack), CheckTimeout(operations, timeoutSlack))
 	return r
 }
 

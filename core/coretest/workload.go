@@ -18,7 +18,7 @@ type Workload struct {
 	MaxHold  time.Duration // longer than MaxLease, so that some leases expire
 	MaxPause time.Duration // between two acquires
 	Claims   bool          // also use claims, minimums and cooldowns
-	Options  bool          // with Claims: also use slots, periods and observers
+	Options  bool          // with Claims: also use slots, periods, observers, stops and pauses
 	Ticks    bool          // with Options: the job has two schedules instead of a period
 }
 
@@ -51,6 +51,9 @@ func (w Workload) run(ctx context.Context, c *Client) {
 	for ctx.Err() == nil {
 		number := random.IntN(w.Keys)
 		key, options := keyName(number), w.options(random, number)
+		if w.Options && random.IntN(2) == 0 {
+			options.Stoppable, options.SkipPaused = true, random.IntN(2) == 0
+		}
 		timeout, cancel := ctx, context.CancelFunc(func() {})
 		acquire := c.Acquire
 		switch random.IntN(10) {
@@ -75,7 +78,7 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			if random.IntN(3) == 0 {
 				w.renew(ctx, c, o, lease)
 			}
-			pause(ctx, upTo(random, w.MaxHold>>random.IntN(5)))
+			work(ctx, c, o, upTo(random, w.MaxHold>>random.IntN(5)))
 			release := &Operation{Client: c.Number, Key: key, Token: o.Token}
 			switch {
 			case o.slots() > 1: // it can't cool down, and the token before may be current
@@ -99,11 +102,21 @@ func (w Workload) run(ctx context.Context, c *Client) {
 	}
 }
 
+// work holds a grant for a while. Half of the stoppable holders watch it, and end their work when they have news.
+func work(ctx context.Context, c *Client, o *Operation, d time.Duration) {
+	if o.options.Stoppable && c.random.IntN(2) == 0 {
+		c.watchGrant(ctx, o.Key, o.Token, d)
+		return
+	}
+	pause(ctx, d)
+}
+
 // renew renews a grant a few times, usually before it expires.
 func (w Workload) renew(ctx context.Context, c *Client, o *Operation, lease time.Duration) {
 	for range 1 + c.random.IntN(6) {
 		pause(ctx, time.Duration(c.random.Int64N(int64(lease))))
-		r := c.Renew(ctx, o.Key, o.Token, max(time.Second, time.Duration(c.random.Int64N(int64(w.MaxLease)))))
+		next := max(time.Second, time.Duration(c.random.Int64N(int64(w.MaxLease))))
+		r := c.do(ctx, &Operation{Client: c.Number, Key: o.Key, Token: o.Token, Lease: next, options: wire.Options{Stoppable: o.options.Stoppable}})
 		if r == nil || r.Outcome == NotCurrent {
 			return
 		}

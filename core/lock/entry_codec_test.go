@@ -216,6 +216,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Add(AppendEntry(nil, &jobEntry))
 	f.Add(AppendEntry(nil, &shareEntry))
 	f.Add(AppendEntry(nil, &planEntry))
+	f.Add(AppendEntry(nil, pauseEntry()))
 	var e Entry
 	f.Fuzz(func(t *testing.T, src []byte) {
 		err := DecodeEntry(src, &e)

@@ -37,13 +37,13 @@ func TestMachineMatchesNaiveModel(t *testing.T) {
 				replica.Apply(&read, &other)
 
 				want := model.apply(&e)
-				if !slices.Equal(out.Results, want) || out.Epoch != uint64(len(model.epochs)) {
+				if !deepEqual(out.Results, want) || out.Epoch != uint64(len(model.epochs)) {
 					t.Fatalf("got epoch %d, results %v, want epoch %d, results %v", out.Epoch, out.Results, len(model.epochs), want)
 				}
 				if err := model.report(out.Ended, len(e.Commands)); err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Equal(out.Results, other.Results) || !slices.Equal(out.Ended, other.Ended) {
+				if !deepEqual(out.Results, other.Results) || !deepEqual(out.Ended, other.Ended) {
 					t.Fatalf("replicas differ:\n%v\n%v", out, other)
 				}
 				for _, r := range out.Results {
@@ -90,6 +90,11 @@ func TestMachineMatchesNaiveModel(t *testing.T) {
 	})
 }
 
+// deepEqual compares stops by their content.
+func deepEqual[T any](a, b []T) bool {
+	return slices.EqualFunc(a, b, func(x, y T) bool { return reflect.DeepEqual(x, y) })
+}
+
 func withoutNil(e *Entry) Entry {
 	c := *e
 	c.Commands = append([]Command{}, e.Commands...)
@@ -115,8 +120,11 @@ func checkViews(t *rapid.T, m *Machine, model *naive) {
 	}
 	for _, key := range someKeys {
 		g, ok := m.Current(key)
-		if want, wantOK := model.current[key]; g != want || ok != wantOK {
+		if want, wantOK := model.current[key]; !reflect.DeepEqual(g, want) || ok != wantOK {
 			t.Fatalf("current grant of %s: got %v, %v, want %v, %v", key, g, ok, want, wantOK)
+		}
+		if _, want := model.pauses[key]; m.Job(key).Paused() != want {
+			t.Fatalf("%s is paused: got %v", key, !want)
 		}
 	}
 	if !slices.Equal(m.Members(), model.list()) {
@@ -141,7 +149,7 @@ func checkOldest(t *rapid.T, m *Machine, model *naive) {
 }
 
 func checkNextDeadline(t *rapid.T, m *Machine, model *naive) {
-	var all []time.Duration
+	all := slices.Collect(maps.Values(model.pauses))
 	if model.grace > 0 {
 		all = append(all, model.now+model.grace)
 	}
@@ -196,7 +204,9 @@ func drawEntry(t *rapid.T, m *Machine, first uint64) Entry {
 
 func drawCommand(t *rapid.T, m *Machine) Command {
 	key := rapid.SampledFrom(someKeys).Draw(t, "key")
-	switch kind := rapid.IntRange(0, 9).Draw(t, "kind"); {
+	switch kind := rapid.IntRange(0, 13).Draw(t, "kind"); {
+	case kind >= 10:
+		return drawIntervention(t, m, key)
 	case kind == 9:
 		return Command{Kind: KindMember, Member: &Member{
 			ID:      rapid.SampledFrom(someMembers).Draw(t, "id"),
@@ -223,6 +233,17 @@ func drawCommand(t *rapid.T, m *Machine) Command {
 		c.Token = g.token()
 	}
 	return c
+}
+
+// drawIntervention draws a command of PauseLevel.
+func drawIntervention(t *rapid.T, m *Machine, key string) Command {
+	d := time.Duration(rapid.IntRange(1, 5).Draw(t, "seconds")) * time.Second
+	g, _ := m.Current(key)
+	plain := Command{Kind: KindHold, Key: key, Lease: d, Stoppable: true}
+	return rapid.SampledFrom([]Command{
+		stoppable(advisory(key, d)), plain, stopping(key, g.Token, 0), stopping(key, g.Token, d), stopping(key, g.Token+1, d),
+		pausing(key, d, d), {Kind: KindResume, Key: key, Wall: d},
+	}).Draw(t, "intervention")
 }
 
 func TestUnknownCommandPanics(t *testing.T) {

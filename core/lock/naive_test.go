@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -24,11 +25,14 @@ type naive struct {
 	ended   map[uint64]Grant // by token: expired, but not reported yet
 	members map[string]Member
 	removed []string
+	jobs    map[string]uint64        // the token of each job's last run
+	pauses  map[string]time.Duration // their deadlines
 }
 
 func newNaive() *naive {
 	return &naive{
 		level: 1, fresh: true, current: make(map[string]Grant), ended: make(map[uint64]Grant), members: make(map[string]Member),
+		jobs: make(map[string]uint64), pauses: make(map[string]time.Duration),
 	}
 }
 
@@ -36,6 +40,7 @@ func (n *naive) clone() *naive {
 	c := *n
 	c.epochs, c.removed = slices.Clone(n.epochs), slices.Clone(n.removed)
 	c.current, c.ended, c.members = maps.Clone(n.current), maps.Clone(n.ended), maps.Clone(n.members)
+	c.jobs, c.pauses = maps.Clone(n.jobs), maps.Clone(n.pauses)
 	return &c
 }
 
@@ -44,9 +49,11 @@ func (n *naive) apply(e *Entry) []Result {
 	for key, g := range n.current {
 		if g.Deadline <= n.now {
 			delete(n.current, key)
+			g.Job = n.jobs[key] == g.Token
 			n.ended[g.Token] = g
 		}
 	}
+	maps.DeleteFunc(n.pauses, func(_ string, deadline time.Duration) bool { return deadline <= n.now })
 	results := make([]Result, 0, len(e.Commands))
 	for i := range e.Commands {
 		results = append(results, n.command(&e.Commands[i]))
@@ -82,7 +89,10 @@ func sum(a, b uint64) uint64 {
 }
 
 func (n *naive) command(c *Command) Result {
+	n.level = max(n.level, c.Kind.Level())
 	switch c.Kind {
+	case KindStop, KindPause, KindResume:
+		return Result{Status: n.intervene(c)}
 	case KindMember:
 		return Result{Status: n.member(*c.Member)}
 	case KindLevel:
@@ -90,22 +100,27 @@ func (n *naive) command(c *Command) Result {
 		return Result{Status: Done}
 	}
 	g, held := n.current[c.Key]
+	_, paused := n.pauses[c.Key]
 	switch {
 	case c.Kind == KindRelease && held && g.Token == c.Token:
 		delete(n.current, c.Key)
-		return Result{Status: Released, Owner: g.Owner, Holder: g.Holder, Held: n.now - g.Since, Renewals: g.Renewals}
+		return Result{
+			Status: Released, Owner: g.Owner, Holder: g.Holder, Held: n.now - g.Since, Renewals: g.Renewals,
+			Stop: g.Stop, Job: n.jobs[c.Key] == g.Token,
+		}
 	case c.Kind == KindRenew && held && g.Token == c.Token:
 		g.Lease, g.Deadline = c.Lease, max(g.Deadline, n.now+c.Lease)
 		g.Renewals++
 		n.current[c.Key] = g
 		return Result{
 			Status: Renewed, Owner: g.Owner, Holder: g.Holder, Held: n.now - g.Since, Left: g.Deadline - n.now, Renewals: g.Renewals,
+			Stop: g.Stop,
 		}
 	case c.Kind == KindRelease || c.Kind == KindRenew:
 		return Result{Status: NotCurrent}
 	case n.grace > 0:
 		return Result{Status: InGracePeriod}
-	case held:
+	case held, paused:
 		return Result{Status: Held}
 	case !n.seeded || n.token == math.MaxUint64:
 		return Result{Status: Exhausted}
@@ -114,8 +129,39 @@ func (n *naive) command(c *Command) Result {
 	n.fresh = false
 	n.current[c.Key] = Grant{
 		Key: c.Key, Token: n.token, Owner: c.Owner, Holder: c.Holder, Since: n.now, Deadline: n.now + c.Lease, Lease: c.Lease,
+		Stoppable: c.Stoppable,
 	}
-	return Result{Status: Granted, Token: n.token}
+	if c.Options != nil {
+		n.jobs[c.Key] = n.token
+	}
+	return Result{Status: Granted, Token: n.token, Job: c.Options != nil}
+}
+
+func (n *naive) intervene(c *Command) Status {
+	g, held := n.current[c.Key]
+	old, paused := n.pauses[c.Key]
+	next := n.now + c.Cooldown
+	switch {
+	case c.Kind == KindStop && (!held || g.Token != c.Token):
+		return NotCurrent
+	case c.Kind == KindStop && !g.Stoppable:
+		return Refused
+	case n.jobs[c.Key] == 0 && (c.Kind != KindStop || c.Cooldown > 0):
+		return NoRecord
+	case c.Kind == KindResume && !paused:
+		return NotCurrent
+	case c.Kind == KindResume:
+		delete(n.pauses, c.Key)
+	case c.Kind == KindPause:
+		n.pauses[c.Key] = next
+	default:
+		g.Stop = cmp.Or(g.Stop, &Stop{By: c.Cause.By, Reason: c.Cause.Reason, At: c.Wall})
+		n.current[c.Key] = g
+		if c.Cooldown > 0 && next >= old {
+			n.pauses[c.Key] = next
+		}
+	}
+	return Done
 }
 
 func (n *naive) member(m Member) Status {
@@ -157,7 +203,7 @@ func (n *naive) recover(grace time.Duration) {
 func (n *naive) adopt(file *naive) {
 	n.reseed = n.reseed || file.reseed
 	n.now, n.grace = file.now, max(n.grace, file.grace)
-	n.current, n.ended = file.current, file.ended
+	n.current, n.ended, n.jobs, n.pauses = file.current, file.ended, file.jobs, file.pauses
 	if more := file.skipped - n.skipped; file.skipped > n.skipped {
 		n.token, n.skipped = sum(n.token, more), file.skipped
 	}
@@ -171,7 +217,7 @@ func (n *naive) report(ended []Grant, commands int) error {
 		return fmt.Errorf("one entry removed %d grants, want at most %d", len(ended), MaxEnded+commands)
 	}
 	for i, g := range ended {
-		if n.ended[g.Token] != g {
+		if !reflect.DeepEqual(n.ended[g.Token], g) {
 			return fmt.Errorf("%v was reported as expired, but is current or was already reported", g)
 		}
 		delete(n.ended, g.Token)

@@ -392,6 +392,10 @@ func TestReplicasAgreeOnJobsWhileTheLevelRises(t *testing.T) {
 					Command{Kind: KindInterrupt, Key: key, Token: g.Token, Report: Report{Ending: Interrupted}},
 					Command{Kind: KindClear, Key: key, Wall: tick, Options: &Options{}})
 			}
+			if m.Level() >= PauseLevel {
+				commands = append(commands, stoppable(hourly(key, hour)), stopping(key, g.Token, 0), stopping(key, g.Token, time.Second),
+					pausing(key, tick, time.Second), Command{Kind: KindResume, Key: key, Wall: tick}, Command{Kind: KindOverdue, Wall: tick})
+			}
 			e := Entry{Epoch: m.Epoch(), Elapsed: m.Elapsed() + gap/time.Hour*100*time.Millisecond}
 			e.Commands = rapid.SliceOfN(rapid.SampledFrom(commands), 0, 3).Draw(t, "commands")
 			if rapid.IntRange(0, 9).Draw(t, "election") == 9 {

@@ -287,7 +287,9 @@ func FuzzRead(f *testing.F) {
 	statuses(newest, sharing("s", 2), sharing("s", 3))
 	planned := New()
 	planned.Apply(&planEntry, &Outcome{})
-	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New(), newest, planned} {
+	paused := New()
+	paused.Apply(pauseEntry(), &Outcome{})
+	for _, m := range []*Machine{testMachine(f), startedMachine(f, 1), New(), newest, planned, paused} {
 		b := encoded(f, m)
 		f.Add(b[:len(b)-sha256.Size])
 	}

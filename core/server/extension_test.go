@@ -69,6 +69,28 @@ func TestStateFollowsTheHelloAndEachChange(t *testing.T) {
 	})
 }
 
+func TestAStopReachesItsWatchAndTheLongestOutputIsAccepted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		svc := service.New(local.New(1), service.Config{Limits: service.DefaultLimits()})
+		t.Cleanup(svc.Close)
+		c := newTestServerWith(t, svc, Config{}).connectExtended()
+		send := func(op wire.Op, token uint64, x wire.Fields) {
+			c.send(string(wire.Request{Op: op, Owner: 7, Token: token, Key: "k", Ext: &x}.Append(nil)))
+		}
+		send(wire.OpAcquire, 0, wire.Fields{Lease: time.Minute, Claim: wire.Claim{1}, Attempt: 1, Options: wire.Options{Stoppable: true}})
+		token := c.expectExtended(wire.OpAcquire, 7, "").Token
+		send(wire.OpObserve, token, wire.Fields{Wait: time.Minute})
+		synctest.Wait()
+		svc.Stop("k", token, "alice", "hangs", 0, func(error) {})
+		want := wire.Intervention{Stop: true, By: "alice", Reason: "hangs"}
+		if r := c.expectExtended(wire.OpObserve, 7, ""); r.Token != token || r.Ext.Count != 1 || r.Ext.Intervention != want {
+			t.Errorf("got %+v with %+v", r, r.Ext)
+		}
+		send(wire.OpRelease, token, wire.Fields{Options: wire.Options{Output: string(make([]byte, wire.MaxOutput))}})
+		c.expectExtended(wire.OpRelease, 7, "")
+	})
+}
+
 func TestFailedRequestsKeepTheConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestServer(t, Config{}).connectExtended()

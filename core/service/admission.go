@@ -36,6 +36,9 @@ func (s *Service) admit(w *waiter, p *prospect) verdict {
 			return v
 		}
 	}
+	if s.table.skipsPause(w) && !s.table.summary.Grace { // it takes no room, so no limit applies
+		return timedOut
+	}
 	return s.checkLimits(w, p)
 }
 
@@ -52,7 +55,7 @@ func (s *Service) checkLimits(w *waiter, p *prospect) verdict {
 		return undecided
 	case s.table.summary.Grace: // the grant may have ended in the lost data, and TimedOut would skip a job
 		return busy(RefusedGracePeriod)
-	case w.wait == 0, s.table.skipsPause(w):
+	case w.wait == 0:
 		return timedOut
 	case w.crowded && w.claimed() && w.session.waiters.len == 0:
 		return busy(RefusedCrowded)

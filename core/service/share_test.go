@@ -110,6 +110,7 @@ func TestSharedKeysKeepOrderAndQuotasAndNeverIdle(t *testing.T) {
 				if k.x.Slots == 1 && rapid.Bool().Draw(t, "cools") {
 					k.x.Minimum = 12 * time.Second
 				}
+				k.x.Job, k.x.Stoppable, k.x.SkipPaused = k.key == "a", true, rapid.Bool().Draw(t, "skips")
 				if w.s.Stats(); w.s.flight.lost { // blocked calls have no order
 					k.x.Attempt = 1
 				}
@@ -145,6 +146,9 @@ func TestSharedKeysKeepOrderAndQuotasAndNeverIdle(t *testing.T) {
 				"fail over": func(t *rapid.T) {
 					w.changeState(rapid.Bool().Draw(t, "applied"), func() { w.s.Elected(); w.s.Lead("self") })
 				},
+				"pause":  func(*rapid.T) { w.s.Pause("a", 8*time.Second, "alice", "", func(error) {}) },
+				"resume": func(*rapid.T) { w.s.Resume("a", func(error) {}) },
+				"stop":   some(func(k *task) { w.s.Stop(k.key, k.token, "alice", "", 0, func(error) {}) }),
 				"reload": func(*rapid.T) { w.s.SetNamespaces(rules) },
 				"sleep":  func(t *rapid.T) { w.sleep(time.Duration(rapid.IntRange(1, 11).Draw(t, "seconds")) * time.Second) },
 				"": func(t *rapid.T) {
@@ -180,13 +184,15 @@ func TestSharedKeysKeepOrderAndQuotasAndNeverIdle(t *testing.T) {
 // checkAtRest checks the marks, that no first waiter fits, and that the only namespace's counts are exact.
 func (w *world) checkAtRest() {
 	w.check()
-	if use, st := w.s.Namespaces()[0], w.s.Stats(); use.Locks != w.slow.Len() || use.Waiters != st.Waiters {
+	locks := w.slow.Len()
+	w.s.EachKey(func(k Key) { locks += count(k.Pause != nil && k.Token == 0) }) // its first waiter has a place
+	if use, st := w.s.Namespaces()[0], w.s.Stats(); use.Locks != locks || use.Waiters != st.Waiters {
 		w.t.Fatalf("got %+v, want %+v", use, st)
 	}
 	w.s.EachKey(func(k Key) {
 		head, _ := w.s.Queue(k.Key, 0, 1)
 		holders, n := w.s.Holders(k.Key, 0, 1000)
-		if len(head) > 0 && k.Cooldown == 0 && uint32(n) < max(1, head[0].Slots) && !slices.ContainsFunc(holders, func(h Key) bool { return uint32(n) >= h.Slots }) {
+		if len(head) > 0 && k.Cooldown == 0 && k.Pause == nil && uint32(n) < max(1, head[0].Slots) && !slices.ContainsFunc(holders, func(h Key) bool { return uint32(n) >= h.Slots }) {
 			w.t.Errorf("%+v waits, but fits beside %+v", head[0], holders)
 		}
 	})
