@@ -78,11 +78,4 @@ func host(h lock.Holder) string {
 }
 
 // Program returns a client's name without its process ID: "web-3 report" for "web-3 report[4121]".
-func Program(name string) string {
-	rest, closed := strings.CutSuffix(name, "]")
-	open := strings.LastIndexByte(rest, '[')
-	if !closed || open <= 0 || open == len(rest)-1 || strings.Trim(rest[open+1:], "0123456789") != "" {
-		return name
-	}
-	return name[:open]
-}
+func Program(name string) string { return lock.Holder{Name: name}.Program() }

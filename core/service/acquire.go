@@ -44,6 +44,7 @@ func (s *Service) Acquire(c *Session, request Acquire) {
 		s.finish(w, v)
 		return
 	}
+	s.profile.arrived(w)
 	if w.claimed() {
 		s.supersede(w)
 	}

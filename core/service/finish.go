@@ -47,6 +47,7 @@ func (s *Service) finish(w *waiter, v verdict) {
 	if q != nil {
 		s.detach(w)
 	}
+	s.profile.finished(w, v)
 	sent := s.events.acquire(w, v)
 	s.answer(w, v, sent)
 	s.records.recycle(w)

@@ -43,7 +43,7 @@ func newSlowWorld(t tester, l Limits, o Observer) *world {
 }
 
 func startWorld(t tester, p Proposer, slow *slowProposer, l Limits, o Observer) *world {
-	w := &world{t: t, s: New(p, Config{Limits: l, Observer: o}), slow: slow}
+	w := &world{t: t, s: New(p, Config{Limits: l, Observer: o, Profile: true}), slow: slow}
 	w.s.immediate = slow == nil
 	t.Cleanup(w.s.Close)
 	return w
@@ -53,7 +53,7 @@ func startWorld(t tester, p Proposer, slow *slowProposer, l Limits, o Observer) 
 // stay in flight until commit.
 func newCluster(t tester, l Limits, o Observer) *world {
 	p := &slowProposer{Proposer: local.New(1)}
-	w := &world{t: t, s: New(p, Config{Limits: l, Observer: o, Clustered: true}), slow: p}
+	w := &world{t: t, s: New(p, Config{Limits: l, Observer: o, Clustered: true, Profile: true}), slow: p}
 	t.Cleanup(w.s.Close)
 	return w
 }
@@ -184,6 +184,7 @@ type slowProposer struct {
 	*local.Proposer
 	inFlight *lock.Entry
 	proposed func(*lock.Entry) // called with each entry, unless nil
+	tampered bool              // grantElsewhere was called
 }
 
 func (p *slowProposer) Propose(e *lock.Entry) (*lock.Outcome, bool) {
@@ -212,6 +213,7 @@ func (p *slowProposer) take(t tester) *lock.Entry {
 
 // grantElsewhere grants a key in the table behind the back of the service.
 func (p *slowProposer) grantElsewhere(key string, lease time.Duration) (token uint64) {
+	p.tampered = true
 	out, _ := p.Proposer.Propose(&lock.Entry{Commands: []lock.Command{{Kind: lock.KindGrant, Key: key, Lease: lease}}})
 	return out.Results[0].Token
 }

@@ -30,6 +30,9 @@ func (s *Service) check() error {
 			return err
 		}
 	}
+	if err := s.checkProfile(); err != nil {
+		return err
+	}
 	left := len(s.queues.byKey) + len(s.watches.byKey) + len(s.flight.probes)
 	if !s.role.serves() && (left > 0 || !s.backlog.empty() || !s.flight.idle() || s.flight.lost) {
 		return fmt.Errorf("the node does not serve, but has %d queues, watches and probes (empty backlog %v, phase %d, lost %v)",

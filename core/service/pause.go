@@ -122,6 +122,7 @@ func (t *table) skipsPause(w *waiter) bool {
 // intervened updates the waiters of a key whose pause may have begun or ended.
 func (s *Service) intervened(key string) {
 	s.marks.add(key)
+	s.profile.vacancyChanged(key)
 	if q := s.queues.find(key); q != nil {
 		s.skipPaused(q)
 		s.reschedule(q)

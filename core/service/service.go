@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/bootclock"
+	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 // maxRound bounds how many waiters or keys are processed while the lock is held once. One round
@@ -64,6 +65,7 @@ type Service struct {
 	usage    usage          // all that counts towards a limit or a quota
 	marks    marks          // the keys that changed, for the console
 	events   reporter       // tells the Observer
+	profile  profiler       // tells the contention profile
 	out      outbox         // what the current call sends after it unlocks
 	timer    timer          // wakes the service when something is due
 }
@@ -77,6 +79,8 @@ type Config struct {
 	Clustered bool
 	// Durable allows jobs with a period without Clustered, for a server that never restarts.
 	Durable bool
+	// Profile makes the service account for all waiting. Call CollectContention regularly.
+	Profile bool
 	// WallClock tells the time of day, for a simulation of clock steps. nil means time.Now.
 	WallClock interface{ Now() time.Time }
 }
@@ -102,6 +106,13 @@ func newService(p Proposer, c Config) *Service {
 	s.cancels = make(cancelIndex)
 	s.watches = newWatches(&s.table, &s.usage, &s.out)
 	s.events = newReporter(c.Observer, &s.table, &s.clock)
+	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
+	if c.Profile {
+		s.profile.ledger = new(contention.Ledger)
+	}
+	if s.role.serves() {
+		s.profile.startTerm()
+	}
 	s.timer = newTimer()
 	s.summarize()
 	s.claims.era = s.table.summary.Era

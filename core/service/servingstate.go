@@ -127,6 +127,7 @@ func (s *Service) finishChange(to servingState, leader string) {
 		s.sessions.leaderChanged()
 	}
 	s.role.become(to, leader, s.clock.now)
+	s.profile.endTerm()
 	s.summarize()
 	s.cond.Broadcast()
 }
@@ -146,6 +147,7 @@ func (s *Service) startServing(addr string) {
 		s.queues.regroupEnd = s.clock.now + Regroup
 		s.table.setSteadyClock()
 		s.recountSpaces()
+		s.profile.startTerm()
 	}
 	s.marks.missAll()
 	s.sessions.leaderChanged()

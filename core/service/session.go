@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 // Session is a client connection after its handshake.
@@ -16,6 +17,8 @@ type Session struct {
 	extended bool // Extend was called
 	ended    bool // Sink.End was called; only releases and renewals are still processed
 	closed   bool // Leave was called
+
+	knownProgram contention.Program // see program
 
 	waiters list[waiter] // its undecided acquires; see cancelIndex
 	watches list[watch]
@@ -119,7 +122,7 @@ func (s *Service) Open(sink Sink, holder lock.Holder) *Session {
 func (s *Service) Identify(c *Session, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c.holder.Name = name
+	c.holder.Name, c.knownProgram = name, contention.Program{}
 }
 
 // Extend makes the service deliver its State to a session, now and at each change.

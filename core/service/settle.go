@@ -17,9 +17,11 @@ func (s *Service) settle(out *lock.Outcome) {
 	for i := range out.Ended {
 		g := &out.Ended[i]
 		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key))
+		s.profile.grantEnded(g.Key, g.Token, out.Now-g.Since)
 		s.grantEnded(g.Key, end)
 	}
 	for _, key := range out.Cooled {
+		s.profile.vacancyChanged(key)
 		s.grantEnded(key, nil)
 	}
 	for i := range out.Results {
@@ -138,6 +140,7 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 	case lock.Released:
 		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
 		end := s.events.release(request, r)
+		s.profile.grantEnded(request.key, request.token, r.Held)
 		s.grantEnded(request.key, end)
 		if request.ext != nil && request.ext.report.Ending.Success() {
 			s.skipDone(request.key)
@@ -145,6 +148,7 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 	case lock.Refused:
 		outcome = Failed
 	case lock.CooldownEnded:
+		s.profile.vacancyChanged(request.key)
 		s.grantEnded(request.key, nil)
 	case lock.NotCurrent:
 		outcome = NotCurrent
@@ -161,6 +165,7 @@ func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
 		s.answerTokenRequest(request, NotCurrent, nil)
 		return
 	}
+	s.profile.renewed(request.key, request.token, r.Slots)
 	s.grantExtended(request.key, request.token, s.flight.entry.Elapsed+r.Left)
 	s.answerTokenRequest(request, Renewed, r.Stop)
 }
@@ -186,6 +191,7 @@ func (s *Service) grantExtended(key string, token uint64, deadline time.Duration
 func (s *Service) recheckQueues() {
 	s.flight.lost = false
 	s.marks.missAll()
+	s.profile.readAllHolders()
 	for _, q := range s.queues.byKey {
 		s.skipPaused(q)
 		s.reschedule(q)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/internal/due"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 // state is where an acquire is on its way from Acquire to finish. DESIGN.md has the diagram.
@@ -57,6 +58,8 @@ type waiter struct {
 	position   int           // number of acquires ahead of it when it joined the queue
 
 	inQueue, inSession, inArrivals link[waiter]
+
+	profiled contention.Place // written by the profiler
 }
 
 // namespace returns the rules for its key, or nil. The rules can change while it is in a queue.
@@ -118,6 +121,7 @@ func (s *Service) unlist(w *waiter) {
 func (s *Service) park(w *waiter) {
 	w.reclaims = false
 	s.setState(w, parked)
+	s.profile.parked(w)
 	if w.claimed() {
 		a := Answer{Outcome: Queued, Key: w.key, Owner: w.owner, Ext: &wire.Fields{Stamp: w.stamp}}
 		s.table.addJobInfo(&a, w)

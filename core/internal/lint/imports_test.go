@@ -47,6 +47,7 @@ var layers = map[string][]string{
 
 	"core/internal/httpapi": {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
 	"internal/runs":         {"core/lock", "core/service"},
+	"internal/contention":   {"core/lock"},
 	"internal/jobs":         {"core/lock"},
 
 	"internal/test/testcluster": {"deploy"},

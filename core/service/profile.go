@@ -1,0 +1,229 @@
+package service
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/contention"
+)
+
+// profiler tells the ledger of the contention profile who waits and who holds.
+//
+// Invariant: each acquire that has been parked has a place in the account of its key until it ends. An account has
+// the holders of its key as of the last settled entry, or of the one in flight. Like the reporter, the profiler only
+// reads what the service decides by.
+type profiler struct {
+	ledger *contention.Ledger // nil without Config.Profile
+	table  *table
+	queues *queues
+	clock  *clock
+}
+
+// program returns the program of a session. Most sessions never need it.
+func (c *Session) program() contention.Program {
+	if c.knownProgram == (contention.Program{}) {
+		c.knownProgram = contention.ProgramOf(c.holder)
+	}
+	return c.knownProgram
+}
+
+// patience says whether an acquire may be a standby.
+func (w *waiter) patience() contention.Patience {
+	plainMaximum := !w.claimed() && w.wait >= standbyWait && w.wait <= wire.MaxWait*time.Second
+	unlimited := w.wait >= longStandbyWait || plainMaximum
+	switch {
+	case w.hasPeriod(), unlimited && w.share().Note != "":
+		return contention.Standby
+	case unlimited:
+		return contention.Unlimited
+	}
+	return contention.Limited
+}
+
+func prefixOf(n *Namespace) string {
+	if n == nil {
+		return ""
+	}
+	return n.Prefix
+}
+
+func (p *profiler) startTerm() {
+	if p.ledger != nil {
+		p.ledger.Begin(p.clock.now)
+	}
+}
+
+func (p *profiler) endTerm() {
+	if p.ledger != nil {
+		p.ledger.End(p.clock.now)
+	}
+}
+
+// arrived notes an acquire that has waited for this node to serve.
+func (p *profiler) arrived(w *waiter) {
+	began := w.parsedAt
+	if !w.claimed() { // its earlier attempts can't be recognized
+		began += w.waited
+	}
+	if w.wait == 0 || !p.ledger.Expects(p.clock.now, began) {
+		return
+	}
+	r := contention.Returner{
+		Key: w.key, Namespace: prefixOf(w.namespace()), Claim: w.claim, Began: began,
+		Program: w.session.program(), Patience: w.patience(),
+	}
+	if g, taken := p.table.current(w.key, p.clock.now); taken {
+		r.Behind = &g
+	}
+	p.ledger.Return(p.clock.now, &r)
+}
+
+// parked starts the wait of an acquire, unless it has waited before.
+func (p *profiler) parked(w *waiter) {
+	if p.ledger == nil || w.profiled.Account() != nil {
+		return
+	}
+	namespace := prefixOf(w.namespace())
+	a := p.account(w.key, namespace)
+	w.profiled = a.Wait(p.clock.now, namespace, w.session.program(), w.patience())
+	p.explainVacancy(w.key, a)
+}
+
+// account returns the account of a key, which it opens if there is none.
+func (p *profiler) account(key, namespace string) *contention.Account {
+	a := p.ledger.Find(key)
+	if a == nil {
+		a = p.ledger.Open(p.clock.now, key, namespace)
+		p.readHolders(key, a)
+	}
+	return a
+}
+
+func (p *profiler) readHolders(key string, a *contention.Account) {
+	if p.table.summarizer == nil {
+		return
+	}
+	p.table.summarizer.Read(func(m *lock.Machine) {
+		for g := range m.Holders(key) {
+			a.Hold(p.clock.now, g.Token, contention.ProgramOf(g.Holder))
+			if g.Renewals > 0 && g.Slots <= 1 {
+				a.Renew(p.clock.now, g.Token)
+			}
+		}
+	})
+}
+
+// explainVacancy finds out why the waiters of a key without holders don't have it.
+func (p *profiler) explainVacancy(key string, a *contention.Account) {
+	holders, waiters := a.Use()
+	if holders > 0 || waiters == 0 {
+		return
+	}
+	why := contention.HandOver
+	switch {
+	case p.table.pause(key) != nil:
+		why = contention.Pause
+	case p.cools(key):
+		why = contention.Cooldown
+	case p.clock.now < p.queues.regroupEnd:
+		why = contention.Election
+	}
+	a.Vacate(p.clock.now, why)
+}
+
+func (p *profiler) cools(key string) bool {
+	if p.table.summary.Cooling == 0 {
+		return false
+	}
+	g, _ := p.table.current(key, p.clock.now)
+	return g.Cooling
+}
+
+// finished ends the wait of an acquire, and adds its grant to the holders.
+func (p *profiler) finished(w *waiter, v verdict) {
+	a := w.profiled.Account()
+	switch {
+	case a != nil:
+		a = w.profiled.Leave(p.clock.now, p.clock.now-w.parsedAt, endingOf(w, v))
+	case v.token != 0:
+		a = p.ledger.Find(w.key)
+	}
+	if a != nil && v.token != 0 {
+		a.Grant(p.clock.now, v.token, w.session.program())
+	}
+}
+
+func endingOf(w *waiter, v verdict) contention.Ending {
+	switch eventResult(w, v) {
+	case AcquirePaused:
+		if w.options != nil && w.options.skipPaused {
+			return contention.GaveUp
+		}
+		return contention.TimedOut
+	case AcquireGranted, AcquireReclaimed:
+		return contention.Granted
+	case AcquireTimedOut:
+		return contention.TimedOut
+	case AcquireInterrupted:
+		return contention.Continues
+	}
+	return contention.GaveUp
+}
+
+// grantEnded removes a holder of a key.
+func (p *profiler) grantEnded(key string, token uint64, held time.Duration) {
+	if a := p.ledger.Find(key); a != nil {
+		a.End(p.clock.now, token, held)
+		p.explainVacancy(key, a)
+	}
+}
+
+// vacancyChanged notes that a cooldown or a pause has begun or ended.
+func (p *profiler) vacancyChanged(key string) {
+	if a := p.ledger.Find(key); a != nil {
+		p.explainVacancy(key, a)
+	}
+}
+
+func (p *profiler) renewed(key string, token uint64, slots uint32) {
+	if a := p.ledger.Find(key); a != nil && slots <= 1 {
+		a.Renew(p.clock.now, token)
+	}
+}
+
+// readAllHolders corrects the accounts after a lost entry.
+func (p *profiler) readAllHolders() {
+	if p.ledger == nil {
+		return
+	}
+	p.ledger.Each(func(key string, a *contention.Account) {
+		a.Vacate(p.clock.now, contention.HandOver)
+		p.readHolders(key, a)
+		p.explainVacancy(key, a)
+	})
+}
+
+// CollectContention implements contention.Source. It works in rounds, and doesn't hold the lock while each runs.
+// There can be only one caller at a time.
+func (s *Service) CollectContention(each func(b *contention.Batch, unix time.Duration)) {
+	for more := s.profile.ledger != nil; more; {
+		var b *contention.Batch
+		s.lock(nil)
+		b, more = s.profile.ledger.Collect(s.clock.now)
+		unix := s.clock.unixOffset()
+		s.mu.Unlock()
+		if b != nil {
+			each(b, unix)
+		}
+	}
+}
+
+// MeasureKey implements contention.Source. It does nothing unless the node serves.
+func (s *Service) MeasureKey(key string) {
+	s.lock(nil)
+	defer s.mu.Unlock()
+	if s.profile.ledger != nil && s.role.serves() {
+		s.profile.account(key, prefixOf(s.usage.spaces.of(key).rules)).Measure(s.clock.now)
+	}
+}

@@ -1,0 +1,350 @@
+package contention
+
+import "time"
+
+const (
+	// maxLanes is how many waiting programs a key tells apart between two collections.
+	maxLanes = 32
+	// maxDebtors is the same for its holders. All keys together can have maxExtraDebtors beyond freeDebtors each.
+	maxDebtors      = 256
+	freeDebtors     = 4
+	maxExtraDebtors = 2048
+)
+
+// Patience is what a request says about the purpose of its wait.
+type Patience uint8
+
+// The kinds of waits.
+const (
+	Limited   Patience = iota
+	Unlimited          // a standby, if the holder looks like the leader of an election
+	Standby
+)
+
+// lane is the waiters of one program on one key.
+type lane struct {
+	program  Program
+	patience Patience
+	waiting  int
+	// perHolder is what a holder would owe this lane that has held the key since the last collection.
+	perHolder time.Duration
+}
+
+// debtorID identifies a cause of waiting on one key.
+type debtorID struct {
+	program Program // only for Held
+	cause   Cause
+	renewed bool // its grant is exclusive and has been renewed
+}
+
+// debtor is the grants of one program on one key, or another cause.
+type debtor struct {
+	debtorID
+	shares int    // its current grants
+	debts  []debt // by lane; missing ones are zero
+	hold   time.Duration
+	holds  int64
+}
+
+// debt is what a debtor has caused one lane since the last collection.
+type debt struct {
+	mark            time.Duration // the lane's perHolder when wait was updated
+	wait            time.Duration
+	waits, timeouts int32
+}
+
+// Account charges the waiting on one key to its causes.
+//
+// Invariant: the shares of all debtors add up to the number of holders, and each share owes each lane the growth of
+// its perHolder. Time without a holder is charged to the vacancy at once. So a waiter or holder that comes or goes
+// takes one pass over the lanes, however many waiters and holders there are.
+type Account struct {
+	ledger         *Ledger
+	index          int // in ledger.list
+	key, namespace string
+	at             time.Duration // the lanes are charged until then
+
+	lanes    []lane
+	waiting  int
+	lastWait time.Duration // when the last wait ended; 0 before the first
+
+	debtors  []*debtor
+	byID     map[debtorID]*debtor // those after the first freeDebtors
+	holders  int
+	vacancy  Cause   // applies while there are no holders
+	released *debtor // of the grant, cooldown or pause that ended last, or nil
+
+	// The debtor of each grant. The map is only needed for a key with several holders.
+	firstToken uint64
+	first      *debtor
+	others     map[uint64]*debtor
+
+	meter *meter // nil unless the key is measured
+}
+
+// Place is a waiter's place in an Account. The zero Place belongs to an acquire that hasn't waited.
+type Place struct {
+	account *Account
+	lane    int
+}
+
+// Account returns the account of the waiter's key, or nil for the zero Place.
+func (p Place) Account() *Account { return p.account }
+
+// Use returns how many holders and waiters the key has.
+func (a *Account) Use() (holders, waiters int) { return a.holders, a.waiting }
+
+// advance charges the time until now.
+func (a *Account) advance(now time.Duration) {
+	passed := now - a.at
+	if passed <= 0 {
+		return
+	}
+	a.at = now
+	if a.meter != nil {
+		a.meter.pass(passed, a.holders, a.waiting)
+	}
+	switch {
+	case a.waiting == 0:
+	case a.holders == 0:
+		debts := a.debtsOf(a.current())
+		for i := range a.lanes {
+			debts[i].wait += passed * time.Duration(a.lanes[i].waiting)
+		}
+	case a.holders == 1: // the same without the slow division
+		for i := range a.lanes {
+			a.lanes[i].perHolder += passed * time.Duration(a.lanes[i].waiting)
+		}
+	default:
+		for i := range a.lanes {
+			a.lanes[i].perHolder += passed * time.Duration(a.lanes[i].waiting) / time.Duration(a.holders)
+		}
+	}
+}
+
+// debtsOf returns a debt for each lane.
+func (a *Account) debtsOf(d *debtor) []debt {
+	for len(d.debts) < len(a.lanes) {
+		d.debts = append(d.debts, debt{})
+	}
+	return d.debts[:len(a.lanes)]
+}
+
+// settle brings the debts of a debtor up to date, and then changes its shares.
+func (a *Account) settle(d *debtor, change int) {
+	debts, shares := a.debtsOf(d), time.Duration(d.shares)
+	for i := range debts {
+		perHolder := a.lanes[i].perHolder
+		debts[i].wait += shares * (perHolder - debts[i].mark)
+		debts[i].mark = perHolder
+	}
+	d.shares += change
+}
+
+// debtor finds or adds a debtor. Beyond the limits, a holder loses its name.
+func (a *Account) debtor(id debtorID) *debtor {
+	for _, d := range a.debtors[:min(len(a.debtors), freeDebtors)] {
+		if d.debtorID == id {
+			return d
+		}
+	}
+	if len(a.debtors) >= freeDebtors {
+		if d := a.byID[id]; d != nil {
+			return d
+		}
+		full := len(a.debtors) >= maxDebtors || a.ledger.extraDebtors >= maxExtraDebtors
+		if full && id.program != (Program{}) {
+			return a.debtor(debtorID{cause: id.cause})
+		}
+	}
+	d := a.ledger.spareDebtors.take()
+	d.debtorID = id
+	a.list(d)
+	return d
+}
+
+func (a *Account) list(d *debtor) {
+	if len(a.debtors) >= freeDebtors {
+		if a.byID == nil {
+			a.byID = make(map[debtorID]*debtor)
+		}
+		a.byID[d.debtorID] = d
+		a.ledger.extraDebtors++
+	}
+	a.debtors = append(a.debtors, d)
+}
+
+// lane finds or adds a lane. Beyond the limit, a waiter loses its name.
+func (a *Account) lane(program Program, patience Patience) int {
+	unused := -1
+	for i := range a.lanes {
+		l := &a.lanes[i]
+		if l.program == program && l.patience == patience {
+			return i
+		}
+		if l.patience == unusedLane {
+			unused = i
+		}
+	}
+	switch {
+	case unused >= 0:
+		a.lanes[unused] = lane{program: program, patience: patience}
+		return unused
+	case len(a.lanes) >= maxLanes && program != (Program{}):
+		return a.lane(Program{}, patience)
+	}
+	a.lanes = append(a.lanes, lane{program: program, patience: patience})
+	return len(a.lanes) - 1
+}
+
+// unusedLane marks a lane that is free. Lanes can't move, because each Place has an index.
+const unusedLane = Standby + 1
+
+// Wait starts a wait. namespace is the prefix of the key's namespace. The caller must end it with Leave.
+func (a *Account) Wait(now time.Duration, namespace string, program Program, patience Patience) Place {
+	a.advance(now)
+	a.namespace = namespace
+	i := a.lane(program, patience)
+	a.lanes[i].waiting++
+	a.waiting++
+	return Place{a, i}
+}
+
+// Ending is how a wait ends.
+type Ending uint8
+
+// The ways to end a wait.
+const (
+	Granted Ending = iota
+	TimedOut
+	GaveUp
+	Continues // only this attempt of a claim ends
+)
+
+// Leave ends a wait, which has taken waited in all its attempts. It returns the account, or nil if that was closed.
+func (p Place) Leave(now, waited time.Duration, how Ending) *Account {
+	a := p.account
+	a.advance(now)
+	a.lanes[p.lane].waiting--
+	a.waiting--
+	a.lastWait = now
+	if how != Continues {
+		a.countWait(p.lane, waited, how)
+	}
+	if a.waiting == 0 && a.meter == nil {
+		a.ledger.close(a)
+		return nil
+	}
+	return a
+}
+
+// countWait counts an ended wait for its last cause.
+func (a *Account) countWait(lane int, waited time.Duration, how Ending) {
+	d := a.released
+	if how != Granted || d == nil {
+		d = a.current()
+	}
+	owed := &a.debtsOf(d)[lane]
+	owed.waits++
+	if how == TimedOut {
+		owed.timeouts++
+	}
+	if a.meter != nil {
+		a.meter.waited(waited, how)
+	}
+}
+
+// current returns one of the debtors that are charged now.
+func (a *Account) current() *debtor {
+	switch {
+	case a.holders == 0:
+		return a.debtor(debtorID{cause: a.vacancy})
+	case a.first != nil:
+		return a.first
+	}
+	for _, d := range a.others {
+		return d
+	}
+	panic("contention: an account has lost a holder")
+}
+
+// Grant adds a holder, unless the account knows its token.
+func (a *Account) Grant(now time.Duration, token uint64, program Program) {
+	added := a.Hold(now, token, program)
+	if added && a.meter != nil {
+		a.meter.grants++
+	}
+}
+
+// Hold is like Grant, for a grant that was made earlier.
+func (a *Account) Hold(now time.Duration, token uint64, program Program) (added bool) {
+	if token == a.firstToken || a.others[token] != nil {
+		return false
+	}
+	a.advance(now)
+	d := a.debtor(debtorID{program: program})
+	a.settle(d, 1)
+	a.holders++
+	switch {
+	case a.first == nil:
+		a.firstToken, a.first = token, d
+	case a.others == nil:
+		a.others = map[uint64]*debtor{token: d}
+	default:
+		a.others[token] = d
+	}
+	return true
+}
+
+// Renew notes that an exclusive grant has been renewed.
+func (a *Account) Renew(now time.Duration, token uint64) {
+	if token != a.firstToken || a.first.renewed {
+		return
+	}
+	a.advance(now)
+	a.settle(a.first, -1)
+	a.first = a.debtor(debtorID{program: a.first.program, renewed: true})
+	a.settle(a.first, 1)
+}
+
+// End removes a holder, if the account knows its token. A key without holders is handed over, until Vacate says more.
+func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
+	d := a.first
+	if token == a.firstToken {
+		a.firstToken, a.first = 0, nil
+	} else {
+		d = a.others[token]
+		delete(a.others, token)
+	}
+	if d == nil {
+		return
+	}
+	a.advance(now)
+	a.settle(d, -1)
+	a.holders--
+	a.released, a.vacancy = d, HandOver
+
+	waitedFor := a.waiting > 0 || a.lastWait != 0 && a.lastWait > now-held
+	if waitedFor {
+		d.hold += held
+		d.holds++
+	}
+	if a.meter != nil {
+		a.meter.holds.observe(held.Microseconds())
+	}
+}
+
+// Vacate says that the key has no holders, and why its waiters don't get it.
+func (a *Account) Vacate(now time.Duration, why Cause) {
+	a.advance(now)
+	if a.holders > 0 {
+		for _, d := range a.debtors {
+			a.settle(d, -d.shares)
+		}
+		a.holders, a.firstToken, a.first, a.others = 0, 0, nil, nil
+	}
+	a.vacancy = why
+	if why != HandOver {
+		a.released = a.current()
+	}
+}

@@ -1,0 +1,106 @@
+package contention
+
+import (
+	"strings"
+	"unique"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+const (
+	// minHexID is the length from which a word of hex digits is an ID, such as a commit or a hash.
+	minHexID = 7
+	// uuidForm has an x for each hex digit of a UUID.
+	uuidForm = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+	// unnamed is the program of a client with neither a name nor an address.
+	unnamed = "unnamed"
+)
+
+// Pattern replaces the numbers, UUIDs and hex IDs in a key by "*". It keeps the prefix of the key's namespace.
+func Pattern(key, namespace string) string {
+	var buffer [128]byte
+	rest, _ := strings.CutPrefix(key, namespace)
+	pattern := append(buffer[:0], key[:len(key)-len(rest)]...)
+	for startsWord := true; rest != ""; {
+		n := variableLength(rest, startsWord)
+		if n > 0 {
+			pattern, rest, startsWord = append(pattern, '*'), rest[n:], false
+		} else {
+			pattern, rest, startsWord = append(pattern, rest[0]), rest[1:], !isWordByte(rest[0])
+		}
+	}
+	if string(pattern) == key {
+		return key
+	}
+	return string(pattern)
+}
+
+// variableLength returns the length of the number or ID at the start of a text, or 0.
+func variableLength(text string, startsWord bool) int {
+	if startsWord {
+		if startsWithUUID(text) {
+			return len(uuidForm)
+		}
+		n := lengthOf(text, isHex)
+		wholeWord := n == len(text) || !isWordByte(text[n])
+		if n >= minHexID && wholeWord && strings.ContainsAny(text[:n], "0123456789") {
+			return n
+		}
+	}
+	return lengthOf(text, isDigit)
+}
+
+func startsWithUUID(text string) bool {
+	if len(text) < len(uuidForm) {
+		return false
+	}
+	for i := range len(uuidForm) {
+		fits := text[i] == '-'
+		if uuidForm[i] == 'x' {
+			fits = isHex(text[i])
+		}
+		if !fits {
+			return false
+		}
+	}
+	return true
+}
+
+func lengthOf(text string, in func(byte) bool) (n int) {
+	for n < len(text) && in(text[n]) {
+		n++
+	}
+	return n
+}
+
+func isDigit(c byte) bool    { return '0' <= c && c <= '9' }
+func isHex(c byte) bool      { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'f' }
+func isWordByte(c byte) bool { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' }
+
+// Program is a client without its process ID. Comparing two takes one instruction. The zero Program means "other".
+type Program struct{ handle unique.Handle[string] }
+
+// ProgramOf returns the program of a client.
+func ProgramOf(h lock.Holder) Program {
+	name := h.Program()
+	if name == "" {
+		name = unnamed
+	}
+	return Program{unique.Make(name)}
+}
+
+func (p Program) name() string {
+	if p == (Program{}) {
+		return ""
+	}
+	return p.handle.Value()
+}
+
+// sameCommand reports whether two programs differ only in their hosts, or in numbers.
+func sameCommand(a, b Program) bool {
+	command := func(p Program) string {
+		name := p.name()
+		return Pattern(name[strings.IndexByte(name, ' ')+1:], "")
+	}
+	return command(a) == command(b)
+}

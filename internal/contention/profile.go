@@ -1,0 +1,94 @@
+package contention
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// collectPause is the time between two collections. It divides a minute, so one ends with each minute.
+	collectPause = 500 * time.Millisecond
+	// restFactor limits collecting to 0.5 % of a core: a pause is this many times as long as the work, up to restMax.
+	restFactor = 200
+	restMax    = 3 * time.Second
+	// freshTime is how old the last collection may be for a report.
+	freshTime = 20 * time.Millisecond
+)
+
+// Source is the service of a node.
+type Source interface {
+	// CollectContention calls each with all that its Ledger has charged since the last call. unix turns the times of
+	// the batch into Unix times.
+	CollectContention(each func(b *Batch, unix time.Duration))
+	// MeasureKey measures the use of a key from now on, even if nobody waits for it.
+	MeasureKey(key string)
+}
+
+// Profile moves the charges of a Source into a Store, and reports on them. It is safe for concurrent use.
+type Profile struct {
+	store      *Store
+	source     Source
+	lastLeader func() time.Time
+
+	mu          sync.Mutex
+	term        *term // nil until the node has served
+	collectedAt time.Time
+}
+
+// New returns a Profile. lastLeader returns when this node last heard from another leader, or zero. Call Run.
+func New(store *Store, source Source, lastLeader func() time.Time) *Profile {
+	return &Profile{store: store, source: source, lastLeader: lastLeader}
+}
+
+// Run collects until the context ends, and once more then.
+func (p *Profile) Run(ctx context.Context) {
+	for {
+		began := time.Now()
+		p.collect(0)
+		now := time.Now()
+		rest := min(restFactor*now.Sub(began), restMax)
+		toMinute := now.Truncate(time.Minute).Add(time.Minute).Sub(now)
+		toNext := now.Add(rest).Truncate(collectPause).Add(collectPause).Sub(now)
+		select {
+		case <-time.After(min(toNext, toMinute)):
+		case <-ctx.Done():
+			p.collect(0)
+			return
+		}
+	}
+}
+
+// collect updates the store, unless that was done within the given time.
+func (p *Profile) collect(unless time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.collectedAt) < unless {
+		return
+	}
+	p.source.CollectContention(p.add)
+	p.collectedAt = time.Now()
+	if p.term != nil {
+		p.term.publish()
+		p.term.chargeOutage(false)
+	}
+}
+
+func (p *Profile) add(b *Batch, unix time.Duration) {
+	to := (b.To + unix).Microseconds()
+	switch {
+	case p.term == nil || p.term.began != b.Term:
+		p.startTerm(b.Term, (b.Term + unix).Microseconds())
+	case to < p.term.minute.Start: // the clock was set back, and a finished bucket must not be written again
+		p.startTerm(b.Term, to)
+	}
+	p.term.add(b, unix)
+}
+
+func (p *Profile) startTerm(began time.Duration, id int64) {
+	if p.term != nil {
+		p.term.publish()
+		p.term.chargeOutage(true)
+	}
+	p.term = newTerm(p.store, began, id, p.lastLeader())
+}

@@ -1,0 +1,173 @@
+package contention
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+const (
+	// MaxReportRows limits the rows of a Report.
+	MaxReportRows = 1500
+	// maxReportKeys limits its keys.
+	maxReportKeys = 50
+	// maxSumRows limits the rows of a Report while it is summed.
+	maxSumRows = 1 << 15
+	// maxSteps is the longest Series. A longer range has longer steps.
+	maxSteps = 180
+)
+
+// Report is the waiting in a range of time.
+type Report struct {
+	// From and To are the range that was asked for, widened to whole buckets and cut to what is kept.
+	From, To time.Time
+	Rows     []Row // the largest first
+	// Series has the waiting in each Step in µs, without standbys. It starts at From.
+	Series []int64
+	Step   time.Duration
+	// Keys are the measured keys with the most waiting. They cover only the part of the range from KeysFrom on.
+	Keys     []*KeyUse
+	KeysFrom time.Time
+}
+
+// window is a range of whole buckets, in Unix µs. It uses hours where they fit, if its step allows that.
+type window struct{ from, to, step int64 }
+
+func newWindow(from, to, now time.Time) window {
+	w := window{from: from.UnixMicro(), to: min(to.UnixMicro(), now.UnixMicro()), step: minute}
+	if w.from < oldest(minute, now) {
+		w.from, w.step = max(w.from, oldest(hour, now)), hour
+	}
+	w.from = floor(w.from, w.step)
+	w.to = max(w.from, floor(w.to+w.step-1, w.step))
+	return w
+}
+
+// has reports whether a bucket is one of those that cover the window exactly once.
+func (w window) has(b *bucket) bool { return b.Step == w.step && w.from <= b.Start && b.Start < w.to }
+
+// hasHourOf reports whether the rows of a bucket's hour can stand for those of its minutes. Reading a day by the
+// minute would take too long.
+func (w window) hasHourOf(b *bucket) bool {
+	start := floor(b.Start, hour)
+	return w.to-w.from > maxSteps*minute && w.from <= start && start+hour <= w.to
+}
+
+// Report returns the waiting between two times.
+func (p *Profile) Report(from, to time.Time) Report {
+	p.collect(freshTime)
+	return p.store.report(from, to, time.Now())
+}
+
+func (s *Store) report(from, to, now time.Time) Report {
+	w := newWindow(from, to, now)
+	step := seriesStep(w)
+	r := Report{
+		From: time.UnixMicro(w.from), To: time.UnixMicro(max(w.from, min(w.to, now.UnixMicro()))),
+		Step: time.Duration(step) * time.Microsecond, Series: make([]int64, (w.to-w.from+step-1)/step),
+	}
+	sum := table{}
+	wanted := func(b *bucket) bool { return w.has(b) || b.Step == hour && w.hasHourOf(b) }
+	eachBucket(s.matching(wanted), func(b *bucket, rows []Row) {
+		if w.has(b) {
+			r.Series[(b.Start-w.from)/step] += waitOf(rows)
+		}
+		if b.Step == hour || !w.hasHourOf(b) {
+			sum.addRows(rows, maxSumRows)
+		}
+	})
+	r.Rows = sum.folded(MaxReportRows).ranked()
+
+	keys, keysFrom := s.keys(w.from, w.to, now, func(k *KeyUse) bool { return true })
+	r.Keys = slices.DeleteFunc(rankKeys(keys), func(k *KeyUse) bool { return k.Wait == 0 })
+	r.Keys, r.KeysFrom = r.Keys[:min(len(r.Keys), maxReportKeys)], keysFrom
+	return r
+}
+
+// seriesSteps are the lengths of a step of a Series.
+var seriesSteps = []int64{minute, 2 * minute, 5 * minute, 10 * minute, hour, 2 * hour, 6 * hour}
+
+func seriesStep(w window) int64 {
+	i := slices.IndexFunc(seriesSteps, func(step int64) bool { return step >= w.step && step*maxSteps >= w.to-w.from })
+	return seriesSteps[i]
+}
+
+// eachBucket calls each with the rows of the buckets, without the waiting that an earlier leader has counted too.
+// The list is in the order of the IDs.
+func eachBucket(list []bucket, each func(*bucket, []Row)) {
+	var rows []Row
+	var byEarlier, byAll int64 // until when the earlier terms, and all so far, have counted in this step
+	for i := range list {
+		b := &list[i]
+		switch {
+		case i == 0 || b.Step != list[i-1].Step || b.Start != list[i-1].Start:
+			byEarlier, byAll = 0, 0
+		case b.Term != list[i-1].Term:
+			byEarlier = byAll
+		}
+		byAll = max(byAll, b.To)
+
+		part := b.newPart(byEarlier)
+		if part == 0 {
+			continue
+		}
+		rows = b.appendRows(rows[:0])
+		if part < 1 {
+			rows = takeShare(rows, part)
+		}
+		each(b, rows)
+	}
+}
+
+func waitOf(rows []Row) (wait int64) {
+	for i := range rows {
+		if !rows[i].Standby {
+			wait += rows[i].Wait
+		}
+	}
+	return wait
+}
+
+// keys sums the measured keys that match, and returns the start of the first minute that it has looked at.
+func (s *Store) keys(from, to int64, now time.Time, match func(*KeyUse) bool) (map[string]*KeyUse, time.Time) {
+	from = max(from, floor(now.Add(-KeySpan).UnixMicro(), minute))
+	sums := map[string]*KeyUse{}
+	for _, b := range s.matching(window{from, to, minute}.has) {
+		_ = unpackKeys(b.Keys, func(k *KeyUse) { // Merge has checked them
+			if !match(k) {
+				return
+			}
+			if sums[k.Key] == nil {
+				sums[k.Key] = new(KeyUse)
+			}
+			sums[k.Key].add(k)
+		})
+	}
+	return sums, time.UnixMicro(from)
+}
+
+// rankKeys returns the keys, those with the most waiting first.
+func rankKeys(keys map[string]*KeyUse) []*KeyUse {
+	list := make([]*KeyUse, 0, len(keys))
+	for _, k := range keys {
+		list = append(list, k)
+	}
+	slices.SortFunc(list, func(a, b *KeyUse) int {
+		return cmp.Or(cmp.Compare(b.Wait, a.Wait), cmp.Compare(b.Busy, a.Busy), cmp.Compare(a.Key, b.Key))
+	})
+	return list
+}
+
+// Key returns the use of a key since a time within KeySpan, and the start of that minute. The key is measured from
+// now on, if it wasn't.
+func (p *Profile) Key(key string, since time.Time) (use KeyUse, from time.Time) {
+	p.source.MeasureKey(key)
+	p.collect(freshTime)
+	now := time.Now()
+	match := func(k *KeyUse) bool { return k.Key == key }
+	sums, from := p.store.keys(floor(since.UnixMicro(), minute), now.UnixMicro()+1, now, match)
+	if sum := sums[key]; sum != nil {
+		use = *sum
+	}
+	return use, from
+}
