@@ -35,6 +35,23 @@ func TestPauseOutlivesAFailOverAndARestore(t *testing.T) {
 	})
 }
 
+func TestNoWaiterTakesOverARunThatIsStoppedWithAPause(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+		holder, waiter := c.NewClient(1), c.NewClient(2)
+		defer holder.Close()
+		defer waiter.Close()
+		running := attempt(t, holder, "job", wire.Options{Job: true, Stoppable: true}, Granted)
+		answer := make(chan *Operation, 1)
+		go func() { answer <- waiter.Acquire(within(t, time.Minute), "job", 10*time.Second, time.Second) }()
+		c.Run(time.Second)
+		must(t, c.stop("job", running.Token, time.Hour))
+		holder.Release(within(t, settleTime), "job", running.Token)
+		if o := <-answer; o.Outcome != TimedOut {
+			t.Errorf("got %v, want a timeout", o)
+		}
+	})
+}
+
 func TestPauseEndsOnTimeAfterAFailOver(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *Cluster) {
 		client := c.NewClient(1)
