@@ -24,7 +24,9 @@ type Config struct {
 	Suffix string
 	// Hosts are the host names under which clients may reach the server, in addition to localhost
 	// and IP addresses.
-	Hosts  []string
+	Hosts []string
+	// Base is the URL of the console, without a slash at its end. It is empty if no console is served.
+	Base   string
 	Logger *slog.Logger // nil discards the log
 }
 

@@ -367,7 +367,12 @@ func TestOneTimeLink(t *testing.T) {
 		}
 		w.access.Close()
 	})
-	w := newTestServer(t, Config{})
+	withoutConsole := newTestServer(t, Config{})
+	refusal := withoutConsole.ask("POST", "/api/v1/session/link", "", withToken(withoutConsole.tokens[Admin]))
+	if refusal.Code != http.StatusConflict || !strings.Contains(refusal.Body.String(), "has no console") {
+		t.Errorf("new link on a server without a console: got %d %s", refusal.Code, refusal.Body)
+	}
+	w := newTestServer(t, Config{Base: "https://h"})
 	if answer := w.ask("POST", "/api/v1/session/link", "", withToken(w.tokens[Admin])); answer.Code != http.StatusConflict {
 		t.Errorf("new link on a server with credentials: got status %d, want 409", answer.Code)
 	}

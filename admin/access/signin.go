@@ -116,13 +116,17 @@ func (a *Access) Link(base string) string {
 }
 
 // makeLink returns a new one-time link to a command on this machine. The one from the start works
-// only once.
-func (a *Access) makeLink(w http.ResponseWriter, r *http.Request) {
-	scheme := "http"
-	if a.config.TLS {
-		scheme = "https"
+// only once. The request's own host is no help, because commands also connect to the raft port or to a socket.
+func (a *Access) makeLink(w http.ResponseWriter, _ *http.Request) {
+	if a.config.Base == "" {
+		answer.Refuse(w, &answer.Problem{
+			Status: http.StatusConflict, Code: answer.Rejected,
+			Message: "this server has no console: its admin address was in use when it started",
+			Hint:    "Restart it with a free address in --admin-listen.",
+		})
+		return
 	}
-	link := a.Link(scheme + "://" + r.Host)
+	link := a.Link(a.config.Base)
 	if link == "" {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected,

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -32,6 +33,15 @@ func (a *API) limitForms(st *service.Stats) []limitForm {
 	return list
 }
 
+// totalsSince returns the time from which the totals of the limits and the namespaces count.
+func (a *API) totalsSince() time.Time {
+	since := a.started
+	if a.TotalsSince != nil {
+		since = a.TotalsSince()
+	}
+	return since.UTC().Truncate(time.Millisecond)
+}
+
 // percent returns a percentage of a limit, rounded up.
 func percent(p, limit int) int { return (p*limit + 99) / 100 }
 
@@ -44,7 +54,8 @@ type admissionForm struct {
 	Gates   []limitForm         `json:"limits"`
 	Lanes   map[string]laneForm `json:"in_flight"`
 	Limits  map[string]int      `json:"capacity"`
-	Refused map[string]uint64   `json:"rejected"` // since the start
+	Refused map[string]uint64   `json:"rejected"`
+	Since   time.Time           `json:"totals_since"`
 }
 
 func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
@@ -59,6 +70,7 @@ func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
 			"connections": a.Connections.Stats().Limit,
 		},
 		Refused: a.Refused(),
+		Since:   a.totalsSince(),
 	})
 	return nil
 }

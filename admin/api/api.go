@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
@@ -88,7 +89,7 @@ type Config struct {
 	Memory      share.Memory
 	Runs        *runs.Store
 	LogURL      func() string            // the template of admin.log_url; may be nil
-	Refused     func() map[string]uint64 // rejected acquires since the start, by reason (service.Refusal)
+	Refused     func() map[string]uint64 // rejected acquires since TotalsSince, by reason (service.Refusal)
 	Traces      Traces                   // nil if tracing is disabled
 	Audit       *audit.Log               // nil if it is not configured; actions are then rejected
 	Settings    func() []Setting
@@ -110,6 +111,8 @@ type Config struct {
 	Update func(io.Reader) error
 	// Namespaces returns the namespaces, sorted by prefix. It may be nil.
 	Namespaces func() []Namespace
+	// TotalsSince returns the time from which Refused and Namespaces count. If it is nil, that is the start of the API.
+	TotalsSince func() time.Time
 	// ConfigFile is the absolute path of the file that a reload reads, or "".
 	ConfigFile string
 	// WebhookError returns the error of the last post. It may be nil.
@@ -122,10 +125,11 @@ type Config struct {
 // API handles the requests below /api/v1. Call Stop to end its streams.
 type API struct {
 	Config
-	run     string // random for each start of the server; part of the ids from idOf
-	started time.Time
-	counted usageCache
-	stop    chan struct{}
+	run      string // random for each start of the server; part of the ids from idOf
+	started  time.Time
+	counted  usageCache
+	jobPages jobs.Pager
+	stop     chan struct{}
 }
 
 // New returns an API.
@@ -185,7 +189,7 @@ func (a *API) routes() []route {
 		get("/overview", a.overview).with(needsNothing),
 		get("/history", a.history, "span").with(needsNothing),
 		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after"),
-		get("/key", a.key, "key", "skip_holders"),
+		get("/key", a.key, "key", "skip_holders", "after_holder"),
 		get("/search", a.search, "q", "match", "limit"),
 		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after").with(needsCopy),
 		get("/job", a.job, "key").with(needsCopy),

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // world is an API with a real lock service, and a fake node and fake connections.
 type world struct {
-	t        *testing.T
+	t        testing.TB
 	api      *API
 	service  *service.Service
 	node     *fakeNode
@@ -48,7 +48,7 @@ type world struct {
 	requests []string // requests to n2
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t testing.TB) *world {
 	t.Helper()
 	past := history.New(1 << 20)
 	recorder, kept := events.New(past.Add), runs.New(4<<20)

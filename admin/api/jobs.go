@@ -15,8 +15,7 @@ import (
 
 // jobRecords is the optional part of Locks that has the jobs.
 type jobRecords interface {
-	Jobs() []*lock.Job
-	Job(key string) *lock.Job
+	jobs.Records
 	ResetJob(key string, forget bool, done func(error))
 }
 
@@ -29,6 +28,15 @@ func (a *API) allJobs() []*lock.Job {
 	return nil
 }
 
+// recordsOf is jobs.Records, also for Locks without any.
+type recordsOf struct{ api *API }
+
+// Jobs returns all records.
+func (r recordsOf) Jobs() []*lock.Job { return r.api.allJobs() }
+
+// Job returns the record of a key, or nil.
+func (r recordsOf) Job(key string) *lock.Job { return r.api.jobOf(key) }
+
 func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	limit, err := limitOf(v.Get("limit"), pageRows, table.MaxRows)
@@ -39,8 +47,8 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if sort != "" && sort != "state" && sort != "key" {
 		return badRequest("sort must be state or key")
 	}
-	q := jobs.Query{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key", After: v.Get("after"), Limit: limit}
-	list, err := jobs.Select(a.allJobs(), q, time.Now())
+	filter := jobs.Filter{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key"}
+	list, err := a.jobPages.Page(recordsOf{a}, jobs.Query{Filter: filter, After: v.Get("after"), Limit: limit}, time.Now())
 	if err != nil {
 		return badRequest(err.Error())
 	}

@@ -112,17 +112,31 @@ type KeyDetails struct {
 	Grants []pastForm   `json:"grants"`
 	// Holders is a page of the current grants, oldest first. Row and Holder describe the one that sets the limit.
 	Holders []table.Form `json:"holders"`
-	Job     bool         `json:"job,omitempty"` // the key has a job record
+	// NextHolder is the parameter after_holder for the next page of Holders. It is empty on the last page.
+	NextHolder string `json:"next_holder,omitempty"`
+	Job        bool   `json:"job,omitempty"` // the key has a job record
 }
 
 // holderRows is how many current grants of a key an answer contains.
 const holderRows = 100
 
+// holderPages is the optional part of Locks that lists the grants of a shared key.
+type holderPages interface {
+	HoldersAfter(key string, token uint64, skip, limit int) (list []service.Key, total int)
+}
+
+var _ holderPages = (*service.Service)(nil)
+
 // grantsOf returns a page of the current grants of a key.
-func (a *API) grantsOf(k *service.Key, skip int) (list []service.Key) {
-	if l, ok := a.Locks.(table.SharedLocks); ok && k.Holders > 1 {
-		list, _ = l.Holders(k.Key, skip, holderRows)
-	} else if k.Held && skip == 0 {
+func (a *API) grantsOf(k *service.Key, skip int) []service.Key {
+	return a.grantsAfter(k, 0, skip, holderRows)
+}
+
+// grantsAfter returns the current grants of a key that have a higher token.
+func (a *API) grantsAfter(k *service.Key, after uint64, skip, limit int) (list []service.Key) {
+	if l, ok := a.Locks.(holderPages); ok && k.Holders > 1 {
+		list, _ = l.HoldersAfter(k.Key, after, skip, limit)
+	} else if k.Held && skip == 0 && k.Token > after {
 		list = []service.Key{*k}
 	}
 	return list
@@ -137,9 +151,18 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 	if err != nil || skip < 0 {
 		return badRequest("skip_holders must be a number, 0 or more")
 	}
+	after, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("after_holder"), "0"), 10, 64)
+	if err != nil {
+		return badRequest("after_holder must be the field next_holder of the previous page")
+	}
 	k := a.Locks.Key(key)
 	f := KeyDetails{Row: table.FormOf(&k), Queue: []waiterForm{}, Grants: []pastForm{}, Holders: []table.Form{}}
-	for _, g := range a.grantsOf(&k, skip) {
+	grants := a.grantsAfter(&k, after, skip, holderRows+1)
+	if len(grants) > holderRows {
+		grants = grants[:holderRows]
+		f.NextHolder = decimal(grants[holderRows-1].Token)
+	}
+	for _, g := range grants {
 		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
 		f.Holders = append(f.Holders, table.FormOf(&g))
 	}

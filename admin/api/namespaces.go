@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// Namespace is a namespace with its rules, its use, and this node's totals since its start.
+// Namespace is a namespace with its rules, its use, and its totals since Config.TotalsSince.
 type Namespace struct {
 	Prefix     string   `json:"prefix"`
 	Clients    []string `json:"clients"` // nil allows all but the observers
@@ -57,7 +58,8 @@ type Denial struct {
 
 // NamespaceList is the answer to GET /namespaces.
 type NamespaceList struct {
-	Namespaces []Namespace `json:"namespaces"` // by prefix
+	Namespaces  []Namespace `json:"namespaces"` // by prefix
+	TotalsSince time.Time   `json:"totals_since,omitzero"`
 }
 
 func (a *API) allNamespaces() []Namespace {
@@ -69,7 +71,7 @@ func (a *API) allNamespaces() []Namespace {
 }
 
 func (a *API) namespaces(w http.ResponseWriter, _ *http.Request) error {
-	answer.JSON(w, NamespaceList{a.allNamespaces()})
+	answer.JSON(w, NamespaceList{a.allNamespaces(), a.totalsSince()})
 	return nil
 }
 

@@ -82,6 +82,7 @@ paths:
       x-role: viewer
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
+        - {name: after_holder, in: query, required: false, schema: {type: string}, description: "cursor: the next_holder field of the previous page"}
         - {name: skip_holders, in: query, required: false, schema: {type: integer, minimum: 0, default: 0}, description: "how many of the oldest holders to omit"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -98,7 +99,7 @@ paths:
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
         - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: those that need attention come first. Use key to read all pages, because a state can change meanwhile"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page. Rows are always current; the counts, and which jobs match, can be 30 s old"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -639,7 +640,7 @@ components:
       patternProperties: {"^(use|closed|close_at|open_below|refused)$": {deprecated: true}}
       additionalProperties: false
       required: [name, limit, in_use, rejecting, reject_at, accept_below, rejected]
-      properties: {name: {type: string}, limit: {type: integer}, in_use: {type: integer}, rejecting: {type: boolean}, reject_at: {type: integer}, accept_below: {type: integer}, rejected: {type: integer, description: "acquires rejected since the server started"}}
+      properties: {name: {type: string}, limit: {type: integer}, in_use: {type: integer}, rejecting: {type: boolean}, reject_at: {type: integer}, accept_below: {type: integer}, rejected: {type: integer, description: "acquires rejected since totals_since"}}
     Rates:
       description: "operations per second over the last 10 seconds"
       type: object
@@ -650,7 +651,7 @@ components:
       type: object
       additionalProperties: false
       required: [held, waiters, longest_queue, oldest_wait_ms]
-      properties: {held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}}
+      properties: {held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}, longest_wait_ms: {type: integer, description: "like oldest_wait_ms, but without standbys"}}
     ConnectionsNow:
       type: object
       additionalProperties: false
@@ -673,13 +674,14 @@ components:
       additionalProperties: false
       description: "A node that is out of service sends only the required fields. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     NamespaceList:
       type: object
       additionalProperties: false
       required: [namespaces]
       properties:
         namespaces: {type: array, items: {$ref: "#/components/schemas/Namespace"}}
+        totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}
     Namespace:
       type: object
       additionalProperties: false
@@ -929,7 +931,7 @@ components:
       type: object
       additionalProperties: false
       required: [row, holder, queue, queue_total, grants]
-      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, job: {type: boolean, description: "the key has a job record"}, pause: {$ref: "#/components/schemas/Pause", description: "while its job is paused"}}
+      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, next_holder: {type: string, description: "absent on the last page of holders"}, job: {type: boolean, description: "the key has a job record"}, pause: {$ref: "#/components/schemas/Pause", description: "while its job is paused"}}
     Holder:
       type: object
       additionalProperties: false
@@ -969,7 +971,7 @@ components:
       patternProperties: {"^(gates|lanes|refused)$": {deprecated: true}}
       additionalProperties: false
       required: [limits, in_flight, capacity, rejected]
-      properties: {limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since the server started, by reason", additionalProperties: {type: integer}}}
+      properties: {totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since the server started, by reason", additionalProperties: {type: integer}}}
     Member:
       description: "a member of the cluster, as the node that answers sees it"
       type: object

@@ -67,6 +67,7 @@ type locksForm struct {
 	LongestQueue int   `json:"longest_queue"`
 	OldestWait   int64 `json:"oldest_wait_ms"`
 	Cooling      int   `json:"cooling"`
+	LongestWait  int64 `json:"longest_wait_ms"` // like OldestWait, but without standbys
 }
 
 // Stats is the current state of the server. The feed sends it once a second.
@@ -77,6 +78,7 @@ type Stats struct {
 	Connections connectionsNow `json:"connections"`
 	Rates       charts.Rates   `json:"rates"`
 	Waits       charts.Waits   `json:"wait_ms"`
+	TotalsSince time.Time      `json:"totals_since,omitzero"` // of the Limits, and of the Namespaces of an Overview
 }
 
 type connectionsNow struct {
@@ -90,9 +92,10 @@ func (a *API) Stats() Stats {
 	st, conns := a.Locks.Stats(), a.Connections.Stats()
 	s := Stats{
 		Node:        a.nodeForm(),
-		Locks:       locksForm{st.Held, st.Waiters, st.LongestQueue, st.OldestWait.Milliseconds(), st.Cooling},
+		Locks:       locksForm{st.Held, st.Waiters, st.LongestQueue, st.OldestWait.Milliseconds(), st.Cooling, a.longestWait().Milliseconds()},
 		Limits:      a.limitForms(&st),
 		Connections: connectionsNow{conns.Connections, conns.Limit, conns.Pending},
+		TotalsSince: a.totalsSince(),
 	}
 	s.Rates, s.Waits = a.Memory.Charts.Now()
 	return s
@@ -109,6 +112,7 @@ type Overview struct {
 	Health       Health         `json:"health"`
 	Members      []Member       `json:"members"`
 	Contended    []table.Form   `json:"contended"`
+	Standbys     []table.Form   `json:"standbys,omitempty"` // their keys are not in Contended and LongestWaits
 	LongestWaits []longWaitForm `json:"longest_waits"`
 	LongestHeld  []table.Form   `json:"longest_held"`
 	Namespaces   []Namespace    `json:"namespaces,omitempty"` // the fullest
@@ -134,11 +138,11 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 	members := a.members()
 	f := Overview{Stats: a.Stats(), Members: members, Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
 	if f.Node.Outage == "" { // else the table would copy the empty view, and keep it for a moment after the outage
-		p, err := a.Table.Page(table.Query{Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", hottestRows)
+		var err error
+		f.Contended, f.Standbys, err = a.contendedKeys()
 		if err != nil {
 			return err
 		}
-		f.Contended = forms(p)
 	}
 	st := a.Node.State()
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
@@ -147,7 +151,7 @@ func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all, time.Now())
 	}
 	f.Namespaces = a.fullestNamespaces()
-	for _, l := range a.Locks.Longest(longestRows) {
+	for _, l := range a.longestWaits(longestRows) {
 		f.LongestWaits = append(f.LongestWaits, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {

@@ -40,6 +40,14 @@ type Memory struct {
 	History *history.Store
 	Charts  *charts.Charts
 	Tables  map[string]kept.Table // by name
+	Totals  Totals                // may be nil
+}
+
+// Totals are counts that a follower inherits from its leader, to continue them if it becomes the leader.
+type Totals interface {
+	Export() json.RawMessage
+	// Inherit gets nil from a leader that has no Totals.
+	Inherit(json.RawMessage)
 }
 
 // Cursor says what has been copied from another node. All values are Unix times in µs, by its
@@ -56,11 +64,16 @@ type Part struct {
 	History history.Part         `json:"history"`
 	Charts  charts.Part          `json:"charts"`
 	Tables  map[string]TablePart `json:"tables,omitempty"`
+	Totals  json.RawMessage      `json:"totals,omitempty"`
 }
 
 // Part returns the changes after a cursor, the oldest first.
 func (m Memory) Part(after Cursor) Part {
-	return Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables)}
+	p := Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables)}
+	if m.Totals != nil {
+		p.Totals = m.Totals.Export()
+	}
+	return p
 }
 
 // Config configures Run.
@@ -172,6 +185,9 @@ func (c *copier) copy(ctx context.Context, from replica.Member) (more bool, err 
 	}
 	c.History.Merge(&p.History)
 	c.Charts.Merge(&p.Charts)
+	if c.Totals != nil && !c.leads {
+		c.Totals.Inherit(p.Totals)
+	}
 	tables, more := c.mergeTables(p.Tables)
 	c.at = Cursor{p.History.Next, p.Charts.Next, tables}
 	return more || p.History.More, nil

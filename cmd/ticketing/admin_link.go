@@ -19,6 +19,9 @@ starts.`,
 		Example: "  ticketing admin link",
 		Args:    exactArgs(),
 	}, func(ctx context.Context, c *call) error {
+		if err := c.KeepNamedServer(); err != nil { // a link of another node opens only on that node's machine
+			return usageFault(c.cmd, err)
+		}
 		var made linkJSON
 		if err := c.Ask(ctx, &adminclient.Request{Path: "/session/link", Body: []byte{}, Timeout: adminclient.RequestTimeout}, adminclient.Decode(&made)); err != nil {
 			return err

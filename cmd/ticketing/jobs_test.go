@@ -18,13 +18,13 @@ func TestJobsOutput(t *testing.T) {
 		return lock.Run{Report: lock.Report{Ending: e, Code: code}, Token: 1, Holder: "db\x1b-1 report[7]", Start: start, End: start + time.Minute, PeriodEnd: (d + 1) * day}
 	}
 	first, failure, last := on(1, lock.Succeeded, 0), on(4, lock.Failed, 3), on(4, lock.Succeeded, 0)
-	list, err := jobs.Select([]*lock.Job{
+	records := []*lock.Job{
 		{Key: "backup", LastSuccess: last, Runs: []lock.Run{last}},
 		{Key: "report\x1b", Period: day, Zone: "UTC +00:00/+00:00", Overdue: 26 * time.Hour, LastSuccess: first, LastFailure: failure, Runs: []lock.Run{first, on(3, lock.Missed, 0), failure}},
-	}, jobs.Query{ByKey: true, Limit: 2}, jobs.Time(4*day+9*time.Hour))
-	if err != nil {
-		t.Fatal(err)
 	}
+	now := jobs.Time(4*day + 9*time.Hour)
+	list := jobs.List{Total: 2, Matched: 2, States: jobs.Count(records, now)}
+	list.Rows = []jobs.Job{jobs.Describe(records[0], now), jobs.Describe(records[1], now)}
 	list.Rows[1].CooldownUntil = jobs.Time(5 * day)
 	golden(t, "console/job", jobDetailsText(&list.Rows[1], time.UTC))
 	withCluster(t, func(t *testing.T, f *fakeCluster) {

@@ -24,22 +24,36 @@ func newLocksShow(p *program) *cobra.Command {
 		Example: "  ticketing locks show order-42",
 		Args:    exactArgs("KEY"),
 	}, func(ctx context.Context, c *call) error {
-		var k api.KeyDetails
-		if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}}, &k); err != nil {
+		k, err := keyWithAllHolders(ctx, c.remote, c.args[0])
+		if err != nil {
 			return err
-		}
-		for skip := len(k.Holders); skip < k.Row.Holders; {
-			var page api.KeyDetails
-			if err := c.Get(ctx, "/key", url.Values{"key": {c.args[0]}, "skip_holders": {strconv.Itoa(skip)}}, &page); err != nil {
-				return err
-			}
-			if len(page.Holders) == 0 {
-				break
-			}
-			k.Holders, skip = append(k.Holders, page.Holders...), skip+len(page.Holders)
 		}
 		return c.show(k, keyText(&k))
 	})
+}
+
+// keyWithAllHolders reads all pages of a key's holders.
+func keyWithAllHolders(ctx context.Context, r *remote, key string) (api.KeyDetails, error) {
+	var k api.KeyDetails
+	if err := r.Get(ctx, "/key", url.Values{"key": {key}}, &k); err != nil {
+		return k, err
+	}
+	hasCursor := k.NextHolder != "" // a server of 0.2.0 has none
+	for k.NextHolder != "" || !hasCursor && len(k.Holders) < k.Row.Holders {
+		query := url.Values{"key": {key}, "after_holder": {k.NextHolder}}
+		if !hasCursor {
+			query = url.Values{"key": {key}, "skip_holders": {strconv.Itoa(len(k.Holders))}}
+		}
+		var page api.KeyDetails
+		if err := r.Get(ctx, "/key", query, &page); err != nil {
+			return k, err
+		}
+		k.Holders, k.NextHolder = append(k.Holders, page.Holders...), page.NextHolder
+		if len(page.Holders) == 0 {
+			break
+		}
+	}
+	return k, nil
 }
 
 // keyText returns the output of locks show without --json.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,7 +35,7 @@ Locks include keys that are cooling down. All runs of a program on one host coun
 		fmt.Fprintf(&b, "%d held%s, %d waiting\n", all.Locks.Total-all.Cooling, coolingText(all.Cooling), all.Waiters.Total)
 		printUsage(&b, "LOCKS", all.Locks)
 		printUsage(&b, "WAITERS", all.Waiters)
-		printNamespaces(&b, "NAMESPACE", all.Namespaces)
+		printNamespaces(&b, "NAMESPACE", all.Namespaces, all.TotalsSince)
 		return c.show(all, b.String())
 	})
 }
@@ -60,17 +61,26 @@ func printUsage(b *strings.Builder, unit string, s api.UsageSummary) {
 }
 
 // printNamespaces prints a table of namespaces, if there are any. title is the heading of the first column.
-func printNamespaces(b *strings.Builder, title string, list []api.Namespace) {
+func printNamespaces(b *strings.Builder, title string, list []api.Namespace, since time.Time) {
 	if len(list) == 0 {
 		return
 	}
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	defer t.Flush()
 	fmt.Fprintf(t, "\n%s\tLOCKS\tWAITERS\tGRANTED\tOVER QUOTA\tBUSY\tDENIED\n", title)
 	for _, n := range list {
 		fmt.Fprintf(t, "%s*\t%s\t%s\t%d\t%d\t%d\t%d\n", printable(n.Prefix), quotaText(n.Locks), quotaText(n.Waiters),
 			n.Granted, n.Locks.Rejected+n.Waiters.Rejected, n.Busy, n.Denied)
 	}
+	t.Flush()
+	fmt.Fprintf(b, "The last four columns count since %s.\n", totalsSinceText(since))
+}
+
+// totalsSinceText names the time from which a server's totals count. A server of 0.2.0 sends none.
+func totalsSinceText(since time.Time) string {
+	if since.IsZero() {
+		return "start"
+	}
+	return since.Local().Format(time.DateTime + " MST")
 }
 
 func quotaText(q api.Quota) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 func newStatus(p *program) *cobra.Command {
@@ -30,7 +31,7 @@ follow members, locks, limits and rates, the keys with the most waiters, and the
 
 The first line begins with:
 
-  healthy      locks are granted
+  healthy      locks are granted; the line also says if jobs need attention
   DEADLOCK     the server is healthy, but clients wait for each other
   DEGRADED     locks are granted, but something needs attention
   UNAVAILABLE  no locks are granted
@@ -67,11 +68,23 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		switch {
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
-		case o.Health.State == api.StateHealthy && strict && o.Jobs.Bad()+len(o.Health.Warnings) > 0:
+		case o.Health.State == api.StateHealthy && strict && alertingJobs(o)+len(o.Health.Warnings) > 0:
 			return healthExit(api.StateDegraded)
 		}
 		return healthExit(o.Health.State)
 	})
+}
+
+// alertingJobs returns the number of jobs that raise an alert.
+func alertingJobs(o *api.Overview) int {
+	_, knowsPauses := o.Jobs[jobs.Paused]
+	switch {
+	case o.Health.Jobs != nil:
+		return o.Health.Jobs.Alerting
+	case knowsPauses:
+		return 0
+	}
+	return o.Jobs.Bad() // a server of 0.2.0
 }
 
 // showAlive fails if the server that the flags name doesn't respond. Any response counts, even that a
@@ -153,6 +166,9 @@ var verdicts = map[string]string{
 func statusText(o *api.Overview) string {
 	var b strings.Builder
 	verdict := cmp.Or(verdicts[o.Health.State], printable(o.Health.State))
+	if o.Health.State == api.StateHealthy && o.Health.Jobs != nil {
+		verdict += ", but " + printable(o.Health.Jobs.Message)
+	}
 	if o.Health.OnlyDeadlocks() {
 		verdict = "DEADLOCK: the server works, but clients wait for each other"
 	}
@@ -175,11 +191,15 @@ func statusText(o *api.Overview) string {
 	if o.Node.Outage != "" {
 		return b.String()
 	}
-	printNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces)
-	if len(o.Contended) == 0 {
-		b.WriteString("\nno waiters\n")
-	} else {
+	printNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces, o.TotalsSince)
+	if len(o.Contended) > 0 {
 		printKeys(&b, "\nBUSIEST KEYS", o.Contended)
+	}
+	if len(o.Standbys) > 0 {
+		printKeys(&b, "\nKEYS WITH STANDBYS", o.Standbys)
+	}
+	if len(o.Contended)+len(o.Standbys) == 0 {
+		b.WriteString("\nno waiters\n")
 	}
 	long := slices.DeleteFunc(slices.Clone(o.LongestHeld), func(k table.Form) bool { return millis(k.HeldFor) < minHeldLong })
 	if len(long) > 0 {
@@ -206,7 +226,7 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 		return
 	}
 	fmt.Fprintf(t, "locks\t%d held%s, %d waiters, longest queue %d, oldest wait %s\n",
-		o.Locks.Held, coolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, rounded(o.Locks.OldestWait))
+		o.Locks.Held, coolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, oldestWaitText(o))
 	if len(o.Jobs) > 0 {
 		fmt.Fprintf(t, "jobs\t%s; see \"ticketing jobs\"\n", jobCountsText(o.Jobs))
 	}
@@ -215,14 +235,23 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 		if l.Rejecting {
 			state = "REJECTING"
 		}
-		fmt.Fprintf(t, "%s limit\t%s, %d of %d, %d rejected since start\n", printable(l.Name), state, l.Use, l.Limit, l.Rejected)
+		fmt.Fprintf(t, "%s limit\t%s, %d of %d, %d rejected since %s\n",
+			printable(l.Name), state, l.Use, l.Limit, l.Rejected, totalsSinceText(o.TotalsSince))
 	}
 	fmt.Fprintf(t, "connections\t%d of %d\n", o.Connections.Open, o.Connections.Limit)
-	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy\n",
+	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
 		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)
 	if o.Waits.P50 != nil && o.Waits.P99 != nil {
-		fmt.Fprintf(t, "wait time\tp50 %s, p99 %s\n", formatWait(*o.Waits.P50), formatWait(*o.Waits.P99))
+		fmt.Fprintf(t, "wait time\tp50 %s, p99 %s (last minute)\n", formatWait(*o.Waits.P50), formatWait(*o.Waits.P99))
 	}
+}
+
+// oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.
+func oldestWaitText(o *api.Overview) string {
+	if len(o.Standbys) == 0 {
+		return rounded(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
+	}
+	return rounded(o.Locks.LongestWait) + " without standbys"
 }
 
 // minHeldLong is the minimum time for which a lock is held before status lists it under HELD LONGEST.

@@ -133,15 +133,30 @@ func (m *Machine) fits(first *grant, slots uint32) bool {
 
 // Holders iterates over the grants of a key, oldest first. It includes expired grants that no entry has
 // removed yet.
-func (m *Machine) Holders(key string) iter.Seq[Grant] {
+func (m *Machine) Holders(key string) iter.Seq[Grant] { return m.HoldersAfter(key, 0) }
+
+// HoldersAfter is like Holders, but only has the grants with a higher token.
+func (m *Machine) HoldersAfter(key string, token uint64) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		if p := m.groups[key]; p != nil {
-			for e := p.ages.Front(); e != nil && yield(e.Value.(*seat).grant.export()); e = e.Next() {
+			for e := p.firstAfter(token); e != nil && yield(e.Value.(*seat).grant.export()); e = e.Next() {
 			}
-		} else if g := m.grants[key]; g != nil && !g.cooling() {
+		} else if g := m.grants[key]; g != nil && !g.cooling() && g.token() > token {
 			yield(g.export())
 		}
 	}
+}
+
+// firstAfter returns the oldest seat with a higher token, or nil. It only searches if the token's own grant has ended.
+func (p *group) firstAfter(token uint64) *list.Element {
+	if s := p.byToken[token]; s != nil {
+		return s.inAges.Next()
+	}
+	e := p.ages.Front()
+	for e != nil && e.Value.(*seat).grant.token() <= token {
+		e = e.Next()
+	}
+	return e
 }
 
 // Version returns a hash of the tokens of Holders, which is never 0, and their number.

@@ -215,6 +215,11 @@ func (q *queue) positionOf(w *waiter) int {
 // Holders returns a view of each grant of a key, oldest first, without the fields of the queue. It omits
 // the first skip ones and returns at most limit. total is the number of all.
 func (s *Service) Holders(key string, skip, limit int) (list []Key, total int) {
+	return s.HoldersAfter(key, 0, skip, limit)
+}
+
+// HoldersAfter is like Holders, but begins after the grant with a token. Unlike skip, that costs no time for the earlier ones.
+func (s *Service) HoldersAfter(key string, token uint64, skip, limit int) (list []Key, total int) {
 	s.lock(nil)
 	defer s.mu.Unlock()
 	if !s.role.serves() {
@@ -223,7 +228,7 @@ func (s *Service) Holders(key string, skip, limit int) (list []Key, total int) {
 	s.table.read(func(m *lock.Machine) {
 		_, total = m.Version(key)
 		position := 0
-		for g := range m.Holders(key) {
+		for g := range m.HoldersAfter(key, token) {
 			if len(list) >= limit {
 				break
 			}

@@ -1,8 +1,6 @@
 package jobs
 
 import (
-	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -93,73 +91,4 @@ func lastRun(j *lock.Job) lock.Run {
 // Brief formats a duration as people write it in flags: 26h, not 26h0m0s.
 func Brief(d time.Duration) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
-}
-
-// Query selects a page of jobs.
-type Query struct {
-	Text  string // part of the key
-	State State  // "" for all
-	ByKey bool   // otherwise the most urgent come first, and a job whose state changes can move to another page
-	After string // List.Next of the previous page
-	Limit int    // at least 1
-}
-
-// List is a page of jobs.
-type List struct {
-	Rows    []Job  `json:"rows"`
-	Total   int    `json:"total"`
-	Matched int    `json:"matched"`
-	States  Counts `json:"states"` // of all jobs
-	Next    string `json:"next"`
-}
-
-// Compare orders jobs like a List: those that need attention by their urgency, and then by key.
-func Compare(a, b Job) int { return cmp.Or(rank(a.State)-rank(b.State), cmp.Compare(a.Key, b.Key)) }
-
-// rank is the same for all states that need no attention, so that rows don't jump with each run.
-func rank(s State) int { return min(slices.Index(States, s), slices.Index(States, Running)) }
-
-// Select returns a page of the records.
-func Select(all []*lock.Job, q Query, now time.Time) (List, error) {
-	type row struct {
-		rank int
-		job  *lock.Job
-	}
-	rowOf := func(s State, j *lock.Job) row {
-		if q.ByKey {
-			return row{0, j}
-		}
-		return row{rank(s), j}
-	}
-	compare := func(a, b row) int { return cmp.Or(a.rank-b.rank, cmp.Compare(a.job.Key, b.job.Key)) }
-	state, key, _ := strings.Cut(q.After, ":")
-	switch {
-	case q.State != "" && !slices.Contains(States, q.State):
-		return List{}, errors.New("state must be one of " + StateNames())
-	case q.After != "" && !slices.Contains(States, State(state)):
-		return List{}, errors.New("after must be the field next of the previous page")
-	}
-	after := rowOf(State(state), &lock.Job{Key: key})
-	list := List{Rows: []Job{}, Total: len(all), States: Count(nil, now)}
-	var rows []row
-	for _, j := range all {
-		s := StateOf(j, now)
-		list.States[s]++
-		if q.State != "" && s != q.State || !strings.Contains(j.Key, q.Text) {
-			continue
-		}
-		list.Matched++
-		if r := rowOf(s, j); compare(r, after) > 0 {
-			rows = append(rows, r)
-		}
-	}
-	slices.SortFunc(rows, compare)
-	for _, r := range rows[:min(len(rows), q.Limit)] {
-		list.Rows = append(list.Rows, Describe(r.job, now))
-	}
-	if len(rows) > q.Limit {
-		last := &list.Rows[q.Limit-1]
-		list.Next = string(last.State) + ":" + last.Key
-	}
-	return list, nil
 }

@@ -91,10 +91,10 @@ func TestPagesHaveEachJobOnce(t *testing.T) {
 		all[i].Key = fmt.Sprint("k:", i)
 	}
 	slices.Reverse(all)
-	for want, q := range map[string]Query{"14302": {}, "01234": {ByKey: true}, "14": {State: Failing}, "3": {Text: ":3"}} {
-		got := ""
-		for q.Limit = 2; ; {
-			page, err := Select(all, q, Time(2*day))
+	for want, filter := range map[string]Filter{"14302": {}, "01234": {ByKey: true}, "14": {State: Failing}, "3": {Text: ":3"}} {
+		got, q, stored := "", Query{Filter: filter, Limit: 2}, &records{all: all}
+		for pager := new(Pager); ; {
+			page, err := pager.Page(stored, q, Time(2*day))
 			if err != nil || page.Matched != len(want) || page.States.Bad() != 2 {
 				t.Fatalf("%+v: got %+v, %v", q, page, err)
 			}
@@ -105,8 +105,50 @@ func TestPagesHaveEachJobOnce(t *testing.T) {
 				break
 			}
 		}
-		if got != want {
-			t.Errorf("%+v: got %s, want %s", q, got, want)
+		if got != want || stored.scans != 1 {
+			t.Errorf("%+v: got %s after %d scans, want %s after one", q, got, stored.scans, want)
 		}
 	}
+}
+
+func TestAFurtherPageHasCurrentRowsAndNeedsNoEarlierOne(t *testing.T) {
+	stored := &records{}
+	for _, key := range []string{"a", "b", "c", "d"} {
+		stored.all = append(stored.all, &lock.Job{Key: key})
+	}
+	var pager Pager
+	q := Query{Filter: Filter{ByKey: true}, Limit: 1}
+	first, _ := pager.Page(stored, q, Time(day))
+	stored.all = []*lock.Job{stored.all[0], {Key: "c", Running: lock.Run{Token: 1, Start: day}}, stored.all[3]}
+	q.After = first.Next
+	for _, c := range []struct {
+		pager *Pager
+		after time.Duration
+		total int
+	}{{&pager, time.Second, 4}, {&pager, time.Minute, 3}, {new(Pager), time.Second, 3}} {
+		page, _ := c.pager.Page(stored, q, Time(day+c.after))
+		if len(page.Rows) != 1 || page.Rows[0].Key != "c" || page.Rows[0].State != Running || page.Total != c.total {
+			t.Errorf("after %s: got %+v", c.after, page)
+		}
+	}
+}
+
+// records counts how often all of them are read.
+type records struct {
+	all   []*lock.Job
+	scans int
+}
+
+func (r *records) Jobs() []*lock.Job {
+	r.scans++
+	return r.all
+}
+
+func (r *records) Job(key string) *lock.Job {
+	for _, j := range r.all {
+		if j.Key == key {
+			return j
+		}
+	}
+	return nil
 }

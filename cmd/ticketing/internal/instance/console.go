@@ -78,9 +78,13 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c = &console{log: i.Logger, events: i.events}
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
+	base := ""
+	if ln != nil {
+		base = consoleBase(addr, tlsConfig)
+	}
 	c.access = access.New(access.Config{
 		Credentials: credentials, Local: local, TLS: tlsConfig != nil, Suffix: cookieSuffix(cfg, addr),
-		Hosts: consoleHosts(cfg, tlsConfig), Logger: i.Logger,
+		Hosts: consoleHosts(cfg, tlsConfig), Base: base, Logger: i.Logger,
 	})
 	c.build(i)
 	c.serveCommands(ctx, i, addr)
@@ -96,11 +100,6 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 			c.log.Error("admin server failed: console, metrics and health checks are unavailable", "error", err)
 		}
 	})
-	scheme := "http"
-	if tlsConfig != nil {
-		scheme = "https"
-	}
-	base := scheme + "://" + addr
 	first := c.access.Link(base) // before the log, or it could invalidate a link that a script has asked for
 	i.Logger.Info("serving console, metrics and health checks", "console", base+"/", "metrics", base+"/metrics")
 	return c, first, nil
@@ -126,13 +125,15 @@ func (c *console) build(i *Instance) {
 	n := i.node
 	c.table = table.New(n.Service())
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
-	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName()}
+	counted := newClusterTotals(i.ownTotals)
+	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName(), Totals: counted}
 	config := api.Config{
 		Locks: n.Service(), Connections: n.Clients(), Node: n, Table: c.table, Events: c.events, Memory: memory,
 		Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
-		Refused: func() map[string]uint64 { return refusedOf(i.telemetry.Counts()) },
-		Audit:   c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
-		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance, Namespaces: i.namespaces,
+		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
+		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
+		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
+		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, WebhookError: i.notifier.counts.LastError, ConfigFile: i.File,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {

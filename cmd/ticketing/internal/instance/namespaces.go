@@ -19,10 +19,9 @@ func (o observers) Denied(d *service.Denial) {
 }
 
 // namespaces returns the namespaces for the console.
-func (i *Instance) namespaces() (list []api.Namespace) {
-	current := i.node.Service().Namespaces()
-	for j, c := range i.telemetry.NamespaceCounts(current) {
-		n := current[j]
+func (i *Instance) namespaces(t totals) (list []api.Namespace) {
+	for _, n := range i.node.Service().Namespaces() {
+		c := t.Namespaces[n.Prefix]
 		one := api.Namespace{
 			Prefix: n.Prefix, Clients: configuredNames(n.Clients), Observers: configuredNames(n.Observers),
 			Locks:   api.Quota{Use: n.Locks, Limit: n.MaxLocks, Rejected: c.LockQuota},

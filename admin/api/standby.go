@@ -1,0 +1,81 @@
+package api
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+const (
+	// maxStandbys is the longest queue that counts as standbys. In a longer one, work piles up.
+	maxStandbys = 8
+	// maxExamined is how many keys a search for waiters examines, if the first ones have only standbys.
+	maxExamined = table.MaxRows
+)
+
+// hasStandbys reports whether the waiters of a key only stand by, to take over if its holder fails.
+//
+// They do if a job's run holds the key, or if they all wait without a limit for a holder that renews its lease. The
+// wait alone is no sign, because "ticketing run" has no limit by default.
+func (a *API) hasStandbys(key string) bool {
+	k := a.Locks.Key(key)
+	if !k.Held || k.Waiters > maxStandbys {
+		return false
+	}
+	record := a.jobOf(key)
+	if record != nil && record.Running.Token == k.Token {
+		return true
+	}
+	if k.Renewals == 0 {
+		return false
+	}
+	queue, _ := a.Locks.Queue(key, 0, maxStandbys)
+	for i := range queue {
+		if !queue[i].Unlimited() {
+			return false
+		}
+	}
+	return true
+}
+
+// longestWaits returns the first waiter of each key without standbys, the longest wait first.
+func (a *API) longestWaits(limit int) []service.LongWait {
+	var list []service.LongWait
+	for _, w := range a.Locks.Longest(maxExamined) {
+		if len(list) == limit {
+			break
+		}
+		if !a.hasStandbys(w.Key) {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// longestWait returns the age of the oldest waiter that is not a standby, or 0.
+func (a *API) longestWait() time.Duration {
+	list := a.longestWaits(1)
+	if len(list) == 0 {
+		return 0
+	}
+	return list[0].Waited
+}
+
+// contendedKeys returns the keys with the most waiters, and apart from them those with standbys.
+func (a *API) contendedKeys() (contended, standbys []table.Form, err error) {
+	page, err := a.Table.Page(table.Query{Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", maxExamined)
+	contended = []table.Form{}
+	for _, row := range page.Rows {
+		if len(contended) == hottestRows {
+			break
+		}
+		switch {
+		case !a.hasStandbys(row.Key):
+			contended = append(contended, row.Form(page.Now))
+		case len(standbys) < hottestRows:
+			standbys = append(standbys, row.Form(page.Now))
+		}
+	}
+	return contended, standbys, err
+}

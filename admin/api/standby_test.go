@@ -1,0 +1,55 @@
+package api
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+func TestStandbysAreNotContention(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, _ := w.session()
+		claims := byte(1)
+		wait := func(key string, limit time.Duration) {
+			claims++
+			w.service.Acquire(c, service.Acquire{Key: key, Wait: limit, Lease: time.Minute, Ext: &wire.Fields{Claim: wire.Claim{claims}, Attempt: 1}})
+		}
+		for _, key := range []string{"election", "impatient", "pile", "hot"} {
+			w.acquire(c, key, 0)
+			if key != "hot" {
+				w.service.Renew(c, key, w.service.Key(key).Token, time.Minute)
+			}
+		}
+		w.runJob("job", 0)
+		wait("election", wire.MaxLongWait)
+		wait("job", time.Hour)
+		time.Sleep(20 * time.Second)
+		wait("hot", wire.MaxLongWait)
+		wait("impatient", time.Hour)
+		for range maxStandbys + 1 {
+			wait("pile", wire.MaxLongWait)
+		}
+		time.Sleep(3 * time.Second)
+
+		var o Overview
+		w.get("/overview", &o)
+		keys := func(rows []table.Form) (list []string) {
+			for _, row := range rows {
+				list = append(list, row.Key)
+			}
+			return list
+		}
+		if !slices.Equal(keys(o.Standbys), []string{"election", "job"}) || !slices.Equal(keys(o.Contended), []string{"pile", "hot", "impatient"}) {
+			t.Errorf("got the standbys %v and the contended keys %v", keys(o.Standbys), keys(o.Contended))
+		}
+		if o.Locks.OldestWait != 23_000 || o.Locks.LongestWait != 3000 || len(o.LongestWaits) != 3 || o.LongestWaits[0].Key != "hot" {
+			t.Errorf("got %+v and %+v", o.Locks, o.LongestWaits)
+		}
+	})
+}

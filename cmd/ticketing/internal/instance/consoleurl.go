@@ -1,0 +1,37 @@
+package instance
+
+import (
+	"crypto/tls"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/loopback"
+)
+
+// consoleBase returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.
+//
+// A browser can't open an address such as [::], and rejects a host that the certificate doesn't name.
+func consoleBase(addr string, conf *tls.Config) string {
+	if conf == nil {
+		return "http://" + addr
+	}
+	host, port, _ := net.SplitHostPort(addr)
+	leaf := conf.Certificates[0].Leaf
+	candidates := []string{host, "localhost"}
+	if !loopback.Is(addr) {
+		candidates = append([]string{host}, leaf.DNSNames...)
+		for _, ip := range leaf.IPAddresses {
+			candidates = append(candidates, ip.String())
+		}
+	}
+	opens := func(name string) bool { return !strings.Contains(name, "*") && leaf.VerifyHostname(name) == nil }
+	first := slices.IndexFunc(candidates, opens)
+	switch {
+	case first >= 0:
+		host = candidates[first]
+	case net.ParseIP(host).IsUnspecified():
+		host = "localhost"
+	}
+	return "https://" + net.JoinHostPort(host, port)
+}

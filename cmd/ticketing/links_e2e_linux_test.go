@@ -1,0 +1,60 @@
+//go:build e2e
+
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var printedLink = regexp.MustCompile(`https?://[^\s"]+`)
+
+// wantLinksOpen opens each link in a command's output like a browser.
+func wantLinksOpen(t *testing.T, output string) {
+	t.Helper()
+	links := printedLink.FindAllString(output, -1)
+	if len(links) == 0 {
+		t.Fatalf("no link in %q", output)
+	}
+	for _, link := range links {
+		jar, _ := cookiejar.New(nil)
+		answer, err := (&http.Client{Timeout: timeout, Jar: jar}).Get(link)
+		if err != nil {
+			t.Fatal(err)
+		}
+		io.Copy(io.Discard, answer.Body)
+		answer.Body.Close()
+		signedIn := len(jar.Cookies(answer.Request.URL)) == 1
+		if answer.StatusCode != http.StatusOK || signedIn != strings.Contains(link, "/signin") {
+			t.Errorf("%s: got status %d; signed in: %t", link, answer.StatusCode, signedIn)
+		}
+	}
+}
+
+func TestPrintedLinksOpen(t *testing.T) {
+	s, env := consoleServer(t)
+	wantLinksOpen(t, s.out.await("/signin"))
+	wantLinksOpen(t, s.log.await("serving console"))
+	wantLinksOpen(t, ticketing(t, env, "admin", "link").stdout)
+
+	page := programCommand(nil, "generate", "--web", "--listen", "127.0.0.1:0")
+	out := readLines(t, &page.Stdout)
+	if err := page.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		page.Process.Kill()
+		page.Wait()
+	})
+	wantLinksOpen(t, out.await("Open "))
+}
+
+func TestACommandThatUsesTheRaftPortPrintsALinkToTheConsole(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0, defaultTimers...)
+	wantLinksOpen(t, c.operate(c.nodes[0], "admin", "link").stdout)
+}

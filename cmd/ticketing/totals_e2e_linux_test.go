@@ -1,0 +1,69 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+)
+
+func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
+	t.Parallel()
+	rules := writeFile(t, "ticketing.toml", `namespace = [{prefix = "web/", max_locks = 3}]`)
+	c := startCluster(t, 3, 0, "--config", rules)
+	for i := range 3 {
+		c.acquire(fmt.Sprint("web/", i), longestLease)
+	}
+	if r := ticketing(t, c.env(), "acquire", "web/more", "--wait", "0s"); r.code == exitOK {
+		t.Fatal(r)
+	}
+	usage := func(n *clusterNode) (list api.NamespaceList) {
+		eventually(t, "the usage", func() bool {
+			return json.Unmarshal([]byte(c.operate(n, "locks", "usage", "--json").stdout), &list) == nil && len(list.Namespaces) == 1
+		})
+		return list
+	}
+	old := c.leader()
+	before := usage(old)
+	for _, n := range c.others(old) {
+		c.awaitCopiedTotals(n, `"Count":3`, fmt.Sprintf(`"LockQuota":%d`, before.Namespaces[0].Locks.Rejected))
+	}
+	c.kill(old)
+
+	after := usage(c.leader())
+	web := after.Namespaces[0]
+	if web.Granted != 3 || web.Locks.Rejected == 0 || web.Locks != before.Namespaces[0].Locks || !after.TotalsSince.Equal(before.TotalsSince) {
+		t.Errorf("got %+v, before the fail-over %+v", after, before)
+	}
+	if time.Since(after.TotalsSince) > time.Hour {
+		t.Errorf("the totals count since %s", after.TotalsSince)
+	}
+}
+
+// awaitCopiedTotals waits until the totals that a follower has copied contain some texts.
+func (c *testCluster) awaitCopiedTotals(n *clusterNode, texts ...string) {
+	c.t.Helper()
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Timeout: timeout, Jar: jar}
+	read := func(link string) string {
+		answer, err := browser.Get(link)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return string(body)
+	}
+	read(strings.TrimSpace(c.operate(n, "admin", "link").stdout))
+	for _, text := range texts {
+		eventually(c.t, "the copy of "+text, func() bool { return strings.Contains(read("http://"+n.admin+"/api/v1/memory?local=1"), text) })
+	}
+}
