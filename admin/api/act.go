@@ -45,6 +45,10 @@ type action struct {
 	Cooldowns  string `json:"cooldowns"`
 	UpToToken  string `json:"up_to_token"`
 
+	// Milliseconds, as a number or a string.
+	PauseMs json.Number `json:"pause_ms"`
+	ForMs   json.Number `json:"for_ms"`
+
 	released string // the number of locks, once the action has released them
 }
 
@@ -55,6 +59,7 @@ func (a *action) target() map[string]string {
 		"key": a.Key, "token": a.Token, "waiter": a.Waiter, "connection": a.Connection,
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
+		"pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
 	} {
 		if value != "" {
 			t[name] = value
@@ -88,7 +93,7 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 	}
 	var a action
 	if err := bounded.Settings.JSON(data, &a); err != nil {
-		return nil, badRequest("all fields must be strings")
+		return nil, badRequest("all fields must be strings, and those that end in _ms numbers")
 	}
 	for name, value := range a.target() {
 		if !utf8.ValidString(value) || len(value) > maxReason {

@@ -36,7 +36,7 @@ type operation struct {
 	}
 }
 
-func readDescription(t *testing.T) (d openAPI) {
+func readDescription(t testing.TB) (d openAPI) {
 	t.Helper()
 	if err := yaml.Unmarshal(description, &d); err != nil {
 		t.Fatal(err)
@@ -238,7 +238,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 		}
 		body := map[string]string{}
 		for field := range fields {
-			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
+			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "pause_ms": "1", "for_ms": "1", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
 			if body[field] == "" {
 				body[field] = "n9"
 			}

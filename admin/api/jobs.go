@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -66,11 +68,36 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		return noJob(key)
 	}
 	j := jobs.Describe(record, time.Now())
-	if left := a.Locks.Key(key).Cooldown; left > 0 {
-		j.CooldownUntil = j.Now.Add(left).Truncate(time.Millisecond)
+	k := a.Locks.Key(key)
+	if k.Cooldown > 0 {
+		j.CooldownUntil = j.Now.Add(k.Cooldown).Truncate(time.Millisecond)
 	}
+	j.Stoppable = k.Stoppable && k.Token == record.Running.Token
+	a.adviseOfUncountedRun(&j)
 	answer.JSON(w, j)
 	return nil
+}
+
+// adviseOfUncountedRun adds advice if a job lacks a success although the last holder of its key had one. Somebody has
+// then run it by hand, without the flags that make it a job.
+func (a *API) adviseOfUncountedRun(j *jobs.Job) {
+	lacksSuccess := slices.Contains([]jobs.State{jobs.Overdue, jobs.Late, jobs.Failing, jobs.Missed}, j.State)
+	if !lacksSuccess {
+		return
+	}
+	past := a.Memory.History.Past(j.Key)
+	if len(past) == 0 {
+		return
+	}
+	last := &past[0]
+	succeeded := last.Details.For(last.End).Outcome == lock.Succeeded.String()
+	lastCounted := uint64(0)
+	if j.LastRun != nil {
+		lastCounted, _ = strconv.ParseUint(j.LastRun.Token, 10, 64)
+	}
+	if succeeded && last.Token > lastCounted {
+		j.Advice = jobs.UncountedAdvice(last.Client, time.UnixMicro(last.Ended)) + "\n" + j.Advice
+	}
 }
 
 // jobOf returns the record of a key, or nil.
@@ -109,15 +136,21 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 		if !ok {
 			return noJob(body.Key)
 		}
-		result := make(chan error, 1)
-		records.ResetJob(body.Key, forget, func(err error) { result <- err })
-		select {
-		case err := <-result:
-			return jobProblem(body.Key, err)
-		case <-ctx.Done():
-			return jobProblem(body.Key, service.ErrUnknown)
-		}
+		err := awaitCommit(ctx, func(done func(error)) { records.ResetJob(body.Key, forget, done) })
+		return jobProblem(body.Key, err)
 	})
+}
+
+// awaitCommit proposes a change and returns its result, or service.ErrUnknown if the context ends first.
+func awaitCommit(ctx context.Context, propose func(done func(error))) error {
+	result := make(chan error, 1)
+	propose(func(err error) { result <- err })
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return service.ErrUnknown
+	}
 }
 
 func jobProblem(key string, err error) error {
@@ -131,7 +164,10 @@ func jobProblem(key string, err error) error {
 	}
 	p := lockProblem(err)
 	if errors.Is(err, service.ErrJobRunning) {
-		p.Hint = "Nothing was changed. Try again when the run has ended."
+		p.Hint = "Nothing was changed. Try again when the run has ended, or stop it: ticketing locks stop KEY"
+	}
+	if errors.Is(err, service.ErrJobPaused) {
+		p.Hint = "Nothing was changed. Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY"
 	}
 	return p
 }

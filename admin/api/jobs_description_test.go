@@ -43,11 +43,13 @@ func eventfulJobs(now time.Duration) []*lock.Job {
 		Replaced: []lock.Plan{{ID: 2, Text: "@weekly", Zone: "Asia/Tokyo", Holder: "db-2 report[8]", LateAt: now + day, Rival: true}},
 		Outages:  []lock.Outage{{From: tick + day, To: tick + day + time.Hour}},
 	}
+	skipped := lock.Run{Report: lock.Report{Ending: lock.Missed}, Start: tick, End: tick + day, PeriodEnd: tick + day, Paused: true}
 	conflict := lock.Job{Key: "conflict", Plan: late.Plan, Replaced: late.Replaced}
 	conflict.Plan.LateAt = now + day
 	return []*lock.Job{
 		&late, &conflict,
-		{Key: "slow", Period: time.Hour, Running: lock.Run{Token: 1, Start: tick}},
+		{Key: "slow", Period: time.Hour, Running: lock.Run{Token: 1, Start: tick, Stopped: lock.Stop{At: now}}},
+		{Key: "paused", Alerts: lock.Alerts{AlertAfter: 2}, Pause: lock.Pause{Since: tick, Until: now + day}, Runs: []lock.Run{skipped}},
 		{Key: "impossible", Created: now + day},
 		{Key: "overdue", Created: tick, Period: day, PeriodEnd: now + day, Overdue: time.Hour},
 	}
@@ -73,9 +75,6 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
 	seen := map[string]bool{"cooldown_until": true, "stoppable": true} // they are not in a record
-	for _, field := range []string{"alert_after", "pause", "stop", "stopped"} {
-		seen[field] = true // the table doesn't store them yet
-	}
 	check := func(path, query string) {
 		var got any
 		w.get(path+query, &got)

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // KeyList is the answer to GET /keys.
@@ -113,8 +114,9 @@ type KeyDetails struct {
 	// Holders is a page of the current grants, oldest first. Row and Holder describe the one that sets the limit.
 	Holders []table.Form `json:"holders"`
 	// NextHolder is the parameter after_holder for the next page of Holders. It is empty on the last page.
-	NextHolder string `json:"next_holder,omitempty"`
-	Job        bool   `json:"job,omitempty"` // the key has a job record
+	NextHolder string      `json:"next_holder,omitempty"`
+	Job        bool        `json:"job,omitempty"`   // the key has a job record
+	Pause      *jobs.Pause `json:"pause,omitempty"` // while its job is paused
 }
 
 // holderRows is how many current grants of a key an answer contains.
@@ -166,7 +168,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
 		f.Holders = append(f.Holders, table.FormOf(&g))
 	}
-	f.Job = a.jobOf(key) != nil
+	f.Job, f.Pause = a.jobOf(key) != nil, jobs.PauseOf(k.Pause)
 	if k.Held {
 		f.Holder = a.holder(k.Holder)
 	}

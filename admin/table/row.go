@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // Row is the state of a key. Rows are immutable: a change creates a new one. All times are
@@ -26,12 +27,16 @@ type Row struct {
 	Cooling    bool  // the key cools down until Deadline, and Token is its last one
 	Holders    int   // as in service.Key
 	lock.Share
+	Stoppable bool
+	Stop      *lock.Stop // nil unless the holder was asked to stop
+	Paused    bool       // the key's job is paused
 }
 
 func rowOf(k *service.Key, now int64) *Row {
 	r := &Row{
 		Key: k.Key, Held: k.Held, InProgress: k.InProgress, Token: k.Token, Owner: k.Owner, Holder: k.Holder,
 		Lease: ms(k.Lease), Renewals: k.Renewals, Waiters: k.Waiters, Holders: k.Holders, Share: k.Share,
+		Stoppable: k.Stoppable, Stop: k.Stop, Paused: k.Pause != nil,
 	}
 	if k.Held {
 		r.Granted, r.Deadline = now-ms(k.HeldFor), now+ms(k.Left)
@@ -72,16 +77,21 @@ type Form struct {
 	Slots   uint32 `json:"slots,omitempty"`
 
 	Note string `json:"note,omitempty"`
+
+	Stoppable bool       `json:"stoppable,omitempty"`
+	Stop      *jobs.Stop `json:"stop,omitempty"`
+	Paused    bool       `json:"paused,omitempty"`
 }
 
 // Form returns the row at a time of the table's clock. The browser can compute the original times
 // exactly from the result and that time.
 func (r *Row) Form(now int64) Form {
-	f := Form{Key: r.Key, Held: r.Held, InProgress: r.InProgress, Waiters: r.Waiters}
+	f := Form{Key: r.Key, Held: r.Held, InProgress: r.InProgress, Waiters: r.Waiters, Paused: r.Paused}
 	if r.Held {
 		f.Token, f.Owner = strconv.FormatUint(r.Token, 10), strconv.FormatUint(r.Owner, 10)
 		f.Client, f.Address = r.Holder.Name, r.Holder.Addr
 		f.Holders, f.Slots, f.Note = r.Holders, r.Slots, r.Note
+		f.Stoppable, f.Stop = r.Stoppable, jobs.StopOf(r.Stop)
 		f.HeldFor, f.Lease, f.Expires, f.Renewals = now-r.Granted, r.Lease, r.Deadline-now, r.Renewals
 	}
 	if r.Cooling {
@@ -96,7 +106,7 @@ func (r *Row) Form(now int64) Form {
 // FormOf returns the current state of a key without a table.
 func FormOf(k *service.Key) Form {
 	if !k.Active() {
-		return Form{Key: k.Key}
+		return Form{Key: k.Key, Paused: k.Pause != nil}
 	}
 	return rowOf(k, 0).Form(0)
 }

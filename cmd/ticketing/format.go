@@ -23,6 +23,10 @@ func printKeys(b *strings.Builder, title string, keys []table.Form) {
 			fmt.Fprintf(t, "%s\t%d\t(cooling down, %s left)\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters, rounded(k.Cooldown))
 			continue
 		}
+		if !k.Held && k.Paused {
+			fmt.Fprintf(t, "%s\t%d\t(paused)\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters)
+			continue
+		}
 		if !k.Held {
 			fmt.Fprintf(t, "%s\t%d\t-\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters)
 			continue

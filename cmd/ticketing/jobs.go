@@ -25,7 +25,8 @@ func newJobs(p *program) *cobra.Command {
 --cooldown or --overdue. HOST and DURATION are those of its last run.
 
 With KEY, show the job's schedule, its recent runs, why a period had no success, and how a bad
-state ends. For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
+state ends. With the role operator, also show what "run --keep-output" has kept of its last failure.
+For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
   ticketing jobs --state failing --json
   ticketing jobs nightly-report`,
@@ -33,7 +34,7 @@ state ends. For a key that is named "list" or like a subcommand, write: ticketin
 	}
 	textVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
 	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or late")
-	cmd.AddCommand(newJobsReset(p), newJobsForget(p))
+	cmd.AddCommand(newJobsPause(p), newJobsResume(p), newJobsReset(p), newJobsForget(p))
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if len(c.args) == 0 || c.args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
 			wanted, err := jobStateNamed(state)
@@ -53,7 +54,8 @@ state ends. For a key that is named "list" or like a subcommand, write: ticketin
 		if err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j); err != nil {
 			return err
 		}
-		return c.show(j, jobDetailsText(&j, time.Local))
+		output, outputText := lastFailureOutput(ctx, c.remote, &j)
+		return c.show(jobDetails{j, output}, jobDetailsText(&j, outputText, time.Local))
 	})
 }
 
@@ -145,7 +147,7 @@ starts the job, it runs, even in a period in which it has succeeded.
 
 This also ends the state "failing" of a job whose runs no longer report an outcome.
 
-If the job is running or unknown, the exit code is 7.`,
+If the job is running, paused or unknown, the exit code is 7.`,
 		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,
 		Args:    exactArgs("KEY"),
 	}, change{

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -26,7 +28,7 @@ func TestJobsOutput(t *testing.T) {
 	list := jobs.List{Total: 2, Matched: 2, States: jobs.Count(records, now)}
 	list.Rows = []jobs.Job{jobs.Describe(records[0], now), jobs.Describe(records[1], now)}
 	list.Rows[1].CooldownUntil = jobs.Time(5 * day)
-	golden(t, "console/job", jobDetailsText(&list.Rows[1], time.UTC))
+	golden(t, "console/job", jobDetailsText(&list.Rows[1], "", time.UTC))
 	withCluster(t, func(t *testing.T, f *fakeCluster) {
 		a, one, two := f.node("a"), list, list
 		one.Rows, one.Next, two.Rows = list.Rows[:1], "more", list.Rows[1:]
@@ -60,7 +62,7 @@ func TestOutputOfAJobWithASchedule(t *testing.T) {
 		Replaced: []lock.Plan{{ID: 2, Text: "@weekly", Zone: "UTC", Holder: "db\x1b-2 report[8]", LateAt: 9 * day, Rival: true}},
 	}
 	j := jobs.Describe(record, jobs.Time(4*day+9*time.Hour))
-	golden(t, "console/job-schedule", jobDetailsText(&j, time.UTC))
+	golden(t, "console/job-schedule", jobDetailsText(&j, "", time.UTC))
 }
 
 func TestAResetNamesTheBadStateThatRemains(t *testing.T) {
@@ -75,6 +77,19 @@ func TestAResetNamesTheBadStateThatRemains(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAViewerIsToldWhichRoleReadsTheOutput(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		a := f.node("a")
+		a.answers["/job?key=report"] = jobs.Job{Key: "report", State: jobs.Failing, LastFailure: &jobs.Run{Token: "7"}}
+		a.answers["/run?key=report&token=7"] = api.RunDetails{HasOutput: true}
+		a.problem = &answer.Problem{Status: http.StatusForbidden, Code: answer.Forbidden, Message: "forbidden"}
+		r := f.run("jobs", "report", "--node", "a.example:5226")
+		if r.code != exitOK || !strings.Contains(r.stdout, "needs the role operator") {
+			t.Errorf("got %v", r)
+		}
+	})
 }
 
 func TestAStateCanBeNamedAsTheListShowsIt(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -16,11 +17,11 @@ import (
 var runMarks = map[string]string{
 	lock.Succeeded.String(): "+", lock.CutShort.String(): "!", lock.Finished.String(): "o", lock.Missed.String(): "m",
 	lock.Interrupted.String(): "i",
-	jobs.OutcomeRunning:       ">", jobs.OutcomeWaiting: "w", jobs.OutcomeNotAsked: ".",
+	jobs.OutcomeRunning:       ">", jobs.OutcomeWaiting: "w", jobs.OutcomeNotAsked: ".", jobs.OutcomePaused: "p",
 }
 
 const runLegend = "runs, oldest first:  + succeeded  X failed  i interrupted  ! cut short  o result unknown\n" +
-	"                     m missed  L late  . not asked  > running  w waiting"
+	"                     m missed  p paused  L late  . not asked  > running  w waiting"
 
 // runMark returns the character of a run. A tick without a request is a problem, unlike a period.
 func runMark(r *jobs.Run) string {
@@ -42,6 +43,9 @@ func jobStateText(s jobs.State) string {
 func jobReasonText(j *jobs.Job) string {
 	if j.Text == string(j.State) {
 		return ""
+	}
+	if j.State == jobs.Paused {
+		return printable(strings.TrimPrefix(j.Text, "paused "))
 	}
 	return printable(strings.TrimPrefix(j.Text, j.State.Words()+": "))
 }
@@ -96,8 +100,45 @@ func jobListText(list *jobs.List) string {
 	return b.String()
 }
 
-// jobDetailsText returns the output of jobs with KEY.
-func jobDetailsText(j *jobs.Job, zone *time.Location) string {
+// jobStateWithReason returns a text such as "FAILING (failed with exit code 3)".
+func jobStateWithReason(j *jobs.Job) string {
+	reason := jobReasonText(j)
+	if reason == "" {
+		return jobStateText(j.State)
+	}
+	return jobStateText(j.State) + " (" + reason + ")"
+}
+
+// adviceText returns the lines of a job's advice.
+func adviceText(j *jobs.Job) string { return printable(j.Advice) + "\n" }
+
+// printJobLimits prints the rows that say when a job raises an alert, and what operators have done to it.
+func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location) {
+	limit := jobs.Brief(millis(j.WarnAfter).Round(min(time.Second, millis(j.WarnAfter))))
+	switch {
+	case !j.SlowAt.IsZero():
+		fmt.Fprintf(t, "slow after\t%s, for this run at %s\n", limit, j.SlowAt.In(zone).Format(time.DateTime))
+	case j.WarnAfter > 0:
+		fmt.Fprintf(t, "slow after\t%s\n", limit)
+	}
+	if j.AlertAfter > 1 {
+		note := ""
+		if j.State.Bad() && !j.Alerting {
+			note = ": no alert yet"
+		}
+		fmt.Fprintf(t, "alert after\t%d periods in a row without a success%s\n", j.AlertAfter, note)
+	}
+	if j.Stop != nil {
+		fmt.Fprintf(t, "asked to stop\t%s\n", stopText(j.Stop, zone))
+	}
+	if j.Pause != nil {
+		fmt.Fprintf(t, "paused\t%s\n", pauseText(j.Pause, zone))
+		fmt.Fprintf(t, "\tto end it now: %s\n", commandFor("jobs resume", j.Key))
+	}
+}
+
+// jobDetailsText returns the output of jobs with KEY. output is the text of lastFailureOutput.
+func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	at := func(t time.Time) string {
 		if t.IsZero() {
 			return "-"
@@ -118,11 +159,7 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 	}
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	state := jobStateText(j.State)
-	reason := jobReasonText(j)
-	if reason != "" {
-		state += " (" + reason + ")"
-	}
+	state := jobStateWithReason(j)
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
@@ -145,12 +182,13 @@ func jobDetailsText(j *jobs.Job, zone *time.Location) string {
 	if j.Overdue > 0 {
 		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), jobs.Brief(millis(j.Overdue)))
 	}
+	printJobLimits(t, j, zone)
 	t.Flush()
+	if output != "" {
+		b.WriteString("\n" + output)
+	}
 	if j.Advice != "" {
-		b.WriteString("\n")
-		for step := range strings.SplitSeq(j.Advice, "\n") {
-			b.WriteString(printable(step) + "\n")
-		}
+		b.WriteString("\n" + adviceText(j))
 	}
 	periodTitle := "PERIOD ENDS"
 	if j.Schedule != nil {

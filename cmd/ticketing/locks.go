@@ -16,10 +16,11 @@ import (
 )
 
 func newLocks(p *program) *cobra.Command {
-	cmd := group("locks", "List, show and release locks as an operator", `List and show the locks of a server or a cluster, release them by force, end cooldowns, and remove
-waiters.
+	cmd := group("locks", "List, show, stop and release locks as an operator", `List and show the locks of a server or a cluster, ask holders to stop, release locks by force, end
+cooldowns, and remove waiters.
 
-`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksRelease(p), newLocksReleaseAll(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
+`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksStop(p), newLocksRelease(p),
+		newLocksReleaseAll(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
 	cmd.GroupID = groupServer
 	return cmd
 }
@@ -118,7 +119,8 @@ func newLocksRelease(p *program) *cobra.Command {
 		Use:   "release KEY --token N",
 		Short: "Release a lock by force",
 		Long: `Release a lock that another client holds. The next waiter gets it at once, while the old holder may
-still be working: stop the holder first.
+still be working, and "ticketing run" kills its command without TERM. Prefer "locks stop", which
+keeps the lock until the work has ended. Use this for a holder that is dead or can't be asked.
 
 --token is the fencing token of the grant to end, as in "locks show". If the key has another token
 by now, nothing is released and the exit code is 7.`,
@@ -139,6 +141,9 @@ by now, nothing is released and the exit code is 7.`,
 			return fields{"key": args[0], "token": token}, nil
 		},
 		done: `released "{key}", token {token}`,
+		caveat: func(context.Context, *call) string {
+			return "\nThe old holder may still be working. Next time, \"ticketing locks stop\" can end its work first."
+		},
 	})
 }
 

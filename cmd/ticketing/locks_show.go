@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -76,11 +77,17 @@ func keyText(k *api.KeyDetails) string {
 		if row.Note != "" {
 			fmt.Fprintf(t, "note\t%s\n", printable(strconv.Quote(row.Note)))
 		}
+		if row.Stop != nil {
+			fmt.Fprintf(t, "asked to stop\t%s\n", stopText(row.Stop, time.Local))
+		}
 	case row.Cooldown > 0:
 		fmt.Fprintf(t, "%s\tcooling down, %s left\n", printable(row.Key), rounded(row.Cooldown))
 		fmt.Fprintf(t, "last token\t%s\n", printable(row.CooldownToken))
 	default:
 		fmt.Fprintf(t, "%s\tnot held\n", printable(row.Key))
+	}
+	if k.Pause != nil {
+		fmt.Fprintf(t, "paused\t%s\n", pauseText(k.Pause, time.Local))
 	}
 	t.Flush()
 	if len(k.Queue) > 0 {
@@ -138,6 +145,9 @@ func printSharedKey(t io.Writer, k *api.KeyDetails) {
 		note := "-"
 		if h.Note != "" {
 			note = strconv.Quote(h.Note)
+		}
+		if h.Stop != nil {
+			note = strings.TrimPrefix(note+" (asked to stop by "+h.Stop.By+")", "- ")
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(h.Token), printable(cmp.Or(h.Client, "-")), printable(cmp.Or(h.Address, "-")),
 			lockMode(h.Slots), rounded(h.HeldFor), rounded(h.Expires), printable(note))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -16,24 +17,57 @@ const (
 
 // advice says how a bad state ends, one step per line. It is "" for other states.
 func advice(j *lock.Job, state State, now time.Time) string {
+	text := stateAdvice(j, state, now)
+	if state.Bad() && state != Impossible && IsSlow(j, now) {
+		return strings.TrimSuffix(slowAdvice(j)+"\n"+text, "\n")
+	}
+	return text
+}
+
+func slowAdvice(j *lock.Job) string {
+	if j.Running.Stopped.At != 0 {
+		return "The run was asked to stop. If it doesn't, end its process on " + hostOf(j.Running.Holder) + "."
+	}
+	return "If the run hangs, stop it and keep other machines from taking over: ticketing locks stop KEY --pause 2h\n" +
+		"If runs may take this long, give the run command a longer --warn-after."
+}
+
+func stateAdvice(j *lock.Job, state State, now time.Time) string {
 	ran, missed := lastRuns(j, now)
 	switch state {
 	case Impossible:
 		return "If the clocks are right now: ticketing jobs reset KEY"
 	case Overdue:
+		if missed.Paused {
+			return missedAdvice(j, missed, now)
+		}
 		return endsWithSuccess + "\n" + ifRetired
 	case Late:
 		return lateAdvice(j, now)
 	case Failing:
+		if missed.Paused {
+			return missedAdvice(j, missed, now)
+		}
 		return failingAdvice(j, ran, now)
 	case Missed:
-		return "To make up for it, " + howToRun(j, missed, now)
-	case Slow:
-		return "The state ends with the run."
+		return missedAdvice(j, missed, now)
 	case Conflict:
 		return conflictAdvice(j.Rival(unix(now)))
 	}
 	return ""
+}
+
+func missedAdvice(j *lock.Job, missed lock.Run, now time.Time) string {
+	if missed.Paused {
+		return "To run the last period that the pause has skipped, " + howToRun(j, missed, now) + "\n" + endsWithSuccess
+	}
+	return "To make up for it, " + howToRun(j, missed, now)
+}
+
+// UncountedAdvice explains why a successful run that is not in the job's record has not ended its state.
+func UncountedAdvice(client string, end time.Time) string {
+	return fmt.Sprintf("A run on %s succeeded at %s, but it doesn't count: it lacked the job's flags, such as --schedule or --once-per.",
+		hostOf(client), end.UTC().Format(timeLayout))
 }
 
 func lateAdvice(j *lock.Job, now time.Time) string {

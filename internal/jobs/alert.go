@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -9,10 +10,31 @@ import (
 )
 
 // Alerting reports whether somebody must be told about a job. It is the one rule for the webhook, the metrics and the health.
-func Alerting(j *lock.Job, now time.Time) bool { return alerts(j, StateOf(j, now), now) }
+func Alerting(j *lock.Job, now time.Time) bool {
+	state, slow := Problems(j, now)
+	return state != "" || slow
+}
 
-// alerts is Alerting for a job whose state is known.
-func alerts(_ *lock.Job, state State, _ time.Time) bool { return state.Bad() }
+// Problems returns why a job raises an alert: a bad state other than Slow, or "", and whether its run is too long.
+// A pause hides both. The job's AlertAfter only delays the alerts for periods without a success.
+func Problems(j *lock.Job, now time.Time) (state State, slow bool) {
+	return problems(j, StateOf(j, now), now)
+}
+
+func problems(j *lock.Job, state State, now time.Time) (State, bool) {
+	if !state.Bad() {
+		return "", false
+	}
+	canBeTolerated := state == Late || state == Failing || state == Missed
+	tolerated := canBeTolerated && isTolerated(j, now)
+	switch {
+	case tolerated && j.Rival(unix(now)) != nil:
+		state = Conflict
+	case tolerated, state == Slow:
+		state = ""
+	}
+	return state, IsSlow(j, now)
+}
 
 // Alerts sums up the jobs that raise an alert. It names no keys.
 type Alerts struct {
@@ -27,9 +49,10 @@ func Survey(list []*lock.Job, now time.Time) (Counts, *Alerts) {
 	for _, j := range list {
 		state := StateOf(j, now)
 		all[state]++
-		if alerts(j, state, now) {
+		problem, slow := problems(j, state, now)
+		if problem != "" || slow {
 			sum.Alerting++
-			sum.States[state]++
+			sum.States[cmp.Or(problem, Slow)]++
 		}
 	}
 	if sum.Alerting == 0 {

@@ -65,9 +65,16 @@ func Describe(j *lock.Job, now time.Time) Job {
 	if rival != nil {
 		f.Conflict = parsePlan(rival).describe(now)
 	}
+	if isPaused(j, now) {
+		f.Pause = PauseOf(&j.Pause)
+	}
+	f.Stop = StopOf(&j.Running.Stopped)
+	if j.AlertAfter > 1 {
+		f.AlertAfter = int(j.AlertAfter)
+	}
 	f.Alerting = Alerting(j, now)
 	f.WarnAfter, f.SlowAt = WarnAfter(j).Milliseconds(), SlowAt(j)
-	f.Text = f.reason(j, now)
+	f.Text = f.summary(j, now)
 	f.Advice = advice(j, f.State, now)
 	return f
 }

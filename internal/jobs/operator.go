@@ -1,6 +1,11 @@
 package jobs
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
 
 // Pause is an operator's order to skip the runs of a job.
 type Pause struct {
@@ -10,9 +15,53 @@ type Pause struct {
 	Reason string    `json:"reason"`
 }
 
+// PauseOf describes a pause. It returns nil for nil.
+func PauseOf(p *lock.Pause) *Pause {
+	if p == nil {
+		return nil
+	}
+	return &Pause{Since: Time(p.Since), Until: Time(p.Until), By: p.By, Reason: p.Reason}
+}
+
 // Stop is an operator's request to end a run.
 type Stop struct {
 	By     string    `json:"by"`
 	Reason string    `json:"reason"`
 	At     time.Time `json:"at"`
+}
+
+// StopOf describes a request. It returns nil for nil and for the zero request.
+func StopOf(s *lock.Stop) *Stop {
+	if s == nil || s.At == 0 {
+		return nil
+	}
+	return &Stop{By: s.By, Reason: s.Reason, At: Time(s.At)}
+}
+
+// isPaused reports whether a pause lasts. The record shows its end only with the next log entry.
+func isPaused(j *lock.Job, now time.Time) bool { return j.Paused() && unix(now) < j.Pause.Until }
+
+func pauseReason(p *lock.Pause) string {
+	return fmt.Sprintf("paused by %s until %s (%s)", p.By, Time(p.Until).Format(timeLayout), p.Reason)
+}
+
+// describeEntry is RunOf with the cause of a skipped period. The record has only that of its last pause.
+func describeEntry(j *lock.Job, r lock.Run, now time.Time) *Run {
+	f := RunOf(r, now)
+	if r.Paused && r.PeriodEnd > j.Pause.Since {
+		f.Text += fmt.Sprintf(" by %s (%s)", j.Pause.By, j.Pause.Reason)
+	}
+	return f
+}
+
+// withStop returns the text of a run that an operator has asked to stop.
+func withStop(text string, r *lock.Run) string {
+	cause := fmt.Sprintf("%s (%s)", r.Stopped.By, r.Stopped.Reason)
+	switch r.Ending {
+	case 0:
+		return text + ", asked to stop by " + cause
+	case lock.Interrupted:
+		return "stopped by " + cause
+	}
+	return text + ", after a request to stop by " + cause
 }

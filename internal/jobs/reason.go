@@ -3,12 +3,34 @@ package jobs
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// reason explains the state of a job whose other fields are set.
+// summary explains the state of a job whose other fields are set. The newest problem comes first.
+func (f *Job) summary(j *lock.Job, now time.Time) string {
+	var parts []string
+	if f.State == Paused {
+		parts = append(parts, pauseReason(&j.Pause))
+	}
+	slow := f.State != Impossible && IsSlow(j, now)
+	switch {
+	case slow && f.Stop != nil:
+		parts = append(parts, withStop(SlowReason(j, now), &j.Running))
+	case slow:
+		parts = append(parts, SlowReason(j, now))
+	case f.Stop != nil && f.State != Running:
+		parts = append(parts, f.LastRun.Text)
+	}
+	if f.State != Paused && f.State != Slow {
+		parts = append(parts, f.reason(j, now))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// reason explains a state other than Paused and Slow.
 func (f *Job) reason(j *lock.Job, now time.Time) string {
 	ran, missed := lastRuns(j, now)
 	switch {
@@ -19,10 +41,10 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return f.overdueReason(j)
 	case f.State == Late:
 		return f.lateReason()
-	case f.State == Slow:
-		return slowReason(j, now)
 	case f.State == Conflict:
 		return conflictReason(f.Schedule, f.Conflict)
+	case f.State == Failing && missed.Ending != 0:
+		return missedReason(j, missed, now) + "; before that: " + RunOf(ran, now).Text
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
 		return RunOf(ran, now).Text + "; a later run reported no outcome"
 	case f.State == Succeeded && f.awaitsRun(ran, now):
@@ -30,7 +52,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Succeeded:
 		return successReason(j, ran, now)
 	case f.State == Missed:
-		return RunOf(missed, now).Text
+		return missedReason(j, missed, now)
 	case f.State == Running:
 		return f.LastRun.Text
 	case f.State != Idle:
@@ -39,6 +61,27 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return f.Runs[len(f.Runs)-1].Text
 	}
 	return "has not run yet"
+}
+
+// missedReason describes the last missed period, and counts those right before it that have the same cause.
+func missedReason(j *lock.Job, last lock.Run, now time.Time) string {
+	text, periods := describeEntry(j, last, now).Text, 0
+	for _, r := range slices.Backward(j.Runs) {
+		if pending(&r, now) || r.Start > last.Start {
+			continue
+		}
+		if r.Ending != lock.Missed || r.Paused != last.Paused {
+			break
+		}
+		periods++
+	}
+	switch {
+	case periods >= lock.MaxRuns-1 && j.Runs[0].Ending == lock.Missed:
+		return fmt.Sprintf("%s, for %d or more periods", text, periods)
+	case periods > 1:
+		return fmt.Sprintf("%s, for %d periods", text, periods)
+	}
+	return text
 }
 
 // successReason mentions what a success would hide: a failed repeat of an earlier period, or a start so far from
@@ -78,7 +121,9 @@ func (f *Job) overdueReason(j *lock.Job) string {
 		return text
 	}
 	last := f.Runs[len(f.Runs)-1]
-	if f.LastSuccess != nil && last == *f.LastSuccess {
+	isTheSuccess := f.LastSuccess != nil && last.Token == f.LastSuccess.Token && last.Outcome == f.LastSuccess.Outcome
+	isTheSlowRun := last.Outcome == OutcomeRunning && IsSlow(j, f.Now)
+	if isTheSuccess || isTheSlowRun {
 		return text
 	}
 	return text + "; " + last.Text

@@ -15,7 +15,7 @@ const (
 	OutcomeRunning  = "running"
 	OutcomeWaiting  = "waiting"   // a client has asked, and a run can still start in its period
 	OutcomeNotAsked = "not_asked" // one or more periods without a request
-	OutcomePaused   = "paused"    // one or more periods that a pause has skipped
+	OutcomePaused   = "paused"    // a period that a pause has skipped
 )
 
 // exitNotStarted is what "ticketing run" reports if it can't start the command. A command can exit with it too.
@@ -62,6 +62,10 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	if r.PlanID != 0 {
 		f.Tick = Time(r.For)
 	}
+	if r.Paused {
+		f.Outcome, f.Text, f.End = OutcomePaused, "skipped: the job was paused", time.Time{}
+		return f
+	}
 	if r.Ending == lock.Missed {
 		why := "a client asked, but didn't get the lock"
 		if f.Behind = r.Holder; f.Behind != "" {
@@ -85,6 +89,10 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
 	case r.Ending == lock.Interrupted && r.Code != 0:
 		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", r.Code)
+	}
+	f.Stopped = StopOf(&r.Stopped)
+	if f.Stopped != nil {
+		f.Text = withStop(f.Text, &r)
 	}
 	return f
 }
@@ -115,7 +123,7 @@ func runsOf(j *lock.Job, unasked []Run, now time.Time) []Run {
 		for len(unasked) > 0 && unasked[0].Start.Before(Time(r.Start)) {
 			list, unasked = append(list, unasked[0]), unasked[1:]
 		}
-		list = append(list, *RunOf(r, now))
+		list = append(list, *describeEntry(j, r, now))
 		if gap := unaskedAfter(j, all, i, now); gap.Periods > 0 {
 			list = append(list, gap)
 		}

@@ -19,6 +19,9 @@ const (
 // WarnAfter returns how long a run may last before its job is slow. It is 0 if there is no limit: a job with
 // neither a success nor a period may be a service that runs for months.
 func WarnAfter(j *lock.Job) time.Duration {
+	if j.WarnAfter != 0 {
+		return j.WarnAfter
+	}
 	longest, known := longestSuccess(j)
 	limit := max(slowFactor*longest, longest+slowMargin)
 	period := periodLength(j)
@@ -76,8 +79,8 @@ func periodLength(j *lock.Job) time.Duration {
 	return cmp.Or(j.Running.Period, j.Plan.Next-j.Plan.Tick, j.Period)
 }
 
-// slowReason describes a current run that is too long.
-func slowReason(j *lock.Job, now time.Time) string {
+// SlowReason describes a current run that is too long.
+func SlowReason(j *lock.Job, now time.Time) string {
 	text := "still running for " + roughly(unix(now)-j.Running.Start)
 	longest, known := longestSuccess(j)
 	if !known {

@@ -7,20 +7,18 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// withStalledTicks returns the record in which each stalled tick is missed already. It doesn't change j.
+// withStalledTicks returns the record in which each stalled period is missed already. It doesn't change j.
 //
-// A record calls a tick missed when its period ends, which can take a month. It doesn't show whether the machine
-// that asked still waits, or has given up. So a tick is stalled if no run has started within the schedule's
-// LateAfter of the request. While an earlier run continues, a wait is expected and nothing is stalled.
+// A record calls a period missed when it ends, which can take a month. It doesn't show whether the machine
+// that asked still waits, or has given up.
 func withStalledTicks(j *lock.Job, now time.Time) *lock.Job {
-	if j.Plan.ID == 0 || j.Running.Token != 0 {
-		return j
-	}
 	result := j
 	for i := range j.Runs {
 		r := &j.Runs[i]
-		deadline := max(r.For, r.Start) + j.Plan.LateAfter
-		stalled := r.PlanID != 0 && pending(r, now) && unix(now) > deadline
+		if !pending(r, now) {
+			continue
+		}
+		deadline, stalled := stalledSince(j, r, now)
 		if !stalled {
 			continue
 		}
@@ -31,4 +29,17 @@ func withStalledTicks(j *lock.Job, now time.Time) *lock.Job {
 		result.Runs[i].End = deadline
 	}
 	return result
+}
+
+// stalledSince returns since when nobody should expect a run for a pending entry.
+//
+// For a period that a pause has skipped, that is the end of the pause: its machines have given up. A tick is stalled
+// if no run has started within the schedule's LateAfter of the request. While an earlier run continues, a wait is expected.
+func stalledSince(j *lock.Job, r *lock.Run, now time.Time) (deadline time.Duration, stalled bool) {
+	if r.Paused {
+		return min(j.Pause.Until, unix(now)), !isPaused(j, now)
+	}
+	deadline = max(r.For, r.Start) + j.Plan.LateAfter
+	isTick := j.Plan.ID != 0 && r.PlanID != 0
+	return deadline, isTick && j.Running.Token == 0 && unix(now) > deadline
 }

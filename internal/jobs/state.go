@@ -64,6 +64,8 @@ func StateOf(j *lock.Job, now time.Time) State {
 	switch {
 	case j.Impossible(unix(now)) != 0:
 		return Impossible
+	case isPaused(j, now):
+		return Paused
 	case j.Overdue != 0 && now.After(OverdueAt(j)):
 		return Overdue
 	case isLate(j, now):

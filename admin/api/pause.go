@@ -1,0 +1,136 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// interventions is the optional part of Locks that stops grants and pauses jobs.
+type interventions interface {
+	Stop(key string, token uint64, by, reason string, pause time.Duration, done func(error))
+	Pause(key string, d time.Duration, by, reason string, done func(error))
+	Resume(key string, done func(error))
+}
+
+var _ interventions = (*service.Service)(nil)
+
+// stopGrant asks the holder of a grant to end its work. The same commit can pause its job.
+func (a *API) stopGrant(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "key", "token", "pause_ms")
+	if err != nil {
+		return err
+	}
+	token, err := parseToken(body.Token)
+	if err != nil {
+		return err
+	}
+	var pause time.Duration
+	if body.PauseMs != "" && body.PauseMs != "0" {
+		pause, err = parsePause("pause_ms", body.PauseMs)
+		if err != nil {
+			return err
+		}
+	}
+	return a.intervene(w, r, "stop", body, func(locks interventions, by string, done func(error)) {
+		locks.Stop(body.Key, token, by, body.Reason, pause, done)
+	})
+}
+
+func (a *API) pauseJob(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "key", "for_ms")
+	if err != nil {
+		return err
+	}
+	length, err := parsePause("for_ms", body.ForMs)
+	if err != nil {
+		return err
+	}
+	return a.intervene(w, r, "pause-job", body, func(locks interventions, by string, done func(error)) {
+		locks.Pause(body.Key, length, by, body.Reason, done)
+	})
+}
+
+func (a *API) resumeJob(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "key")
+	if err != nil {
+		return err
+	}
+	return a.intervene(w, r, "resume-job", body, func(locks interventions, _ string, done func(error)) {
+		locks.Resume(body.Key, done)
+	})
+}
+
+func parsePause(field string, value json.Number) (time.Duration, error) {
+	ms, err := strconv.ParseInt(value.String(), 10, 64)
+	if err != nil || ms < 1 || ms > lock.MaxPause.Milliseconds() {
+		const day = 24 * time.Hour
+		return 0, badRequest(fmt.Sprintf("%s must be 1 to %d, which is %d days", field, lock.MaxPause.Milliseconds(), lock.MaxPause/day))
+	}
+	return time.Duration(ms) * time.Millisecond, nil
+}
+
+// intervene carries out a stop, a pause or a resume in the name of the request's user.
+func (a *API) intervene(
+	w http.ResponseWriter, r *http.Request, name string, body *action, propose func(locks interventions, by string, done func(error)),
+) error {
+	if !validKey(body.Key) {
+		return badRequest(messageInvalidKey)
+	}
+	return a.do(w, r, name, body, func(ctx context.Context) error {
+		locks, ok := a.Locks.(interventions)
+		if !ok {
+			return noJob(body.Key)
+		}
+		err := awaitCommit(ctx, func(done func(error)) { propose(locks, access.Of(r.Context()).Name, done) })
+		return a.interventionProblem(body, err)
+	})
+}
+
+func (a *API) interventionProblem(body *action, err error) error {
+	rejected := func(message, hint string) error {
+		return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message, Hint: "Nothing was changed. " + hint}
+	}
+	switch {
+	case errors.Is(err, service.ErrLevel):
+		return rejected(err.Error(), `"ticketing status" shows which nodes are left.`)
+	case errors.Is(err, service.ErrNotPaused):
+		return rejected(err.Error(), "Its pause may have ended by itself.")
+	case errors.Is(err, service.ErrNotStoppable):
+		return rejected(err.Error()+": it is older than 0.3.0, or it can't cancel its work", a.manualStopHint(body))
+	case errors.Is(err, service.ErrNoJob) && body.Token != "":
+		return rejected("only a job can be paused, and this key is not a job", "Stop it without a pause.")
+	case errors.Is(err, service.ErrNotCurrent):
+		return &answer.Problem{
+			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(), Hint: "Nothing was changed. Check the key again.",
+		}
+	}
+	return jobProblem(body.Key, err)
+}
+
+// manualStopHint says how to end the work of a holder that can't be asked.
+func (a *API) manualStopHint(body *action) string {
+	who := "the holder"
+	token, _ := parseToken(body.Token)
+	k := a.Locks.Key(body.Key)
+	if k.Held && k.Token == token {
+		who = cmp.Or(k.Holder.Name, k.Holder.Addr)
+	}
+	key := display.ShellWord(body.Key)
+	hint := "End the process of " + who + " on its machine. If its lock then stays: ticketing locks release --token " + body.Token + " -- " + key
+	if a.jobOf(body.Key) != nil {
+		hint = "To keep other machines from taking over, pause the job first. " + hint
+	}
+	return hint
+}

@@ -1,0 +1,236 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+const (
+	// stopWait is the default of --wait. It outlasts the default of run's --kill-after.
+	stopWait = 15 * time.Second
+	// stopPoll is how often the command looks at the key while it waits.
+	stopPoll = 200 * time.Millisecond
+	// historyPolls is how many more times it looks if the history doesn't have the end of the grant yet.
+	historyPolls = 5
+	// maxChoices is how many holders an error lists.
+	maxChoices = 10
+)
+
+// stopFlags are the flags of locks stop.
+type stopFlags struct {
+	token, client string
+	pause, wait   time.Duration
+	reason        func() string
+}
+
+// stopResult is the output of locks stop --json.
+type stopResult struct {
+	Done   bool        `json:"done"` // the request is stored
+	Key    string      `json:"key"`
+	Token  string      `json:"token"`
+	Client string      `json:"client"`
+	Ended  bool        `json:"ended"`         // the grant has ended
+	End    string      `json:"end,omitempty"` // how, if the history knows it
+	Pause  *jobs.Pause `json:"pause,omitempty"`
+
+	successor string // who holds the key now, if it is held exclusively
+	isJob     bool
+}
+
+func newLocksStop(p *program) *cobra.Command {
+	var f stopFlags
+	cmd := &cobra.Command{
+		Use:   "stop KEY",
+		Short: "Ask the holder of a lock to stop its work",
+		Long: `Ask the holder of a lock to stop its work, and wait until it has. "ticketing run" sends TERM to its
+command, and KILL after its --kill-after. The libraries cancel the work. The lock stays held until
+the work has ended, so two copies never overlap.
+
+The next waiter then gets the lock, and may start the same job again. --pause prevents that.
+If the key has several holders, choose one with --token or --client.
+
+If the key is not held, or its holder's client can't be asked, nothing changes and the exit code is 7.
+If the work has not ended within --wait, the request stays and the exit code is 8. It is also 8
+if the lock ended without a release, because the work may then continue.`,
+		Example: `  ticketing locks stop nightly-report --pause 2h --reason "hangs on the new database"
+  ticketing locks stop encoders --client gpu-3`,
+		Args: exactArgs("KEY"),
+	}
+	fs := cmd.Flags()
+	textVar(fs, &f.token, "token", "N", "fencing token of the grant to stop (default the only one)")
+	textVar(fs, &f.client, "client", "TEXT", "stop the only holder whose name or address contains TEXT")
+	durationVar(fs, &f.pause, "pause", 0, "also pause the job for this time")
+	durationVar(fs, &f.wait, "wait", stopWait, "how long to wait for the end of the work; 0s only asks")
+	notBoth(cmd, "token", "client")
+	f.reason = reasonFlag(cmd)
+	return remoteCommand(p, cmd, f.run)
+}
+
+func (f *stopFlags) run(ctx context.Context, c *call) error {
+	request, err := f.fields(c.cmd, c.args[0])
+	if err != nil {
+		return usageFault(c.cmd, err)
+	}
+	k, err := keyWithAllHolders(ctx, c.remote, c.args[0])
+	if err != nil {
+		return err
+	}
+	holder, err := f.choose(&k)
+	if err != nil {
+		return err
+	}
+	request["token"] = holder.Token
+	if err := c.Act(ctx, "stop", f.reason(), request); err != nil {
+		return err
+	}
+
+	result := stopResult{Done: true, Key: holder.Key, Token: holder.Token, Client: cmp.Or(holder.Client, holder.Address)}
+	if !c.asJSON {
+		if err := printText(c.stdout, "asked %s to stop, token %s", printable(result.Client), printable(result.Token)); err != nil {
+			return err
+		}
+	}
+	if err := result.await(ctx, c.remote, f.wait); err != nil {
+		todo := "To see whether the work has ended: " + commandFor("locks show", result.Key)
+		return &fault{exitDegraded, err, advice{"The request to stop is stored.", todo}}
+	}
+	if err := c.show(result, result.text()); err != nil {
+		return err
+	}
+	if f.wait > 0 && !result.workHasEnded() {
+		return &exitCodeError{code: exitDegraded}
+	}
+	return nil
+}
+
+// fields checks the flags, and returns the action's fields without the token.
+func (f *stopFlags) fields(cmd *cobra.Command, key string) (request fields, err error) {
+	request = fields{"key": key}
+	if f.token != "" {
+		if _, err := parseToken(f.token); err != nil {
+			return nil, fmt.Errorf("invalid --token %q: use the number that \"ticketing locks show\" prints", f.token)
+		}
+	}
+	if cmd.Flags().Changed("pause") {
+		request["pause_ms"], err = pauseMillis("--pause", f.pause)
+	}
+	return request, err
+}
+
+// choose returns the one holder that the flags select.
+func (f *stopFlags) choose(k *api.KeyDetails) (table.Form, error) {
+	var chosen []table.Form
+	for _, h := range k.Holders {
+		hasToken := f.token == "" || h.Token == f.token
+		isClient := strings.Contains(h.Client, f.client) || strings.Contains(h.Address, f.client)
+		if hasToken && isClient {
+			chosen = append(chosen, h)
+		}
+	}
+
+	key := k.Row.Key
+	problem := &fault{exit: exitRefused, advice: advice{means: "Nothing was changed."}}
+	switch {
+	case len(chosen) == 1:
+		return chosen[0], nil
+	case len(chosen) > 1:
+		problem.err = fmt.Errorf("%d holders of %q match", len(chosen), key)
+		problem.todo = "Choose one with --token or --client:" + choicesText(chosen)
+	case len(k.Holders) > 0:
+		problem.err = fmt.Errorf("no holder of %q matches", key)
+		problem.todo = "It is held by:" + choicesText(k.Holders)
+	default:
+		problem.err = fmt.Errorf("%q is not held", key)
+		if k.Job {
+			problem.todo = "To skip its next runs: " + commandFor("jobs pause --for 2h", key)
+		}
+	}
+	return table.Form{}, problem
+}
+
+func choicesText(holders []table.Form) string {
+	var b strings.Builder
+	for _, h := range holders[:min(len(holders), maxChoices)] {
+		fmt.Fprintf(&b, "\n  --token %s  %s, for %s", printable(h.Token), printable(cmp.Or(h.Client, h.Address)), rounded(h.HeldFor))
+	}
+	if len(holders) > maxChoices {
+		fmt.Fprintf(&b, "\n  and %d more: see \"ticketing locks show\"", len(holders)-maxChoices)
+	}
+	return b.String()
+}
+
+// await looks at the key until the grant has ended, or the time is over.
+func (s *stopResult) await(ctx context.Context, r *remote, wait time.Duration) error {
+	deadline, pollsSinceEnd := time.Now().Add(wait), 0
+	for {
+		k, err := keyWithAllHolders(ctx, r, s.Key)
+		if err != nil {
+			return err
+		}
+		s.update(&k)
+		if s.Ended {
+			pollsSinceEnd++
+		}
+		timeIsOver := !s.Ended && !time.Now().Before(deadline)
+		if s.End != "" || pollsSinceEnd > historyPolls || timeIsOver {
+			return nil
+		}
+		select {
+		case <-time.After(stopPoll):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (s *stopResult) update(k *api.KeyDetails) {
+	s.Pause, s.isJob = k.Pause, k.Job
+	s.Ended = !slices.ContainsFunc(k.Holders, func(h table.Form) bool { return h.Token == s.Token })
+	for _, past := range k.Grants {
+		if past.Token == s.Token {
+			s.End = past.End
+		}
+	}
+	if s.Ended && k.Row.Held && k.Row.Holders == 0 {
+		s.successor = cmp.Or(k.Row.Client, k.Row.Address)
+	}
+}
+
+// workHasEnded reports whether the holder has released its lock. After any other end, its work may continue.
+func (s *stopResult) workHasEnded() bool { return s.Ended && s.End == string(events.Released) }
+
+func (s *stopResult) text() string {
+	var lines []string
+	switch {
+	case !s.Ended:
+		lines = append(lines, "the work has not ended yet: the lock is still held, and the request stays",
+			"A library learns of it at its next renewal. To check again: "+commandFor("locks show", s.Key))
+	case s.End == "":
+		lines = append(lines, "it no longer holds the lock; the history doesn't say whether it has released it: check on its machine")
+	case s.workHasEnded():
+		lines = append(lines, "the work has ended, and the lock is released")
+	default:
+		lines = append(lines, "the lock has ended without a release ("+printable(s.End)+"): check on its machine that the work has ended")
+	}
+	if s.Pause != nil {
+		lines = append(lines, "the job is paused "+pauseText(s.Pause, time.Local))
+	}
+	if s.successor != "" {
+		lines = append(lines, printable(s.successor)+" has taken over")
+	}
+	if s.successor != "" && s.isJob {
+		lines = append(lines, "To stop that too, and keep other machines from starting: "+commandFor("locks stop --pause 2h", s.Key))
+	}
+	return strings.Join(lines, "\n")
+}
