@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
@@ -40,6 +41,7 @@ func TestStoppedHolderIsToldAndKeepsItsLock(t *testing.T) {
 		next := n.claim(2, longWait)
 		for range 3 {
 			time.Sleep(20 * time.Second)
+			synctest.Wait()
 			n.post("renew", renewal).want(200, "valid_ms=30000", "stop=true", "by=ana", "reason=it hangs")
 		}
 		n.wantWaiters(1)
