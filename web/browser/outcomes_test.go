@@ -73,7 +73,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 	w.await("new Set([...document.querySelectorAll('.holds i')].map((i) => i.offsetTop)).size === 2")
 	w.awaitText("<b>port 8080")
 	w.review(t, "shared")
-	w.do(evaluate("document.querySelector('[data-holder]:last-child button').click()"))
+	w.do(evaluate("document.querySelector('[data-holder]:last-child button:last-of-type').click()"))
 	w.fill(`dialog input[name="typed"]`, "pool")
 	w.fill(`dialog input[name="reason"]`, "a test")
 	w.button("Release lock")

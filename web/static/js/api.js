@@ -47,7 +47,7 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
 }
 
 /** Paths that every node can answer. Without a leader, the console asks its own node. */
-const copied = /^\/(overview|jobs?|cluster|history|timeline|audit)\b/;
+const copied = /^\/(overview|jobs?|run|cluster|history|timeline|audit)\b/;
 
 /** @param {string} path @returns {Promise<any>} */
 export async function get(path) {

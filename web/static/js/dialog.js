@@ -34,9 +34,10 @@ export function Dialog({ title, onClose, children }) {
  * Asks for a reason and, for dangerous actions, a text to confirm. Then it sends the request. upload describes
  * a file that the request sends instead of the body.
  * @param {{title: string, path: string, body: Record<string, any>, says: any, button: string, typed?: string, typedName?: string,
- *   done: string | ((answer: any) => string), file?: string, upload?: Upload, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[]}} props
+ *   done: string | ((answer: any) => string), file?: string, upload?: Upload, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[],
+ *   harmless?: boolean, children?: Content}} props children: more fields, whose values the caller puts into body
  */
-export function ActionDialog({ title, path, body, says, button, typed, typedName, done, file, upload, onClose, onDone, fields = [] }) {
+export function ActionDialog({ title, path, body, says, button, typed, typedName, done, file, upload, onClose, onDone, fields = [], harmless = false, children }) {
   const [reason, setReason] = useState('');
   const [confirmed, setConfirmed] = useState('');
   const [values, setValues] = useState(/** @type {Record<string, string>} */ ({}));
@@ -73,16 +74,17 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
   return html`<${Dialog} title=${title} onClose=${onClose}>
     <div class="says">${says}</div>
     <form style=${{ padding: 0 }} onSubmit=${act}>
+      ${children}
       ${fields.map((f) => html`<label class="field">${f.label}<input name=${f.name} value=${values[f.name] ?? ''} maxlength="255" autocomplete="off"
         onInput=${typing((v) => setValues({ ...values, [f.name]: v }))}/><small>${f.hint}</small></label>`)}
       ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${(/** @type {Event} */ e) => setUploaded(/** @type {HTMLInputElement} */ (e.target).files?.[0])}/></label>`}
       ${typed !== undefined && html`<label class="field">Type the ${typedName} to confirm
         <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)}/></label>`}
-      <label class="field">Reason<input name="reason" value=${reason} maxlength="500" autocomplete="off" onInput=${typing(setReason)}/>
+      <label class="field">Reason<input name="reason" autofocus=${Boolean(children)} value=${reason} maxlength="500" autocomplete="off" onInput=${typing(setReason)}/>
         <small>Recorded in the audit log with your name.</small></label>
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
       <div class="buttons"><button type="button" onClick=${onClose}>Cancel</button>
-        <button type="submit" class="primary danger" disabled=${!ready || acting}>${acting ? 'Working…' : button}</button></div>
+        <button type="submit" class="primary ${harmless ? '' : 'danger'}" disabled=${!ready || acting}>${acting ? 'Working…' : button}</button></div>
     </form>
   </${Dialog}>`;
 }

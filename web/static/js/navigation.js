@@ -15,6 +15,7 @@ import { Keys } from './pages/keys.js';
 import { Live } from './pages/live.js';
 import { Namespaces } from './pages/namespaces.js';
 import { Overview } from './pages/overview.js';
+import { RunPage } from './pages/run.js';
 import { Traces } from './pages/traces.js';
 
 /**
@@ -37,6 +38,7 @@ const sections = [
     pages: [
       { path: '/jobs', show: Jobs },
       { path: '/job', show: JobPage, subject: ['key'] },
+      { path: '/run', show: RunPage, subject: ['key', 'token'] },
     ],
   },
   {

@@ -93,7 +93,7 @@ export function Elapsed({ from }) {
   return html`<span>${running(serverNow() - from)}</span>`;
 }
 
-/** @param {{title: string, head?: any, question: string, children?: any}} props head: shown instead of the title */
+/** @param {{title: string, head?: any, question: Content, children?: any}} props head: shown instead of the title */
 export function Title({ title, head = title, question, children }) {
   useEffect(() => { document.title = `${title} · Ticketing`; }, [title]);
   return html`<div class="title"><h1>${head}</h1><p>${question}</p>${children && html`<div class="actions">${children}</div>`}</div>`;
@@ -123,7 +123,7 @@ const leastPause = 250;
 
 /**
  * Polls the server while the page is visible.
- * @param {string} path @param {number} every ms; 0 stops after the first response
+ * @param {string} path an empty one sends no request @param {number} every ms; 0 stops after the first response
  * @param {any} [again] a change triggers a request
  * @returns {{data: any, at: number, problem: Problem | null, reload: () => void}}
  */
@@ -131,6 +131,8 @@ export function usePoll(path, every, again) {
   const [state, setState] = useState({ data: /** @type {any} */ (null), at: 0, problem: /** @type {Problem | null} */ (null), path });
   const run = useRef(/** @type {() => void} */ (() => {}));
   useEffect(() => {
+    run.current = () => {};
+    if (!path) return;
     let ended = false;
     let timer = 0;
     let asking = false;

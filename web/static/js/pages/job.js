@@ -1,50 +1,64 @@
-import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Key, Who, Answer, usePoll } from '../ui.js';
+// The page of a job: its state and the reason, its settings, and its recent runs.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, Key, Title, Who } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
+import { JobState, ago, at, currentRun, inWords, reason, schedule, setting, until } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
-import { feed, back, currentPage, hasRole, href } from '../state.js';
-import { JobState, Mark, at, ago, inWords, markOf, reason, runText, schedule, setting, until } from '../jobs.js';
+import { Output } from '../output.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
+import { table } from '../parts/table.js';
+import { Durations, Mark, RunLegend, markOf, runLink, runText } from '../runs.js';
+import { back, currentPage, hasRole, href } from '../state.js';
+import { PauseButton, PauseNote, StopButton, StopNote, targetOf } from '../stop.js';
 
-/** @typedef {import('../jobs.js').Job} Job */
+/** @typedef {import('../parts/facts.js').Fact} Fact */
 
 export function JobPage() {
   const key = currentPage().query.get('key') ?? '';
-  const answer = usePoll(`/job?${new URLSearchParams({ key })}`, 2000);
-  const [dialog, setDialog] = useState(/** @type {object | null} */ (null));
-  useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
+  const polled = useApi('/job', { key }, 2000);
+  useNoFeed();
   useKeys({ Escape: () => back('/jobs') });
-  const name = html`<${Key} of=${key} whole link=${false}/>`;
-  const reset = {
-    title: 'Reset job', path: '/actions/reset-job', button: 'Reset job', done: 'Job reset.', onDone: answer.reload,
-    says: html`<p>${name} <b>can then run again in this period</b>, or in another time zone. This doesn't start it, and doesn't end a cooldown.</p>
-      <p>It also ends a conflict, and removes the times in the future that a wrong clock has stored.</p>`,
-  };
-  const forget = {
-    title: 'Forget job', path: '/actions/forget-job', button: 'Forget job', done: 'Job forgotten.', onDone: () => { location.hash = '#/jobs'; },
-    says: html`<p>This removes the runs and the schedule of ${name}, and it is no longer reported as late or overdue. <b>If a machine still starts it, it can run again in this period.</b></p>`,
-  };
-  return html`<${Title} title=${keyText(key)} head=${html`<span class="name">${name}</span>`} question="A job and its recent runs">
+
+  const { data, reload } = polled;
+  const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
+  return html`<${Title} title=${keyText(key)} head=${head} question=${(data && schedule(data)) || 'A job and its recent runs'}>
       <a class="button" href=${href('/key', { key })}>Show its lock</a>
-      ${answer.data && hasRole('admin') && html`${canReset(answer.data) && html`<button type="button" onClick=${() => setDialog(reset)}>Reset…</button>`}
-        <button type="button" class="danger" onClick=${() => setDialog(forget)}>Forget…</button>`}</${Title}>
-    <${Answer} of=${answer}>${(/** @type {Job} */ j) => html`<div class="grid"><${Facts} of=${j}/><${RunTable} of=${j}/></div>`}</${Answer}>
-    ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key }} onClose=${() => setDialog(null)}/>`}`;
+      ${data && html`<${StopButton} of=${targetOf(data)} onDone=${reload} /><${PauseButton} of=${data} onDone=${reload} />`}
+    </${Title}>
+    ${answered(
+      polled,
+      (job) => html`<div class="grid aside">
+        <${Summary} of=${job} />
+        <div class="stack span-8"><${RecentRuns} of=${job} /></div>
+        <div class="stack span-4"><${Settings} of=${job} onChanged=${reload} /></div>
+      </div>`,
+    )}`;
 }
 
-/** @param {Job} j */
-const canReset = (j) => Boolean(j.period_ms || j.schedule) || j.state === 'impossible';
+/** @param {{of: Api.Job}} props */
+function Summary({ of: job }) {
+  const steps = job.advice?.split('\n').map((step) => html`<${Step} of=${step} />`);
+  const failure = unresolvedFailure(job);
+  return html`<section class="card verdict">
+    <p class="job-states job-verdict"><${JobState} of=${job.state} />${job.state !== 'paused' && reason(job)}</p>
+    <${PauseNote} of=${job.pause} />
+    <${StopNote} of=${job.stop} pending />
+    ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}
+    ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
+  </section>`;
+}
 
-/** @param {{of: Job}} props */
-function ScheduleFacts({ of: j }) {
-  const { schedule: s, conflict } = j;
-  if (!s) return null;
-  /** @param {import('../jobs.js').Schedule} one */
-  const described = (one) => html`${inWords(one)} <code class="job-cron">${keyText(one.text)}</code>${conflict && ` on ${keyText(one.host)}`}`;
-  return html`<dt>Schedule</dt><dd>${described(s)}</dd>
-    ${conflict && html`<dt>In conflict with</dt><dd>${described(conflict)}</dd>`}
-    ${s.next_tick && html`<dt>Next tick</dt><dd>${at(j, s.next_tick)} (${until(j, s.next_tick)})</dd>`}
-    <dt>Late</dt><dd>if no machine asks within ${setting(s.late_after_ms)} of a tick, or by the next one</dd>`;
+/** Returns the token of the newest run if it has failed. @param {Api.Job} job */
+function unresolvedFailure({ last_run: last, last_failure: failure }) {
+  return failure?.token === last?.token ? failure?.token : undefined;
+}
+
+/** @param {{query: {key: string, token: string}}} props */
+function Failure({ query }) {
+  const { data } = useApi('/run', query, 5000);
+  return data?.has_output && html`<${Output} of=${data} />`;
 }
 
 /** A step of the advice, which may end with a command or flags to copy. @param {{of: string}} props */
@@ -53,31 +67,123 @@ function Step({ of }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 
-/** @param {{of: Job}} props */
-function Facts({ of: j }) {
-  /** @param {import('../jobs.js').Run} [r] */
-  const ended = (r) => (r ? keyText(`${at(j, r.end)} (${ago(j, r.end)}) on ${r.host}${r.outcome === 'succeeded' ? '' : `: ${r.text}`}`) : 'none');
-  const skips = Date.parse(j.done_until ?? '') > Date.parse(j.schedule?.next_tick ?? j.now);
-  return html`<section class="card"><p class="job-states job-verdict"><${JobState} of=${j.state}/>${reason(j)}</p>
-    ${j.advice && html`<ul class="job-advice" aria-label="What to do">${j.advice.split('\n').map((step) => html`<${Step} of=${step}/>`)}</ul>`}
-    <dl class="facts"><dt>Last success</dt><dd>${ended(j.last_success)}</dd><dt>Last failure</dt><dd>${ended(j.last_failure)}</dd>
-      <${ScheduleFacts} of=${j}/>
-      ${j.period_ms && html`<dt>Period</dt><dd>${schedule(j)}, in ${keyText(j.zone ?? 'the zone of its next run')}</dd>`}
-      ${skips && html`<dt>Next run</dt><dd>skipped until ${at(j, j.done_until)}</dd>`}
-      ${j.cooldown_until && html`<dt>Cooldown</dt><dd>no run starts before ${at(j, j.cooldown_until)} (${duration(Date.parse(j.cooldown_until) - Date.parse(j.now))} left)</dd>`}
-      ${j.overdue_ms && html`<dt>Overdue</dt><dd>from ${at(j, j.overdue_at)}, after ${setting(j.overdue_ms)} without a success</dd>`}
-      ${!j.overdue_ms && !j.schedule && html`<dt>Overdue</dt><dd>not watched: run it with <code>--schedule</code> or <code>--overdue</code> to learn when it stops running</dd>`}</dl></section>`;
+/** @param {{of: Api.Job}} props */
+function RecentRuns({ of: job }) {
+  if (job.runs.length === 0) return html`<section class="card"><p class="muted">No runs yet.</p></section>`;
+  const started = (/** @type {Api.JobRun} */ run) =>
+    run.token ? html`<a href=${runLink(job.key, run.token)}>${at(job, run.start)}</a>` : at(job, run.start);
+  const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
+    ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
+  const rows = table({
+    label: 'Recent runs',
+    rows: job.runs.toReversed(),
+    rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
+    columns: [
+      { name: 'Started', cell: started },
+      { name: 'Outcome', kind: 'prose', cell: outcome },
+      { name: 'Client', kind: 'name', from: 'tablet', cell: (run) => html`<${Who} of=${run} />` },
+      { name: 'Duration', kind: 'num', from: 'tablet', cell: (run) => (run.token ? duration(run.duration_ms) : '–') },
+    ],
+  });
+  return html`<section class="card flush">
+      <header><h2>Durations</h2></header>
+      <${Durations} of=${job} />
+      <${RunLegend} runs=${job.runs}>Click or drag to see what else happened then.</${RunLegend}>
+    </section>
+    <section class="card flush job-runs"><header><h2>Recent runs</h2></header>${rows}</section>`;
 }
 
-/** @param {{of: Job}} props */
-function RunTable({ of: j }) {
-  const hasPeriods = Boolean(j.period_ms || j.schedule);
-  return html`<section class="card flush"><header><h2>Recent runs</h2><span class="muted">newest first, in your browser's time zone</span></header>
-    <div class="scroll" tabindex="0"><table class="job-runs">
-      <thead><tr><th scope="col">Started</th><th scope="col">Outcome</th><th scope="col" class="wider">Client</th><th scope="col" class="num wider">Duration</th>
-        ${hasPeriods && html`<th scope="col" class="num wide">${j.schedule ? 'Tick' : 'Period ends'}</th>`}</tr></thead>
-      <tbody>${[...j.runs].reverse().map((r) => html`<tr class="row"><td>${at(j, r.start)}</td>
-        <td class="prose"><${Mark} of=${markOf(r)}/>${runText(r)}${r.token && html`<div class="narrow early">on ${keyText(r.host ?? '')}, ${duration(r.duration_ms)}</div>`}</td>
-        <td class="wider of-name"><${Who} of=${r}/></td><td class="num wider">${r.token ? duration(r.duration_ms) : '–'}</td>
-        ${hasPeriods && html`<td class="num wide">${at(j, j.schedule ? r.tick : r.period_end)}</td>`}</tr>`)}</tbody></table></div></section>`;
+/** @param {{of: Api.Job, onChanged: () => void}} props */
+function Settings({ of: job, onChanged }) {
+  const facts = [...runFacts(job), ...scheduleFacts(job), ...alertFacts(job)];
+  return html`<section class="card job-facts">
+    <${Facts} of=${facts} />
+    ${hasRole('admin') && html`<${RecordActions} of=${job} onChanged=${onChanged} />`}
+  </section>`;
+}
+
+/** @param {Api.Job} job @returns {Fact[]} */
+function runFacts(job) {
+  /** @param {Api.JobRun} [run] */
+  const link = (run) => {
+    if (!run) return 'none';
+    const time = at(job, run.end);
+    const details = keyText(`(${ago(job, run.end)}) on ${run.host}`);
+    return html`${run.token ? html`<a href=${runLink(job.key, run.token)}>${time}</a>` : time} ${details}`;
+  };
+  return [
+    ['Last success', link(job.last_success)],
+    ['Last failure', link(job.last_failure)],
+  ];
+}
+
+/** @param {Api.Job} job @returns {Fact[]} */
+function scheduleFacts(job) {
+  const { schedule: ticks, conflict, done_until: done, cooldown_until: cooldown } = job;
+  /** @param {Api.JobSchedule} one */
+  const described = (one) =>
+    html`${inWords(one)} <code class="job-cron">${keyText(one.text)}</code>${conflict && ` on ${keyText(one.host)}`}`;
+  const soon = (/** @type {string} */ time) => `${at(job, time)} (${until(job, time)})`;
+  const isDone = done && Date.parse(done) > Date.parse(ticks?.next_tick ?? job.now);
+  return [
+    ['Schedule', ticks && described(ticks)],
+    ['In conflict with', conflict && described(conflict)],
+    ['Next tick', ticks?.next_tick && soon(ticks.next_tick)],
+    ['Period', job.period_ms && `${schedule(job)}, in ${zoneText(job.zone)}`],
+    ['Due again', isDone && soon(done)],
+    ['Cooldown', cooldown && `no run starts before ${soon(cooldown)}`],
+  ];
+}
+
+/** Returns the name of a period's zone, without the offsets that follow it. @param {string} [zone] */
+function zoneText(zone) {
+  if (!zone) return 'the zone of its next run';
+  const [name] = zone.split(/ |\/(?=[+-]\d)/);
+  return keyText(/^[+-]/.test(name) ? `UTC${name}` : name.replace('Etc/UTC', 'UTC'));
+}
+
+/** @param {Api.Job} job @returns {Fact[]} */
+function alertFacts(job) {
+  const { schedule: ticks, warn_after_ms: slowAfter, overdue_ms: overdue, alert_after: periods } = job;
+  const unwatched = html`nothing notices if it stops running. Add <code>--schedule</code> or <code>--overdue</code>.`;
+  return [
+    ['Slow if', slowAfter && `a run lasts longer than ${setting(slowAfter)}`],
+    ['Late if', ticks && `no machine asks within ${setting(ticks.late_after_ms)} of a tick, or by the next one`],
+    ['Overdue if', overdue && `no run succeeds for ${setting(overdue)}, that is by ${at(job, job.overdue_at)}`],
+    ['Alerts after', periods && `${periods} periods in a row without a success`],
+    ['Not watched', !overdue && !ticks && unwatched],
+  ];
+}
+
+/** Reset and Forget. The server rejects both during a run. @param {{of: Api.Job, onChanged: () => void}} props */
+function RecordActions({ of: job, onChanged }) {
+  const [dialog, setDialog] = useState(/** @type {object | null} */ (null));
+  const name = html`<${Key} of=${job.key} whole link=${false} />`;
+  const reset = {
+    title: 'Reset job',
+    path: '/actions/reset-job',
+    button: 'Reset job',
+    done: 'Job reset.',
+    onDone: onChanged,
+    says: html`<p>${name} <b>can then run again in this period</b>, or in another time zone.</p>
+      <p>This doesn't start it, and doesn't end a cooldown.</p>
+      <p>It also ends a conflict, and removes the times in the future that a wrong clock has stored.</p>`,
+  };
+  const forget = {
+    title: 'Forget job',
+    path: '/actions/forget-job',
+    button: 'Forget job',
+    done: 'Job forgotten.',
+    onDone: () => location.assign('#/jobs'),
+    says: html`<p>This removes the runs and the schedule of ${name}, and it is no longer reported as late or overdue.</p>
+      <p><b>If a machine still starts it, it can run again in this period.</b></p>`,
+  };
+  const canReset = Boolean(job.period_ms || job.schedule) || job.state === 'impossible';
+  const running = currentRun(job) !== undefined;
+  return html`<div class="record-actions">
+    ${canReset && html`<button type="button" class="small" disabled=${running} onClick=${() => setDialog(reset)}>Reset…</button>`}
+    <button type="button" class="small danger" disabled=${running} onClick=${() => setDialog(forget)}>Forget…</button>
+    ${running && html`<small class="muted">Not during a run</small>`}
+    ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}
+  </div>`;
 }

@@ -6,6 +6,7 @@ import { modeOf, obstacle, unlimited } from '../outcome.js';
 import { renewedInTime, timed } from '../table.js';
 import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
+import { PauseNote, StopButton, StopNote } from '../stop.js';
 import { Timeline } from '../timeline.js';
 
 /** The shortest time between two renderings because of events, in ms. */
@@ -39,12 +40,14 @@ export function KeyPage() {
   useKeys({ Escape: () => { if (!dialog) back('/keys'); } });
   return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
       ${answer.data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
+      <${StopButton} of=${answer.data?.row.held && !answer.data.row.holders ? stopTarget(answer.data, answer.data.row) : undefined} onDone=${answer.reload}/>
       ${hasRole('admin') && answer.data?.row.held && !answer.data.row.holders && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
       ${hasRole('admin') && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
     </${Title}>
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
-        ${d.row.holders ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
+        <${PauseNote} of=${d.pause}/>
+        ${d.row.holders ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onStopped=${answer.reload} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
         : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`}
         <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
           <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>`}</${Answer}></div>
@@ -71,6 +74,11 @@ function rowOf(key) {
   return r ? `${r.token} ${r.waiters} ${r.in_progress} ${r.holders}` : '';
 }
 
+/** @param {Api.Key} d @param {Api.Row} grant @returns {import('../stop.js').Target} */
+function stopTarget({ row, job, pause }, grant) {
+  return { key: row.key, token: grant.token, client: grant.client || grant.address, stoppable: grant.stoppable, job, pause };
+}
+
 /** @param {string} key @param {any} d */
 function release(key, d) {
   return {
@@ -80,6 +88,7 @@ function release(key, d) {
       <p><b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>. ${d.row.renewals
         ? 'The holder learns about the release at its next renewal' : 'The holder is not notified'}, so it may still be working: only a fencing check at the resource stops it. ${' '}
       ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>
+      ${d.row.stoppable && !d.row.stop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, and then no two copies overlap.</p>`}
       <p class="muted">If the token has changed in the meantime, nothing is released.</p>`,
   };
 }
@@ -124,30 +133,33 @@ function latest(row, at) {
 /** @param {{of: any, at: number}} props */
 function Holder({ of: d, at }) {
   tick.value;
-  if (!d.row.held) return html`<${Empty} title=${d.row.in_progress ? 'Granting' : 'Free'}><p>${d.row.in_progress ? 'The next waiter is about to get this lock.' : 'This key is not held.'}</p></${Empty}>`;
+  if (!d.row.held) return html`<${Empty} title=${d.row.in_progress ? 'Granting' : d.pause ? 'Paused' : 'Free'}><p>${d.row.in_progress ? 'The next waiter is about to get this lock.' : 'This key is not held.'}</p></${Empty}>`;
   const row = latest(d.row, at);
   const held = serverNow() - row.granted, left = Math.max(0, row.deadline - serverNow());
   return html`<div class="lease">
     <div><div class="held">${running(held)}</div><span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span></div>
+    <${StopNote} of=${d.row.stop} pending/>
     <${LeaseBar} of=${row} left=${left}/>
     <dl class="facts"><dt>Client</dt><dd>${d.holder.client ? html`<${ClientLink} of=${d.holder}><${Name} of=${d.holder.client} whole/></${ClientLink}>` : html`<span class="muted">unnamed</span>`}</dd>
       ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole/></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
-      <dt>Connection</dt><dd>${d.holder.connection ? html`open (#${d.holder.connection.split('-')[0]})` : html`<span class="muted">none to this node; the lock stays held while its lease is renewed</span>`}</dd>
+      <dt>Connection</dt><dd>${d.holder.connection ? 'open' : html`<span class="muted">none to this node; the lock stays held while its lease is renewed</span>`}</dd>
       <dt>Renewed</dt><dd>${times(row.renewals)}</dd>
-      <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd><dt>Owner</dt><dd class="mono">${d.row.owner}</dd></dl></div>`;
+      <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd></dl></div>`;
 }
 
-/** The grants of a semaphore or a shared lock. @param {{of: any, at: number, skip: number, onSkip: (n: number) => void, onRelease: (grant: any) => void}} props */
-function Holders({ of: { row, holders }, at, skip, onSkip, onRelease }) {
+/** The grants of a semaphore or a shared lock. @param {{of: any, at: number, skip: number, onSkip: (n: number) => void, onStopped: () => void, onRelease: (grant: any) => void}} props */
+function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
+  const { row, holders } = of;
   return html`<section class="card flush"><header><h2>Holders</h2><span class="muted">${count(row.holders)}, oldest first</span></header>
     <p class="limit">${row.slots === unlimited ? 'Shared, without a limit' : html`<span><b>Limit ${count(row.slots)}</b>, set by </span><${Who} of=${row} brief/>`}</p>
     <ol class="queue">${holders.map((/** @type {any} */ h, /** @type {number} */ i) => html`<li key=${h.token} data-holder=${h.token} title=${`Token ${h.token}`}>
       <span class="place">${skip + i + 1}</span><${Who} of=${h} brief/>
       <span class="for"><span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> <${Lease} of=${timed(h, at - feed.offset)}/>
-        <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div></span>
-      ${hasRole('admin') && html`<button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button>`}</li>`)}</ol>
+        <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div><${StopNote} of=${h.stop}/></span>
+      ${hasRole('admin') && html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
+        <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button></div>`}</li>`)}</ol>
     ${row.holders > holderRows && html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
       <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`}</section>`;
 }

@@ -38,12 +38,12 @@ export function fetchApi(route, query) {
  * Polls a route while the page is visible.
  * @template {keyof Api.Routes} Route
  * @param {Route} route
- * @param {Query} query
+ * @param {Query | null} query null sends no request
  * @param {number} every milliseconds; 0 stops after the first response
  * @returns {Polled<Api.Routes[Route]>}
  */
 export function useApi(route, query, every) {
-  return usePoll(pathOf(route, query), every);
+  return usePoll(query ? pathOf(route, query) : '', every);
 }
 
 /**

@@ -1,0 +1,41 @@
+// The output that a run has sent with its failure.
+import { html } from './ui.js';
+import { bytes } from './format.js';
+import { outputParts } from './output-text.js';
+import { answered, useApi } from './parts/data.js';
+import { hasRole, session } from './state.js';
+
+/** How much of its output a run sends at most, in bytes. */
+const maxOutput = 4096;
+
+/** The outcomes of runs that reported a failure, and so could have sent their output. */
+const reportedFailures = ['failed', 'signalled', 'timed_out', 'interrupted'];
+
+/** Shows the output, or why it can't. @param {{of: Api.RunDetails}} props */
+export function Output({ of: { key, run, has_output: hasOutput } }) {
+  if (!hasOutput) {
+    if (!reportedFailures.includes(run.outcome)) return null;
+    return html`<p class="muted no-output">
+      The server has no output of this run. With <code>ticketing run --keep-output</code>, a failed run sends its last 4 KiB.
+    </p>`;
+  }
+  if (!hasRole('operator')) {
+    return html`<p class="no-output">
+      This run has sent its output. To read it, you need the role <b>operator</b>. Yours is ${session.value?.role}.
+    </p>`;
+  }
+  return html`<${OutputText} query=${{ key, token: run.token }} />`;
+}
+
+/** @param {{query: {key: string, token: string}}} props */
+function OutputText({ query }) {
+  return answered(useApi('/run/output', query, 0), ({ output, bytes: length }) => {
+    const parts = outputParts(output).map(({ text, escape }) =>
+      escape ? html`<span class="escape">${text}</span>` : text,
+    );
+    return html`<figure class="output">
+      <figcaption>Output${length >= maxOutput && html`<span class="muted">, the last ${bytes(length)}</span>`}</figcaption>
+      <div tabindex="0" role="region" aria-label="Output"><pre>${parts}</pre></div>
+    </figure>`;
+  });
+}

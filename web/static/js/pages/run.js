@@ -1,0 +1,114 @@
+// The page of one run: how it ended and why. Notifications link to it.
+import { html, Badge, Key, Name, Title, Who } from '../ui.js';
+import { duration, keyText } from '../format.js';
+import { JobState, currentRun, reason, setting, words } from '../jobs.js';
+import { useKeys } from '../keyboard.js';
+import { Output } from '../output.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
+import { Time } from '../parts/time.js';
+import { runText, toneOf } from '../runs.js';
+import { back, currentPage, href } from '../state.js';
+import { PauseButton, PauseNote, StopButton, StopNote, targetOf } from '../stop.js';
+import { whyLink } from '../timeline.js';
+
+/** How often the page asks, in milliseconds. */
+const interval = 2000;
+
+export function RunPage() {
+  const { query } = currentPage();
+  const key = query.get('key') ?? '';
+  const token = query.get('token') ?? '';
+  const details = useApi('/run', { key, token }, interval);
+  const record = useApi('/job', details.data?.job ? { key } : null, interval);
+  useNoFeed();
+  useKeys({ Escape: () => back('/jobs') });
+
+  const job = record.data ?? undefined;
+  const target = job && targetOf(job);
+  const reload = () => {
+    details.reload();
+    record.reload();
+  };
+  const parent = href(details.data?.job === false ? '/key' : '/job', { key });
+  const head = html`<a class="name" href=${parent}><${Key} of=${key} whole link=${false} /></a>`;
+  const subtitle = details.data ? html`The run of <${Time} at=${details.data.run.start} />` : 'A run';
+  return html`<${Title} title=${`Run of ${keyText(key)}`} head=${head} question=${subtitle}>
+      <${StopButton} of=${target?.token === token ? target : undefined} onDone=${reload} />
+      ${job && html`<${PauseButton} of=${job} onDone=${reload} />`}
+    </${Title}>
+    ${answered(
+      details,
+      (data) => html`<div class="grid aside">
+        <div class="stack span-8"><${Verdict} of=${data} job=${job} />${job && html`<${JobNow} of=${job} />`}</div>
+        <div class="stack span-4"><${RunFacts} of=${data} /></div>
+      </div>`,
+    )}`;
+}
+
+/** @param {{of: Api.RunDetails, job?: Api.Job}} props */
+function Verdict({ of: details, job }) {
+  const { run, log_url: logs } = details;
+  const running = run.outcome === 'running';
+  const isCurrent = running && job && currentRun(job)?.token === run.token;
+  const slow = isCurrent && Date.parse(job.slow_at ?? '') <= Date.parse(job.now);
+  const state = slow ? 'slow' : run.outcome;
+
+  let text = runText(run).replace(`${words(run.outcome)}: `, '');
+  if (running) text = `running for ${duration(run.duration_ms)}`;
+  if (slow) text += `, longer than its limit of ${setting(job.warn_after_ms ?? 0)}`;
+  return html`<section class="card verdict">
+    <p class="job-states job-verdict">
+      <${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${text !== words(state) && text}
+    </p>
+    <${StopNote} of=${run.stopped} pending=${running} />
+    <${Output} of=${details} />
+    ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
+  </section>`;
+}
+
+/** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job}} props */
+function JobNow({ of: job }) {
+  return html`<section class="card verdict job-now">
+    <header><h2>The job now</h2><a class="more" href=${href('/job', { key: job.key })}>Show all its runs</a></header>
+    <p class="job-states"><${JobState} of=${job.state} />${job.state !== 'paused' && reason(job)}</p>
+    <${PauseNote} of=${job.pause} />
+  </section>`;
+}
+
+/** @param {{of: Api.RunDetails}} props */
+function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace } }) {
+  const history = href('/history', { key, at: String(Date.parse(run.end ?? run.start)) });
+  /** @type {import('../parts/facts.js').Fact[]} */
+  const facts = [
+    ['Host', run.host && html`<${Name} of=${run.host} whole />`],
+    ['Client', html`<${Who} of=${{ client: run.client, address }} brief />`],
+    ['Address', address && html`<span class="mono">${address}</span>`],
+    ['Tick', run.tick && html`<${Time} at=${run.tick} />`],
+    ['Waited', waitText(key, run, waited)],
+    ['Started', html`<${Time} at=${run.start} />`],
+    ['Ended', run.end && html`<${Time} at=${run.end} />`],
+    ['Duration', `${duration(run.duration_ms)}${run.end ? '' : ' so far'}`],
+    [
+      'Trace',
+      trace ? html`<a class="mono" href=${href('/traces', { id: trace })}>${trace}</a>` : muted('none recorded'),
+    ],
+  ];
+  return html`<section class="card run-facts">
+    <header><h2>This run</h2><a class="more" href=${history}>Show this time in History</a></header>
+    <${Facts} of=${facts} />
+  </section>`;
+}
+
+/** @param {string} key @param {Api.JobRun} run @param {number} [ms] */
+function waitText(key, run, ms) {
+  if (ms === undefined) return muted('not known');
+  if (ms < 100) return 'less than 100 ms';
+  if (ms < 1000) return duration(ms);
+  return html`${duration(ms)} <a href=${whyLink(key, Date.parse(run.start))}>Why?</a>`;
+}
+
+/** @param {string} text */
+function muted(text) {
+  return html`<span class="muted">${text}</span>`;
+}

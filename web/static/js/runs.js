@@ -1,0 +1,130 @@
+// The runs of a job as marks and bars. The height of a bar is the duration of its run.
+import { html } from './ui.js';
+import { duration, keyText } from './format.js';
+import { at, setting, words } from './jobs.js';
+import { Scrub } from './parts/scrub.js';
+import { href } from './state.js';
+
+/** The colours of the marks. All other outcomes are failures. @type {Record<string, string>} */
+const tones = {
+  succeeded: 'ok',
+  failed: 'bad',
+  cut_short: 'warn',
+  running: 'accent',
+  finished: '',
+  missed: 'bad',
+  late: 'bad',
+  paused: 'warn',
+  waiting: 'accent',
+  not_asked: '',
+};
+
+/** The number of runs in a strip. */
+const stripRuns = 20;
+
+/**
+ * Returns the mark of a run. A tick without a request is a problem, unlike a period.
+ * @param {Api.JobRun} run
+ * @returns {string}
+ */
+export function markOf(run) {
+  return run.outcome === 'not_asked' && run.tick ? 'late' : run.outcome;
+}
+
+/** @param {string} mark */
+export function toneOf(mark) {
+  return tones[mark] ?? 'bad';
+}
+
+/** Says how a run went. @param {Api.JobRun} run */
+export function runText(run) {
+  return keyText(run.again ? `${run.text} (--again)` : run.text);
+}
+
+/** @param {string} key @param {string} token */
+export function runLink(key, token) {
+  return href('/run', { key, token });
+}
+
+/** @param {Api.Job} job @param {Api.JobRun} run */
+function runTitle(job, run) {
+  const where = run.token ? ` on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}` : '';
+  return `${at(job, run.start)}${where}: ${runText(run)}`;
+}
+
+/** @param {Api.JobRun[]} runs */
+function longest(runs) {
+  return Math.max(1, ...runs.map((run) => run.duration_ms));
+}
+
+/** Returns the classes of a mark. One without a run is a dot, so that it has no height to read. @param {string} mark */
+function classesOf(mark) {
+  const nothingRan = ['missed', 'late', 'paused', 'waiting', 'not_asked'].includes(mark);
+  return `run ${toneOf(mark)} ${mark} ${nothingRan ? 'dot' : ''}`;
+}
+
+/** @param {Api.JobRun} run @param {number} scale the duration of a bar with the full height */
+function bar(run, scale) {
+  const style = run.token ? { height: `${(100 * run.duration_ms) / scale}%` } : undefined;
+  return html`<i class=${classesOf(markOf(run))} style=${style}></i>`;
+}
+
+/** @param {{of: string}} props */
+export function Mark({ of }) {
+  return html`<i class=${classesOf(of)}></i>`;
+}
+
+/** The recent runs in a row of a list. @param {{of: Api.Job}} props */
+export function RunStrip({ of: job }) {
+  const runs = job.runs.slice(-stripRuns);
+  const scale = longest(runs);
+  // Formatting thousands of dates would delay the page, so a mark gets its title when it is needed.
+  const addTitles = (/** @type {Event & {currentTarget: Element}} */ event) => {
+    [...event.currentTarget.children].forEach((mark, i) => mark.setAttribute('title', runTitle(job, runs[i])));
+  };
+  const label = `Runs, oldest first: ${runs.map((run) => words(markOf(run))).join(', ')}`;
+  return html`<span class="runs" role="img" onPointerOver=${addTitles} aria-label=${label}>
+    ${runs.map((run) => bar(run, scale))}
+  </span>`;
+}
+
+/** Explains the marks that some runs have. @param {{runs: Api.JobRun[], children: Content}} props */
+export function RunLegend({ runs, children }) {
+  const used = new Set(runs.map(markOf).map((mark) => (mark in tones ? mark : 'failed')));
+  const entries = Object.keys(tones)
+    .filter((mark) => used.has(mark))
+    .map((mark) => html`<span><${Mark} of=${mark} />${mark === 'failed' ? 'no success' : words(mark)}</span>`);
+  return html`<footer class="run-legend">${entries}<span class="more">${children}</span></footer>`;
+}
+
+/** Returns the top of an axis: a round duration, whose half is round too. @param {number} ms */
+function roundUp(ms) {
+  const unit = [3600000, 60000, 1000, 100, 10].find((length) => ms > 2 * length) ?? 1;
+  const step = ms > 20 * unit ? 10 * unit : 2 * unit;
+  return Math.ceil(ms / step) * step;
+}
+
+/** A chart of the durations of a job's recent runs. @param {{of: Api.Job}} props */
+export function Durations({ of: job }) {
+  const { runs, warn_after_ms: slowAfter = 0 } = job;
+  // A limit far above all runs would flatten their bars, so it is left out.
+  const showsLimit = slowAfter > 0 && slowAfter <= 3.5 * longest(runs);
+  const scale = roundUp(Math.max(longest(runs), showsLimit ? slowAfter : 0));
+  const places = Math.max(stripRuns, runs.length);
+  const timeAt = (/** @type {number} */ part) => {
+    const index = Math.round(part * places - 0.5) - (places - runs.length);
+    return Date.parse(runs[Math.max(0, Math.min(runs.length - 1, index))].start);
+  };
+
+  const bars = runs.map(
+    (run) => html`<div style=${{ width: `${100 / places}%` }} title=${runTitle(job, run)}>${bar(run, scale)}</div>`,
+  );
+  const limit = html`<div class="slow-line" style=${{ bottom: `${(100 * slowAfter) / scale}%` }}>
+    <span>slow after ${setting(slowAfter)}</span>
+  </div>`;
+  return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places} query=${{ key: job.key }}>
+    <div class="scale" aria-hidden="true"><span>${setting(scale)}</span><span>${setting(scale / 2)}</span><span>0</span></div>
+    <div class="bars" aria-hidden="true">${bars}${showsLimit && limit}</div>
+    <div class="ends">${runs.length > 1 && `${at(job, runs[0].start)} to `}${at(job, runs[runs.length - 1].start)}</div>
+  </${Scrub}>`;
+}
