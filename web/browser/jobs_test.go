@@ -47,6 +47,15 @@ var exampleJobs = []pastJob{
 	{"purge-sessions", "web", time.Hour, 800 * time.Millisecond, 0, "+++++++++.++++++++++", ""},
 }
 
+// duration returns how long a run lasts: later runs are longer, up to took, and a failure comes early.
+func (j *pastJob) duration(run int) time.Duration {
+	if j.runs[run] == 'x' {
+		return j.took / 4
+	}
+	percent := 100 - 2*(len(j.runs)-1-run) - run*7%11
+	return j.took * time.Duration(percent) / 100
+}
+
 // requests returns what the job's machines have sent in each period. The last one is the period of now.
 func (j *pastJob) requests(t testing.TB, now time.Duration) []lock.Schedule {
 	list := make([]lock.Schedule, len(j.runs))
@@ -100,7 +109,7 @@ func restoreJobsOf(t testing.TB, s *server, admin string, list []pastJob, clock 
 				request.Plan.Holder = holder.Name
 			}
 			token := apply(lock.Command{Kind: lock.KindRun, Key: j.key, Lease: time.Second, Wall: start, Holder: holder, Options: &lock.Options{Job: true, Schedule: request}})
-			apply(lock.Command{Kind: lock.KindFinish, Key: j.key, Token: token, Report: pastEndings[mark], Wall: start + j.took - j.took*time.Duration(i%7)/53})
+			apply(lock.Command{Kind: lock.KindFinish, Key: j.key, Token: token, Report: pastEndings[mark], Wall: start + j.duration(i)})
 		}
 	}
 	var backup bytes.Buffer
@@ -206,6 +215,9 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	w.awaitText(sentence)
 	w.awaitText("needs attention")
 	w.inspect("deadlock", loadAxe(t))
+	w.click(".problems summary")
+	w.to("/keys")
+	w.await("document.querySelector('.keys') && document.querySelector('.problems').offsetHeight < 48") // it stays folded
 	eventually(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
 	if awaitPromise(w, `fetch('metrics').then((r) => r.text()).then((text) => Number(/^ticketing_deadlocks (.*)/m.exec(text)[1]))`) != 1 {
 		t.Error("the metrics have no deadlock")

@@ -314,7 +314,7 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.press(escape)
 	w.to("/")
 	wait(t, b, "b-second", 20*time.Second)
-	w.await(`document.querySelector('tr[data-key="b-second"]')`)
+	w.await(`document.querySelector('.waiting tbody .key')?.textContent === 'b-second'`)
 	w.press("j")
 	w.press(enter)
 	w.await("document.querySelector('.name .key')?.textContent === 'b-second'")

@@ -18,14 +18,14 @@ type consolePage struct{ name, path, shows string }
 // allPages are the console's pages, with a condition that is true when they show the data of a
 // cluster under load.
 var allPages = []consolePage{
-	{"overview", "/", "document.querySelector('tr[data-key]') && document.querySelectorAll('.chart canvas').length === 4 && document.querySelectorAll('.gauge').length === 3"},
+	{"overview", "/", "document.querySelector('.waiting tbody tr') && document.querySelectorAll('.chart canvas').length === 4"},
 	{"keys", "/keys", "document.querySelectorAll('tr[data-key]').length >= 7"},
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},
 	{"live", "/live", "document.querySelectorAll('.event').length > 10"},
 	{"admission", "/admission", "document.querySelectorAll('.gauge').length === 3"},
 	{"connections", "/connections", "document.querySelectorAll('tbody tr').length > 0"},
-	{"cluster", "/cluster", "document.querySelectorAll('.topology circle').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
+	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
 	{"traces", "/traces", "document.querySelectorAll('tbody tr').length > 0"},
 	{"audit", "/audit", "document.body.innerText.includes('the reason of a test')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},

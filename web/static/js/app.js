@@ -2,15 +2,14 @@
 import { render } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import '../vendor/signals.mjs';
-import { html, Badge, Title } from './ui.js';
+import { html, Title } from './ui.js';
 import { Dialog } from './dialog.js';
-import { clock, count, duration } from './format.js';
+import { Announcer, Strip } from './header.js';
 import { Notices, Outage } from './health.js';
-import { session, feed, feedState, lastUpdate, thisNode, overview, outage, stale, serverProblem, notice, currentPage, loadSession } from './state.js';
+import { session, feed, feedState, outage, stale, notice, currentPage, loadSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, Tabs, currentPlace } from './navigation.js';
-import { showUTC, utc } from './zone.js';
 import { SignIn } from './pages/signin.js';
 
 /** Who is signed in, and the choices that this browser remembers. */
@@ -45,44 +44,9 @@ function ThemeButton() {
   return html`<button type="button" class="quiet small" onClick=${next}>${dark ? 'Light' : 'Dark'} theme</button>`;
 }
 
-/** @type {Record<string, ['ok' | 'warn' | 'bad', string]>} */
-const states = { healthy: ['ok', 'healthy'], degraded: ['warn', 'needs attention'], unavailable: ['bad', 'unavailable'] };
-
-function Strip() {
-  const node = thisNode.value;
-  const found = overview.value?.data.health;
-  const state = found && states[found.warnings && found.state === 'healthy' ? 'degraded' : found.state];
-  let health = html`<${Badge}>connecting</${Badge}>`;
-  if (serverProblem.value?.code === 'no_leader') health = html`<${Badge} kind="bad">no leader</${Badge}>`;
-  else if (serverProblem.value && thisNode.value?.ready === false) health = html`<${Badge} kind="bad">out of service</${Badge}>`;
-  else if (stale.value) health = html`<${Badge} kind="bad">${lastUpdate.value ? `stale since ${clock(lastUpdate.value)}` : 'disconnected'}</${Badge}>`;
-  else if (state) health = html`<${Badge} kind=${state[0]}>${state[1]}</${Badge}>`;
-  return html`<header class="strip"><dl><dt class="wide">Health</dt><dd>${health}</dd></dl>
-    ${node && html`${node.clustered && html`<dl><dt>Leader</dt><dd>${(serverProblem.value?.code !== 'no_leader' && node.leader.id) || html`<${Badge} kind="bad">none</${Badge}>`}</dd></dl>
-      <dl title="The node that serves this console. The data comes from the leader."><dt>This node</dt><dd>${node.id}${node.draining ? html` <${Badge} kind="warn">draining</${Badge}>` : ''}</dd></dl>`}
-    ${!node.clustered && html`<dl><dt>Server</dt><dd>single, ${node.durable ? 'locks on disk' : 'locks in memory'}</dd></dl>`}
-    <dl class="wider"><dt>${node.clustered ? `Uptime of ${node.id}` : 'Uptime'}</dt><dd>${duration(node.uptime_ms)}</dd></dl>`}
-    <dl class="last"><dt>Updated</dt><dd>${lastUpdate.value ? clock(lastUpdate.value) : '–'}</dd></dl>
-    <button type="button" class="small zone" aria-pressed=${utc.value} title="Show all times in UTC" onClick=${() => showUTC(!utc.value)}>UTC</button></header>`;
-}
-
-/** Announces the state to screen readers every few seconds. */
-function Announcer() {
-  const [text, setText] = useState('');
-  useEffect(() => {
-    const timer = setInterval(() => {
-      const o = overview.value?.data;
-      if (outage.value) setText(outage.value);
-      else if (stale.value) setText('Connection lost. The data shown is out of date.');
-      else setText(o?.locks ? `${states[o.health.state][1]}, ${count(o.locks.held)} locks held, ${count(o.locks.waiters)} waiters` : '');
-    }, 5000);
-    return () => clearInterval(timer);
-  }, []);
-  return html`<div class="sr-only" aria-live="polite">${text}</div>`;
-}
-
 function Help({ onClose = () => {} }) {
-  const keys = [['/', 'Search'], ['j  k', 'Next and previous row'], ['Enter', 'Open the selected row'], ['p', 'Pause live events'], ['Esc', 'Go back, or close'], ['?', 'Show this help']];
+  const keys = [['/', 'Search'], ['j  k', 'Next and previous row'], ['Enter', 'Open the selected row'],
+    ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'], ['p', 'Pause live events'], ['Esc', 'Go back, or close'], ['?', 'Show this help']];
   return html`<${Dialog} title="Keyboard shortcuts" onClose=${onClose}><dl class="facts">${keys.map(([k, says]) => html`<dt>${k.split('  ').map((one) => html`<kbd>${one}</kbd> `)}</dt><dd>${says}</dd>`)}</dl>
     <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div></${Dialog}>`;
 }

@@ -2,6 +2,8 @@
 import { useEffect, useRef } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
 import { axisLabels, duration, moment, rate } from './format.js';
+import { Scrub } from './parts/scrub.js';
+import { utc } from './zone.js';
 import { ticks } from './past.js';
 
 /** @typedef {{label: string, values: (number | null)[], metric: string, colour?: string}} Series */
@@ -66,18 +68,23 @@ export function Chart({ label, unit, series, step, newest, points, leaders }) {
       plot.current?.destroy();
       plot.current = null;
     };
-  }, [label]);
+  }, [label, utc.value]);
   useEffect(() => { plot.current?.setData(data(series, unit, step, newest, points)); }, [newest]);
   return html`<figure class="card" style=${{ margin: 0 }}>
     <header><h2 id=${`chart-${label}`}>${label}</h2><span class="muted" title=${`Metric: ${[...new Set(series.map((s) => s.metric))].join(', ')}`}>${unit === 'ms' ? 'p50 and p99' : unit}</span></header>
-    <div class="chart" ref=${host} role="img" aria-label=${`${label}. ${summary(series, unit)}`}></div>
+    <${Scrub} class="plot" label=${label} timeAt=${(/** @type {number} */ part) => newest - (1 - part) * (shownPoints(series, points) - 1) * step}>
+      <div class="chart" ref=${host} role="img" aria-label=${`${label}. ${summary(series, unit)}`}></div></${Scrub}>
   </figure>`;
+}
+
+/** If the server started recently, the chart starts with it, but shows at least a tenth of the range. @param {Series[]} series @param {number} points */
+function shownPoints(series, points) {
+  return Math.max(Math.ceil(points / 10), ...series.map((s) => s.values.length));
 }
 
 /** @param {Series[]} series @param {string} unit @param {number} step @param {number} newest @param {number} points */
 function data(series, unit, step, newest, points) {
-  // If the server started recently, the chart starts with it, but shows at least a tenth of the range.
-  const shown = Math.max(Math.ceil(points / 10), ...series.map((s) => s.values.length));
+  const shown = shownPoints(series, points);
   const x = moments(shown, step, newest);
   return [x, ...series.map((s) => Array(shown - s.values.length).fill(null).concat(unit === 'ms' ? s.values.map((v) => v === null ? null : Math.max(v, leastWait)) : s.values))];
 }
@@ -92,7 +99,7 @@ function options(element, series, unit, label) {
   };
   return {
     width: element.clientWidth, height,
-    padding: [8, 28, 0, 0],
+    padding: [8, 28, 0, 0], // with the sizes of the axes, this is the inset of .plot in pages.css
     cursor: { y: false, sync: { key: 'ticketing' }, points: { size: 6 }, drag: { x: false } },
     legend: { live: true },
     scales: {

@@ -3,6 +3,7 @@ import { html } from './ui.js';
 import { axisLabels, clock, count, duration, keyText, programOf, whoText } from './format.js';
 import { resultOf } from './outcome.js';
 import { cooldowns, gaps, lanes, longWait, ticks } from './past.js';
+import { Scrub } from './parts/scrub.js';
 
 /** @typedef {import('./past.js').Entry} Entry */
 
@@ -15,9 +16,10 @@ const holdHeight = 24;
 /** @typedef {{ago_ms: number, granted: number, max_wait_ms: number}} Minute */
 
 /**
- * @param {{list: Entry[], of: {from_ms: number, complete_since_ms: number, minutes: Minute[]}, now: number, chosen: Entry | null, onChoose: (e: Entry) => void}} props
+ * @param {{list: Entry[], of: {from_ms: number, complete_since_ms: number, minutes: Minute[]}, now: number,
+ *   lockKey: string, chosen: Entry | null, onChoose: (e: Entry) => void}} props
  */
-export function Picture({ list, of, now, chosen, onChoose }) {
+export function Picture({ list, of, now, lockKey, chosen, onChoose }) {
   // If the server started recently, show a shorter range.
   const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, 60000, ...list.map((e) => (now - e.at) * 1.05)));
   const from = now - range;
@@ -36,18 +38,19 @@ export function Picture({ list, of, now, chosen, onChoose }) {
     ...counted.map(() => ['counted', 'grants, only counted']), ...waits.placed.map(({ entry }) => [`wait ${waitTone(entry)}`, waitTone(entry) ? `waited, ${entry.kind}` : 'waited']),
     ...unknown.map(() => ['unknown', 'not known']), ...list.filter((e) => e.kind === 'leader').map(() => ['leader', 'new leader']),
   ];
-  return html`<div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} waits of a second or more since ${clock(new Date(from))}`}>
-    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
-      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${drawn.map((e) => html`<i key=${e.id} class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
+  return html`<${Scrub} class="lanes" label="Timeline" timeAt=${(/** @type {number} */ part) => from + part * range} query=${{ key: lockKey }}>
+  <div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} waits of a second or more since ${clock(new Date(from))}`}>
+    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" data-mark style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
+      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${drawn.map((e) => html`<i key=${e.id} data-mark class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
       title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${resultOf(e).name}`}>${(e.until ?? now) - e.at > range / 15 && keyText(programOf(e.client) || e.address)}</i>`)}</div>
-    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
+    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} data-mark class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
       style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`)}</div>
     <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms} text=${duration}/>
     <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted} text=${(/** @type {number} */ n) => `${count(n)} a minute`}/>
     <div class="over">${unknown.map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}
       ${list.filter((e) => e.kind === 'leader').map((e) => html`<i class="leader" style=${{ left: x(e.at) }} title=${`New leader at ${clock(new Date(e.at))}: ${e.text}`}></i>`)}</div>
     <div class="axis">${marks.map((at, i) => html`<span style=${{ left: x(at) }}>${labels[i]}</span>`)}</div>
-  </div><${Legend} of=${legend} hidden=${sharing.hidden + waits.hidden}/>`;
+  </div></${Scrub}><${Legend} of=${legend} hidden=${sharing.hidden + waits.hidden}/>`;
 }
 
 /** Returns the colour of a wait, which only failed acquires have. @param {Entry} e */

@@ -59,7 +59,7 @@ export function Timeline({ of, held = [], idle = 0 }) {
       ${'key' in of && html`<a class="more" href=${`#/traces?${new URLSearchParams(of)}`}>Traces of this key</a>`}</header>
     <${Answer} of=${answer}>${() => html`
       ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">Nothing is known about ${moment(new Date(at), new Date())}.</p>`)}
-      ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
+      ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} lockKey=${of.key} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
       <${Programs} list=${list}/>
       ${list.length === 0 ? html`<${Empty} title="No events in this time"/>` : html`<${Table} list=${list} chosen=${chosen} keys=${!('key' in of)}/>`}
       <footer>${next ? html`<button type="button" class="small" onClick=${() => load(loaded, next)}>Show older</button>` : coverage(answer.data, now)}</footer>`}</${Answer}></section>`;

@@ -1,6 +1,6 @@
 import { useEffect } from '../../vendor/hooks.mjs';
 import { html, Title, Answer, usePoll } from '../ui.js';
-import { Gauge, names } from './overview.js';
+import { Gauge, limitNames as names } from '../gauge.js';
 import { count } from '../format.js';
 import { feed } from '../state.js';
 
@@ -23,7 +23,7 @@ const reasons = {
 export function Admission() {
   const answer = usePoll('/admission', 1000);
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
-  return html`<${Title} title="Admission" question="Limits, requests in flight and rejected acquires"/>
+  return html`<${Title} title="Limits" question="Admission limits, requests in flight and rejected acquires"/>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => {
       const closed = d.limits.filter((/** @type {any} */ g) => g.rejecting);
       return html`${closed.length > 0 && html`<div class="banner bad" role="alert">Limit reached: ${closed.map((/** @type {any} */ g) => names[g.name]).join(', ')}. <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small> <a href="#/namespaces">Show who fills it</a></div>`}

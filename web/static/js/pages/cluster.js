@@ -3,6 +3,7 @@ import { html, Title, Answer, Badge, Empty, usePoll } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { ActionDialog } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
+import { Facts } from '../parts/facts.js';
 import { feed, hasRole, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 
@@ -52,11 +53,13 @@ function Members({ of: d, onAct }) {
       ${m.role === 'voter' && m.health === 'healthy' && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
       ${m.role === 'nonvoter' && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
       <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`)}/>
-    <section class="card span-8"><header><h2>Topology</h2><${Badge} kind=${spare > 0 ? 'ok' : spare === 0 ? 'warn' : 'bad'}>${spareText(spare)}</${Badge}></header><${Picture} of=${d}/></section>
-    <section class="card span-4"><header><h2>Raft</h2></header><dl class="facts">
-      <dt>Leader</dt><dd>${d.leader || 'none'}</dd><dt title="ticketing_raft_term">Term</dt><dd>${count(d.term)}</dd><dt>Quorum</dt><dd>${d.quorum} of ${voters.length} voters</dd>
-      <dt title="ticketing_raft_commit_index">Commit index</dt><dd>${count(d.indexes.commit)}</dd><dt title="ticketing_raft_applied_index">Applied index</dt><dd>${count(d.indexes.applied)}</dd><dt>Last index</dt><dd>${count(d.indexes.last)}</dd>
-      <dt>Reported by</dt><dd>${d.self}</dd></dl></section>
+    <section class="card span-6"><header><h2>Quorum</h2><${Badge} kind=${spare > 0 ? 'ok' : spare === 0 ? 'warn' : 'bad'}>${spareText(spare)}</${Badge}>
+        <a class="more" href="#/history?since=7d">Show past leaders and outages</a></header>
+      <${Facts} of=${[['Leader', d.leader || 'none'], ['Needs', `${d.quorum} of ${voters.length} voters`]]}/></section>
+    <section class="card span-6 largest"><details><summary>Raft details</summary><${Facts} of=${[
+      ['Term', count(d.term)], ['Commit index', count(d.indexes.commit)], ['Applied index', count(d.indexes.applied)],
+      ['Last index', count(d.indexes.last)], ['Reported by', d.self],
+    ]}/></details></section>
   </div>`;
 }
 
@@ -86,24 +89,6 @@ function state(m) {
 
 /** @param {any} m */
 const down = (m) => health[m.health].kind === 'bad';
-
-/** The nodes in a ring, with lines from the leader to the others. @param {{of: any}} props */
-function Picture({ of: d }) {
-  const n = d.members.length, width = 440;
-  const at = d.members.map((/** @type {any} */ _, /** @type {number} */ i) => {
-    const angle = -Math.PI / 2 - (2 * Math.PI * i) / Math.max(1, n);
-    return { x: width / 2 + Math.cos(angle) * (n > 1 ? 150 : 0), y: Math.sin(angle) * (n > 1 ? 84 : 0) };
-  });
-  const top = Math.min(...at.map((/** @type {any} */ p) => p.y)) - 40, height = Math.max(...at.map((/** @type {any} */ p) => p.y)) + 60 - top;
-  const leader = d.members.findIndex((/** @type {any} */ m) => m.role === 'leader');
-  const says = d.members.map((/** @type {any} */ m) => `${m.id}: ${m.role}${down(m) ? `, ${health[m.health].text}` : ''}`).join('; ');
-  return html`<svg class="topology" viewBox="0 ${top} ${width} ${height}" role="img" aria-label=${says}>
-    ${leader >= 0 && d.members.map((/** @type {any} */ m, /** @type {number} */ i) => i !== leader && html`<line class="edge ${down(m) ? 'down' : ''}" x1=${at[leader].x} y1=${at[leader].y} x2=${at[i].x} y2=${at[i].y}/>`)}
-    ${d.members.map((/** @type {any} */ m, /** @type {number} */ i) => html`<g class=${`${m.role === 'leader' ? 'leads' : ''} ${down(m) ? 'down' : ''}`}>
-      <circle cx=${at[i].x} cy=${at[i].y} r="34"/><text x=${at[i].x} y=${at[i].y + 5}>${m.id}</text>
-      <text class="sub" x=${at[i].x} y=${at[i].y + 52}>${m.role === 'leader' && !down(m) ? 'leader' : m.health === 'behind' ? `${count(m.lag)} entries behind` : m.health === 'healthy' && d.leader ? 'in sync' : health[m.health].text}</text></g>`)}
-  </svg>`;
-}
 
 /** @param {any} m */
 const transfer = (m) => ({

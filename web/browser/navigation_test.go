@@ -1,0 +1,145 @@
+package browser
+
+import (
+	"fmt"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// drag moves the pressed mouse along the top of the first chart, between two parts of its width.
+func (b *tab) drag(from, to float64) {
+	b.t.Helper()
+	b.await("document.querySelector('.scrub-area')")
+	box := eval[struct{ X, Y, Width float64 }](b, `(() => {
+		const area = document.querySelector('.scrub-area');
+		area.scrollIntoView({block: 'center'});
+		return area.getBoundingClientRect().toJSON();
+	})()`)
+	mouse := func(kind input.MouseType, part float64) chromedp.Action {
+		return input.DispatchMouseEvent(kind, box.X+part*box.Width, box.Y+2).WithButton(input.Left).WithClickCount(1)
+	}
+	b.do(mouse(input.MousePressed, from), mouse(input.MouseMoved, to), mouse(input.MouseReleased, to))
+}
+
+// awaitHistory waits for the History page, and returns the parameters of its address.
+func (b *tab) awaitHistory() url.Values {
+	b.t.Helper()
+	b.await("location.hash.startsWith('#/history?') && !document.querySelector('.plot, .durations, .lanes')")
+	query, err := url.ParseQuery(strings.TrimPrefix(eval[string](b, "location.hash"), "#/history?"))
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return query
+}
+
+func timeOf(query url.Values, name string) time.Time {
+	ms, _ := strconv.ParseInt(query.Get(name), 10, 64)
+	return time.UnixMilli(ms)
+}
+
+func TestNavigationChartsAndTimeZones(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	daily := pastJob{key: "etl", hosts: "db", period: client.Day, took: time.Minute, runs: strings.Repeat("+", 19) + "x"}
+	restoreJobs(t, s, tokens["admin"], []pastJob{daily})
+	var record struct {
+		Runs []struct {
+			Start    time.Time
+			Token    string
+			Duration float64 `json:"duration_ms"`
+		}
+	}
+	eventually(t, "the server has the job", func() bool { return s.get(tokens["viewer"], "/job?key=etl", &record) == nil })
+	runs := record.Runs
+	w := openTab(t)
+	w.do(emulation.SetTimezoneOverride("Asia/Kathmandu"))
+	w.signIn(s, tokens["operator"])
+	subtest := func(name string, test func(t *testing.T)) {
+		t.Run(name, func(sub *testing.T) {
+			w.t = sub
+			defer func() { w.t = t }()
+			test(sub)
+		})
+	}
+
+	subtest("old addresses lead to their pages in at most seven sections", func(t *testing.T) {
+		if n := eval[int](w, "document.querySelectorAll('.rail a.page').length"); n > 7 {
+			t.Errorf("got %d sections", n)
+		}
+		for path, place := range map[string]string{
+			"/live": "History Live", "/traces": "History Traces", "/audit": "History Audit", "/namespaces": "Clients Namespaces",
+			"/connections": "Clients Connections", "/admission": "Cluster Limits", "/cluster": "Cluster Members", "/deploy": "Cluster Deploy",
+		} {
+			w.to(path)
+			w.await("[...document.querySelectorAll('nav [aria-current]')].map((a) => a.textContent.trim()).join(' ') === " + js(place))
+		}
+	})
+
+	subtest("the header leads to a failing job, whose bars are durations", func(t *testing.T) {
+		w.click(".strip .job-alerts")
+		w.await("document.querySelector('[data-job=etl]')")
+		check := func(bars string) {
+			w.await(fmt.Sprintf("document.querySelectorAll(%q).length >= %d", bars, len(runs)))
+			heights := eval[[]float64](w, fmt.Sprintf("[...document.querySelectorAll(%q)].map((bar) => bar.getBoundingClientRect().height)", bars))
+			for i, run := range runs {
+				if want := heights[0] * run.Duration / runs[0].Duration; math.Abs(heights[i]-want) > 0.2 {
+					t.Errorf("%s %d: got a height of %.1f, want %.1f", bars, i, heights[i], want)
+				}
+			}
+		}
+		check("td > .runs .run")
+		w.to("/job?key=etl")
+		check(".durations .run")
+		w.click(".job-runs tbody a")
+		w.await(fmt.Sprintf("location.hash === '#/run?key=etl&token=%s'", runs[19].Token))
+	})
+
+	subtest("a click, a drag and the keyboard open History", func(t *testing.T) {
+		w.to("/job?key=etl")
+		w.drag(0.125, 0.125)
+		if query := w.awaitHistory(); !timeOf(query, "at").Equal(runs[2].Start) || query.Get("key") != "etl" {
+			t.Errorf("click: got %v, want the start of the third run", query)
+		}
+		w.to("/job?key=etl")
+		w.drag(0.475, 0.125)
+		if query := w.awaitHistory(); !timeOf(query, "from").Equal(runs[2].Start) || !timeOf(query, "to").Equal(runs[9].Start) {
+			t.Errorf("drag: got %v, want the third to the tenth run", query)
+		}
+		w.to("/job?key=etl")
+		w.await("document.querySelector('.scrub-area')")
+		w.do(chromedp.Focus(".scrub-area", chromedp.ByQuery), chromedp.KeyEvent(kb.Home))
+		w.await("document.activeElement.getAttribute('aria-valuenow') === '0'")
+		w.press(enter)
+		if query := w.awaitHistory(); !timeOf(query, "at").Equal(runs[0].Start) {
+			t.Errorf("keyboard: got %v, want the start of the first run", query)
+		}
+		for _, path := range []string{"/", "/key?key=etl"} {
+			w.to(path)
+			w.drag(0.5, 0.999)
+			query := w.awaitHistory()
+			if from, to := timeOf(query, "from"), timeOf(query, "to"); !from.Before(to) || time.Since(to).Abs() > timeout {
+				t.Errorf("%s: got %v to %v, want a range up to now", path, from, to)
+			}
+		}
+	})
+
+	subtest("the choice of UTC outlasts a reload", func(t *testing.T) {
+		const oldest = "document.querySelector('.job-runs tbody tr:last-child td')?.textContent"
+		w.to("/job?key=etl")
+		w.await(oldest + "?.endsWith('05:45')")
+		w.button("UTC")
+		w.await(oldest + "?.endsWith('00:00')")
+		w.do(chromedp.Reload())
+		w.await(oldest + "?.endsWith('00:00')")
+	})
+}
