@@ -77,7 +77,9 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	}
 	out.Epoch, out.Now = m.clock.epoch, m.clock.now
 	m.sweep(out)
-	m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
+	if m.jobs.pauses.any() {
+		m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
+	}
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
 	}

@@ -49,6 +49,8 @@ type pauses struct{ deadlines, wallEnds due.Queue[*keyRow] }
 // pauseRows are the places of one job in pauses.
 type pauseRows struct{ deadline, wallEnd keyRow }
 
+func (ps *pauses) any() bool { return ps.deadlines.Len() > 0 }
+
 func (ps *pauses) add(j *Job, order uint64) *pauseRows {
 	rows := &pauseRows{keyRow{key: j.Key}, keyRow{key: j.Key}}
 	ps.deadlines.Add(&rows.deadline, j.Pause.Deadline, order)
@@ -126,7 +128,7 @@ func (m *Machine) endPauses(q *due.Queue[*keyRow], now time.Duration, out *Outco
 
 // stillPaused reports whether a key is paused. It first ends a pause whose time is over.
 func (m *Machine) stillPaused(key string, out *Outcome) bool {
-	if m.jobs.pauses.deadlines.Len() == 0 {
+	if !m.jobs.pauses.any() {
 		return false
 	}
 	j := m.Job(key)

@@ -36,7 +36,7 @@ func (s *Service) admit(w *waiter, p *prospect) verdict {
 			return v
 		}
 	}
-	if s.table.skipsPause(w) && !s.table.summary.Grace { // it takes no room, so no limit applies
+	if p.paused && w.skipsPause() && !s.table.summary.Grace { // it takes no room, so no limit applies
 		return timedOut
 	}
 	return s.checkLimits(w, p)
@@ -69,7 +69,7 @@ func (s *Service) mayStillWait(w *waiter) verdict {
 	switch {
 	case w.waitEnd <= s.clock.now: // always true for an immediate attempt
 		return timedOut
-	case s.table.skipsPause(w):
+	case w.skipsPause() && s.table.pause(w.key) != nil:
 		return timedOut
 	case !q.space.mayLock(w.session):
 		return busy(RefusedDenied)

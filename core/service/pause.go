@@ -114,11 +114,6 @@ func (t *table) pause(key string) *lock.Pause {
 	return p
 }
 
-// skipsPause reports whether an acquire must end now, because its job is paused.
-func (t *table) skipsPause(w *waiter) bool {
-	return w.options != nil && w.options.skipPaused && t.pause(w.key) != nil
-}
-
 // intervened updates the waiters of a key whose pause may have begun or ended.
 func (s *Service) intervened(key string) {
 	s.marks.add(key)
@@ -136,7 +131,7 @@ func (s *Service) skipPaused(q *queue) {
 	}
 	for w := q.waiters.first(); w != nil; {
 		next := w.inQueue.next()
-		if w.state == parked && s.table.skipsPause(w) {
+		if w.state == parked && w.skipsPause() {
 			s.finish(w, timedOut)
 		}
 		w = next

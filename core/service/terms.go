@@ -69,6 +69,9 @@ func (t *terms) hasPeriod() bool { return t.options != nil && t.options.run != n
 
 func (t *terms) stateless() bool { return t.options != nil && t.options.stateless }
 
+// skipsPause reports whether the acquire ends instead of waiting while its job is paused.
+func (t *terms) skipsPause() bool { return t.options != nil && t.options.skipPaused }
+
 func (t *terms) share() lock.Share {
 	if t.options == nil {
 		return lock.Share{}
