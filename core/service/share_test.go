@@ -190,9 +190,12 @@ func (w *world) checkAtRest() {
 		w.t.Fatalf("got %+v, want %+v", use, st)
 	}
 	w.s.EachKey(func(k Key) {
+		if k.Pause != nil {
+			return
+		}
 		head, _ := w.s.Queue(k.Key, 0, 1)
 		holders, n := w.s.Holders(k.Key, 0, 1000)
-		if len(head) > 0 && k.Cooldown == 0 && k.Pause == nil && uint32(n) < max(1, head[0].Slots) && !slices.ContainsFunc(holders, func(h Key) bool { return uint32(n) >= h.Slots }) {
+		if len(head) > 0 && k.Cooldown == 0 && uint32(n) < max(1, head[0].Slots) && !slices.ContainsFunc(holders, func(h Key) bool { return uint32(n) >= h.Slots }) {
 			w.t.Errorf("%+v waits, but fits beside %+v", head[0], holders)
 		}
 	})
