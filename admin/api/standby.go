@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 const (
@@ -16,23 +17,23 @@ const (
 
 // hasStandbys reports whether the waiters of a key only stand by, to take over if its holder fails.
 //
-// They do if a job's run holds the key, or if they all wait without a limit for a holder that renews its lease. The
-// wait alone is no sign, because "ticketing run" has no limit by default.
+// They must run the holder's command. And either that is the run of a job, or they wait without a limit for a holder that
+// renews its lease. The wait alone is no sign, because "ticketing run" has no limit by default.
 func (a *API) hasStandbys(key string) bool {
 	k := a.Locks.Key(key)
 	if !k.Held || k.Waiters > maxStandbys {
 		return false
 	}
 	record := a.jobOf(key)
-	if record != nil && record.Running.Token == k.Token {
-		return true
-	}
-	if k.Renewals == 0 {
+	isJobRun := record != nil && record.Running.Token == k.Token
+	if !isJobRun && k.Renewals == 0 {
 		return false
 	}
 	queue, _ := a.Locks.Queue(key, 0, maxStandbys)
 	for i := range queue {
-		if !queue[i].Unlimited() {
+		w := &queue[i]
+		standsBy := (isJobRun || w.Unlimited()) && contention.SameCommand(w.Holder, k.Holder)
+		if !standsBy {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -20,7 +21,7 @@ func TestStandbysAreNotContention(t *testing.T) {
 			claims++
 			w.service.Acquire(c, service.Acquire{Key: key, Wait: limit, Lease: time.Minute, Ext: &wire.Fields{Claim: wire.Claim{claims}, Attempt: 1}})
 		}
-		for _, key := range []string{"election", "impatient", "pile", "hot"} {
+		for _, key := range []string{"election", "impatient", "pile", "hot", "other"} {
 			w.acquire(c, key, 0)
 			if key != "hot" {
 				w.service.Renew(c, key, w.service.Key(key).Token, time.Minute)
@@ -32,6 +33,9 @@ func TestStandbysAreNotContention(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		wait("hot", wire.MaxLongWait)
 		wait("impatient", time.Hour)
+		stranger := w.service.Open(&sink{}, lock.Holder{Name: "db-1 migrate[7]"})
+		defer w.service.Leave(stranger)
+		w.service.Acquire(stranger, service.Acquire{Key: "other", Wait: wire.MaxLongWait, Lease: time.Minute})
 		for range maxStandbys + 1 {
 			wait("pile", wire.MaxLongWait)
 		}
@@ -45,10 +49,10 @@ func TestStandbysAreNotContention(t *testing.T) {
 			}
 			return list
 		}
-		if !slices.Equal(keys(o.Standbys), []string{"election", "job"}) || !slices.Equal(keys(o.Contended), []string{"pile", "hot", "impatient"}) {
+		if !slices.Equal(keys(o.Standbys), []string{"election", "job"}) || !slices.Equal(keys(o.Contended), []string{"pile", "hot", "impatient", "other"}) {
 			t.Errorf("got the standbys %v and the contended keys %v", keys(o.Standbys), keys(o.Contended))
 		}
-		if o.Locks.OldestWait != 23_000 || o.Locks.LongestWait != 3000 || len(o.LongestWaits) != 3 || o.LongestWaits[0].Key != "hot" {
+		if o.Locks.OldestWait != 23_000 || o.Locks.LongestWait != 3000 || len(o.LongestWaits) != 4 || o.LongestWaits[0].Key != "hot" {
 			t.Errorf("got %+v and %+v", o.Locks, o.LongestWaits)
 		}
 	})

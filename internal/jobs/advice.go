@@ -45,7 +45,8 @@ func stateAdvice(j *lock.Job, state State, now time.Time) string {
 	case Late:
 		return lateAdvice(j, now)
 	case Failing:
-		if missed.Paused {
+		canMakeUp := missed.Ending != 0 && j.Running.Token == 0 // that period is later than the failure
+		if missed.Paused || canMakeUp {
 			return missedAdvice(j, missed, now)
 		}
 		return failingAdvice(j, ran, now)

@@ -88,6 +88,13 @@ func TestTheSummaryBeginsWithTheNewestProblem(t *testing.T) {
 	}
 }
 
+func TestTheAdviceIsAboutTheNewestProblem(t *testing.T) {
+	w := newTable(t)
+	w.run(nightly, "1 02:00", lock.Failed)
+	w.ask(nightly, "2 02:00")
+	w.wantAdvice("2 03:00", Failing, "command: --scheduled-at 2027-01-02T02:00:00Z")
+}
+
 func TestAMissedPeriodDoesNotNameWhoLeftACooldown(t *testing.T) {
 	w := newTable(t)
 	token := w.apply(lock.Command{Kind: lock.KindClaim, Claim: lock.Claim{1}, Lease: time.Second, Holder: lock.Holder{Name: "vm ticketing[1]"}})
