@@ -38,7 +38,7 @@ type request struct {
 	wait, lease, minWork time.Duration
 	invalid              *fault // why the request is invalid, or nil
 	claim                *claim // nil for Acquire
-	trace                *wire.Trace
+	trace                *traceParent
 }
 
 // acquireOnce makes one attempt to acquire a lock, with its span and event.

@@ -73,7 +73,7 @@ type call struct {
 	wait    uint32 // acquire: requested seconds; the frame contains the remaining time
 	lease   uint8  // acquire, renew: in seconds
 	owner   uint64 // acquire; the ID of another extended request
-	token   uint64 // release, renew
+	token   uint64 // release, renew; observe: the watched grant, or 0
 	minWork time.Duration
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
@@ -83,8 +83,8 @@ type call struct {
 	inQueue  bool           // acquire: its Q has arrived
 	level    uint8          // the feature level that it needs, or 0
 	with     ReleaseOptions // release
-	observed *wire.Options  // observe: the known version, and then the answer
-	trace    *wire.Trace    // acquire, release; nil outside a trace
+	observed *wire.Fields   // observe: the known version, and then the answer
+	trace    *traceParent   // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration

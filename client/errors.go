@@ -21,6 +21,12 @@ var (
 	// after it and ErrDone may a program leave its job to another process. It also
 	// matches ErrTimeout.
 	ErrHeld = fmt.Errorf("%w: another client holds the lock", ErrTimeout)
+	// ErrPaused means that an operator has paused the job. [PausedError] says who, why and until when. It
+	// also matches ErrHeld, but never ErrDone.
+	ErrPaused = error(pausedKind{})
+	// ErrStopped means that an operator has asked the work of Hold to stop, and that the work did not
+	// succeed. The lock was held until the work returned. [StopError] says who asked, and why.
+	ErrStopped = errors.New("stopped by an operator")
 	// ErrDone means that the job has already succeeded in this period of HoldOptions.Schedule or OncePer,
 	// or in a later one. Hold did not call work. [DoneError] says whether that is certainly intended.
 	ErrDone = errors.New("the job has already succeeded in this period")
@@ -107,6 +113,12 @@ var (
 	// Nothing was sent, and the broker keeps dialing.
 	ErrConfig = errors.New("invalid configuration")
 )
+
+// pausedKind is the type of ErrPaused. The text of ErrHeld would name a holder that doesn't exist.
+type pausedKind struct{}
+
+func (pausedKind) Error() string { return "the job is paused" }
+func (pausedKind) Unwrap() error { return ErrHeld }
 
 // fault is why a call failed. kind is the error that callers test for. cause is another such
 // error, the context's error or the session's error, or nil. detail is more text, or "".

@@ -35,7 +35,8 @@ func (s *session) endNegotiation() {
 
 // wantsExtension reports whether c must be extended if the server allows that.
 func (c *call) wantsExtension() bool {
-	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve
+	expectsStop := c.op == wire.OpRenew && c.ticket != nil && c.ticket.stoppable // only an extended K can have it
+	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve || expectsStop
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
@@ -56,6 +57,7 @@ var features = [...]string{
 	wire.JobLevel:      "jobs and outcomes",
 	wire.ShareLevel:    "shared locks, slots and notes",
 	wire.ScheduleLevel: "schedules and repeated runs",
+	wire.PauseLevel:    "watches",
 }
 
 // unsupported returns why the server can't do what c asks for, or nil.
@@ -72,8 +74,12 @@ func (s *session) unsupported(c *call) *fault {
 		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}
 }
 
-// mayExtend reports whether c is extended although a plain request would do, to carry a trace context or an outcome.
-func (s *session) mayExtend(c *call) bool { return s.extended && c.wantsExtension() }
+// mayExtend reports whether c is extended although a plain request would do, to carry a trace context or an outcome,
+// or to learn of a stop.
+func (s *session) mayExtend(c *call) bool {
+	renewsByToken := c.op == wire.OpRenew && c.ticket == nil // a ticket of this broker may have that token
+	return s.extended && c.wantsExtension() || renewsByToken && s.level >= wire.PauseLevel
+}
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
@@ -82,8 +88,11 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 	if c.with.Outcome == Interrupted && s.level < wire.ScheduleLevel {
 		x.Outcome = wire.OutcomeSignalled
 	}
+	if s.level >= wire.PauseLevel {
+		x.Output = c.with.Output[max(len(c.with.Output)-wire.MaxOutput, 0):]
+	}
 	if c.trace != nil {
-		x.Trace = *c.trace
+		c.trace.addTo(&x)
 	}
 	switch k := c.claim; {
 	case c.op == wire.OpCancel:
@@ -95,7 +104,7 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 		if k.terms != nil {
 			x.Options = *k.terms
 		}
-		x.Holding = k.holding
+		x.Holding, x.Stoppable = k.holding, true
 		if x.Start != 0 {
 			x.Clock = uint64(max(time.Now().UnixMilli(), 1))
 		}
@@ -145,6 +154,8 @@ func (s *session) handleFailure(r wire.Reply, now time.Duration) {
 func refusal(r wire.Reply) *fault {
 	switch x := r.Ext; {
 	case x == nil:
+	case r.Op == wire.OpTimeout && x.PausedUntil != 0:
+		return pausedFault(x.Intervention)
 	case r.Op == wire.OpTimeout && x.Cooldown > 0:
 		return &fault{kind: ErrHeld, detail: "the key is cooling down for another " + x.Cooldown.String()}
 	case r.Op == wire.OpBusy && x.Code == wire.CodeCrowded:

@@ -495,7 +495,7 @@ var kinds = map[string]error{
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
 	"held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
 	"done": ErrDone, "period over": ErrPeriodOver, "not recorded": ErrNotRecorded, "zone": ErrZone, "clock": ErrClock, "jobs full": ErrJobsFull,
-	"schedule": ErrSchedule, "interrupted": ErrInterrupted,
+	"schedule": ErrSchedule, "interrupted": ErrInterrupted, "stopped": ErrStopped, "paused": ErrPaused,
 	"denied": ErrDenied, "over quota": ErrOverQuota, "cut off": ErrCutOff, "invalid options": ErrInvalidOptions,
 }
 

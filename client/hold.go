@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,9 @@ type HoldOptions struct {
 	// RenewAfter is how much of the lease may pass before Hold renews it: a twentieth to a third. The
 	// default is a third. Work that needs long to stop can renew earlier, to survive the same outages.
 	RenewAfter time.Duration
+	// Watch ends the context of work within 2 s of an operator's stop or forced release, instead of at the next
+	// renewal. After the first 500 ms of work, it costs one request per second and lock.
+	Watch bool
 	// Cooldown is how long nobody can acquire the keys after work has returned nil, up to
 	// 7 days. With Try, it keeps a machine with a late clock from running a job again.
 	// After an error or a panic, the keys are free at once.
@@ -78,6 +82,14 @@ type HoldOptions struct {
 	Overdue time.Duration
 	// NoOverdue removes the Overdue of earlier runs.
 	NoOverdue bool
+	// WarnAfter marks a run as slow for operators when it has taken this long, up to 365 days. It cancels
+	// nothing. The default depends on the job's recent successes.
+	WarnAfter time.Duration
+	// AlertAfter tolerates failures in fewer than this many periods in a row, up to 1,000. The default is 1.
+	AlertAfter int
+	// SkipPaused makes Hold return ErrPaused at once while an operator has paused the job, instead of
+	// waiting for the end of the pause. Schedule and OncePer imply it.
+	SkipPaused bool
 	// FinishesOnCancel says that work completes although its context ends, so nil is still a success.
 	// Otherwise such a run is interrupted: it ends no period, and starts no cooldown.
 	FinishesOnCancel bool
@@ -85,10 +97,13 @@ type HoldOptions struct {
 	// Hold returns without calling work. Config.Logger gets the same warnings, and each doubtful skip.
 	Warn func(Warning)
 	// Report tells the server whether work succeeded, failed, was interrupted, or exceeded a deadline.
-	// The text of an error is never sent.
+	// The text of an error is sent only with KeepOutput.
 	Report bool
+	// KeepOutput reports like Report, and sends the last 4,096 bytes of the error of work. Operators can read
+	// them, so the error must contain no secrets. It never makes Hold fail.
+	KeepOutput bool
 	// Record reports like Report, and lists the keys as jobs, if the server can. It never makes Hold
-	// fail. Cooldown, Schedule, OncePer and Overdue imply it.
+	// fail. Cooldown, Schedule, OncePer, Overdue, WarnAfter and AlertAfter imply it.
 	Record bool
 
 	// Slots is how many may hold a key at once, this caller included. The smallest number among the
@@ -119,6 +134,10 @@ type HoldOptions struct {
 // context.Cause returns the reason. If work doesn't stop in time, only fencing (package
 // fence) protects the data.
 //
+// The context also ends when an operator asks the holder of one of the locks to stop, by the next
+// renewal at the latest. Its cause is then a [StopError], and so is the error of Hold. The locks stay
+// held until work returns.
+//
 // Locks are not reentrant. While a lock is held, Hold rejects its key if ctx is derived from the
 // context of work or of the ticket. To queue behind that holder from another goroutine, pass
 // context.WithoutCancel(ctx) itself, or an unrelated context. For other keys, a nested Hold tells the
@@ -127,11 +146,13 @@ type HoldOptions struct {
 // For leader election, run the leader's tasks in work, and call Hold again after it returns.
 // Followers use [Broker.Observe].
 //
-// Hold returns the error of work, ErrLost, ErrInterrupted, ErrNoCooldown, ErrNotRecorded, or one of
-// these if it did not call work:
+// Hold returns the error of work, ErrLost, ErrStopped, ErrInterrupted, ErrNoCooldown, ErrNotRecorded,
+// or one of these if it did not call work:
 //
 //	ErrHeld                    a lock is held or cooling down, and the wait is over or Try is set
 //	ErrDone                    the job has already succeeded in this period
+//	ErrPaused                  an operator has paused the job; it also matches ErrHeld
+//	ErrStopped                 an operator's stop arrived before work could start
 //	ErrPeriodOver              the period ended during the wait
 //	ErrTimeout                 the wait is over for any reason, such as a full server or none
 //	ErrNested                  ctx belongs to a holder of one of the locks, or a parent process holds one
@@ -160,6 +181,7 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 		h.explainSkip(err)
 	}
 	if err != nil {
+		h.logPause(err)
 		h.warnOfJob(skipped)
 		return h.orPeriodOver(err)
 	}
@@ -168,41 +190,29 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 		ctx = t.mark(ctx)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	outcome := Failed
-	var stopped error
+	end := panicked
 	defer func() { // runs after a panic too
 		lost := findLost(ctx, locks)
-		if lost != nil && outcome != TimedOut {
-			outcome = Failed
+		if lost != nil && end.outcome != TimedOut {
+			end.outcome = Failed
 		}
-		with := h.options.releaseAfter(outcome)
-		if atRelease := h.release(caller, locks, with); lost == nil {
-			lost = atRelease
-		}
-		cutOff := stopped != nil && outcome != Succeeded
-		switch {
-		case lost == nil && err == nil && cutOff && h.options.dependsOnSuccess():
-			err = fmt.Errorf("%w: %w", ErrInterrupted, stopped)
-		case lost == nil:
-		case err == nil || errors.Is(err, context.Canceled):
-			err = lost
-		default:
-			err = fmt.Errorf("%w; work returned: %w", lost, err)
-		}
+		atRelease := h.release(caller, locks, h.options.releaseAfter(end))
+		err = h.options.errorAfter(end, cmp.Or(lost, atRelease))
 	}()
 	defer cancel(nil)
-	defer cancelWhenLost(locks, cancel)()
+	defer cancelWhenLostOrStopped(locks, cancel)()
+	defer h.watchAll(locks)()
 	h.warnOfJob(false)
-	err = work(ctx, inOrder(locks, keys))
-	stopped = ctx.Err()
-	outcome = h.options.outcomeOf(err, stopped)
-	return err
+	end = h.options.endingOf(ctx, work(ctx, inOrder(locks, keys)))
+	return nil // replaced above
 }
 
-// cancelWhenLost calls cancel when one of the locks is lost, until stop is called.
-func cancelWhenLost(locks []*Ticket, cancel context.CancelCauseFunc) (stop func()) {
+// cancelWhenLostOrStopped calls cancel when one of the locks is asked to stop. Until stop is called, it also
+// does so when one is lost.
+func cancelWhenLostOrStopped(locks []*Ticket, cancel context.CancelCauseFunc) (stop func()) {
 	var stops []func() bool
 	for _, t := range locks {
+		t.cancelWhenStopped(cancel)
 		stops = append(stops, context.AfterFunc(t.Context(), func() {
 			switch cause := context.Cause(t.Context()); {
 			case errors.Is(cause, ErrClosed):

@@ -43,6 +43,7 @@ type holder struct {
 	calledAt  time.Time      // with a period
 	periodEnd time.Duration  // 0 if no period ends the wait
 	answer    jobAnswer
+	granted   bool        // a server has granted one of the keys
 	holding   wire.Tokens // of the caller's other locks
 
 	mu     sync.Mutex
@@ -137,13 +138,13 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 		t, err := h.acquire(ctx, key, holding)
 		if err != nil {
 			if caller.Err() == nil && ctx.Err() != nil {
-				err = context.Cause(ctx) // another lock was lost, or the broker is closing
+				err = context.Cause(ctx) // another lock was lost or stopped, or the broker is closing
 			}
 			return locks, err
 		}
 		if locks = append(locks, t); len(locks) < len(h.keys) {
 			holding = holding.With(t.token)
-			defer cancelWhenLost(locks[len(locks)-1:], cancel)()
+			defer cancelWhenLostOrStopped(locks[len(locks)-1:], cancel)()
 		}
 	}
 	if h.periodEndedDuringWait() {
@@ -151,6 +152,9 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 	}
 	// The process may have been paused since the client read the grants.
 	for _, t := range locks {
+		if stop := t.stopRequest(); stop != nil {
+			return locks, stop
+		}
 		if t.Context().Err() != nil || t.Remaining() == 0 {
 			return locks, &lostError{key: t.key, cause: leaseExpiredError(t.key)}
 		}
@@ -172,6 +176,7 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		}
 		return nil, err
 	}
+	h.granted = true
 	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
 	if k.sentOn != nil && (k.minimum > 0 || h.options.isJob()) {
 		if h.voidable == nil {
@@ -214,6 +219,9 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			mayBeOwn = mayBeOwn || unknown
 		} else if unknown || errors.Is(err, ErrInsufficientLease) {
 			k.mayHold = true
+		}
+		if errors.Is(err, ErrPaused) && h.options.skipsPause() {
+			return nil, err
 		}
 		if e, ok := errors.AsType[*callError](err); ok && held && (mayBeOwn || k.mayHold) {
 			// Nobody renews the grant of a lost attempt, so it can't last longer than one lease.

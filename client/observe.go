@@ -57,7 +57,7 @@ func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation,
 		var wait time.Duration
 		cutOff, pause := false, holdRetryFirst
 		for {
-			x, err := b.observeOnce(ctx, key, version, wait)
+			x, err := b.observeOnce(ctx, key, observeRequest{version: version, wait: wait})
 			switch {
 			case err == nil:
 				if x.Version != version && !yield(observationOf(x), nil) {
@@ -78,7 +78,7 @@ func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation,
 	}
 }
 
-func observationOf(x *wire.Options) Observation {
+func observationOf(x *wire.Fields) Observation {
 	o := Observation{Count: int(x.Count)}
 	for _, h := range x.Holders.List() {
 		if h.Slots == wire.Unlimited {
@@ -89,13 +89,24 @@ func observationOf(x *wire.Options) Observation {
 	return o
 }
 
-// observeOnce returns the holders when their version differs, or after wait.
-func (b *Broker) observeOnce(ctx context.Context, key string, version uint64, wait time.Duration) (*wire.Options, error) {
+// observeRequest asks for the holders of a key, or for the state of one grant.
+type observeRequest struct {
+	version uint64 // of the holders that the caller knows
+	token   uint64 // of the grant, or 0
+	wait    time.Duration
+}
+
+// observeOnce returns the server's answer when it has news, or after the wait.
+func (b *Broker) observeOnce(ctx context.Context, key string, o observeRequest) (*wire.Fields, error) {
 	c := b.calls.Get().(*call)
 	defer b.recycle(c)
-	c.op, c.key, c.wait, c.observed = wire.OpObserve, key, uint32(seconds(wait)), &wire.Options{Version: version}
+	c.op, c.key, c.token, c.wait = wire.OpObserve, key, o.token, uint32(seconds(o.wait))
+	c.observed = &wire.Fields{Options: wire.Options{Version: o.version}}
+	if o.token != 0 {
+		c.level = wire.PauseLevel
+	}
 	c.began = b.clock.mono()
-	c.deadline = c.began + max(wait+observeGrace, immediateTimeout)
+	c.deadline = c.began + max(o.wait+observeGrace, immediateTimeout)
 	bad := checkKey(key)
 	if ctx.Err() != nil {
 		bad = &fault{kind: ErrCancelled, cause: ctx.Err()}
@@ -113,12 +124,12 @@ func (b *Broker) observeOnce(ctx context.Context, key string, version uint64, wa
 
 // appendObserve appends a request for the holders. Callers hold b.mu, as for handleObserveReply.
 func (s *session) appendObserve(buf []byte, c *call, now instant) []byte {
-	x := wire.Fields{Options: *c.observed}
+	x := *c.observed
 	x.Wait = max(0, min(time.Duration(c.wait)*time.Second, c.deadline-observeGrace-now.mono))
 	s.acquires.remove(c)
 	s.markSent(c, now)
 	c.answerDueAt += x.Wait
-	return wire.Request{Op: c.op, Owner: c.owner, Key: c.key, Ext: &x}.Append(buf)
+	return wire.Request{Op: c.op, Owner: c.owner, Token: c.token, Key: c.key, Ext: &x}.Append(buf)
 }
 
 // handleObserveReply handles the O or B for c.
@@ -126,8 +137,8 @@ func (s *session) handleObserveReply(c *call, r wire.Reply, now time.Duration) {
 	switch {
 	case r.Op == wire.OpBusy:
 		s.b.finish(c, refusal(r), now)
-	case r.Op == c.op && r.Ext.Version != 0:
-		c.observed = new(r.Ext.Options)
+	case r.Op == c.op && (r.Ext.Version != 0 || c.token != 0):
+		c.observed = new(*r.Ext)
 		s.b.finish(c, nil, now)
 	default:
 		s.unexpectedReply(r, now)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,15 +46,55 @@ func (o *HoldOptions) outcomeOf(err, stopped error) Outcome {
 	return Succeeded
 }
 
-// releaseAfter returns the options of the release after work.
-func (o *HoldOptions) releaseAfter(outcome Outcome) ReleaseOptions {
-	switch {
-	case !o.Report && !o.isJob():
-		return ReleaseOptions{}
-	case outcome == Succeeded:
-		return ReleaseOptions{Outcome: Succeeded, Cooldown: o.Cooldown}
+// ending is how the work of Hold has ended.
+type ending struct {
+	outcome   Outcome
+	err       error // what work returned
+	cancelled error // the error of its context at that moment
+	stop      error // the StopError that kept it from succeeding, or nil
+}
+
+// panicked is the ending of work that doesn't return.
+var panicked = ending{outcome: Failed, err: errors.New("the work panicked")}
+
+// endingOf returns the ending of work with the context ctx that has just returned err.
+func (o *HoldOptions) endingOf(ctx context.Context, err error) ending {
+	e := ending{err: err, cancelled: ctx.Err()}
+	e.outcome = o.outcomeOf(err, e.cancelled)
+	if cause := context.Cause(ctx); e.outcome != Succeeded && errors.Is(cause, ErrStopped) {
+		e.outcome, e.stop = Interrupted, cause
 	}
-	return ReleaseOptions{Outcome: outcome}
+	return e
+}
+
+// releaseAfter returns the options of the release after work.
+func (o *HoldOptions) releaseAfter(e ending) ReleaseOptions {
+	reports := o.Report || o.isJob() || o.KeepOutput || e.stop != nil
+	switch {
+	case !reports:
+		return ReleaseOptions{}
+	case e.outcome == Succeeded:
+		return ReleaseOptions{Outcome: Succeeded, Cooldown: o.Cooldown}
+	case o.KeepOutput && e.err != nil:
+		return ReleaseOptions{Outcome: e.outcome, Output: e.err.Error()}
+	}
+	return ReleaseOptions{Outcome: e.outcome}
+}
+
+// errorAfter returns the error of Hold after work. lost is why the lock or its release has failed, or nil.
+func (o *HoldOptions) errorAfter(e ending, lost error) error {
+	reason := cmp.Or(lost, e.stop)
+	cutOff := e.cancelled != nil && e.outcome != Succeeded
+	saysNothingNew := e.err == nil || errors.Is(e.err, context.Canceled) || e.err == reason
+	switch {
+	case reason == nil && e.err == nil && cutOff && o.dependsOnSuccess():
+		return fmt.Errorf("%w: %w", ErrInterrupted, e.cancelled)
+	case reason == nil:
+		return e.err
+	case saysNothingNew:
+		return reason
+	}
+	return fmt.Errorf("%w; work returned: %w", reason, e.err)
 }
 
 // dependsOnSuccess reports whether nil from Hold promises a recorded success or a cooldown.

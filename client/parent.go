@@ -37,7 +37,7 @@ func (h *holder) attemptUnlessNested(ctx context.Context, key string, k *claim) 
 
 	// After ErrHeld, the caller would leave its job to the process that waits for it.
 	if errors.Is(err, ErrHeld) {
-		answer, observeErr := h.b.observeOnce(ctx, key, 0, 0)
+		answer, observeErr := h.b.observeOnce(ctx, key, observeRequest{})
 		if observeErr == nil && h.isBlockedByParent(observationOf(answer)) {
 			cancel(errHeldByParent)
 		}

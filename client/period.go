@@ -126,7 +126,7 @@ func (h *holder) ownPeriodEnd() uint64 {
 func (h *holder) orPeriodOver(err error) error {
 	// The wall clock can reach the end first, for example after the machine has slept.
 	isOver := h.periodEnd != 0 && h.b.clock.mono() >= h.periodEnd || h.periodEndedDuringWait()
-	if !isOver || !errors.Is(err, ErrTimeout) {
+	if !isOver || !errors.Is(err, ErrTimeout) || errors.Is(err, ErrPaused) {
 		return err
 	}
 	f := fault{kind: ErrPeriodOver, cause: err}

@@ -128,6 +128,9 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	}
 	switch r.Op {
 	case wire.OpAcquire:
+		if c.claimed && r.Ext != nil {
+			s.b.noteStop(c.ticket, r.Ext.Intervention)
+		}
 		s.b.granted(c, r.Token, now)
 	case wire.OpQueued:
 		c.inQueue = true
@@ -159,7 +162,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 	if floor := c.sess.probe.floor; floor.mono > start.mono {
 		start = floor
 	}
-	t.token = token
+	t.token, t.stoppable = token, c.claimed && c.sess.level >= wire.PauseLevel
 	t.extend(start, c.lease)
 	if c.sess.durable {
 		t.domain = DomainCluster
@@ -213,7 +216,18 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 			s.b.markLost(t)
 		}
 	}
+	if r.Op == wire.OpRenew && r.Ext != nil && r.Ext.Stop {
+		s.b.noteStop(s.b.renewedTicket(c), r.Ext.Intervention)
+	}
 	s.b.finish(c, f, now.mono)
+}
+
+// renewedTicket returns the ticket with the grant that c renews, or nil.
+func (b *Broker) renewedTicket(c *call) *Ticket {
+	if c.ticket != nil {
+		return c.ticket
+	}
+	return b.heldTicket(c.key, c.token)
 }
 
 // sentPlain returns the oldest plain release or renewal with the key and token of r, or nil.

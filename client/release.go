@@ -34,6 +34,9 @@ type ReleaseOptions struct {
 	Outcome Outcome
 	// Code is the exit code with Failed, or the signal with Signalled and Interrupted.
 	Code uint32
+	// Output is what the work printed, or its error. Operators can read it. Only its last 4,096 bytes are sent,
+	// and below feature level 7 none.
+	Output string
 }
 
 func (o ReleaseOptions) check(key string, shared bool) error {
@@ -52,7 +55,7 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 }
 
 // setRelease gives the release c its options. t is nil if the caller only has the token.
-func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *wire.Trace) {
+func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
 	c.with, c.trace = o, trace
 	switch {
 	case o.Outcome != 0 && t != nil && t.scheduled:

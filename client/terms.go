@@ -17,7 +17,12 @@ func (o *HoldOptions) periodic() bool { return o.OncePer != 0 || o.Schedule != "
 func (o *HoldOptions) scheduled() bool { return o.periodic() || o.Overdue != 0 }
 
 // isJob reports whether the keys should get a job record.
-func (o *HoldOptions) isJob() bool { return o.scheduled() || o.Record || o.NoOverdue || o.Cooldown > 0 }
+func (o *HoldOptions) isJob() bool {
+	return o.scheduled() || o.Record || o.NoOverdue || o.Cooldown > 0 || o.setsAlerts()
+}
+
+// setsAlerts reports whether the options say when the job should alert.
+func (o *HoldOptions) setsAlerts() bool { return o.WarnAfter != 0 || o.AlertAfter != 0 }
 
 func (o *HoldOptions) exclusive() bool { return !o.Shared && o.Slots <= 1 }
 
@@ -45,12 +50,16 @@ func (o *HoldOptions) checkTerms(keys int) *fault {
 		return &fault{kind: ErrUnsupportedDuration, detail: "Overdue must be 0s to 400 days, not " + o.Overdue.String()}
 	case o.Overdue != 0 && o.NoOverdue:
 		return invalidOptions("use either Overdue or NoOverdue")
+	case o.WarnAfter < 0 || o.WarnAfter > wire.MaxWarnAfter:
+		return &fault{kind: ErrUnsupportedDuration, detail: "WarnAfter must be 0s to 365 days, not " + o.WarnAfter.String()}
+	case o.AlertAfter < 0 || o.AlertAfter > wire.MaxAlertAfter:
+		return invalidOptions(fmt.Sprintf("AlertAfter must be 0 to %d, not %d", wire.MaxAlertAfter, o.AlertAfter))
 	case o.Slots < 0 || uint64(o.Slots) >= wire.Unlimited:
 		return invalidOptions(fmt.Sprintf("Slots is out of range: %d; for no limit, use Shared", o.Slots))
 	case o.Shared && o.Slots != 0:
 		return invalidOptions("use either Shared or Slots")
 	case !o.exclusive() && (o.isJob() || o.Minimum > 0):
-		return invalidOptions("Cooldown, Minimum, Schedule, OncePer, Overdue, NoOverdue and Record need an exclusive lock")
+		return invalidOptions("Cooldown, Minimum, Schedule, OncePer, Overdue, NoOverdue, WarnAfter, AlertAfter and Record need an exclusive lock")
 	case len(o.Note) > wire.MaxNote || !utf8.ValidString(o.Note):
 		return invalidOptions("a note must be at most 256 bytes of UTF-8")
 	}
@@ -84,10 +93,12 @@ func (o *HoldOptions) checkPeriod(keys int) *fault {
 // setTerms translates the options for the wire. A plain Hold has no terms.
 func (h *holder) setTerms() *fault {
 	o := &h.options
-	if !o.isJob() && o.level() < wire.ShareLevel {
+	isPlain := !o.isJob() && o.level() < wire.ShareLevel && !o.SkipPaused && !o.KeepOutput
+	if isPlain {
 		return nil
 	}
 	h.terms = &wire.Options{Overdue: o.Overdue, NoOverdue: o.NoOverdue, Job: o.isJob(), Note: o.Note}
+	h.terms.WarnAfter, h.terms.AlertAfter, h.terms.SkipPaused = o.WarnAfter, uint64(o.AlertAfter), o.skipsPause()
 	if !o.exclusive() {
 		h.terms.Slots = cmp.Or(uint64(o.Slots), wire.Unlimited)
 	}

@@ -38,10 +38,11 @@ type Ticket struct {
 	key       string
 	token     uint64
 	owner     uint64
-	trace     *wire.Trace // of its acquire, or nil
+	trace     *traceParent // of its acquire, or nil
 	domain    Domain
 	shared    bool          // others may hold the key too
 	scheduled bool          // its job depends on the outcome
+	stoppable bool          // the server accepts stop requests for it
 	state     atomic.Uint32 // holds a ticketState
 
 	// The end of the lease on both clocks of the broker, in nanoseconds. It only increases,
@@ -58,6 +59,8 @@ type Ticket struct {
 	ctx        context.Context // created by the first call of Context
 	cancel     context.CancelCauseFunc
 	timer      *time.Timer // cancels ctx
+	stop       error       // a StopError once an operator has asked its work to stop
+	onStop     context.CancelCauseFunc
 }
 
 // ticketState is the state of a ticket, apart from the expiry of its lease.

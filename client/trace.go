@@ -49,12 +49,14 @@ var outcomes = []struct {
 	failed bool // set the span's status to error: the result is unknown, or no server was available
 }{
 	{ErrLost, "lost", true},
+	{ErrStopped, "stopped", false},
 	{ErrNoCooldown, "no_cooldown", true},
 	{ErrNotCurrent, "not_current", false},
 	{ErrIndeterminate, "indeterminate", true},
 	{ErrAuthFailed, "auth_refused", true},
 	{ErrNotConnected, "not_connected", true},
 	{ErrClientCapacity, "client_capacity", false},
+	{ErrPaused, "paused", false},
 	{ErrTimeout, "timeout", false},
 	{ErrDone, "done", false},
 	{ErrDenied, "denied", true},
@@ -137,8 +139,33 @@ func WithTraceParent(ctx context.Context, traceparent string) context.Context {
 	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{"traceparent": traceparent})
 }
 
+// WithTraceState adds a W3C tracestate header, such as the variable TRACESTATE, to the trace in ctx. It ignores
+// an invalid header, and a context without a trace.
+func WithTraceState(ctx context.Context, tracestate string) context.Context {
+	parent := trace.SpanContextFromContext(ctx)
+	state, err := trace.ParseTraceState(tracestate)
+	if err != nil || state.Len() == 0 || !parent.IsValid() {
+		return ctx
+	}
+	return trace.ContextWithSpanContext(ctx, parent.WithTraceState(state))
+}
+
+// traceParent is the parent of the server's span.
+type traceParent struct {
+	id    wire.Trace
+	state trace.TraceState
+}
+
+// addTo adds the parent to a request. It leaves out a state that is too long.
+func (t *traceParent) addTo(x *wire.Fields) {
+	x.Trace = t.id
+	if state := t.state.String(); len(state) <= wire.MaxTraceState {
+		x.TraceState = state
+	}
+}
+
 // traceOf returns the parent for the server's span: s, or else the span in ctx, or nil.
-func traceOf(ctx context.Context, s *span) *wire.Trace {
+func traceOf(ctx context.Context, s *span) *traceParent {
 	if s != nil {
 		ctx = s.ctx
 	}
@@ -146,18 +173,18 @@ func traceOf(ctx context.Context, s *span) *wire.Trace {
 	if !parent.IsValid() {
 		return nil
 	}
-	t := new(wire.Trace)
-	*(*trace.TraceID)(t[:]), *(*trace.SpanID)(t[16:]), t[24] = parent.TraceID(), parent.SpanID(), byte(parent.TraceFlags())
+	t := &traceParent{state: parent.TraceState()}
+	*(*trace.TraceID)(t.id[:]), *(*trace.SpanID)(t.id[16:]), t.id[24] = parent.TraceID(), parent.SpanID(), byte(parent.TraceFlags())
 	return t
 }
 
 // continueTrace returns ctx with the parent t, unless t is nil or ctx has a span.
-func continueTrace(ctx context.Context, t *wire.Trace) context.Context {
+func continueTrace(ctx context.Context, t *traceParent) context.Context {
 	if t == nil || trace.SpanContextFromContext(ctx).IsValid() {
 		return ctx
 	}
 	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
-		TraceID: trace.TraceID(t[:]), SpanID: trace.SpanID(t[16:]), TraceFlags: trace.TraceFlags(t[24]),
+		TraceID: trace.TraceID(t.id[:]), SpanID: trace.SpanID(t.id[16:]), TraceFlags: trace.TraceFlags(t.id[24]), TraceState: t.state,
 	}))
 }
 

@@ -88,7 +88,7 @@ func (w *waitLog) explain(key string) []slog.Attr {
 	if !status.Queued { // during an outage nobody would answer, and a crowded server must be left alone
 		return []slog.Attr{slog.String("reason", status.Reason)}
 	}
-	answer, err := w.h.b.observeOnce(w.ctx, key, 0, 0)
+	answer, err := w.h.b.observeOnce(w.ctx, key, observeRequest{})
 	if err != nil {
 		return []slog.Attr{slog.String("reason", status.Reason)}
 	}

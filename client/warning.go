@@ -36,6 +36,9 @@ const (
 	WarnShortOverdue
 	// WarnOverdueKept means that the server's feature level is too low for NoOverdue.
 	WarnOverdueKept
+	// WarnIgnoredOption means that the server's feature level is too low for WarnAfter, AlertAfter or KeepOutput.
+	// The work runs without them.
+	WarnIgnoredOption
 )
 
 // Warning describes something that can make a job miss a run. The zero value means none.
@@ -46,14 +49,15 @@ type Warning struct {
 
 // cures has the advice of the log for each kind.
 var cures = [...]string{
-	WarnOtherPeriod:  "give each job its own key",
-	WarnLaterPeriod:  "to make up for a missed period, set Again",
-	WarnEarlyStart:   "use Schedule, which accepts an early start",
-	WarnOffSchedule:  "check Schedule and Location, or raise LateAfter",
-	WarnConflict:     "use the same Schedule and Location on all machines",
-	WarnCronTZ:       "use Schedule, or set Location",
-	WarnShortOverdue: "use a longer Overdue, or Schedule without Overdue",
-	WarnOverdueKept:  `upgrade all nodes, then run "ticketing upgrade finalize"`,
+	WarnOtherPeriod:   "give each job its own key",
+	WarnLaterPeriod:   "to make up for a missed period, set Again",
+	WarnEarlyStart:    "use Schedule, which accepts an early start",
+	WarnOffSchedule:   "check Schedule and Location, or raise LateAfter",
+	WarnConflict:      "use the same Schedule and Location on all machines",
+	WarnCronTZ:        "use Schedule, or set Location",
+	WarnShortOverdue:  "use a longer Overdue, or Schedule without Overdue",
+	WarnOverdueKept:   `upgrade all nodes, then run "ticketing upgrade finalize"`,
+	WarnIgnoredOption: `upgrade all nodes, then run "ticketing upgrade finalize"`,
 }
 
 func warningf(kind WarningKind, format string, args ...any) Warning {
@@ -67,6 +71,10 @@ func (h *holder) warn(w Warning) {
 	}
 	if h.options.Warn != nil {
 		h.options.Warn(w)
+	}
+	if w.Kind == WarnIgnoredOption {
+		h.log("option is ignored", w)
+		return
 	}
 	h.log("job may miss a run", w)
 }
@@ -85,6 +93,7 @@ func (h *holder) warnOfJob(skipped bool) {
 	h.warn(h.ignoredCronTZ())
 	h.warn(h.shortOverdue())
 	h.warn(h.keptOverdue())
+	h.warn(h.ignoredOptions())
 	h.warn(h.conflict())
 	if !skipped {
 		h.warn(h.otherPeriod())
@@ -120,6 +129,27 @@ func (h *holder) keptOverdue() Warning {
 		return Warning{}
 	}
 	return warningf(WarnOverdueKept, "an earlier overdue limit stays: its removal needs feature level %d, but the level is %d", wire.ScheduleLevel, h.answer.level)
+}
+
+// ignoredOptions warns only a run that starts, so that a job's other machines stay silent.
+func (h *holder) ignoredOptions() Warning {
+	if !h.granted || h.answer.level >= wire.PauseLevel {
+		return Warning{}
+	}
+	var ignored []string
+	if h.options.WarnAfter != 0 {
+		ignored = append(ignored, "the time after which a run is slow")
+	}
+	if h.options.AlertAfter != 0 {
+		ignored = append(ignored, "the number of failures before an alert")
+	}
+	if h.options.KeepOutput {
+		ignored = append(ignored, "the output of a failed run")
+	}
+	if len(ignored) == 0 {
+		return Warning{}
+	}
+	return warningf(WarnIgnoredOption, "below feature level %d, the server can't store %s", wire.PauseLevel, strings.Join(ignored, ", or "))
 }
 
 func (h *holder) conflict() Warning {

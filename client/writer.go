@@ -23,7 +23,7 @@ const (
 // other callers, so that one system call can send several requests.
 func (s *session) write() {
 	b := s.b
-	buf := make([]byte, 0, maxWrite+wire.MaxBody)
+	buf := make([]byte, 0, maxWrite+wire.MaxReleaseBody)
 	for {
 		select {
 		case <-s.wake:

@@ -2,7 +2,8 @@
 //
 //	broker, server := clienttest.Start(t)
 //
-// [Server.Revoke] takes a lock away, to test how the application handles a lost lock.
+// [Server.Revoke] takes a lock away, to test how the application handles a lost lock. [Server.Stop] and
+// [Server.PauseJob] do what an operator can do to a job.
 package clienttest
 
 import (
@@ -21,6 +22,9 @@ import (
 
 // timeout limits each wait for the server. It is long for busy machines.
 const timeout = time.Minute
+
+// operator is who asks for a stop or a pause.
+const operator = "clienttest"
 
 // maxConnections is the default of a real server.
 const maxConnections = 1024
@@ -91,10 +95,40 @@ func (s *Server) Held(key string) bool { return s.service.Key(key).Held }
 // the key has no job record, or if the job is running.
 func (s *Server) ResetJob(key string) {
 	s.t.Helper()
+	s.operate("reset job", key, func(done func(error)) { s.service.ResetJob(key, false, done) })
+}
+
+// PauseJob pauses a job for d: its calls of Hold get client.ErrPaused. The test fails if the key has no job
+// record, so run the job once before.
+func (s *Server) PauseJob(key string, d time.Duration, reason string) {
+	s.t.Helper()
+	s.operate("pause job", key, func(done func(error)) { s.service.Pause(key, d, operator, reason, done) })
+}
+
+// ResumeJob ends the pause of a job. The test fails if the job is not paused.
+func (s *Server) ResumeJob(key string) {
+	s.t.Helper()
+	s.operate("resume job", key, func(done func(error)) { s.service.Resume(key, done) })
+}
+
+// Stop asks the holder of a lock to stop: Hold cancels its work, and returns client.ErrStopped. The lock
+// stays held until then. The test fails unless a call of Hold has the lock.
+//
+// Brokers from Start and NewBroker notice at once, and others at their next renewal.
+func (s *Server) Stop(key, reason string) {
+	s.t.Helper()
+	token := s.service.Key(key).Token
+	s.operate("stop", key, func(done func(error)) { s.service.Stop(key, token, operator, reason, 0, done) })
+	s.renewEverywhere(key, token)
+}
+
+// operate waits for an operator's action, and fails the test if the server rejects it.
+func (s *Server) operate(name, key string, action func(done func(error))) {
+	s.t.Helper()
 	done := make(chan error, 1)
-	s.service.ResetJob(key, false, func(err error) { done <- err })
+	action(func(err error) { done <- err })
 	if err := <-done; err != nil {
-		s.t.Errorf("clienttest: reset job %q: %v", key, err)
+		s.t.Errorf("clienttest: %s %q: %v", name, key, err)
 	}
 }
 
@@ -114,13 +148,18 @@ func (s *Server) Revoke(key string) {
 		s.t.Errorf("clienttest: revoke %q: the lock is not held", key)
 		return
 	}
+	s.renewEverywhere(key, grant.Token)
+}
+
+// renewEverywhere renews a grant through each broker. The answer tells its holder what has happened to it.
+func (s *Server) renewEverywhere(key string, token uint64) {
+	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, broker := range s.brokers {
-		// The rejected renewal ends the ticket.
-		err := broker.Renew(context.Background(), key, grant.Token, time.Second)
-		if !errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrClosed) {
-			s.t.Errorf("clienttest: revoke %q: %v", key, err)
+		err := broker.Renew(context.Background(), key, token, time.Second)
+		if err != nil && !errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrClosed) {
+			s.t.Errorf("clienttest: notify the holder of %q: %v", key, err)
 		}
 	}
 }

@@ -98,3 +98,34 @@ func TestOnlyExclusiveTicketsFence(t *testing.T) {
 		}
 	}
 }
+
+func TestStopCancelsTheWorkAndKeepsTheKey(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	err := broker.Hold(t.Context(), []string{"job"}, client.HoldOptions{}, func(ctx context.Context, _ []*client.Ticket) error {
+		server.Stop("job", "it hangs")
+		if ctx.Err() == nil || !server.Held("job") {
+			t.Errorf("context: %v; held: %v", ctx.Err(), server.Held("job"))
+		}
+		return nil
+	})
+	if stop, _ := errors.AsType[client.StopError](err); stop.Reason != "it hangs" || server.Held("job") {
+		t.Errorf("got %v; held: %v", err, server.Held("job"))
+	}
+}
+
+func TestAPausedJobIsSkippedUntilItIsResumed(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	run := func(want error) {
+		t.Helper()
+		options := client.HoldOptions{Record: true, SkipPaused: true}
+		err := broker.Hold(t.Context(), []string{"job"}, options, func(context.Context, []*client.Ticket) error { return nil })
+		if !errors.Is(err, want) {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+	}
+	run(nil)
+	server.PauseJob("job", time.Hour, "migration")
+	run(client.ErrPaused)
+	server.ResumeJob("job")
+	run(nil)
+}
