@@ -129,7 +129,7 @@ impl TicketBroker {
                 immediate,
                 lease,
                 deadline,
-                trace,
+                trace: trace.clone(),
                 claim: claim.cloned(),
                 attempt: 0,
                 queued: false,

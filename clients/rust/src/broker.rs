@@ -120,7 +120,12 @@ impl TicketBroker {
 
     /// Returns the trace context of the calling task.
     pub(crate) fn trace(&self) -> Option<Trace> {
-        (self.0.cluster.config.trace)()
+        let config = &self.0.cluster.config;
+        let trace = (config.trace)()?;
+        match config.trace_state.as_ref().and_then(|header| header()) {
+            Some(header) => Some(trace.with_state(&header)),
+            None => Some(trace),
+        }
     }
 
     /// Closes all connections, unless a lock or a request needs them.

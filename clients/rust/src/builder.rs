@@ -6,7 +6,10 @@ use crate::{
     Error, ErrorKind, TicketBroker, TlsMode,
     config::{Config, Dial, MAX_NODES, parse_address},
     input, trace,
-    wire::{self, extension::parse_trace_parent},
+    wire::{
+        self,
+        extension::{Trace, parse_trace_parent},
+    },
 };
 
 /// The default limit of pending acquires.
@@ -57,6 +60,7 @@ impl Default for Builder {
                 token: Arc::new(|| Ok(Vec::new())),
                 has_token_file: false,
                 trace: Arc::new(trace::current),
+                trace_state: None,
                 tls: TlsMode::Off,
                 server_name: None,
                 certificate: None,
@@ -136,7 +140,14 @@ impl Builder {
     ///
     /// With the feature `opentelemetry`, the default is the span of the current OpenTelemetry context.
     pub fn trace_parent_fn(mut self, header: impl Fn() -> Option<String> + Send + Sync + 'static) -> Self {
-        self.config.trace = Arc::new(move || parse_trace_parent(&header()?));
+        self.config.trace = Arc::new(move || parse_trace_parent(&header()?).map(Trace::new));
+        self
+    }
+
+    /// Adds the W3C `tracestate` header to that of [`trace_parent_fn`](Self::trace_parent_fn). A header is ignored
+    /// if it is longer than 512 bytes, or not printable ASCII.
+    pub fn trace_state_fn(mut self, header: impl Fn() -> Option<String> + Send + Sync + 'static) -> Self {
+        self.config.trace_state = Some(Arc::new(header));
         self
     }
 

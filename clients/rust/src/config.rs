@@ -33,6 +33,7 @@ type TokenSource = Arc<dyn Fn() -> io::Result<Vec<u8>> + Send + Sync>;
 
 /// Returns the trace context of the caller.
 type TraceSource = Arc<dyn Fn() -> Option<Trace> + Send + Sync>;
+type HeaderSource = Arc<dyn Fn() -> Option<String> + Send + Sync>;
 
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
@@ -48,6 +49,8 @@ pub(crate) struct Config {
     pub token: TokenSource,
     pub has_token_file: bool,
     pub trace: TraceSource,
+    /// Replaces the state of that context.
+    pub trace_state: Option<HeaderSource>,
     pub tls: TlsMode,
     pub server_name: Option<String>,
     pub certificate: Option<(PathBuf, PathBuf)>,

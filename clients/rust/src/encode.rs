@@ -11,7 +11,7 @@ use crate::{
     terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
-        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, Outcome, SCHEDULE_LEVEL, millis},
+        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, MAX_OUTPUT, Outcome, PAUSE_LEVEL, SCHEDULE_LEVEL, millis},
         seconds,
     },
 };
@@ -117,7 +117,7 @@ impl Acquire {
         let (key, lease, wait) = (&*self.key, self.lease, seconds(left).min(wire::MAX_WAIT));
         let extended = |wait| {
             let lease = 1000 * u64::from(lease);
-            Frame { kind: b'A', id: owner, key, lease, wait, trace: self.trace, ..Frame::default() }
+            Frame { kind: b'A', id: owner, key, lease, wait, ..Frame::default() }.with_trace(self.trace.as_ref())
         };
         if let Some(feature) = self.claim.as_ref().and_then(|claim| claim.terms.feature()) {
             server.require(feature).map_err(Failed::Rejected)?;
@@ -140,7 +140,7 @@ impl Change {
     fn wants_extension(&self) -> bool {
         self.action.has_outcome()
             || self.action.needs_claim_level()
-            || matches!(self.action, Action::Release { trace: Some(_), .. })
+            || matches!(self.action, Action::Release { trace: Some(_), .. } | Action::Renew { stoppable: true, .. })
     }
 
     fn append(&mut self, server: &Server, out: &mut Vec<u8>) -> Result<(), Error> {
@@ -153,11 +153,14 @@ impl Change {
             Action::Cancel(ref claim) => {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
-            Action::Release { cooldown, outcome, trace, .. } if self.extended => {
+            Action::Release { cooldown, outcome, ref output, ref trace, .. } if self.extended => {
                 let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
                 let outcome = if too_new { Outcome::Signalled } else { outcome };
                 let (cooldown, outcome) = (millis(cooldown), outcome as u64);
-                Frame { kind: b'R', id, key, token, cooldown, outcome, trace, ..Frame::default() }.append(out);
+                let room = if server.level >= PAUSE_LEVEL { MAX_OUTPUT } else { 0 };
+                let output = &output.as_bytes()[output.len().saturating_sub(room)..];
+                let frame = Frame { kind: b'R', id, key, token, cooldown, outcome, output, ..Frame::default() };
+                frame.with_trace(trace.as_ref()).append(out);
             }
             Action::Renew { lease, .. } if self.extended => {
                 Frame { kind: b'K', id, key, token, lease: 1000 * u64::from(lease), ..Frame::default() }.append(out);

@@ -1,6 +1,6 @@
 use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
-use crate::Skip;
+use crate::{Pause, Skip, Stop};
 
 pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
 
@@ -85,6 +85,12 @@ pub enum ErrorKind {
     /// The work of a [`Job`](crate::Job) returned `Ok` after it was told to stop. The run is no success, so it
     /// ends no period and starts no cooldown.
     Interrupted,
+    /// An operator has asked the work of a hold to stop, so the run is not a success. [`Error::stop`] says who
+    /// and why. The locks were held until the future of the work had ended.
+    Stopped,
+    /// An operator has paused the job. [`Error::pause`] says who, why and until when. Test for it with
+    /// [`Error::is`]: the error is also `Held`, and its [`kind`](Error::kind) is `Timeout`.
+    Paused,
 }
 
 impl fmt::Display for ErrorKind {
@@ -120,6 +126,8 @@ impl fmt::Display for ErrorKind {
             Self::CutOff => "the holders are unknown",
             Self::Schedule => "schedule rejected",
             Self::Interrupted => "the work was interrupted, so the run is not a success",
+            Self::Stopped => "stopped by an operator",
+            Self::Paused => "the job is paused",
         })
     }
 }
@@ -138,7 +146,15 @@ pub struct Error {
     pub(crate) crowded: bool,
     /// The server doesn't fit the settings, so another connection to it would fail too.
     pub(crate) mismatch: bool,
-    skip: Option<Box<Skip>>,
+    details: Option<Box<Details>>,
+}
+
+/// What a server has said about a job.
+#[derive(Clone)]
+enum Details {
+    Skip(Skip),
+    Stop(Stop),
+    Pause(Pause),
 }
 
 /// What the caller asked for.
@@ -160,7 +176,7 @@ impl Error {
             queued: Duration::ZERO,
             crowded: false,
             mismatch: false,
-            skip: None,
+            details: None,
         }
     }
 
@@ -176,6 +192,17 @@ impl Error {
             format!("the key is cooling down for another {cooldown:?}")
         };
         Self { queued, ..Self::new(ErrorKind::Timeout, why).because(ErrorKind::Held) }
+    }
+
+    /// A `T` that names a pause.
+    pub(crate) fn paused(queued: Duration, pause: Pause) -> Self {
+        let why = pause.to_string().into();
+        Self { why, details: Some(Box::new(Details::Pause(pause))), ..Self::held(queued, Duration::ZERO) }
+    }
+
+    pub(crate) fn stopped(key: &Arc<str>, stop: Stop) -> Self {
+        let err = Self::new(ErrorKind::Stopped, stop.to_string()).during("hold", key, None, Duration::ZERO);
+        Self { details: Some(Box::new(Details::Stop(stop))), ..err }
     }
 
     /// A `B` with this code.
@@ -238,12 +265,31 @@ impl Error {
 
     /// Adds the details of a `D`.
     pub(crate) fn with_skip(self, skip: Skip) -> Self {
-        Self { why: skip.to_string().into(), skip: Some(Box::new(skip)), ..self }
+        Self { why: skip.to_string().into(), details: Some(Box::new(Details::Skip(skip))), ..self }
     }
 
     /// With [`ErrorKind::Done`]: the success that made this run unnecessary.
     pub fn skip(&self) -> Option<&Skip> {
-        self.skip.as_deref()
+        match self.details.as_deref()? {
+            Details::Skip(skip) => Some(skip),
+            _ => None,
+        }
+    }
+
+    /// With [`ErrorKind::Stopped`]: the operator's request.
+    pub fn stop(&self) -> Option<&Stop> {
+        match self.details.as_deref()? {
+            Details::Stop(stop) => Some(stop),
+            _ => None,
+        }
+    }
+
+    /// With [`ErrorKind::Paused`]: the pause of the job.
+    pub fn pause(&self) -> Option<&Pause> {
+        match self.details.as_deref()? {
+            Details::Pause(pause) => Some(pause),
+            _ => None,
+        }
     }
 
     pub(crate) fn why(&self) -> &str {
@@ -255,10 +301,10 @@ impl Error {
         self.kind
     }
 
-    /// Reports whether the error has this kind. An error can have two: a timeout also has the kind
+    /// Reports whether the error has this kind. An error can have several: a timeout also has the kind
     /// that says why nothing could be sent.
     pub fn is(&self, kind: ErrorKind) -> bool {
-        self.kind == kind || self.cause == Some(kind)
+        self.kind == kind || self.cause == Some(kind) || kind == ErrorKind::Paused && self.pause().is_some()
     }
 
     /// Reports whether the key may still be locked: by the acquire that failed, or because it was not
@@ -271,7 +317,7 @@ impl Error {
         match self.kind {
             ErrorKind::Indeterminate => true,
             ErrorKind::InsufficientLease => call.node.is_some(), // else nothing was sent
-            ErrorKind::NotCurrent | ErrorKind::Lost | ErrorKind::Nested => false,
+            ErrorKind::NotCurrent | ErrorKind::Lost | ErrorKind::Nested | ErrorKind::Stopped => false,
             _ => !matches!(call.operation, "acquire" | "observe"),
         }
     }
@@ -288,6 +334,9 @@ impl fmt::Display for Error {
                 write!(f, " after {:.1?}", call.took)?;
             }
             f.write_str(": ")?;
+        }
+        if self.is(ErrorKind::Paused) {
+            return write!(f, "{}: {}", ErrorKind::Paused, self.why); // its other kinds would name a holder
         }
         write!(f, "{}", self.kind)?;
         if let Some(cause) = self.cause {

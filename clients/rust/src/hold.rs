@@ -1,8 +1,8 @@
-use std::{fmt, future::poll_fn, pin::pin, sync::Arc, task::Poll, time::Duration};
+use std::{fmt, future::poll_fn, sync::Arc, task::Poll, time::Duration};
 
 use tokio::{
     task::{AbortHandle, JoinSet},
-    time::{Instant, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use crate::{
@@ -51,6 +51,7 @@ pub struct Hold {
     lease: Duration,
     wait: Option<Duration>,
     once: bool,
+    drop_after: Duration,
     pub(crate) terms: Terms,
     waiting: Box<dyn Fn(&str) + Send + Sync>,
 }
@@ -71,6 +72,7 @@ impl Hold {
             lease: DEFAULT_LEASE,
             wait: None,
             once: false,
+            drop_after: Duration::ZERO,
             terms: Terms::default(),
             waiting: Box::new(|_| {}),
         }
@@ -122,6 +124,14 @@ impl Hold {
         self
     }
 
+    /// Lets the work continue for this time after an operator has asked it to stop, while the locks stay held. It
+    /// learns of that from [`Lock::stopped`], and should clean up and wait for its tasks and threads. The default is
+    /// zero: its future is dropped at once. `Duration::MAX` never drops it.
+    pub fn drop_after(mut self, time: Duration) -> Self {
+        self.drop_after = time;
+        self
+    }
+
     /// Calls a function with the reason after a wait of 5 s, and then once a minute. With or without it, a
     /// wait of 10 s is a warning of `tracing` that names the holder.
     pub fn on_waiting(mut self, waiting: impl Fn(&str) + Send + Sync + 'static) -> Self {
@@ -139,6 +149,9 @@ impl Hold {
     /// **If a lock can't be renewed, the future of `work` is dropped before the lease can end.** Tasks
     /// and threads that it started go on: stop them when [`Lock::expired`] returns.
     ///
+    /// It is also dropped when an operator asks the holder to stop, by the next renewal at the latest. The locks are
+    /// then released. If the work has tasks or threads, use [`drop_after`](Self::drop_after) to wait for them.
+    ///
     /// # Errors
     ///
     /// - [`ErrorKind::Held`]: another client holds a lock, and the wait is over or `try_once` is set.
@@ -146,6 +159,8 @@ impl Hold {
     /// - [`ErrorKind::Nested`]: this runs inside the `work` of a holder of one of the locks, or under a
     ///   `ticketing run` that holds it. Locks are not reentrant. A spawned task is not inside: it waits for the lock.
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
+    /// - [`ErrorKind::Stopped`]: an operator asked the holder to stop before `work` was done.
+    /// - [`ErrorKind::Paused`]: the key is a paused job, and the wait is over. This is also `Held`.
     /// - [`ErrorKind::Unsupported`]: the server is too old for an option. `work` was not called.
     /// - [`ErrorKind::Config`]: no server fits the settings, such as the CA or the client certificate.
     /// - `Denied`, `OverQuota`, `AuthenticationFailed`, `InvalidOptions`, `InvalidKey`,
@@ -155,7 +170,7 @@ impl Hold {
     ///
     /// If the future is dropped, `work` is dropped, and the locks are released in the background.
     pub async fn run<F: Future>(self, work: impl FnOnce(Vec<Lock>) -> F) -> Result<F::Output, Error> {
-        self.run_and_release(work, |_| Outcome::Failed).await
+        self.run_and_release(work, |_| Outcome::Failed, |_| None).await
     }
 
     /// Like [`run`](Self::run), but if `work` returns `Ok`, the keys stay unavailable for `cooldown` after
@@ -172,37 +187,55 @@ impl Hold {
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
         self.terms.cooldown = cooldown;
-        self.run_and_release(work, Outcome::of).await
+        self.run_and_release(work, Outcome::of, |_| None).await
     }
 
     pub(crate) async fn run_and_release<F: Future>(
         self,
         work: impl FnOnce(Vec<Lock>) -> F,
         outcome_of: impl FnOnce(&F::Output) -> Outcome,
+        output_of: impl FnOnce(&F::Output) -> Option<String>,
     ) -> Result<F::Output, Error> {
         let keys = self.check()?;
         let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
         self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
-        let mut kept = self.acquire_all(&keys).await?;
+        let mut kept = self.acquire_all(&keys).await.inspect_err(log_pause)?;
         let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
         // From here on, a minimum holds, and a dropped future is an interruption.
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted)));
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted), ""));
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
-        let result = tokio::select! { biased;
-            output = HELD.scope(held, work(locks)) => match kept.iter().find(|kept| kept.ticket.remaining().is_zero()) {
-                None => Ok(output),
-                Some(kept) => Err(self.lost(&kept.ticket)),
-            },
+        let returned = tokio::select! { biased;
+            returned = HELD.scope(held, work(locks)) => Ok(returned),
             lost = self.first_lost(&kept) => Err(lost),
+            stopped = first_stopped(&kept, self.drop_after) => Err(stopped),
         };
-        let outcome = result.as_ref().map_or(Outcome::Failed, outcome_of);
+        let output = returned.as_ref().ok().and_then(output_of).unwrap_or_default();
+        let result = returned.and_then(|returned| self.check_undisturbed(&kept).map(|()| returned));
+        let outcome = match &result {
+            Ok(returned) => report(outcome_of(returned)),
+            Err(err) if err.kind() == ErrorKind::Stopped => Outcome::Interrupted,
+            Err(_) => report(Outcome::Failed),
+        };
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(cooldown, report(outcome)));
+        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(cooldown, outcome, &output));
         let released = self.release(kept).await;
-        result.and_then(|output| released.map(|()| output))
+        match (result, released) {
+            (Err(stopped), Err(lost)) if stopped.kind() == ErrorKind::Stopped => Err(lost),
+            (result, released) => result.and_then(|returned| released.map(|()| returned)),
+        }
+    }
+
+    /// Fails if one of the locks is lost, or has been asked to stop.
+    fn check_undisturbed(&self, kept: &[Kept]) -> Result<(), Error> {
+        let mut locks = kept.iter().map(|kept| &kept.ticket);
+        if let Some(lock) = locks.clone().find(|lock| lock.remaining().is_zero()) {
+            return Err(self.lost(lock));
+        }
+        let stopped = locks.find_map(|lock| Some(Error::stopped(lock.shared_key(), lock.stop_request()?.clone())));
+        stopped.map_or(Ok(()), Err)
     }
 
     /// Returns the keys in the order in which they are acquired, so that two callers can't deadlock.
@@ -258,7 +291,8 @@ impl Hold {
                     Ok(()) => return Ok(kept),
                     Err(err) => {
                         drop(self.release(kept).await);
-                        if err.kind() == ErrorKind::Timeout && self.terms.is_period_over() {
+                        let timed_out = err.kind() == ErrorKind::Timeout && !err.is(ErrorKind::Paused);
+                        if timed_out && self.terms.is_period_over() {
                             return Err(err.into_kind(ErrorKind::PeriodOver));
                         }
                         if err.kind() != ErrorKind::Lost {
@@ -288,6 +322,7 @@ impl Hold {
             let ticket = tokio::select! {
                 ticket = parent::unless_nested(&self.broker, key, self.terms.slots.unwrap_or(1), acquire) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
+                stopped = first_stopped(kept, Duration::ZERO) => return Err(stopped),
             };
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
         }
@@ -295,8 +330,8 @@ impl Hold {
             let err = Error::new(ErrorKind::Timeout, "the lock was granted after the end of the period");
             return Err(err.during("hold", &keys[0], None, Duration::ZERO));
         }
-        // This process may have been stopped for long since the last grant.
-        kept.iter().find(|kept| kept.ticket.remaining().is_zero()).map_or(Ok(()), |kept| Err(self.lost(&kept.ticket)))
+        // This process may have been suspended for long since the last grant.
+        self.check_undisturbed(kept)
     }
 
     /// Acquires one lock, with as many attempts as it takes.
@@ -342,6 +377,9 @@ impl Hold {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,
             };
+            if err.is(ErrorKind::Paused) && self.terms.period.is_some() {
+                return Err(err);
+            }
             self.end_wait_at_next_tick(until);
             let (held, crowded, claimed) = (err.is(ErrorKind::Held), err.crowded, claim.attempts() > attempts);
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
@@ -400,12 +438,8 @@ impl Hold {
     /// Waits until the lease of a lock is about to end.
     async fn first_lost(&self, kept: &[Kept]) -> Error {
         let margin = self.lease / 20;
-        let mut ends: Vec<_> = kept.iter().map(|kept| Box::pin(kept.ticket.ending(margin))).collect();
-        let first = poll_fn(|cx| match ends.iter_mut().position(|end| end.as_mut().poll(cx).is_ready()) {
-            Some(at) => Poll::Ready(at),
-            None => Poll::Pending,
-        });
-        self.lost(&kept[pin!(first).await].ticket)
+        let (at, ()) = first_of(kept.iter().map(|kept| kept.ticket.ending(margin)).collect()).await;
+        self.lost(&kept[at].ticket)
     }
 
     fn lost(&self, lock: &Lock) -> Error {
@@ -455,6 +489,32 @@ impl Hold {
         }
         let errors = releases.join_all().await.into_iter().flatten();
         errors.max_by_key(|err| err.is(ErrorKind::Lost)).map_or(Ok(()), Err)
+    }
+}
+
+/// Waits until one of the futures is ready. Returns its position and its output.
+async fn first_of<F: Future>(futures: Vec<F>) -> (usize, F::Output) {
+    let mut futures: Vec<_> = futures.into_iter().map(Box::pin).collect();
+    poll_fn(|cx| {
+        let mut polled = futures.iter_mut().enumerate().map(|(at, f)| f.as_mut().poll(cx).map(|output| (at, output)));
+        polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
+    })
+    .await
+}
+
+/// Waits until one of the locks is asked to stop, and then for `delay`.
+async fn first_stopped(kept: &[Kept], delay: Duration) -> Error {
+    let (at, stop) = first_of(kept.iter().map(|kept| kept.ticket.stopped()).collect()).await;
+    if !delay.is_zero() {
+        sleep(delay).await;
+    }
+    Error::stopped(kept[at].ticket.shared_key(), stop)
+}
+
+/// Logs a run that a pause has skipped, because callers may ignore `Held`.
+fn log_pause(err: &Error) {
+    if err.is(ErrorKind::Paused) {
+        tracing::warn!(reason = %err, "job skipped");
     }
 }
 

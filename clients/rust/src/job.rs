@@ -18,8 +18,8 @@ pub struct Job {
 
 impl Hold {
     /// Reports the outcome of the work, for the history. With a [`schedule`](Job::schedule),
-    /// [`once_per`](Job::once_per), [`overdue`](Job::overdue) or a [`cooldown`](Job::cooldown), the key is also
-    /// on the Jobs page.
+    /// [`once_per`](Job::once_per), [`overdue`](Job::overdue), a [`cooldown`](Job::cooldown),
+    /// [`warn_after`](Job::warn_after) or [`alert_after`](Job::alert_after), the key is also on the Jobs page.
     pub fn job(mut self) -> Job {
         self.terms.reports = true;
         Job { hold: self, timing: Timing::default(), on_warning: Box::new(|_| {}), is_interrupted: Box::new(|| false) }
@@ -83,6 +83,19 @@ impl Job {
         self
     }
 
+    /// Has the server report a run as slow when it has taken this long, up to 365 days. That cancels nothing. The
+    /// default depends on the job's recent successes.
+    pub fn warn_after(mut self, time: Duration) -> Self {
+        self.hold.terms.warn_after = time;
+        self
+    }
+
+    /// Tolerates failures in fewer than this many periods in a row, up to 1000. The default is 1.
+    pub fn alert_after(mut self, periods: u32) -> Self {
+        self.hold.terms.alert_after = periods;
+        self
+    }
+
     /// Keeps the keys unavailable for this time after a success, as [`Hold::run_with_cooldown`] does.
     pub fn cooldown(mut self, cooldown: Duration) -> Self {
         self.hold.terms.cooldown = cooldown;
@@ -110,13 +123,36 @@ impl Job {
     /// Those of [`Hold::run_with_cooldown`], and:
     ///
     /// - [`ErrorKind::Done`]: the job has already succeeded in this period. Skip it.
+    /// - [`ErrorKind::Paused`]: an operator has paused the job. With a schedule or a period, `run` doesn't wait.
     /// - [`ErrorKind::PeriodOver`]: the period ended before the work could start. Report this as a failure.
     /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 s.
     /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but see [`interrupted_if`](Self::interrupted_if).
     /// - `Schedule`, `Zone`, `Clock` or `JobsFull`: `work` was not called.
     pub async fn run<T, E, F: Future<Output = Result<T, E>>>(
+        self,
+        work: impl FnOnce(Vec<Lock>) -> F,
+    ) -> Result<Result<T, E>, Error> {
+        self.run_and_report(work, |_| None).await
+    }
+
+    /// Like [`run`](Self::run), and sends the last 4096 bytes of the text of an `Err`. Operators can read them, so
+    /// the error must contain no secrets. The text is that of `{:#}`, which has the causes of an `anyhow::Error`.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`run`](Self::run).
+    pub async fn run_keeping_output<T, E: fmt::Display, F: Future<Output = Result<T, E>>>(
         mut self,
         work: impl FnOnce(Vec<Lock>) -> F,
+    ) -> Result<Result<T, E>, Error> {
+        self.hold.terms.keeps_output = true;
+        self.run_and_report(work, |result| result.as_ref().err().map(|err| format!("{err:#}"))).await
+    }
+
+    async fn run_and_report<T, E, F: Future<Output = Result<T, E>>>(
+        mut self,
+        work: impl FnOnce(Vec<Lock>) -> F,
+        output_of: impl FnOnce(&Result<T, E>) -> Option<String>,
     ) -> Result<Result<T, E>, Error> {
         self.hold.terms.period = self.timing.period()?;
         let terms = self.hold.terms.clone();
@@ -126,13 +162,14 @@ impl Job {
         let work = |locks| {
             started = true;
             warn(false);
+            warning::report_ignored(&terms, &key, &self.on_warning);
             work(locks)
         };
         let outcome_of = |result: &Result<T, E>| {
             interrupted = (self.is_interrupted)();
             if interrupted { Outcome::Interrupted } else { Outcome::of(result) }
         };
-        let result = self.hold.run_and_release(work, outcome_of).await;
+        let result = self.hold.run_and_release(work, outcome_of, output_of).await;
         match result {
             Ok(Ok(_)) if interrupted => Err(Error::new(ErrorKind::Interrupted, "")),
             Err(err) if err.kind() == ErrorKind::Done => {

@@ -5,13 +5,13 @@ use std::{
     num::{NonZeroU64, ParseIntError},
     pin::pin,
     str::FromStr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
     time::Duration,
 };
 
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{clock::Moment, wire::extension::Trace};
+use crate::{Stop, clock::Moment, wire::extension::Trace};
 
 /// How often a lock is checked against the clock that counts while the machine sleeps.
 const CHECK_TIME: Duration = Duration::from_secs(1);
@@ -68,9 +68,12 @@ struct Shared {
     token: Token,
     domain: Domain,
     exclusive: bool,
+    stoppable: bool,
     trace: Option<Trace>,
     lease: Mutex<Lease>,
     over: Notify,
+    stop: OnceLock<Stop>,
+    stopped: Notify,
 }
 
 struct Lease {
@@ -87,12 +90,14 @@ impl Lock {
         token: Token,
         durable: bool,
         exclusive: bool,
+        stoppable: bool,
         end: Moment,
         trace: Option<Trace>,
     ) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
         let lease = Mutex::new(Lease { end, over: false, kept: false });
-        Self(Arc::new(Shared { key, token, domain, exclusive, trace, lease, over: Notify::new() }))
+        let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
+        Self(Arc::new(Shared { key, token, domain, exclusive, stoppable, trace, lease, over, stop, stopped }))
     }
 
     /// The key of the lock.
@@ -134,6 +139,37 @@ impl Lock {
         self.ending(Duration::ZERO).await;
     }
 
+    /// An operator's request to stop the work, once it has arrived. Only the locks of a hold can get one.
+    pub fn stop_request(&self) -> Option<&Stop> {
+        self.0.stop.get()
+    }
+
+    /// Waits until an operator asks the work to stop. See [`Hold::drop_after`](crate::Hold::drop_after).
+    ///
+    /// # Cancellation safety
+    ///
+    /// Dropping the future has no effect.
+    pub async fn stopped(&self) -> Stop {
+        loop {
+            let stopped = self.0.stopped.notified(); // it receives `notify_waiters` from here on
+            if let Some(stop) = self.stop_request() {
+                return stop.clone();
+            }
+            stopped.await;
+        }
+    }
+
+    /// Reports whether the server accepts stop requests for the lock. Only an extended renewal can bring one.
+    pub(crate) fn is_stoppable(&self) -> bool {
+        self.0.stoppable
+    }
+
+    /// Passes the first stop request on to the work. The lock stays held.
+    pub(crate) fn ask_to_stop(&self, stop: Stop) {
+        self.0.stop.get_or_init(|| stop);
+        self.0.stopped.notify_waiters();
+    }
+
     /// Waits until no more than `margin` of the lease is left.
     pub(crate) async fn ending(&self, margin: Duration) {
         loop {
@@ -160,7 +196,7 @@ impl Lock {
 
     /// The trace context of the acquire.
     pub(crate) fn trace(&self) -> Option<Trace> {
-        self.0.trace
+        self.0.trace.clone()
     }
 
     pub(crate) fn end(&self) -> Moment {

@@ -12,7 +12,7 @@ use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
     broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_cooldown, check_key, check_lease, place},
     clock::Moment,
-    requests::{Action, Change, Changed},
+    requests::{Action, Change, Changed, Confirmed},
     wire::extension::Outcome,
 };
 
@@ -45,7 +45,8 @@ impl TicketBroker {
     ///
     /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
     pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
-        let release = Action::Release { token, cooldown, outcome: Outcome::Unreported, trace: self.trace() };
+        let (outcome, output, trace) = (Outcome::Unreported, String::new(), self.trace());
+        let release = Action::Release { token, cooldown, outcome, output, trace };
         self.release_lock(&check_key(key)?, &release, RELEASE_TIME).await
     }
 
@@ -68,7 +69,8 @@ impl TicketBroker {
     /// If the future is dropped, the server may still renew the lease.
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
-        self.change(&key, &Action::Renew { token, lease }, Instant::now() + RELEASE_TIME).await.map(drop)
+        let renewal = Action::Renew { token, lease, stoppable: false };
+        self.change(&key, &renewal, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
     /// Renews a lock of this broker. Returns the moment from which the new lease counts.
@@ -78,7 +80,12 @@ impl TicketBroker {
         if lock.remaining().is_zero() {
             return Err(lost("the ticket no longer holds the lock"));
         }
-        let result = self.change(key, &Action::Renew { token, lease }, lock.end().timer).await;
+        let renewal = Action::Renew { token, lease, stoppable: lock.is_stoppable() };
+        let answer = self.change(key, &renewal, lock.end().timer).await;
+        if let Ok(Confirmed { stop: Some(stop), .. }) = &answer {
+            lock.ask_to_stop(stop.clone());
+        }
+        let result = answer.map(|confirmed| confirmed.sent);
         match &result {
             Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {
                 // A plain release must not overtake the cooldown or the cancel of a hold.
@@ -93,8 +100,8 @@ impl TicketBroker {
         result
     }
 
-    /// Sends a request, with retries until the deadline. Returns the moment before it was sent.
-    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Moment, Error> {
+    /// Sends a request, with retries until the deadline.
+    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Confirmed, Error> {
         let broker = &*self.0;
         let (operation, places) = match action {
             Action::Release { .. } => ("release", &broker.releases),
@@ -115,7 +122,7 @@ impl TicketBroker {
                 let id = self.next_id()?;
                 session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
                 match timeout_at(deadline, answered).await {
-                    Ok(Ok(Changed::Done(sent))) => return Ok(sent),
+                    Ok(Ok(Changed::Done(confirmed))) => return Ok(confirmed),
                     Ok(Ok(Changed::NotCurrent)) => {
                         let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
                         let retried = !action.is_renewal() && maybe_sent;

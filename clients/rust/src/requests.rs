@@ -13,13 +13,13 @@ use tokio::{
 };
 
 use crate::{
-    Error, ErrorKind, Holders, Token,
+    Error, ErrorKind, Holders, Pause, Stop, Token,
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
     wire::{
         Reply,
-        extension::{Frame, Outcome, Trace},
+        extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
     },
 };
 
@@ -157,6 +157,9 @@ pub(crate) struct Grant {
     pub trace: Option<Trace>,
     /// The claim that the acquire was sent with.
     pub claim: Option<Arc<Claim>>,
+    /// The server accepts stop requests for it.
+    pub stoppable: bool,
+    pub stop: Option<Stop>,
 }
 
 /// Why an acquire gives no ticket.
@@ -174,15 +177,15 @@ pub(crate) enum Failed {
 /// A request that names its grant, and so can be sent twice.
 #[derive(Clone)]
 pub(crate) enum Action {
-    Release { token: Token, cooldown: Duration, outcome: Outcome, trace: Option<Trace> },
-    Renew { token: Token, lease: u8 },
+    Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace> },
+    Renew { token: Token, lease: u8, stoppable: bool },
     Cancel(Arc<Claim>),
 }
 
 impl Action {
     /// A release without a cooldown.
     pub fn release(token: Token, trace: Option<Trace>) -> Self {
-        Self::Release { token, cooldown: Duration::ZERO, outcome: Outcome::Unreported, trace }
+        Self::Release { token, cooldown: Duration::ZERO, outcome: Outcome::Unreported, output: String::new(), trace }
     }
 
     /// The token, or 0 for a cancel.
@@ -230,10 +233,16 @@ pub(crate) struct Change {
     pub sent: Option<Moment>,
 }
 
+/// What an `R` or a `K` says.
+pub(crate) struct Confirmed {
+    /// The moment before the request was sent.
+    pub sent: Moment,
+    pub stop: Option<Stop>,
+}
+
 /// The outcome of an action.
 pub(crate) enum Changed {
-    /// Done. This is the moment before the request was sent.
-    Done(Moment),
+    Done(Confirmed),
     NotCurrent,
     /// An `F`, or the server lacks a feature.
     Rejected(Error),
@@ -372,7 +381,10 @@ impl State {
                 Err(Error::new(ErrorKind::Timeout, "the server did not decide in time"))
             }
             b'A' => Ok(self.grant(call, sent, reply)),
-            b'T' => Err(Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown))),
+            b'T' => Err(match Pause::from_reply(&fields) {
+                Some(pause) => Error::paused(sent.timer.elapsed(), pause),
+                None => Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown)),
+            }),
             b'B' => Err(Error::busy(fields.code)),
             b'D' => Err(Error::new(ErrorKind::Done, "")),
             _ => Err(failure(&fields)),
@@ -402,7 +414,10 @@ impl State {
         };
         let at = self.sent.iter().position(matches).ok_or_else(|| unexpected(reply))?;
         let outcome = match (reply.op, self.sent[at].action.is_renewal()) {
-            (b'K', true) | (b'R', false) => Changed::Done(self.sent[at].sent.expect("it was sent")),
+            (b'K', true) | (b'R', false) => Changed::Done(Confirmed {
+                sent: self.sent[at].sent.expect("it was sent"),
+                stop: reply.extended.as_ref().and_then(Stop::from_reply),
+            }),
             (b'N', _) => Changed::NotCurrent,
             (b'F', _) => Changed::Rejected(failure(&reply.extended.unwrap_or_default())),
             _ => return Err(unexpected(reply)),
@@ -436,7 +451,10 @@ impl State {
         let token = Token::new(reply.token).expect("the decoder rejects token 0");
         let late = call.withdrawn || Instant::now() > call.deadline;
         let claim = call.claim.clone().filter(|_| call.is_claimed());
-        Grant { key: call.key.clone(), token, lease_end, durable: self.durable, late, trace: call.trace, claim }
+        let stoppable = claim.is_some() && self.server.level >= PAUSE_LEVEL;
+        let stop = reply.extended.as_ref().and_then(Stop::from_reply);
+        let (key, trace) = (call.key.clone(), call.trace.clone());
+        Grant { key, token, lease_end, durable: self.durable, late, trace, claim, stoppable, stop }
     }
 
     /// For how long the server has owed an answer and sent nothing, if it owes one.

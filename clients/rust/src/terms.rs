@@ -8,7 +8,10 @@ use std::{
 use crate::{
     Error, ErrorKind,
     period::{JobAnswer, Period},
-    wire::extension::{CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_NOTE, MAX_OVERDUE, SCHEDULE_LEVEL, SLOTS_LEVEL, millis},
+    wire::extension::{
+        CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_ALERT_AFTER, MAX_NOTE, MAX_OVERDUE, MAX_WARN_AFTER, SCHEDULE_LEVEL,
+        SLOTS_LEVEL, millis,
+    },
 };
 
 /// The least that must be left of a period at the call, for the end of that period to stop the run.
@@ -38,6 +41,9 @@ pub(crate) struct Terms {
     pub period: Option<Period>,
     pub overdue: Duration,
     pub no_overdue: bool,
+    pub warn_after: Duration,
+    pub alert_after: u32,
+    pub keeps_output: bool,
     /// Shared by the copies of these terms.
     pub answer: Arc<Mutex<JobAnswer>>,
 }
@@ -49,6 +55,13 @@ impl Terms {
         if self.overdue > MAX_OVERDUE {
             let why = format!("overdue must be 0 to 400 days, not {:?}", self.overdue);
             Err(Error::new(ErrorKind::UnsupportedDuration, why))
+        } else if self.warn_after > MAX_WARN_AFTER {
+            let why = format!("warn_after must be 0 to 365 days, not {:?}", self.warn_after);
+            Err(Error::new(ErrorKind::UnsupportedDuration, why))
+        } else if self.alert_after > MAX_ALERT_AFTER {
+            invalid("alert_after must be at most 1000")
+        } else if self.slots.is_some() && self.sets_alerts() {
+            invalid("warn_after and alert_after need an exclusive lock")
         } else if self.slots == Some(0) {
             invalid("slots must be at least 1")
         } else if self.note.len() > MAX_NOTE {
@@ -66,13 +79,17 @@ impl Terms {
         !self.minimum.is_zero() || !self.cooldown.is_zero()
     }
 
+    pub fn sets_alerts(&self) -> bool {
+        !self.warn_after.is_zero() || self.alert_after != 0
+    }
+
     pub fn needs_record(&self) -> bool {
         self.period.is_some() || !self.overdue.is_zero()
     }
 
     /// Reports whether the grant is a run on the Jobs page.
     pub fn is_run(&self) -> bool {
-        self.needs_record() || self.no_overdue || !self.cooldown.is_zero()
+        self.needs_record() || self.no_overdue || !self.cooldown.is_zero() || self.sets_alerts()
     }
 
     /// The feature with the highest level that these terms need.
@@ -94,7 +111,8 @@ impl Terms {
 
     /// Keeps what a reply to an acquire says about the job.
     pub fn learn(&self, reply: &Frame<'_>, level: u64) {
-        if !self.is_run() || !matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
+        let is_job = self.is_run() || self.reports;
+        if !is_job || !matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
             return;
         }
         let mut answer = self.answer();
@@ -128,6 +146,8 @@ impl Terms {
         (acquire.minimum, acquire.overdue) = (millis(self.minimum), millis(self.overdue));
         (acquire.slots, acquire.note) = (self.slots.unwrap_or(0).into(), &self.note);
         (acquire.job, acquire.no_overdue) = (self.is_run().into(), self.no_overdue.into());
+        (acquire.warn_after, acquire.alert_after) = (millis(self.warn_after), self.alert_after.into());
+        (acquire.stoppable, acquire.skip_paused) = (1, self.period.is_some().into());
         if let Some(period) = &self.period {
             period.attach(acquire);
         }

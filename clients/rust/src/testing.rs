@@ -1,4 +1,4 @@
-//! Lets a unit test run without a server, and take a lock away.
+//! Lets a unit test run without a server, and do what an operator can do.
 //!
 //! ```
 //! use ticketing::ErrorKind;
@@ -25,12 +25,13 @@ mod table;
 use std::{
     fmt,
     sync::{Arc, Mutex, PoisonError, Weak},
+    time::Duration,
 };
 
 use tokio::sync::watch;
 
-use crate::{TicketBroker, broker::Broker};
-use table::Table;
+use crate::{Lock, Stop, TicketBroker, broker::Broker};
+use table::{OPERATOR, Table};
 
 /// Returns a broker and its own new server.
 ///
@@ -83,11 +84,43 @@ impl Server {
         let mut tokens = Vec::new();
         self.table.send_modify(|table| tokens = table.revoke(key));
         assert!(!tokens.is_empty(), "revoke {key:?}: the lock is not held");
+        self.for_each_lock(&tokens, Lock::finish);
+    }
 
+    /// Asks all holders of a lock to stop. They notice at once: `hold` ends its work, releases the lock, and fails
+    /// with `Stopped`.
+    ///
+    /// # Panics
+    ///
+    /// Panics if no `hold` has the lock.
+    #[track_caller]
+    pub fn stop(&self, key: &str, reason: &str) {
+        let tokens = self.table.borrow().stoppable_tokens(key);
+        assert!(!tokens.is_empty(), "stop {key:?}: no hold has the lock");
+        self.for_each_lock(&tokens, |lock| lock.ask_to_stop(Stop { by: OPERATOR.into(), reason: reason.into() }));
+    }
+
+    /// Pauses a job for this time. Runs with a schedule or a period fail with `Paused`, and other calls wait.
+    pub fn pause_job(&self, key: &str, time: Duration, reason: &str) {
+        self.table.send_modify(|table| table.pause_job(key, time, reason));
+    }
+
+    /// Ends the pause of a job.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the job is not paused.
+    #[track_caller]
+    pub fn resume_job(&self, key: &str) {
+        let was_paused = self.table.send_if_modified(|table| table.resume_job(key));
+        assert!(was_paused, "resume job {key:?}: the job is not paused");
+    }
+
+    fn for_each_lock(&self, tokens: &[u64], action: impl Fn(&Lock)) {
         let brokers = self.brokers.lock().unwrap_or_else(PoisonError::into_inner);
         for broker in brokers.iter().filter_map(Weak::upgrade).map(TicketBroker) {
             let held = broker.held();
-            held.values().filter(|lock| tokens.contains(&lock.token().get())).for_each(|lock| lock.finish());
+            held.values().filter(|lock| tokens.contains(&lock.token().get())).for_each(&action);
         }
     }
 

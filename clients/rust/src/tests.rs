@@ -19,6 +19,7 @@ mod schedules;
 mod server;
 mod sessions;
 mod sharing;
+mod stops;
 mod testing;
 mod tickets;
 mod traces;
@@ -31,6 +32,7 @@ fn modules_import_only_those_before_them() {
         "wire",
         "clock",
         "input",
+        "intervention Pause Stop",
         "error Error ErrorKind",
         "lock Lock Token Domain",
         "config TlsMode",

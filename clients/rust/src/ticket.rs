@@ -22,8 +22,12 @@ pub struct Ticket {
 impl Ticket {
     pub(crate) fn new(broker: TicketBroker, grant: Grant) -> Self {
         let exclusive = grant.claim.as_ref().is_none_or(|claim| claim.terms.slots.is_none());
-        let lock = Lock::new(grant.key, grant.token, grant.durable, exclusive, grant.lease_end, grant.trace);
-        let mut ending = Action::release(grant.token, grant.trace);
+        let mut ending = Action::release(grant.token, grant.trace.clone());
+        let lock =
+            Lock::new(grant.key, grant.token, grant.durable, exclusive, grant.stoppable, grant.lease_end, grant.trace);
+        if let Some(stop) = grant.stop {
+            lock.ask_to_stop(stop);
+        }
         if let Some(claim) = grant.claim {
             lock.keep();
             claim.hand_over();
@@ -35,10 +39,10 @@ impl Ticket {
         Self { lock, broker, armed: true, ending }
     }
 
-    /// Has the grant end with a release that has this cooldown and outcome.
-    pub(crate) fn plan_release(&mut self, cooldown: Duration, outcome: Outcome) {
-        self.ending =
-            Action::Release { token: self.token(), cooldown, outcome, trace: self.broker.trace().or(self.trace()) };
+    /// Has the grant end with a release that has this cooldown, outcome and output.
+    pub(crate) fn plan_release(&mut self, cooldown: Duration, outcome: Outcome, output: &str) {
+        let trace = self.broker.trace().or_else(|| self.trace());
+        self.ending = Action::Release { token: self.token(), cooldown, outcome, output: output.into(), trace };
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.
@@ -53,7 +57,7 @@ impl Ticket {
     ///
     /// If the future is dropped, the lock is released in the background.
     pub async fn release(mut self) -> Result<(), Error> {
-        self.plan_release(Duration::ZERO, Outcome::Unreported);
+        self.plan_release(Duration::ZERO, Outcome::Unreported, "");
         self.end_grant(RELEASE_TIME).await
     }
 
@@ -72,7 +76,7 @@ impl Ticket {
     pub async fn release_with_cooldown(mut self, cooldown: Duration) -> Result<(), Error> {
         let _running = self.broker.work_in_background();
         self.keep();
-        self.plan_release(cooldown, Outcome::Unreported);
+        self.plan_release(cooldown, Outcome::Unreported, "");
         self.end_grant(RELEASE_TIME).await
     }
 

@@ -11,11 +11,11 @@ pub(crate) fn current() -> Option<Trace> {
     Context::map_current(|context| {
         let span = context.span();
         let parent = Some(span.span_context()).filter(|parent| parent.is_valid())?;
-        let mut trace = Trace::default();
+        let mut trace = [0; 25];
         trace[..16].copy_from_slice(&parent.trace_id().to_bytes());
         trace[16..24].copy_from_slice(&parent.span_id().to_bytes());
         trace[24] = parent.trace_flags().to_u8();
-        Some(trace)
+        Some(Trace::new(trace).with_state(&parent.trace_state().header()))
     })
 }
 

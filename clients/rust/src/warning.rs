@@ -6,7 +6,7 @@ use crate::{
     calendar::{Calendar, cron_tz},
     period::{JobAnswer, Period},
     terms::Terms,
-    wire::extension::{JOB_LEVEL, SCHEDULE_LEVEL},
+    wire::extension::{JOB_LEVEL, PAUSE_LEVEL, SCHEDULE_LEVEL},
 };
 
 /// Why a job may not run as its author expects.
@@ -29,6 +29,8 @@ pub enum WarningKind {
     ShortOverdue,
     /// The feature level of the server is too low to remove the limit of `overdue`.
     OverdueKept,
+    /// The feature level of the server is too low for `warn_after`, `alert_after` or the output. The work runs anyway.
+    IgnoredOption,
 }
 
 /// Something that can make a job miss a run. Its text says what was found, and what to do.
@@ -59,7 +61,9 @@ impl fmt::Display for Warning {
             WarningKind::Conflict => "use the same schedule and zone on all machines",
             WarningKind::CronTz => "use schedule, or set zone",
             WarningKind::ShortOverdue => "use a longer overdue, or schedule without overdue",
-            WarningKind::OverdueKept => "upgrade all nodes, then run \"ticketing upgrade finalize\"",
+            WarningKind::OverdueKept | WarningKind::IgnoredOption => {
+                "upgrade all nodes, then run \"ticketing upgrade finalize\""
+            }
         };
         write!(f, "{}; {cure}", self.found)
     }
@@ -81,6 +85,23 @@ pub(crate) fn report(terms: &Terms, skipped: bool, key: &str, on_warning: impl F
         tracing::warn!(key, reason = %warning, "job may miss a run");
         on_warning(warning);
     }
+}
+
+/// Reports the options that the server can't store. It is for a run that starts, so that the others stay silent.
+pub(crate) fn report_ignored(terms: &Terms, key: &str, on_warning: impl Fn(&Warning)) {
+    let options = [
+        (!terms.warn_after.is_zero(), "warn_after"),
+        (terms.alert_after != 0, "alert_after"),
+        (terms.keeps_output, "the output of a failed run"),
+    ];
+    let used: Vec<_> = options.into_iter().filter_map(|(is_used, name)| is_used.then_some(name)).collect();
+    if used.is_empty() || terms.answer().level >= PAUSE_LEVEL {
+        return;
+    }
+    let found = format!("below feature level {PAUSE_LEVEL}, the server can't store {}", used.join(" or "));
+    let warning = Warning::new(WarningKind::IgnoredOption, found);
+    tracing::warn!(key, reason = %warning, "option is ignored");
+    on_warning(&warning);
 }
 
 fn kept_overdue(terms: &Terms, answer: &JobAnswer) -> Option<Warning> {

@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
+        ["extension", "options", "schedule", "pause"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
     }
 
     fn extended(vector: &Value) -> extension::Frame<'_> {
@@ -322,6 +322,16 @@ mod tests {
             other_period: number("other_period"),
             conflict: number("conflict"),
             succeeded_again: number("succeeded_again"),
+            stoppable: number("stoppable"),
+            warn_after: number("warn_after"),
+            alert_after: number("alert_after"),
+            stop: number("stop"),
+            by: text(fields, "by"),
+            reason: text(fields, "reason"),
+            paused_until: number("paused_until"),
+            skip_paused: number("skip_paused"),
+            output: hex(text(fields, "output")).leak(),
+            trace_state: text(fields, "trace_state"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -13,7 +13,7 @@ use crate::{
     config::Stream,
     wire::{
         self,
-        extension::{Frame, HELLO, SCHEDULE_LEVEL},
+        extension::{Frame, HELLO, PAUSE_LEVEL},
     },
 };
 
@@ -75,7 +75,7 @@ fn take_request(input: &[u8], caller: &mut Caller, table: &watch::Sender<Table>)
     match request.kind {
         b'I' if request.key == HELLO => {
             caller.extended = true;
-            caller.reply(Frame { kind: b'S', level: SCHEDULE_LEVEL, serving: 1, ..Frame::default() });
+            caller.reply(Frame { kind: b'S', level: PAUSE_LEVEL, serving: 1, ..Frame::default() });
         }
         b'I' => caller.name = request.key.into(),
         _ => table.send_modify(|table| table.handle(caller, &request)),

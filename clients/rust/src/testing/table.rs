@@ -11,9 +11,11 @@ use tokio::{sync::mpsc, time::Instant};
 
 use crate::wire::{
     self, Reply,
-    extension::{Frame, Outcome},
+    extension::{Frame, Outcome, millis},
 };
 
+/// Who asks for a stop or a pause.
+pub(super) const OPERATOR: &str = "test";
 /// How many holders an observer sees.
 const MAX_LISTED: usize = 64;
 
@@ -57,6 +59,8 @@ struct Acquire {
     start: Option<u64>,
     /// Until when a success of this run counts, or 0.
     period_end: u64,
+    stoppable: bool,
+    skips_pause: bool,
 }
 
 impl Acquire {
@@ -72,6 +76,8 @@ impl Acquire {
             note: request.note.into(),
             start: (period_end != 0 && request.again == 0).then_some(request.start),
             period_end,
+            stoppable: request.stoppable != 0,
+            skips_pause: request.skip_paused != 0,
         }
     }
 }
@@ -89,12 +95,20 @@ struct Observer {
     wait_end: Instant,
 }
 
+struct Pause {
+    end: Instant,
+    /// The end in Unix milliseconds.
+    until: u64,
+    reason: String,
+}
+
 #[derive(Default)]
 struct Key {
     holders: Vec<Grant>,
     queue: Vec<Acquire>,
     observers: Vec<Observer>,
     cooldown_end: Option<Instant>,
+    pause: Option<Pause>,
     /// Runs that start before this time are done. In Unix milliseconds.
     done_until: u64,
 }
@@ -120,6 +134,25 @@ impl Table {
         let holders = self.keys.get_mut(key).map(|key| std::mem::take(&mut key.holders));
         self.advance();
         holders.iter().flatten().map(|grant| grant.token).collect()
+    }
+
+    pub fn stoppable_tokens(&self, key: &str) -> Vec<u64> {
+        let holders = self.keys.get(key).into_iter().flat_map(|key| &key.holders);
+        holders.filter(|grant| grant.acquire.stoppable).map(|grant| grant.token).collect()
+    }
+
+    pub fn pause_job(&mut self, key: &str, time: Duration, reason: &str) {
+        let until = millis(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default() + time);
+        let pause = Pause { end: Instant::now() + time, until, reason: reason.into() };
+        self.keys.entry(key.into()).or_default().pause = Some(pause);
+        self.advance();
+    }
+
+    /// Ends the pause of a job. Returns whether there was one.
+    pub fn resume_job(&mut self, key: &str) -> bool {
+        let pause = self.keys.get_mut(key).and_then(|key| key.pause.take());
+        self.advance();
+        pause.is_some()
     }
 
     /// Forgets the success of a job. Returns whether there was one.
@@ -165,7 +198,7 @@ impl Key {
         let leases = self.holders.iter().map(|grant| grant.lease_end);
         let waits = self.queue.iter().map(|acquire| acquire.wait_end);
         let observers = self.observers.iter().map(|observer| observer.wait_end);
-        leases.chain(waits).chain(observers).chain(self.cooldown_end)
+        leases.chain(waits).chain(observers).chain(self.cooldown_end).chain(self.pause.as_ref().map(|pause| pause.end))
     }
 
     fn expire(&mut self) {
@@ -174,6 +207,7 @@ impl Key {
             self.cooldown_end = self.cooldown_end.max(Some(grant.minimum_end));
         }
         self.cooldown_end.take_if(|end| *end <= now);
+        self.pause.take_if(|pause| pause.end <= now);
     }
 
     fn renew(&mut self, caller: &Caller, request: &Frame<'_>) {
@@ -233,6 +267,9 @@ impl Key {
                 acquire.caller.answer(b'A', name, *last_token);
                 let (lease_end, minimum_end) = (now + acquire.lease, now + acquire.minimum);
                 self.holders.push(Grant { acquire, token: *last_token, lease_end, minimum_end });
+            } else if let Some(pause) = self.pause.as_ref().filter(|_| acquire.skips_pause || acquire.wait_end <= now) {
+                let timeout = Frame { kind: b'T', key: name, by: OPERATOR, ..Frame::default() };
+                acquire.caller.reply(Frame { paused_until: pause.until, reason: &pause.reason, ..timeout });
             } else if acquire.wait_end <= now {
                 acquire.caller.answer(b'T', name, 0);
             } else {
@@ -243,7 +280,7 @@ impl Key {
 
     fn has_room_for(&self, acquire: &Acquire) -> bool {
         let slots = self.holders.iter().map(|grant| grant.acquire.slots).fold(acquire.slots, u32::min);
-        self.cooldown_end.is_none() && self.holders.len() < slots as usize
+        self.cooldown_end.is_none() && self.pause.is_none() && self.holders.len() < slots as usize
     }
 
     fn serve_observers(&mut self, name: &str) {

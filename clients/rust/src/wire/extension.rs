@@ -1,6 +1,6 @@
 //! Extended frames (docs/PROTOCOL.md, section 6).
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use super::{Reply, is_key};
 
@@ -13,6 +13,13 @@ pub(crate) const JOB_LEVEL: u64 = 4;
 pub(crate) const SLOTS_LEVEL: u64 = 5;
 /// The feature level of schedules, repeated runs, and the outcome `Interrupted`.
 pub(crate) const SCHEDULE_LEVEL: u64 = 6;
+/// The feature level of stops, pauses, `warn_after`, `alert_after` and `output`.
+pub(crate) const PAUSE_LEVEL: u64 = 7;
+pub(crate) const MAX_WARN_AFTER: Duration = Duration::from_hours(365 * 24);
+pub(crate) const MAX_ALERT_AFTER: u32 = 1000;
+/// The longest output and the longest `tracestate` in bytes.
+pub(crate) const MAX_OUTPUT: usize = 4096;
+const MAX_TRACE_STATE: usize = 512;
 /// The longest schedule in bytes.
 pub(crate) const MAX_SCHEDULE: usize = 256;
 pub(crate) const DEFAULT_LATE_AFTER: Duration = Duration::from_mins(5);
@@ -45,7 +52,27 @@ impl Outcome {
 }
 
 /// A W3C trace ID, span ID and flags.
-pub(crate) type Trace = [u8; 25];
+pub(crate) type TraceParent = [u8; 25];
+
+/// The trace context of a request.
+#[derive(Clone)]
+pub(crate) struct Trace {
+    parent: TraceParent,
+    state: Option<Arc<str>>,
+}
+
+impl Trace {
+    pub fn new(parent: TraceParent) -> Self {
+        Self { parent, state: None }
+    }
+
+    /// Replaces the state with a W3C `tracestate` header. One that the protocol can't carry is left out.
+    pub fn with_state(self, header: &str) -> Self {
+        let header = header.trim();
+        let fits = (1..=MAX_TRACE_STATE).contains(&header.len()) && header.bytes().all(|b| matches!(b, b' '..=b'~'));
+        Self { state: fits.then(|| header.into()), ..self }
+    }
+}
 
 /// An extended request or reply. Durations are milliseconds, and a missing field is zero.
 #[derive(Clone, Copy, Default)]
@@ -75,7 +102,7 @@ pub(crate) struct Frame<'a> {
     pub late_after: u64,
     pub again: u64,
     pub waited: u64,
-    pub trace: Option<Trace>,
+    pub trace: Option<TraceParent>,
     pub level: u64,
     pub serving: u64,
     pub code: &'a str,
@@ -99,9 +126,24 @@ pub(crate) struct Frame<'a> {
     pub other_holder: &'a str,
     pub conflict: u64,
     pub succeeded_again: u64,
+    pub stoppable: u64,
+    pub warn_after: u64,
+    pub alert_after: u64,
+    pub stop: u64,
+    pub by: &'a str,
+    pub reason: &'a str,
+    pub paused_until: u64,
+    pub skip_paused: u64,
+    pub output: &'a [u8],
+    pub trace_state: &'a str,
 }
 
 impl<'a> Frame<'a> {
+    pub fn with_trace(self, trace: Option<&'a Trace>) -> Self {
+        let trace_state = trace.and_then(|trace| trace.state.as_deref()).unwrap_or_default();
+        Self { trace: trace.map(|trace| trace.parent), trace_state, ..self }
+    }
+
     pub fn append(&self, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend([b'X', 0, 0, self.kind]);
@@ -155,6 +197,16 @@ impl<'a> Frame<'a> {
         field(out, 150, text(self.other_holder));
         field(out, 151, number(self.conflict));
         field(out, 152, number(self.succeeded_again));
+        field(out, 153, number(self.stoppable));
+        field(out, 154, number(self.warn_after));
+        field(out, 155, number(self.alert_after));
+        field(out, 156, number(self.stop));
+        field(out, 157, text(self.by));
+        field(out, 158, text(self.reason));
+        field(out, 159, number(self.paused_until));
+        field(out, 160, number(self.skip_paused));
+        field(out, 161, bytes(self.output));
+        field(out, 162, text(self.trace_state));
         let length = (out.len() - start - 3) as u16;
         out[start + 1..start + 3].copy_from_slice(&length.to_be_bytes());
         out.push(b'\n');
@@ -236,6 +288,16 @@ impl<'a> Frame<'a> {
                 150 => self.other_holder = text()?,
                 151 => self.conflict = number()?,
                 152 => self.succeeded_again = number()?,
+                153 => self.stoppable = number()?,
+                154 => self.warn_after = number()?,
+                155 => self.alert_after = number()?,
+                156 => self.stop = number()?,
+                157 => self.by = text()?,
+                158 => self.reason = text()?,
+                159 => self.paused_until = number()?,
+                160 => self.skip_paused = number()?,
+                161 => self.output = value,
+                162 => self.trace_state = text()?,
                 _ => {}
             }
         }
@@ -286,7 +348,7 @@ pub(crate) fn millis(time: Duration) -> u64 {
 }
 
 /// Parses a W3C `traceparent` header. Versions after 00 may have more parts.
-pub(crate) fn parse_trace_parent(header: &str) -> Option<Trace> {
+pub(crate) fn parse_trace_parent(header: &str) -> Option<TraceParent> {
     let mut parts = header.trim().split('-');
     let mut hex = |digits| {
         let valid = |part: &&str| part.len() == digits && part.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));

@@ -1,0 +1,57 @@
+//! What an operator can do to a job.
+
+use std::{
+    fmt,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use crate::wire::extension::Frame;
+
+/// An operator's request to stop the work under a lock. See [`Error::stop`](crate::Error::stop) and
+/// [`Lock::stopped`](crate::Lock::stopped). Escape its texts before you display them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Stop {
+    /// The operator.
+    pub by: String,
+    /// The reason that the operator gave.
+    pub reason: String,
+}
+
+impl Stop {
+    pub(crate) fn from_reply(reply: &Frame<'_>) -> Option<Self> {
+        (reply.stop != 0).then(|| Self { by: reply.by.into(), reason: reply.reason.into() })
+    }
+}
+
+impl fmt::Display for Stop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} asked the holder to stop: {:?}", self.by, self.reason)
+    }
+}
+
+/// The pause of a job. See [`Error::pause`](crate::Error::pause). Escape its texts before you display them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Pause {
+    /// When it ends. An operator can end or extend it before that.
+    pub until: SystemTime,
+    /// The operator.
+    pub by: String,
+    /// The reason that the operator gave.
+    pub reason: String,
+}
+
+impl Pause {
+    pub(crate) fn from_reply(reply: &Frame<'_>) -> Option<Self> {
+        let until = UNIX_EPOCH.checked_add(Duration::from_millis(reply.paused_until))?;
+        (reply.paused_until != 0).then(|| Self { until, by: reply.by.into(), reason: reply.reason.into() })
+    }
+}
+
+impl fmt::Display for Pause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let until = jiff::Timestamp::try_from(self.until).unwrap_or(jiff::Timestamp::MAX);
+        write!(f, "{:?} paused it until {until:.0}: {:?}", self.by, self.reason)
+    }
+}
