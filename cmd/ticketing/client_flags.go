@@ -131,7 +131,8 @@ func (f *clientFlags) setCertificate(p *program, cfg *client.Config) error {
 
 // inTrace returns a context whose requests belong to the trace of the calling process, if it has one.
 func inTrace(ctx context.Context, p *program) context.Context {
-	return client.WithTraceParent(ctx, input.Trim(p.getenv("TRACEPARENT")))
+	ctx = client.WithTraceParent(ctx, input.Trim(p.getenv("TRACEPARENT")))
+	return client.WithTraceState(ctx, input.Trim(p.getenv("TRACESTATE")))
 }
 
 // splitList splits a comma-separated list. It trims spaces and drops empty elements.

@@ -31,7 +31,7 @@ func programCommand(env []string, args ...string) *exec.Cmd {
 
 // server is a running "ticketing serve".
 type server struct {
-	t    *testing.T
+	t    testing.TB
 	cmd  *exec.Cmd
 	addr string
 	log  *lines
@@ -39,7 +39,7 @@ type server struct {
 }
 
 // startServer starts a server and waits until it accepts clients.
-func startServer(t *testing.T, args ...string) *server {
+func startServer(t testing.TB, args ...string) *server {
 	t.Helper()
 	s := &server{t: t, cmd: programCommand(nil, append([]string{"serve", "--listen", "127.0.0.1:0", "--log-format", "json"}, args...)...)}
 	s.log, s.out = readLines(t, &s.cmd.Stderr), readLines(t, &s.cmd.Stdout)
@@ -75,7 +75,7 @@ func (s *server) signal(sig syscall.Signal) {
 func (s *server) wait() int { return waitExit(s.t, s.cmd) }
 
 // waitExit waits for the end of a process. It returns the exit code that a shell would report.
-func waitExit(t *testing.T, cmd *exec.Cmd) int {
+func waitExit(t testing.TB, cmd *exec.Cmd) int {
 	t.Helper()
 	done := make(chan error, 1)
 	go func() { done <- cmd.Wait() }()
@@ -99,14 +99,14 @@ func waitExit(t *testing.T, cmd *exec.Cmd) int {
 
 // lines collects the lines that a process writes.
 type lines struct {
-	t    *testing.T
+	t    testing.TB
 	mu   sync.Mutex
 	all  []string
 	more chan struct{} // closed and replaced after each line
 }
 
 // readLines connects an output of a process to a new collector of lines.
-func readLines(t *testing.T, to *io.Writer) *lines {
+func readLines(t testing.TB, to *io.Writer) *lines {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
@@ -58,8 +59,9 @@ dies. After a success, they exit with 0. If the next tick comes first, they fail
 takes the request, run warns, and fails at the next tick or, without --wait, after 15 minutes.
 The job is late if no machine starts it within --late-after of a tick, and a later start prints
 the tick that it counts for. A job can run again if its machine dies between its work and its
-report, or after a restore. run reports how COMMAND ended, but never its arguments or output:
-see "ticketing jobs".
+report, or after a restore. run reports how COMMAND ended, but never its arguments: see
+"ticketing jobs". With --keep-output, it also sends the last 4 KiB of the output of a run that
+didn't succeed, unless that output goes to a terminal.
 
 The time zone must be the one in which cron starts the job. Debian's cron always uses the
 machine's, even if the crontab sets CRON_TZ or TZ. Without a cron schedule, use --once-per: a
@@ -71,6 +73,11 @@ within --late-after of its tick, and no terminal is attached. --again runs the j
 If run receives TERM, INT or QUIT before COMMAND exits, the run is interrupted, whatever its
 exit code: it ends no period, starts no cooldown, and another machine takes over. If COMMAND
 completes its work after TERM, use --finishes-on-term.
+
+After "ticketing locks stop", run sends TERM within 2s, and KILL after --kill-after. It holds
+the lock until all processes have ended, and exits with 122. While the job is paused, run skips
+it and prints a line. It then exits with 0 if it has --schedule, --once-per or --cooldown, and
+no --again. Otherwise it exits with 120.
 
 For jobs without a calendar, use --try --cooldown 1m. After a success, nobody gets the key for
 the cooldown. A machine that finds the lock held prints nothing and exits with 0. After a
@@ -144,7 +151,7 @@ Exit codes:
 			}
 			// Check this first, so that other clients don't wait for a misspelled command.
 			if _, err := job.LookPath(args[1]); err != nil {
-				r.recordNotStarted(cmd.Context())
+				r.recordNotStarted(cmd.Context(), err)
 				return notStarted(err)
 			}
 			if len(args) > 2 && filepath.Base(args[1]) == "setsid" && !strings.HasPrefix(args[2], "-") {
@@ -175,6 +182,7 @@ type runner struct {
 	denial    atomic.Pointer[error] // of the last answered renewal, or nil
 	holding   []string              // tokens of the enclosing runs
 	nested    bool                  // an enclosing run holds the same key
+	domain    client.Domain         // of the lock
 	end       job.End
 }
 
@@ -214,15 +222,15 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	begun := false
 	var result error
-	err = r.hold(ctx, func(lock *client.Ticket) error {
+	err = r.hold(ctx, func(work context.Context, lock *client.Ticket) error {
 		stop()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		begun = true
+		begun, r.domain = true, lock.Domain()
 		r.reportTick()
 		stopReaping()
-		result = r.runUnder(lock)
+		result = r.runUnder(work, lock)
 		return nil
 	})
 	if begun {
@@ -236,7 +244,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 	o.Lease, o.Wait, o.Try = r.flags.lease, r.flags.wait, r.flags.wait == 0 || r.nested
 	o.Minimum, o.Record = r.flags.minimum, r.flags.cooldown > 0
 	o.Shared, o.Note = r.flags.shared, r.flags.note
-	o.Warn = r.warnOfJob
+	o.Warn, o.Watch, o.SkipPaused = r.warnOfJob, true, true
 	o.WaitForParent = true // isNested has decided, and can tell a detached run from a nested one
 	// The default of a third is too late to survive an outage of half a lease, because run needs the last
 	// fifth to stop the command.
@@ -252,14 +260,16 @@ func (r *runner) holdOptions() client.HoldOptions {
 }
 
 // runUnder runs the command while the lock is held. When it returns, the command has ended, and the
-// lock is released or no longer renewed.
-func (r *runner) runUnder(lock *client.Ticket) error {
+// lock is released or no longer renewed. work is the context that Hold gives to its function.
+func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	plan := job.PlanFor(wholeSeconds(r.flags.lease), r.flags.killAfter)
 	if lock.Remaining() < 2*plan.Term {
 		// After a wait, a short lease may be almost over. If the renewal fails, job.Run sees the
 		// short remaining time.
 		_ = lock.Renew(context.Background(), r.flags.lease)
 	}
+	stopRequested, endWatch := r.watchForStop(work)
+	defer endWatch() // after the release, because a write can block
 	j := &job.Job{
 		Key:            r.key,
 		Token:          lock.Token(),
@@ -275,17 +285,23 @@ func (r *runner) runUnder(lock *client.Ticket) error {
 		WaitChildren:   r.flags.waitChildren,
 		FinishesOnTerm: r.flags.finishesOnTerm,
 		WatchKeys:      r.flags.isJob(),
+		Stop:           stopRequested,
+		Lost:           lock.Expired(),
 		Notify:         func(message string) { r.warn(errors.New(message), advice{}) },
 		Signals:        r.signals,
 		Stuck: func(left []int) {
 			unkillableFault(left, advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}).print(r.p.stderr, "ticketing run")
 		},
 	}
+	if r.flags.keepOutput {
+		j.KeepOutput = wire.MaxOutput
+	}
 	end, err := j.Run()
 	r.end = end
 	stopReaping := job.ReapOrphans()
 	defer stopReaping()
-	defer r.reportChildren(end) // after the release, because a write can block
+	defer r.reportChildren(end)
+	defer r.reportLostOutput(end)
 	return r.finish(lock, end, plan, err)
 }
 

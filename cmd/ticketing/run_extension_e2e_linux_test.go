@@ -142,7 +142,7 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 			io.Copy(out, io.TeeReader(in, &sent))
 		}
 	})
-	r := programResult(t, []string{"TRACEPARENT=" + traceparent}, "run", "k", "--addr", l.Addr().String(), "--", "printenv", "TRACEPARENT")
+	r := programResult(t, []string{"TRACEPARENT=" + traceparent, "TRACESTATE=vendor=a"}, "run", "k", "--addr", l.Addr().String(), "--keep-output", "--", "printenv", "TRACEPARENT")
 	if r != (result{stdout: traceparent + "\n"}) {
 		t.Fatal(r)
 	}
@@ -150,22 +150,49 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 	if n := strings.Count(hex.EncodeToString(sent.Bytes()), strings.ReplaceAll(traceparent[2:], "-", "")); n != 2 {
 		t.Errorf("%d requests have the trace context, want the acquire and the release", n)
 	}
+	if strings.Contains(sent.String(), traceparent) {
+		t.Error("the output of a success was sent")
+	}
+	if n := strings.Count(sent.String(), "vendor=a"); n != 2 {
+		t.Errorf("%d requests have the trace state, want the acquire and the release", n)
+	}
 }
 
-func TestCooldownsWithAReleasedServer(t *testing.T) {
-	t.Parallel()
+func startReleasedServer(t *testing.T) *server {
 	s := &server{t: t, addr: freePorts(t, 1)[0]}
 	old := exec.CommandContext(t.Context(), released.Program(t, released.Second), "serve", "--listen", s.addr, "--admin-listen", "127.0.0.1:0")
 	if err := old.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { old.Wait() })
+	return s
+}
+
+// Without a watch, only a renewal or the release shows that the lock is gone.
+func TestRunNoticesALossWithAReleasedServer(t *testing.T) {
+	t.Parallel()
+	s := startReleasedServer(t)
+	for _, test := range []struct{ lease, then, message string }{
+		{"15s", "sleep 600", "the server no longer has it"},
+		{"250s", "true", "was lost before the command finished"},
+	} {
+		r := runResult(t, s, "k", "--lease", test.lease, "--", "sh", "-c", `"$0" release k $TICKETING_FENCE; `+test.then, thisTest)
+		if r.code != runLost || !strings.Contains(r.stderr, test.message) {
+			t.Errorf("--lease %s: %v", test.lease, r)
+		}
+	}
+}
+
+func TestFlagsOfRunWithAReleasedServer(t *testing.T) {
+	t.Parallel()
+	s := startReleasedServer(t)
 	for i, test := range []struct {
 		flags string
 		want  result // with a part of stderr
 	}{
 		{"--cooldown 250s", result{0, "ran\n", ""}},
 		{"--cooldown 1s --lease 2m", result{0, "ran\n", "--cooldown 1s is shorter than --lease 2m"}},
+		{"--cooldown 250s --warn-after 1m --keep-output", result{0, "ran\n", "can't store the time after which a run is slow, or the output"}},
 		{"--cooldown 251s", result{runError, "", "too old"}},
 		{"--minimum 1s", result{runError, "", "too old"}},
 	} {

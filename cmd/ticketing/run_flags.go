@@ -49,6 +49,9 @@ type runFlags struct {
 	scheduledAt    time.Time
 	noOverdue      bool // --overdue 0s
 	overdue        time.Duration
+	warnAfter      time.Duration
+	alertAfter     int
+	keepOutput     bool
 	slots          int
 	shared         bool
 	note           string
@@ -73,6 +76,9 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day, week, or a duration that divides a day", f.setOncePer)
 	fs.Func("scheduled-at", "the `TIME` that chooses the period, as RFC 3339 or @UNIX-SECONDS (default now)", f.setScheduledAt)
 	durationVar(fs, &f.overdue, "overdue", 0, "mark the job as overdue after this time without a success, up to 400d; 0s removes the limit")
+	durationVar(fs, &f.warnAfter, "warn-after", 0, "mark a run as slow after this time, without stopping it (default from the recent successes)")
+	fs.IntVar(&f.alertAfter, "alert-after", 0, "alert only after failures in `N` periods in a row (default 1)")
+	fs.BoolVar(&f.keepOutput, "keep-output", false, "send the last 4 KiB of stdout and stderr to the server if the run doesn't succeed")
 	fs.IntVar(&f.slots, "slots", 1, "let up to `N` hold the lock at once")
 	fs.BoolVar(&f.shared, "shared", false, "hold the lock together with any number of other shared holders")
 	textVar(fs, &f.note, "note", "TEXT", "text that \"ticketing holder\" shows, such as an address; up to 256 bytes")
@@ -160,6 +166,12 @@ func (f *runFlags) check(given func(flag string) bool) error {
 		return errors.New("--late-after requires --schedule")
 	case given("late-after") && (f.lateAfter <= 0 || f.lateAfter > wire.MaxLateAfter):
 		return fmt.Errorf("invalid --late-after %s: must be more than 0s, and at most 365d", f.lateAfter)
+	case given("warn-after") && (f.warnAfter <= 0 || f.warnAfter > wire.MaxWarnAfter):
+		return fmt.Errorf("invalid --warn-after %s: must be more than 0s, and at most 365d", f.warnAfter)
+	case given("alert-after") && (f.alertAfter < 1 || f.alertAfter > wire.MaxAlertAfter):
+		return fmt.Errorf("invalid --alert-after %d: must be 1 to %d", f.alertAfter, wire.MaxAlertAfter)
+	case !f.exclusive() && (f.warnAfter > 0 || f.alertAfter > 0):
+		return errors.New("--warn-after and --alert-after require an exclusive lock: remove --slots or --shared")
 	case f.slots < 1 || uint64(f.slots) >= wire.Unlimited:
 		return fmt.Errorf("invalid --slots %d: must be 1 to %d. For no limit, use --shared", f.slots, uint32(wire.Unlimited-1))
 	case !f.exclusive() && (f.scheduled() || f.cooldown > 0 || f.minimum > 0):

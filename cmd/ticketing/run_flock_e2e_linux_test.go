@@ -151,6 +151,11 @@ var comparisons = []comparison{
 
 	{name: "middle of a pipeline", line: `seq 100000 | $LOCK gzip | gunzip | tail -1`, flock: "exit=0 out=100000"},
 	{name: "reader exits early", line: `set -o pipefail; $LOCK yes | head -1`, flock: "exit=141 out=y"},
+	{name: "reader is gone before the first write", line: `set -o pipefail; $LOCK sh -c 'await go; sleep 0.5; echo a' | { exec <&-; : >go; }`, flock: "exit=141"},
+	{name: "slow reader", line: `$LOCK seq 50000 | { sleep 0.5; tail -1; }`, flock: "exit=0 out=50000"},
+	{name: "both streams in one file", line: `$LOCK sh -c 'for i in $(seq 500); do echo a; echo b >&2; done' 2>&1 | uniq | wc -l`, flock: "exit=0 out=1000"},
+	{name: "appended file", line: `echo a >f; $LOCK echo b >>f; echo c >>f`, flock: "exit=0 f=a|b|c"},
+	{name: "full disk", line: `$LOCK echo a >/dev/full 2>/dev/null`, flock: "exit=1"},
 	{name: "unread input stays", line: `seq 2 | while read x; do $LOCK echo $x; done`, flock: "exit=0 out=1|2"},
 	{name: "process substitution as an argument", line: `$LOCK cat <(echo a)`, flock: "exit=0 out=a"},
 	{name: "output through gzip", line: `$LOCK bash -c 'exec > >(sleep 0.3; gzip >z); seq 200000'; $LOCK gunzip <z | tail -1; rm z`, flock: "exit=0 out=200000"},
@@ -233,7 +238,8 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 	defer cases.wait()
 	for _, c := range comparisons {
 		cases.run(t, c.name, func(t *testing.T) {
-			for lock, want := range map[string]string{underFlock: c.flock, underRun: cmp.Or(c.run, c.flock)} {
+			ofRun := cmp.Or(c.run, c.flock)
+			for lock, want := range map[string]string{underFlock: c.flock, underRun: ofRun, underCapture: ofRun} {
 				if got := observe(t, s, lock, c.line, c.act); got != want {
 					t.Errorf("%s\n got %q\nwant %q", lock, got, want)
 				}
@@ -261,7 +267,7 @@ func TestRunBehavesLikeFlockOnATerminal(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			for _, lock := range []string{underFlock, underRun} {
+			for _, lock := range []string{underFlock, underRun, underCapture} {
 				dir := workspace(t)
 				ts := onTerminal(t, s, "sh", "-c", `trap : INT; cd "$0"; LOCK=$1 bash -c "$2"; echo code-$?; echo END; read x`,
 					dir, strings.ReplaceAll(lock, "KEY", filepath.Base(dir)), c.line)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -44,36 +43,20 @@ func startOf(t *testing.T, unixTime string) time.Time {
 	return time.Unix(sec, nsec)
 }
 
-// A single server with its locks in memory forgets them when it restarts. run notices this at the next
-// renewal, or at the release, and reports that the lock was lost.
+// A single server with its locks in memory forgets them when it restarts. run notices this whatever the lease.
 func TestRunReportsALockThatTheServerForgot(t *testing.T) {
 	t.Parallel()
-	for lease, message := range map[string]string{"15s": "the server no longer has it", "250s": "was lost before the command finished"} {
-		t.Run(lease, func(t *testing.T) {
-			t.Parallel()
-			s := startServer(t)
-			gate := filepath.Join(t.TempDir(), "gate")
-			r := startRun(t, s, "k", "--lease", lease, "--", "sh", "-c", `echo ready; while [ ! -e `+gate+` ]; do sleep 0.05; done`)
-			r.stdout.await("ready")
-			s.signal(unix.SIGKILL)
-			s.wait()
-			s = startServer(t, "--listen", s.addr, "--admin-listen", "127.0.0.1:0")
-			if lease == "250s" {
-				// A release on the old connection would have an unknown result.
-				eventually(t, "a new connection", func() bool {
-					_, scrape := get(t, s.adminAddr(), "/metrics")
-					return !strings.Contains(scrape, "\nticketing_connections_accepted_total 0\n")
-				})
-				if err := os.WriteFile(gate, nil, 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if code := r.wait(); code != runLost {
-				t.Errorf("exit code %d, want %d\n%s", code, runLost, r.stderr)
-			}
-			r.stderr.await(message)
-		})
+	s := startServer(t)
+	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo ready; exec sleep 600")
+	r.stdout.await("ready")
+	s.signal(unix.SIGKILL)
+	s.wait()
+	startServer(t, "--listen", s.addr)
+	if code := r.wait(); code != runLost {
+		t.Errorf("exit code %d, want %d\n%s", code, runLost, r.stderr)
 	}
+	r.stderr.await("the server no longer has it")
+	r.stderr.await("--data-dir")
 }
 
 // If the release fails, run prints a warning, but returns the exit code of the command.

@@ -17,6 +17,7 @@ func (r *runner) jobOptions() client.HoldOptions {
 	o := client.HoldOptions{
 		Schedule: f.schedule, LateAfter: f.lateAfter, OncePer: f.oncePer, Location: f.zone,
 		ScheduledAt: f.scheduledAt, Again: f.again, Overdue: f.overdue, NoOverdue: f.noOverdue,
+		WarnAfter: f.warnAfter, AlertAfter: f.alertAfter, KeepOutput: f.keepOutput,
 	}
 	if f.periodic() {
 		o.StartedAt = r.startedAt
@@ -26,7 +27,7 @@ func (r *runner) jobOptions() client.HoldOptions {
 
 // recordNotStarted enters a failed run, so that a job with a wrong path appears among the jobs. That takes
 // the lock for a moment, so it does nothing if the job's other machines would not wait.
-func (r *runner) recordNotStarted(ctx context.Context) {
+func (r *runner) recordNotStarted(ctx context.Context, why error) {
 	if !r.flags.scheduled() || r.flags.wait == 0 {
 		return
 	}
@@ -40,6 +41,6 @@ func (r *runner) recordNotStarted(ctx context.Context) {
 	o := r.jobOptions()
 	o.Try = true
 	_ = broker.Hold(ctx, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { // run fails anyway
-		return locks[0].ReleaseWith(ctx, client.ReleaseOptions{Outcome: client.Failed, Code: runNotStarted})
+		return locks[0].ReleaseWith(ctx, client.ReleaseOptions{Outcome: client.Failed, Code: runNotStarted, Output: r.keptOutput(nil, why)})
 	})
 }

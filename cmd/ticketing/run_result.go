@@ -19,7 +19,7 @@ import (
 // command was not started.
 func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err error) error {
 	if err != nil {
-		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed}) // Close tries again
+		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed, Output: r.keptOutput(nil, err)}) // Close tries again
 		return &fault{runError, err, advice{"The command was not started.", "Try again."}}
 	}
 	if !end.Gone {
@@ -28,6 +28,9 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 	}
 	report := reportOf(end)
 	succeeded := report.Outcome == client.Succeeded || report.Outcome == client.CutShort
+	if !succeeded {
+		report.Output = r.keptOutput(end.Output, lostOutput(end))
+	}
 	if succeeded && r.flags.isJob() {
 		return r.recordSuccess(lock, report)
 	}
@@ -125,14 +128,19 @@ func (r *runner) ended(held bool, exit int, release error) error {
 	return e
 }
 
-// forgottenAdvice is the advice for a lock that the server no longer has.
-const forgottenAdvice = `A single server without a data directory forgets its locks when it restarts: use "ticketing serve --data-dir DIR". An operator may also have released the lock.`
+// forgottenAdvice returns the advice for a lock that the server no longer has.
+func (r *runner) forgottenAdvice() string {
+	if r.domain == client.DomainCluster {
+		return r.withKey("An operator has probably released it. To see who and why: ticketing history KEY")
+	}
+	return `An operator has released it, or the server has restarted. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
+}
 
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had
 // ended.
 func (r *runner) lostWhileRunning(err error) *fault {
 	f := &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
-		advice{"Another client may have held the lock at the same time. Check the work.", forgottenAdvice}}
+		advice{"Another client may have held the lock at the same time. Check the work.", r.forgottenAdvice()}}
 	if r.flags.periodic() {
 		f.todo = r.withKey("No success was recorded, so the job may run again. To see why: ticketing jobs KEY")
 	}
@@ -147,10 +155,14 @@ func (r *runner) endedByRun(end job.End) *fault {
 		f.exit = runTooLong
 		f.err = fmt.Errorf("command timed out after %s", r.flags.timeout)
 		f.todo = "Find out why it took so long, or use a longer --timeout."
+	case job.Stopped:
+		f.exit = runTooLong
+		f.err = fmt.Errorf("%q was stopped by an operator", r.key)
+		f.means = "The command has ended, and the run is not a success. Its work may be incomplete."
 	case job.Forgotten:
 		f.err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
 		f.means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
-		f.todo = forgottenAdvice
+		f.todo = r.forgottenAdvice()
 	case job.GuardKilled:
 		f.exit = end.Exit
 		f.err = errors.New("the guard process of run was killed")

@@ -17,7 +17,7 @@ import (
 const outageLimit = 15 * time.Minute
 
 // hold calls work under the lock, and explains a long wait. It returns nil for a skipped job too.
-func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) error {
+func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ticket) error) error {
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	o := r.holdOptions()
@@ -46,9 +46,12 @@ func (r *runner) hold(ctx context.Context, work func(*client.Ticket) error) erro
 			fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), printable(status.Reason))
 		}
 	}
-	err := r.broker.Hold(waiting, []string{r.key}, o, func(_ context.Context, locks []*client.Ticket) error { return work(locks[0]) })
+	err := r.broker.Hold(waiting, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) })
 	if err == nil {
 		return nil
+	}
+	if pause, ok := errors.AsType[client.PausedError](err); ok {
+		return r.skipPaused(pause)
 	}
 	f := runFault(ctx, err)
 	f.todo = r.withKey(f.todo)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -17,9 +18,10 @@ var cures = map[client.WarningKind]string{
 	client.WarnOffSchedule: "If cron started it, check --schedule and --zone, or raise --late-after.",
 	client.WarnConflict: "The ticks of both run. Use the same --schedule and --zone on all machines, or give each job its own key.\n" +
 		"The conflict ends when a tick of the other schedule passes without a start. To end it now, and forget the last success: ticketing jobs reset KEY",
-	client.WarnCronTZ:       "If your cron follows CRON_TZ, use --schedule, or give the same name to --zone. Debian's cron ignores it: remove it there.",
-	client.WarnShortOverdue: "Use an --overdue that is longer than the period. With --schedule, the job is watched without it.",
-	client.WarnOverdueKept:  `Upgrade all nodes, then run "ticketing upgrade finalize".`,
+	client.WarnCronTZ:        "If your cron follows CRON_TZ, use --schedule, or give the same name to --zone. Debian's cron ignores it: remove it there.",
+	client.WarnShortOverdue:  "Use an --overdue that is longer than the period. With --schedule, the job is watched without it.",
+	client.WarnOverdueKept:   `Upgrade all nodes, then run "ticketing upgrade finalize".`,
+	client.WarnIgnoredOption: `The command runs anyway. Upgrade all nodes, then run "ticketing upgrade finalize".`,
 }
 
 func (r *runner) warnOfJob(w client.Warning) {
@@ -43,6 +45,21 @@ func (r *runner) reportSkip(err error) {
 		return
 	}
 	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(r.skipLine(done)))
+}
+
+// skipPaused returns the result of a run that a pause has skipped. It always prints a line.
+func (r *runner) skipPaused(pause client.PausedError) error {
+	until := pause.Until.In(cmp.Or(r.flags.zone, time.Local)).Format(time.RFC3339)
+	line := fmt.Sprintf("skipped: %q paused %q until %s: %q. To end the pause: ticketing jobs resume %s",
+		pause.By, r.key, until, pause.Reason, display.ShellWord(r.key))
+	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(line))
+
+	// Somebody who repeats a run by hand expects it to happen.
+	isRoutine := r.flags.periodic() && !r.flags.again || r.flags.skipsIfHeld()
+	if isRoutine {
+		return nil
+	}
+	return &exitCodeError{code: runHeld}
 }
 
 func (r *runner) skipLine(done client.DoneError) string {

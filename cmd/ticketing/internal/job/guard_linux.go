@@ -34,6 +34,8 @@ type guardOrder struct {
 	KillAt     time.Duration // by bootTime, until run sends a later one
 	Foreground bool          // the command gets the terminal of stdin
 	Argv       [][]byte      // the command, as bytes because it may be invalid UTF-8
+	Outputs    [][]byte      // see family.outputs
+	Stderr     int           // the descriptor of run's stderr if the guard's own is captured, or 0
 }
 
 func rawStrings(ss []string) [][]byte {
@@ -44,9 +46,9 @@ func rawStrings(ss []string) [][]byte {
 	return raw
 }
 
-func (o guardOrder) argv() []string {
-	ss := make([]string, len(o.Argv))
-	for i, s := range o.Argv {
+func stringsOf(raw [][]byte) []string {
+	ss := make([]string, len(raw))
+	for i, s := range raw {
 		ss[i] = string(s)
 	}
 	return ss
@@ -54,10 +56,14 @@ func (o guardOrder) argv() []string {
 
 // Guard runs the command as a child of the process that run started. When run ends for any reason, it
 // kills all processes of the command. descriptor is the number of the socket to run. Guard returns the
-// exit code. It is also the entry of the witness.
+// exit code. It is also the entry of the witness and the copier.
 func Guard(stderr io.Writer, descriptor string) (int, error) {
-	if descriptor == witnessMode {
+	switch descriptor {
+	case witnessMode:
 		testify()
+		return 0, nil
+	case copierMode:
+		copyForDaemons()
 		return 0, nil
 	}
 	fd, err := strconv.Atoi(descriptor)
@@ -89,6 +95,10 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	if len(order.Argv) == 0 {
 		return 0, notStarted(errors.New("no command was given"))
 	}
+	if order.Stderr != 0 {
+		unix.CloseOnExec(order.Stderr)
+		stderr = os.NewFile(uintptr(order.Stderr), "stderr")
+	}
 	kill := &killTime{control: control, at: order.KillAt}
 	if more, err := io.ReadAll(orders.Buffered()); err == nil {
 		kill.postpone(more)
@@ -98,13 +108,14 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	}
 	changes := make(chan os.Signal, 1)
 	signal.Notify(changes, unix.SIGCHLD)
-	command, err := start(order.argv(), order.Foreground)
+	command, err := start(stringsOf(order.Argv), order.Foreground)
 	signal.Ignore(unix.SIGTTOU) // the guard prints from the terminal's background
 	if err != nil {
 		return 0, notStarted(err)
 	}
 	report{commandStarted, command}.send(control)
-	w := &watch{control: control, command: command, family: family{group: command, alone: func() bool { return true }}}
+	w := &watch{control: control, command: command}
+	w.family = family{group: command, outputs: stringsOf(order.Outputs), alone: func() bool { return true }}
 	lost := make(chan struct{})
 	go func() {
 		kill.await()
@@ -146,7 +157,7 @@ func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan str
 			}
 		case <-w.searchDue:
 			reaping = nil // the search needs the zombies as evidence
-			go func() { found <- hasOnlyDaemons() }()
+			go func() { found <- hasOnlyDaemons(w.family.outputs) }()
 		case only := <-found:
 			reaping, pause = changes, min(2*pause, maxSearchPause)
 			w.family.signalGroup(0)

@@ -43,19 +43,26 @@ func startTime(pid int) time.Duration {
 	return time.Duration(ticks+1) * clockTick
 }
 
-// sharesOutput reports whether a process writes to the stdout or stderr of this one. It compares names,
-// because stat can hang on a network file system.
-func sharesOutput(pid int) bool {
-	outputs := func(pid int) (names []string) {
-		for fd := 1; fd <= 2; fd++ {
-			if name, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, fd)); err == nil && name != os.DevNull {
-				names = append(names, name)
-			}
+// descriptorName returns the name in /proc of a process's descriptor, or "". Files are compared by these
+// names, because stat can hang on a network file system.
+func descriptorName(pid, fd int) string {
+	name, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, fd))
+	return name
+}
+
+// outputsOf returns the names of the stdout and stderr of a process, unless they discard their data.
+func outputsOf(pid int) (names []string) {
+	for fd := 1; fd <= 2; fd++ {
+		if name := descriptorName(pid, fd); name != "" && name != os.DevNull {
+			names = append(names, name)
 		}
-		return names
 	}
-	own := outputs(os.Getpid())
-	return slices.ContainsFunc(outputs(pid), func(name string) bool { return slices.Contains(own, name) })
+	return names
+}
+
+// writesTo reports whether the stdout or stderr of a process is one of outputs.
+func writesTo(pid int, outputs []string) bool {
+	return slices.ContainsFunc(outputsOf(pid), func(name string) bool { return slices.Contains(outputs, name) })
 }
 
 // keyLabel starts the guard's last argument, which ends with the fencing token. It is a hash, so that a

@@ -28,6 +28,9 @@ const (
 	ExitNotStarted = 125 // the command could not be started
 )
 
+// exitWriteFailed replaces the exit code 0 of a command whose output was lost. Most programs use it after a failed write.
+const exitWriteFailed = 1
+
 // GuardCommand is the hidden command of this program that calls Guard.
 const GuardCommand = "guard"
 
@@ -49,6 +52,9 @@ type Job struct {
 	WaitChildren   bool                 // the children of a finished command have unlimited time
 	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
+	KeepOutput     int                  // how many of the last bytes of the output End gets; 0 leaves the streams alone
+	Stop           <-chan struct{}      // closed when an operator asks the job to stop
+	Lost           <-chan struct{}      // closed when Remaining may have dropped to 0
 	Notify         func(message string) // explains why the job waits
 	Signals        <-chan os.Signal     // forwarded to the command
 	Stuck          func(left []int)     // called once when processes can't be killed
@@ -64,6 +70,7 @@ const (
 	Forgotten         // the server no longer knows the lock
 	Suspended         // this process was stopped, or the machine suspended, for most of a lease
 	GuardKilled       // the guard was killed, or crashed
+	Stopped           // an operator asked for it
 )
 
 // End is how a job ended.
@@ -85,6 +92,10 @@ type End struct {
 	Stopped  []string // received TERM because they did not finish in time
 	Killed   []string // received KILL because they did not end after TERM
 	Spared   []string // did not finish in time, but may be daemons
+
+	// With Job.KeepOutput.
+	Output    []byte // the end of stdout and stderr
+	OutputErr error  // why some output was not passed on; Exit is then never 0
 
 	ctrlC int // see PassOnCtrlC
 }

@@ -47,8 +47,14 @@ func (j *Job) Run() (End, error) {
 		return End{}, fmt.Errorf("set PR_SET_CHILD_SUBREAPER: %w", err)
 	}
 	inherited := inheritedGroups()
-	g, err := j.startGuard()
+	out, err := j.openOutput()
 	if err != nil {
+		return End{}, fmt.Errorf("capture the output: %w", err)
+	}
+	g, err := j.startGuard(out)
+	out.closeInputs()
+	if err != nil {
+		out.discard()
 		return End{}, err
 	}
 	defer g.release()
@@ -56,10 +62,16 @@ func (j *Job) Run() (End, error) {
 	defer tty.close()
 	tty.given = tty.wanted && tty.inForeground() // the command takes the foreground when it starts
 	g.killAt, _ = j.guardTime()
-	// An error means that the guard has ended, which supervise notices.
-	_ = g.send(guardOrder{KillAt: g.killAt, Foreground: tty.given, Argv: rawStrings(j.Argv)})
-	s := &supervisor{Job: j, guard: g, tty: tty, family: family{guard: g.pid, inherited: inherited, alone: g.hasEnded}}
-	return s.supervise(), nil
+	order := guardOrder{KillAt: g.killAt, Foreground: tty.given, Argv: rawStrings(j.Argv)}
+	order.Outputs, order.Stderr = rawStrings(out.names), out.ownStderr
+	_ = g.send(order) // an error means that the guard has ended, which supervise notices
+	s := &supervisor{Job: j, guard: g, tty: tty}
+	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
+	s.supervise()
+	if out.capture != nil {
+		s.flushOutput(out.capture)
+	}
+	return s.end, nil
 }
 
 // guardTime returns the time at which the guard must kill the command unless run sends a later one, and
@@ -112,7 +124,7 @@ type guardProcess struct {
 
 // startGuard starts the guard in its own process group. The guard starts the command when it receives
 // its order.
-func (j *Job) startGuard() (*guardProcess, error) {
+func (j *Job) startGuard(out *output) (*guardProcess, error) {
 	// Keep the descriptor number that the kernel chooses: the parent of run may pass descriptors such as
 	// 3 and 4 to the command.
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -127,7 +139,7 @@ func (j *Job) startGuard() (*guardProcess, error) {
 	control := os.NewFile(uintptr(pair[0]), "control")
 	cmd := exec.Command(thisProgram, GuardCommand, strconv.Itoa(pair[1]), keyLabel(j.Key)+strconv.FormatUint(j.Token, 10))
 	cmd.Args[0] = GuardTitle
-	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = j.Env, j.Stdin, j.Stdout, j.Stderr
+	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = j.Env, j.Stdin, out.stdout, out.stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		control.Close()

@@ -38,6 +38,7 @@ type family struct {
 	// daemons. nil means no limit.
 	sessions  map[int]bool
 	inherited map[int]bool // groups of the descendants that are older than the job
+	outputs   []string     // the names in /proc of the job's stdout and stderr
 	alone     func() bool  // no other process reaps or adopts descendants of this one
 }
 
@@ -71,11 +72,11 @@ func (f *family) adopt(seen scanResult) {
 }
 
 // hasOnlyDaemons reports whether all descendants are daemons. No child may be reaped meanwhile.
-func hasOnlyDaemons() bool {
+func hasOnlyDaemons(outputs []string) bool {
 	var f family
 	f.spareDaemons()
 	for range cleanScans {
-		if seen := f.scan(); !seen.empty() || len(seen.attached()) > 0 {
+		if seen := f.scan(); !seen.empty() || len(seen.attached(outputs)) > 0 {
 			return false
 		}
 	}
@@ -85,7 +86,7 @@ func hasOnlyDaemons() bool {
 // children returns the names of the processes that a finished job waits for.
 func (f *family) children() []string {
 	seen := f.scan()
-	return describe(append(seen.running, seen.attached()...))
+	return describe(append(seen.running, seen.attached(f.outputs)...))
 }
 
 // terminateStrays sends TERM to the processes outside the command's group. It also continues them, because
@@ -174,8 +175,8 @@ func (s scanResult) empty() bool { return s.whole && len(s.running) == 0 && !s.c
 
 // attached returns the orphans that still write to the job's output. A script under su leaves its children
 // like this, while a program that becomes a daemon closes its output.
-func (s scanResult) attached() []process {
-	return slices.DeleteFunc(slices.Clone(s.orphans), func(p process) bool { return !sharesOutput(p.pid) })
+func (s scanResult) attached(outputs []string) []process {
+	return slices.DeleteFunc(slices.Clone(s.orphans), func(p process) bool { return !writesTo(p.pid, outputs) })
 }
 
 // kill kills the running processes by group, because no fork can escape a signal to a group.

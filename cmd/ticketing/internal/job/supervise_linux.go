@@ -42,6 +42,7 @@ type supervisor struct {
 	aborted   bool          // the command did not finish: a signal asked it to stop, or killed it
 	term      *delivery     // the TERM that the command received through run, if any
 	sawINT    bool          // run itself received INT
+	mayFinish bool          // an operator has stopped a command that completes its work after TERM
 	timeoutAt time.Duration
 	explainAt time.Duration
 	termAt    time.Duration // end of the phase waiting
@@ -51,8 +52,8 @@ type supervisor struct {
 // after returns the time that is d from now.
 func after(d time.Duration) time.Duration { return bootTime() + min(d, endless/2) }
 
-// supervise returns when the job has ended.
-func (s *supervisor) supervise() End {
+// supervise returns when the job has ended. The result is in s.end.
+func (s *supervisor) supervise() {
 	defer s.tasks.Wait()
 	s.timeoutAt, s.explainAt, s.termAt, s.killAt = endless, endless, endless, endless
 	if s.Timeout > 0 {
@@ -61,7 +62,8 @@ func (s *supervisor) supervise() End {
 	for {
 		sleep, over := s.advance()
 		if over {
-			return s.killAll()
+			s.killAll()
+			return
 		}
 		var incoming <-chan os.Signal
 		if s.end.Started {
@@ -71,15 +73,21 @@ func (s *supervisor) supervise() End {
 		case r, open := <-s.guard.reports:
 			if !open {
 				s.guardEnded()
-				return s.killAll()
+				s.killAll()
+				return
 			}
 			if s.onReport(r) {
+				s.acceptFinishedWork()
 				s.checkLease()
 				s.guard.kill() // it would kill the daemons when run exits
 				<-s.guard.done
 				s.end.Gone = true
-				return s.end
+				return
 			}
+		case <-s.Stop:
+			s.onStop()
+		case <-s.Lost:
+			s.Lost = nil // advance finds the cause
 		case sig := <-incoming:
 			s.onSignal(sig.(syscall.Signal))
 		case <-time.After(sleep):
@@ -247,6 +255,22 @@ func (s *supervisor) deliver(d delivery) {
 	}
 }
 
+// onStop handles an operator's request. The lock stays held, so the processes get all of KillAfter.
+func (s *supervisor) onStop() {
+	s.Stop = nil
+	if s.end.Cause == Exited {
+		s.mayFinish = s.FinishesOnTerm && s.phase == running
+		s.stop(Stopped)
+	}
+}
+
+// acceptFinishedWork counts a stopped job as a success if it has completed its work. All its processes have ended.
+func (s *supervisor) acceptFinishedWork() {
+	if s.mayFinish && s.end.Exit == 0 {
+		s.end.Cause = Exited
+	}
+}
+
 // stop ends the job with all its descendants.
 func (s *supervisor) stop(cause Cause) {
 	s.end.Cause, s.family.sessions = cause, nil
@@ -260,7 +284,7 @@ func (s *supervisor) listChildren() {
 	seen := s.family.scan()
 	s.family.adopt(seen)
 	s.end.CutShort = len(seen.running) > 0 || s.family.group != 0
-	s.end.Stopped, s.end.Spared = describe(seen.running), describe(seen.attached())
+	s.end.Stopped, s.end.Spared = describe(seen.running), describe(seen.attached(s.family.outputs))
 }
 
 func (s *supervisor) beginStopping() {
@@ -314,7 +338,7 @@ func (s *supervisor) guardEnded() {
 // killAll kills the remaining processes of the job, and the guard: then only run adopts and reaps
 // processes, and can tell when none is left. While the lock is renewed, killAll continues until an
 // interrupt, so that no other client gets the lock.
-func (s *supervisor) killAll() End {
+func (s *supervisor) killAll() {
 	s.family.signalGroup(unix.SIGKILL)
 	s.guard.kill()
 	stuckAt, until := after(stuckAfter), endless
@@ -331,7 +355,6 @@ func (s *supervisor) killAll() End {
 		}
 		return now >= until || stuckAt == endless && s.interrupted()
 	})
-	return s.end
 }
 
 // interrupted reads the pending signals and reports whether one of them is an interrupt.

@@ -1,0 +1,113 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const underCapture = "ticketing run KEY --keep-output --"
+
+// keptOutput returns the output that "ticketing jobs" shows for the last failure of a job.
+func (c *testCluster) keptOutput(t *testing.T, key string) string {
+	var job jobDetails
+	if err := json.Unmarshal([]byte(c.operate(c.leader(), "jobs", key, "--json").stdout), &job); err != nil {
+		t.Fatal(err)
+	}
+	if job.LastFailureOutput == nil {
+		return ""
+	}
+	return job.LastFailureOutput.Output
+}
+
+func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	s := c.clients()
+	var numbers strings.Builder
+	for n := range 100_000 {
+		fmt.Fprintln(&numbers, n+1)
+	}
+	const keep = "ticketing run $KEY --overdue 1h --keep-output"
+	cases := make(overlapping, 4)
+	defer cases.wait()
+	for _, test := range []struct{ name, line, seen, kept string }{
+		{"failure", keep + ` -- sh -c 'seq 100000; exit 3' | wc -l`, "exit=0 out=100000", numbers.String()[numbers.Len()-4096:]},
+		{"both streams", keep + ` -- sh -c 'echo a; echo b >&2; echo c; false' 2>&1`, "exit=1 out=a|b|c", "a\nb\nc\n"},
+		{"discarded stream", keep + ` -- sh -c 'echo a >&2; false' 2>/dev/null`, "exit=1", "a\n"},
+		{"timeout", keep + ` --timeout 2s -- sh -c 'echo a; sleep 600' 2>/dev/null`, "exit=122 out=a", "a\n"},
+		{"without the option", `ticketing run $KEY --overdue 1h -- sh -c 'echo a; false'`, "exit=1 out=a", ""},
+		{"unknown command", keep + ` -- nowhere 2>/dev/null`, "exit=125", "ticketing run: exec: \"nowhere\": executable file not found in $PATH\n"},
+		{"script that can't start", keep + ` -- bin/crlf 2>/dev/null`, "exit=125",
+			"ticketing run: cannot start the command: bin/crlf: the script has Windows line endings (CRLF)\n" +
+				"  The command was not started.\n  Check its name, its path and its permissions.\n"},
+		{"full disk", keep + ` -- printf a >/dev/full 2>/dev/null`, "exit=1",
+			"a\nticketing run: cannot pass on the output of the command: no space left on device\n"},
+		{"reader that never reads", `{ ` + keep + ` --timeout 2s --kill-after 0s -- sh -c 'seq 30000; echo last' 2>/dev/null; echo $? >code; } | await code`,
+			"exit=0 code=1", "30000\nlast\nticketing run: cannot pass on the output of the command: its reader did not take it in time\n"},
+	} {
+		cases.run(t, test.name, func(t *testing.T) {
+			key := strings.ReplaceAll(test.name, " ", "-")
+			if seen := observe(t, s, "", fmt.Sprintf("KEY=%q; %s", key, test.line), nil); seen != test.seen {
+				t.Errorf("got %q, want %q", seen, test.seen)
+			}
+			kept := c.keptOutput(t, key)
+			if !strings.HasSuffix(kept, test.kept) || len(kept) > 4096 || test.kept == "" && kept != "" {
+				t.Errorf("kept %q, want the end %q", kept, test.kept)
+			}
+		})
+	}
+}
+
+func TestKeepOutputLeavesTheNoticeOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	r := startRun(t, startServer(t), "k", "--keep-output", "--", "sh", "-c", "echo pid=$$; exec sleep 600")
+	pid := r.announced("pid")
+	r.cmd.Process.Kill()
+	r.stderr.await("run was killed")
+	wantGone(t, "after the notice", pid)
+}
+
+// BenchmarkKeepOutput passes 1 GB to each kind of destination, in turn through cat and through run --keep-output.
+// It reports the median speeds, including the start of the programs, and their ratio.
+func BenchmarkKeepOutput(b *testing.B) {
+	const size, source = 1e9, "dd if=/dev/zero bs=125000 count=8000 status=none"
+	s := startServer(b)
+	file := filepath.Join(b.TempDir(), "output")
+	for _, to := range []struct{ name, line string }{{"null", ">/dev/null"}, {"pipe", "| cat >/dev/null"}, {"file", `>"$1"`}} {
+		speed := func(b *testing.B, line string) float64 {
+			cmd := exec.Command("bash", "-o", "pipefail", "-c", line+" "+to.line, thisTest, file)
+			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), s.env(asProgram+"=1")...), io.Discard, os.Stderr
+			began := time.Now()
+			if err := cmd.Run(); err != nil {
+				b.Fatal(err)
+			}
+			took := time.Since(began)
+			os.Remove(file)
+			return size / 1e6 / took.Seconds()
+		}
+		b.Run(to.name, func(b *testing.B) {
+			var ofCat, ofRun []float64
+			for b.Loop() {
+				ofCat = append(ofCat, speed(b, source+" | cat"))
+				ofRun = append(ofRun, speed(b, `"$0" run k --keep-output -- `+source))
+			}
+			slices.Sort(ofCat)
+			slices.Sort(ofRun)
+			middle := len(ofCat) / 2
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(ofCat[middle], "cat-MB/s")
+			b.ReportMetric(ofRun[middle], "run-MB/s")
+			b.ReportMetric(ofRun[middle]/ofCat[middle], "run/cat")
+		})
+	}
+}

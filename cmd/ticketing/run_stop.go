@@ -1,0 +1,30 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// watchForStop returns a channel that is closed when an operator's stop ends the context of the work. It then
+// prints who asked. end waits for that line.
+func (r *runner) watchForStop(work context.Context) (requested <-chan struct{}, end func()) {
+	stop, printed := make(chan struct{}), make(chan struct{})
+	cancel := context.AfterFunc(work, func() {
+		defer close(printed)
+		request, ok := errors.AsType[client.StopError](context.Cause(work))
+		if !ok {
+			return
+		}
+		close(stop) // first, because the job may hang for the very reason that stderr blocks
+		r.warn(fmt.Errorf("%q asked %q to stop: %q", request.By, r.key, request.Reason),
+			advice{means: fmt.Sprintf("The command gets TERM now, and KILL after %s. The lock stays held until it has ended.", r.flags.killAfter)})
+	})
+	return stop, func() {
+		if started := !cancel(); started {
+			<-printed
+		}
+	}
+}
