@@ -99,12 +99,22 @@ def answers(requests):
 def take_away(locks, key):
     """End a lock behind its holder's back. Unlike a short lease, this is quick, and safe on a busy machine."""
     (holder,) = eventually(lambda: locks.holders(key))
-    node = urlsplit(os.environ["TICKETING_URL"].split(",")[0])
+    node = os.environ["TICKETING_URL"].split(",")[0]
+    _post(node, "/v1/release", os.environ["TICKETING_TOKEN_FILE"], key=key, token=str(holder.token))
+
+
+def ask_to_stop(locks, key):
+    (holder,) = eventually(lambda: locks.holders(key))
+    console, token_file = os.environ["TEST_CONSOLE"], os.environ["TEST_ADMIN_TOKEN_FILE"]
+    _post(console, "/api/v1/actions/stop", token_file, key=key, token=str(holder.token), reason="it hangs")
+
+
+def _post(url, path, token_file, **fields):
     context = ssl.create_default_context(cafile=os.environ["TICKETING_CA"])
-    token = Path(os.environ["TICKETING_TOKEN_FILE"]).read_text().strip()
+    token = Path(token_file).read_text().strip()
     headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-    connection = http.client.HTTPSConnection(node.netloc, context=context, timeout=TIMEOUT)
-    connection.request("POST", "/v1/release", json.dumps({"key": key, "token": str(holder.token)}), headers)
+    connection = http.client.HTTPSConnection(urlsplit(url).netloc, context=context, timeout=TIMEOUT)
+    connection.request("POST", path, json.dumps(fields), headers)
     status, body = _answer(connection)
     assert status == 200, body
 

@@ -6,12 +6,12 @@ from datetime import UTC, datetime
 from unittest import mock
 
 import pytest
-from applications import APPS, Application, take_away
+from applications import APPS, Application, ask_to_stop, take_away
 from celery import Celery
-from conftest import TIMEOUT
+from conftest import TIMEOUT, eventually
 from databases import Database
 
-from ticketing_locks import LockLost
+from ticketing_locks import LockLost, Stopped
 
 
 @pytest.fixture(scope="module")
@@ -49,6 +49,18 @@ def test_a_lost_run_fails_and_leaves_the_day_open(worker, locks, key):
     worker.resume(key)
     assert pytest.raises(LockLost, result, task).value.key == f"invoice-{key}"
     assert result(worker.send("send_invoice", key)) == 1
+
+
+def test_a_stopped_task_fails_and_its_copy_starts_only_afterwards(worker, locks, key):
+    endless = worker.send("export", key, 10**9)
+    eventually(lambda: worker.calls(key))
+    copy = worker.send("export", key, 1)
+    ask_to_stop(locks, f"export-{key}")
+    pytest.raises(Stopped, result, endless).match("it hangs")
+    result(copy)
+    calls = worker.calls(key)
+    worker.assert_one_at_a_time(key, len(calls) // 2)
+    assert len({pid for _, pid in calls[:-2]}) == 1
 
 
 def test_no_deposit_is_lost_and_a_paused_holder_cannot_write(worker, locks):

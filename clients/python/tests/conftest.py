@@ -11,6 +11,7 @@ import uuid
 from contextlib import closing, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -57,14 +58,16 @@ def run_python(address, code, *args, cwd=None):
 @contextmanager
 def serve(directory, *flags):
     log = directory / "log"
-    command = [PROGRAM, "serve", "--listen=127.0.0.1:0", "--http-listen=127.0.0.1:0", "--log-format=json", *flags]
+    command = [PROGRAM, "serve", "--listen=127.0.0.1:0", "--http-listen=127.0.0.1:0", "--log-format=json"]
+    command += ["--admin-listen=127.0.0.1:0", *flags]
+    env = os.environ | {"HOME": str(directory), "XDG_RUNTIME_DIR": str(directory)}
 
     def address():
         assert process.poll() is None, log.read_text()
         lines = map(json.loads, log.read_text().split("\n")[:-1])
         return next((line["http"] for line in lines if line["msg"] == "serving"), None)
 
-    with log.open("w") as file, subprocess.Popen(command, stderr=file) as process:
+    with log.open("w") as file, subprocess.Popen(command, stderr=file, env=env) as process:
         try:
             yield eventually(address)
         finally:
@@ -78,11 +81,40 @@ def lock_port(directory):
 
 
 @pytest.fixture(scope="session")
-def server(tmp_path_factory):
+def server_directory(tmp_path_factory):
     directory = tmp_path_factory.mktemp("server")
-    with serve(directory, "--data-dir", directory / "data") as address:
+    command = [PROGRAM, "admin", "credential", "add", "ana", "--role=admin", "--file=credentials"]
+    (directory / "admin-token").write_bytes(subprocess.check_output(command, cwd=directory))
+    return directory
+
+
+@pytest.fixture(scope="session")
+def server(server_directory):
+    flags = ["--data-dir", server_directory / "data", "--admin-credentials-file", server_directory / "credentials"]
+    with serve(server_directory, *flags) as address:
         eventually(lambda: post(address, "acquire", key="ready", shared=True)[0] == 200)
         yield address
+
+
+@pytest.fixture(scope="session")
+def admin(server, server_directory):
+    """Return a function that uses the admin API as the operator ana. With fields, it sends a POST."""
+    lines = map(json.loads, (server_directory / "log").read_text().split("\n")[:-1])
+    console = urlsplit(next(line["console"] for line in lines if "console" in line)).netloc
+    token = (server_directory / "admin-token").read_text().strip()
+    headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+
+    def request(path, **fields):
+        with closing(http.client.HTTPConnection(console, timeout=TIMEOUT)) as connection:
+            connection.request(
+                "POST" if fields else "GET", f"/api/v1/{path}", json.dumps(fields) if fields else None, headers
+            )
+            response = connection.getresponse()
+            body = response.read()
+        assert response.status == 200, body
+        return json.loads(body)
+
+    return request
 
 
 @pytest.fixture(autouse=True)

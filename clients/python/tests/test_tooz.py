@@ -30,6 +30,11 @@ def test_the_lock_tests_of_tooz(server, monkeypatch):
     }
 
 
+def test_operators_are_not_told_that_a_lock_can_be_stopped(coordinator, proxy, key):
+    with coordinator.get_lock(key):
+        assert "stoppable" not in proxy.sent("acquire")[0]
+
+
 def test_names_are_mapped_and_stop_releases(coordinator, locks):
     lock, key = coordinator.get_lock(b"a \xff"), key_for(b"app/a \xff")
     assert lock.acquire() and lock.is_still_owner() and locks.holders(key)

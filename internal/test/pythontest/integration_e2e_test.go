@@ -34,6 +34,7 @@ func TestPythonIntegration(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: timers})
 	// Without bytecode, each process would compile its framework again.
 	env := append(cluster.Env(), "PYTHONPATH="+library+"/src", "PYTHONDONTWRITEBYTECODE=")
+	env = append(env, "TEST_CONSOLE="+cluster.Nodes[0].AdminURL, "TEST_ADMIN_TOKEN_FILE="+cluster.AdminTokenFile)
 
 	files, _ := filepath.Glob(filepath.Join(library, "integration/test_*.py"))
 	if len(files) == 0 {

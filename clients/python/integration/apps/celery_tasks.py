@@ -8,7 +8,7 @@ from sqlalchemy import create_engine
 from sqlalchemy.orm import sessionmaker
 from tables import Account
 
-from ticketing_locks import Locks, fence
+from ticketing_locks import Locks, current_lock, fence
 
 app = Celery(config_source="celeryconfig")
 Session = sessionmaker(create_engine(os.environ["DATABASE_URL"]))
@@ -30,3 +30,11 @@ def deposit(account_id):
 @locks.hold(lambda customer: f"invoice-{customer}", once_per="day").or_skip
 def send_invoice(customer):
     return provider.call(customer)
+
+
+@app.task
+@locks.hold(lambda report: f"export-{report}", keep_output=True)
+def export(report, pages):
+    for _ in range(pages):
+        current_lock().check()  # raises Stopped after an operator's request
+        provider.call(report)

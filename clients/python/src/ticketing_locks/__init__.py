@@ -1,8 +1,21 @@
 """Locks with leases and fencing tokens, from a Ticketing server. Start with `Locks`."""
 
 from ._client import Locks
-from ._errors import AlreadyDone, Error, Held, LockLost, Nested, PeriodOver, Rejected, Unavailable, Unconfirmed
+from ._errors import (
+    AlreadyDone,
+    Error,
+    Held,
+    LockLost,
+    Nested,
+    Paused,
+    PeriodOver,
+    Rejected,
+    Stopped,
+    Unavailable,
+    Unconfirmed,
+)
 from ._hold import Hold
+from ._lease import Stop
 from ._lock import Lock
 from ._nesting import current_lock
 from ._observe import Holder, Observation, Observer
@@ -22,8 +35,11 @@ __all__ = [
     "Nested",
     "Observation",
     "Observer",
+    "Paused",
     "PeriodOver",
     "Rejected",
+    "Stop",
+    "Stopped",
     "Unavailable",
     "Unconfirmed",
     "current_lock",

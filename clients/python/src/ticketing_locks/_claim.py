@@ -10,12 +10,13 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
 
-from ._errors import AlreadyDone, Error, Held, Nested, PeriodOver, Rejected, Unavailable
-from ._lease import MARGIN, Lease
+from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
+from ._lease import MARGIN, Lease, Stop
 from ._lock import Grant
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
+from ._trace import Headers
 from ._transport import TEMPORARY, Answer, Breaker, Request, Transport
 from ._turns import turn
 from ._values import DAY, millis, now, parse_time
@@ -33,12 +34,16 @@ RELEASE_RETRIES = 300  # in the background, because leases don't expire while no
 FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
 FIRST_REPORT, MAX_REPORT_INTERVAL = 10, 3600  # about the holders
 LOOK_TIMEOUT = 1  # for asking who holds the key; the claim keeps its place for 2 s
+OLD_SERVER_MEMORY = 60  # how long a server that rejects NEW_FIELDS counts as not upgraded
 
 MAX_HOLDING = 16
 MAX_NAMED_HOLDERS = 3
 
 # These answers prove that the claim has no grant.
 VERDICTS: dict[str, type[Error]] = {"held": Held, "done": AlreadyDone, "period_over": PeriodOver}
+
+# Servers before 0.3.0 reject these fields of an acquire. The lock is the same without them.
+NEW_FIELDS = ("stoppable", "skip_paused", "warn_after", "alert_after")
 
 
 @dataclass(frozen=True)
@@ -48,7 +53,7 @@ class Caller:
     transport: Transport
     options: Options
     name: str
-    trace: str | None
+    trace: Headers
     began: float
     started_at: datetime
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
@@ -124,11 +129,16 @@ class Claim:
             answer = self._ask(request, body)
             if answer.code == "ok" and answer.valid_until - now() > lease.length / 3:
                 lease.extend(self.key, answer.valid_until)
+                self._note_stop(answer)
                 return self._parse_grant(answer.body)
+            if _rejects_new_field(answer, body):
+                self._transport.old_server_until = now() + OLD_SERVER_MEMORY
+                self._drop_new_fields(body)
+                continue
             if answer.code == "waiting":
                 lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
                 self._check_ancestors()
-                self._report_holders(is_first)
+                self._report_wait(answer, is_first)
                 continue
             if answer.code in VERDICTS:
                 self._may_hold = False
@@ -160,7 +170,15 @@ class Claim:
         if self._options.periodic and "scheduled_at" not in body:
             # Only started_at lets a run be slightly early for its tick. Servers of 0.2.0 know only scheduled_at.
             body["started_at" if "schedule" in body else "scheduled_at"] = self._caller.started_at.isoformat()
+        if now() < self._transport.old_server_until:
+            self._drop_new_fields(body)
         return body
+
+    def _drop_new_fields(self, body: dict[str, Any]) -> None:
+        if "warn_after" in body or "alert_after" in body:
+            log.warning("lock %r: warn_after and alert_after have no effect: upgrade the server to 0.3.0", self.key)
+        for name in NEW_FIELDS:
+            body.pop(name, None)
 
     def _ask(self, request: Request, body: dict[str, Any]) -> Answer:
         """Send one attempt, and note its stamp in the body."""
@@ -186,7 +204,11 @@ class Claim:
 
     def _verdict(self, answer: Answer) -> Error:
         fields = answer.body
-        error = VERDICTS[answer.code](self.key, answer.message, answer.code)
+        if answer.code == "held" and "paused_until" in fields:
+            error: Error = _paused(self.key, fields)
+            log.warning("lock %r: skipped: %s", self.key, error.message)
+        else:
+            error = VERDICTS[answer.code](self.key, answer.message, answer.code)
         error.tick, error.warning = parse_time(fields.get("tick")), self._warn(fields)
         error.period_end = parse_time(fields.get("period_end"))
         if isinstance(error, Held):
@@ -223,18 +245,20 @@ class Claim:
             problem = f"{theirs[0].name!r} holds it, and has started this process"
             raise Nested(self.key, f"{problem}: locks are not reentrant, so hold it only there, or use another key")
 
-    def _report_holders(self, is_first: Callable[[], bool]) -> None:
+    def _report_wait(self, answer: Answer, is_first: Callable[[], bool]) -> None:
         waited = self._waited()
         if waited < self._report_after:
             return
         self._report_after = waited + min(2 * waited, MAX_REPORT_INTERVAL)
         if is_first():
-            log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, _describe(self._look()))
+            is_paused = "paused_until" in answer.body
+            cause = _paused(self.key, answer.body).message if is_paused else _describe(self._look())
+            log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, cause)
 
     # Renew.
 
     def _renew(self, request: Request, grant: Grant) -> None:
-        """Renew until the work ends, even if the hold has lost another of its keys."""
+        """Renew until the work ends, even after a stop, or if the hold has lost another of its keys."""
         lease, key = self._lease, self.key
         body = {**self._common, "token": str(grant.token), "lease": millis(lease.length)}
         due = max(lease.length * 2 / 3, lease.length * (1 - MARGIN) - MAX_RENEW_INTERVAL)
@@ -249,6 +273,7 @@ class Claim:
             answer = request.send(body, limit=max(lease.left(key) / 4, 0.1))  # leaves time for the other nodes
             if answer.code == "ok":
                 lease.extend(key, answer.valid_until)
+                self._note_stop(answer)
             elif answer.code == "not_current":
                 lease.lose(key, answer.message)
                 break
@@ -257,6 +282,14 @@ class Claim:
                 lease.wait(stopped, request.pause(0.25) if answer.code in TEMPORARY else 0.25)
         if lease.loss() and lease.lost_key == key:
             log.warning("lock %r: lost: %s", key, lease.loss())
+
+    def _note_stop(self, answer: Answer) -> None:
+        if not answer.body.get("stop"):
+            return
+        stop = Stop(self.key, str(answer.body.get("by", "")), str(answer.body.get("reason", "")))
+        is_news = self._lease.ask_to_stop(stop)
+        if is_news:
+            log.warning("lock %r: %r asks the work to stop: %r", self.key, stop.by, stop.reason)
 
     # Release.
 
@@ -269,6 +302,8 @@ class Claim:
             fields["exit"] = ending.exit
         if ending.succeeded and self._options.cooldown:
             fields["cooldown"] = millis(self._options.cooldown)
+        if self._lease.ending.output:
+            fields["output"] = self._lease.ending.output
 
         answer = self._deliver("release", fields)
         if answer.code == "invalid" and fields.get("outcome") == "interrupted":  # unknown to servers of 0.2.0
@@ -284,7 +319,10 @@ class Claim:
                 if not unanswered:
                     first_sent = now()  # of the first attempt that may have arrived
                 answer = request.send(self._common | fields)
-                if answer.code not in TEMPORARY or now() >= deadline:
+                if "output" in fields and _may_reject_output(answer, request):
+                    del fields["output"]
+                    log.warning("lock %r: releasing without the output: %s", self.key, answer.message)
+                elif answer.code not in TEMPORARY or now() >= deadline:
                     break
                 unanswered |= answer.code == "unknown"
                 self._lease.obstacle = answer.message
@@ -302,6 +340,26 @@ class Claim:
         if known is not None and maybe_by_copy and not self._lease.loss():
             log.warning("lock %r: release not confirmed: the leader changed; the lock is free", self.key)
         return Answer("gone", answer.message)
+
+
+def _rejects_new_field(answer: Answer, body: dict[str, Any]) -> bool:
+    """The code is "unsupported" if only the leader is old."""
+    names_one = any(f'unknown field "{name}"' in answer.message for name in NEW_FIELDS if name in body)
+    return names_one and answer.code in ("invalid", "unsupported")
+
+
+def _may_reject_output(answer: Answer, request: Request) -> bool:
+    """A server before 0.3.0 rejects it, and a proxy's filter can do so in any way. The key must still become free."""
+    if answer.code == "unknown":  # usual during a fail-over
+        return request.failures > request.round
+    return answer.code not in ("ok", "not_current", "unreachable", "no_leader", "busy")
+
+
+def _paused(key: str, fields: dict[str, Any]) -> Paused:
+    by, reason, until = str(fields.get("by", "")), str(fields.get("reason", "")), fields["paused_until"]
+    error = Paused(key, f"{by!r} has paused the job until {until}: {reason!r}", "held")
+    error.by, error.reason, error.until = by, reason, parse_time(until)
+    return error
 
 
 def _describe(seen: Observation | None) -> str:

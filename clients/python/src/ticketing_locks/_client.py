@@ -3,7 +3,6 @@
 import functools
 import math
 import os
-import re
 import socket
 import ssl
 import sys
@@ -16,8 +15,9 @@ from ._config import Config
 from ._hold import Hold
 from ._input import File
 from ._observe import Holder, Observer, look
-from ._options import Options, calendar_fields, limit_fields, note_fields, period_length, sharing_fields
+from ._options import Options, alert_fields, calendar_fields, limit_fields, note_fields, period_length, sharing_fields
 from ._tenure import Tenure
+from ._trace import current_traceparent, trace_headers
 from ._transport import Transport
 from ._values import DAY, Duration, checked_key, checked_keys, seconds
 
@@ -26,15 +26,6 @@ MAX_NAME = 128
 
 # While a test has a FakeServer, its function gives each client another transport. The last one counts.
 fakes: list[Callable[[Config], Transport]] = []
-
-
-def _current_trace() -> str | None:
-    """Return the context of OpenTelemetry's current span. A program that has not imported its API has none."""
-    get_current_span = getattr(sys.modules.get("opentelemetry.trace"), "get_current_span", None)
-    context = get_current_span().get_span_context() if get_current_span else None
-    if not context or not context.is_valid:
-        return None
-    return f"00-{context.trace_id:032x}-{context.span_id:016x}-{context.trace_flags:02x}"
 
 
 class Locks:
@@ -65,7 +56,7 @@ class Locks:
         client_key: File | None = None,
         poll: Duration | None = None,
         name: str | None = None,
-        traceparent: Callable[[], str | None] = _current_trace,
+        traceparent: Callable[[], str | None] = current_traceparent,
     ) -> None:
         if name and not (name.isprintable() and len(name.encode()) <= MAX_NAME):
             raise ValueError(f"invalid name: use one line of up to {MAX_NAME} bytes")
@@ -112,11 +103,15 @@ class Locks:
         overdue: Duration = 0,
         cooldown: Duration = 0,
         minimum: Duration = 0,
+        warn_after: Duration = 0,
+        alert_after: int = 1,
+        keep_output: bool = False,
+        stoppable: bool = True,
     ) -> Hold:
         """Hold a key during a `with` or `async with` block, or during each call of a decorated function.
 
-        The block runs only with the lock. If the lock is lost, its end raises LockLost. Durations are seconds or
-        timedeltas.
+        The block runs only with the lock. If the lock is lost, its end raises LockLost. If an operator stops the work,
+        it raises Stopped. Durations are seconds or timedeltas.
 
         Args:
             key: A key, or a list of keys that are held together. For a decorator also a function that returns them.
@@ -125,30 +120,38 @@ class Locks:
             lease: How long the key stays locked if this process dies.
             slots: How many may hold the key at once. With `shared`, any number may.
             note: Text for observers, such as this holder's address.
-            job: Report the outcome to the Jobs page. `once_per`, `schedule`, `overdue` and `cooldown` imply it.
+            job: Report the outcome to the Jobs page. The options from here to `cooldown` imply it.
             once_per: Raise AlreadyDone if the job has succeeded in the period of `scheduled_at` (now), by the
                 calendar of `zone` (the local one).
             schedule: The same for the ticks of five crontab fields, such as "0 2 * * 1-5".
             late_after: Alert if nobody asks for the lock this soon after a tick. The default is 5 minutes.
             again: Run although the period or tick is done.
             overdue: Alert if the job has no success for this long. `math.inf` removes an earlier limit.
+            warn_after: Alert if a run takes longer. The default depends on the recent successes.
+            alert_after: Alert only after failures in this many periods in a row.
+            keep_output: Send the last 4 KiB of the block's traceback to the page of the run.
             cooldown: Keep the key unavailable for this long after a success.
             minimum: Keep the key unavailable for this long after the grant, whatever happens.
+            stoppable: Operators may ask the work to stop. Pass False for a thread that never checks its lock.
         """
         keys = key if callable(key) else checked_keys(key)
         period, cooldown = period_length(once_per), seconds("cooldown", cooldown, 0, 7 * DAY)
         fields = calendar_fields(period, schedule, late_after, zone, scheduled_at, again)
-        fields |= limit_fields(overdue, minimum)
-        if job or cooldown or "zone" in fields or "overdue" in fields:
+        fields |= limit_fields(overdue, minimum) | alert_fields(warn_after, alert_after)
+        if job or cooldown or keep_output or fields.keys() & {"zone", "overdue", "warn_after", "alert_after"}:
             fields["job"] = True
 
         sharing = sharing_fields(slots, shared)
         if sharing and fields:
-            raise ValueError("job, once_per, schedule, overdue, cooldown and minimum need an exclusive lock")
+            raise ValueError("job, the options that imply it, and minimum need an exclusive lock")
         fields |= sharing | note_fields(note)
+        if stoppable:
+            fields["stoppable"] = True
+        if "zone" in fields:
+            fields["skip_paused"] = True
 
         wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields)
+        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output)
         if not callable(keys):
             options.check_keys(keys)
         return Hold(functools.partial(self._new_tenure, options), keys)
@@ -169,9 +172,8 @@ class Locks:
 
     def _new_tenure(self, options: Options, keys: Sequence[str]) -> Tenure:
         options.check_keys(keys)
-        trace = self._traceparent()
-        valid_trace = trace if trace and re.fullmatch("[0-9a-f-]{55}", trace) else None
-        return Tenure(self._transport(), options, keys, self._name or _process_name(), valid_trace)
+        trace = trace_headers(self._traceparent())
+        return Tenure(self._transport(), options, keys, self._name or _process_name(), trace)
 
 
 def _process_name() -> str:

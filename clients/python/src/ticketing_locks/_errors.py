@@ -28,6 +28,14 @@ class Held(Error):
     """The seconds for which the key still cools down."""
 
 
+class Paused(Held):
+    """An operator has paused the job. This run is skipped, and its period is not done."""
+
+    by: str = ""
+    reason: str = ""
+    until: datetime | None = None
+
+
 class AlreadyDone(Error):
     """The job has succeeded in this period. Skip it."""
 
@@ -57,6 +65,16 @@ class Nested(Error):
 
 class LockLost(Error):
     """The lock ended before the work did. Another holder may have worked at the same time."""
+
+
+class Stopped(LockLost):
+    """An operator has asked the work to stop. The lock stays held until its block ends, so nobody else has worked.
+
+    It derives from LockLost, so that the code which cleans up after a loss runs too.
+    """
+
+    by: str = ""
+    reason: str = ""
 
 
 class Unconfirmed(Error):

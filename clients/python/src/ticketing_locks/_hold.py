@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overl
 
 from . import _generators, _nesting
 from ._calls import KeyFunction, check_complete, keys_of_call
-from ._errors import AlreadyDone, Held, LockLost
+from ._errors import AlreadyDone, Held, LockLost, Stopped
 from ._lock import Lock
 from ._tenure import Tenure
 
@@ -39,7 +39,7 @@ class _WatchedExit:
 
 
 class _Stopper:
-    """Stops an `async with` block when its lock is lost."""
+    """Stops an `async with` block when its lock is lost, or an operator asks for that."""
 
     def __init__(self, tenure: Tenure, lock: Lock, generator: FrameType | None) -> None:
         self._lease, self._lock, self._generator = tenure.lease, lock, generator
@@ -49,7 +49,7 @@ class _Stopper:
         self._watcher = asyncio.create_task(self._watch())
 
     async def _watch(self) -> None:
-        await self._lease.wait_async(self._lease.over)
+        await self._lease.wait_async(self._lease.must_stop)
         if self._lease.ended:
             return
         if self._generator:
@@ -58,6 +58,7 @@ class _Stopper:
                 _generators.raise_on_resume(self._generator, self._lock.check)
                 return
             self._task, self._earlier_cancels = inside, _cancels(inside)
+        self._lease.see_stop()
         self._cancelled = self._task.cancel()
 
     def told_to_stop(self) -> bool:
@@ -65,7 +66,7 @@ class _Stopper:
         return not self._generator and _cancels(self._task) > self._earlier_cancels
 
     def close(self, error: BaseException | None) -> BaseException | None:
-        """Return the block's exception, or None if that is only the cancellation after a loss."""
+        """Return the block's exception, or None if that is only the cancellation after a loss or a stop."""
         if self._generator:
             _generators.forget(self._generator)
             self._generator = None
@@ -103,7 +104,9 @@ class Hold:
 
     def _report(self, error: BaseException | None) -> None:
         """Raise the result of the release, unless the block is interrupted or already knows of a loss."""
-        if error is None or (isinstance(error, Exception) and not isinstance(error, LockLost)):
+        if isinstance(error, LockLost) and not isinstance(error, Stopped):
+            return
+        if error is None or isinstance(error, Exception):
             self._tenure.check_result(error)
 
     def __enter__(self) -> Lock:
@@ -160,7 +163,7 @@ class Hold:
     def or_skip(self, function: Callable[P, R]) -> Callable[P, R | None]: ...
 
     def or_skip(self, function: Callable[P, Any]) -> Callable[P, Any]:
-        """Decorate like the hold itself, but return None instead of raising this hold's Held or AlreadyDone."""
+        """Decorate like the hold itself, but return None instead of raising its own Held, Paused or AlreadyDone."""
         return self._decorate(function, skip_after=(Held, AlreadyDone))
 
     def _decorate(self, function: Callable[P, R], skip_after: tuple[type[Exception], ...]) -> Callable[P, R]:

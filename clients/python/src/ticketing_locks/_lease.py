@@ -7,13 +7,30 @@ import queue
 import threading
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import dataclass
 
+from ._errors import Stopped
 from ._outcome import INTERRUPTED, Ending
 from ._values import now
 
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
+
+
+@dataclass(frozen=True)
+class Stop:
+    """An operator's request to stop the work under a key."""
+
+    key: str
+    by: str
+    reason: str
+
+
+def stop_error(stop: Stop) -> Stopped:
+    error = Stopped(stop.key, f"stopped by {stop.by!r}: {stop.reason!r}", "stopped")
+    error.by, error.reason = stop.by, stop.reason
+    return error
 
 
 class Lease:
@@ -29,6 +46,8 @@ class Lease:
         self.ending = INTERRUPTED  # how the work ended
         self.obstacle = ""  # why the last request failed
         self.lost_key = ""
+        self.stop: Stop | None = None  # it ends neither the lock nor its renewals
+        self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
         self._loss = ""
@@ -59,6 +78,24 @@ class Lease:
 
     def over(self) -> bool:
         return self.ended or bool(self.loss())
+
+    def must_stop(self) -> bool:
+        return self.over() or self.stop is not None
+
+    def ask_to_stop(self, stop: Stop) -> bool:
+        """Report whether this is the first request that reaches the work in time."""
+        with self._mutex:
+            if self.must_stop():
+                return False
+            self.stop = stop
+        self.notify()
+        return True
+
+    def see_stop(self) -> Stop | None:
+        """Return the stop, and note that the work learns of it. Work that has ended without it was not stopped."""
+        if self.stop and not self.ended:
+            self.stop_seen = True
+        return self.stop if self.stop_seen else None
 
     def extend(self, key: str, valid_until: float) -> None:
         with self._mutex:

@@ -11,7 +11,7 @@ from datetime import datetime
 from typing import Any, NoReturn, TypeVar, get_args
 
 from ._errors import LockLost
-from ._lease import Lease
+from ._lease import Lease, Stop, stop_error
 from ._outcome import MAX_EXIT, Ending, Outcome
 from ._values import Duration, seconds
 
@@ -74,35 +74,45 @@ class Lock:
     @property
     def remaining(self) -> float:
         """The seconds for which the lock lasts without another renewal. 0 after its loss or release."""
-        return 0 if self.ended else max(0, self._lease.left())
+        return 0 if self._lease.over() else max(0, self._lease.left())
+
+    @property
+    def stopped(self) -> Stop | None:
+        """An operator's request to stop the work, or None. The lock stays held until the block ends."""
+        return self._lease.see_stop()
 
     @property
     def ended(self) -> bool:
-        """The lock is lost or released, so all work under it must stop."""
-        return self._lease.over()
+        """The lock is lost, released or `stopped`, so all work under it must stop."""
+        return bool(self.stopped) or self._lease.over()
 
     @property
     def lost(self) -> bool:
-        """The lock ended before its block did, or a cancellation, an interrupt or a timeout broke the block off."""
-        return bool(self._lease.loss()) or (self._lease.ended and self._lease.ending.broken_off)
+        """The lock ended before its block did, or a stop, cancellation, interrupt or timeout breaks the block off."""
+        broken_off = self._lease.ending.broken_off if self._lease.ended else bool(self.stopped)
+        return broken_off or bool(self._lease.loss())
 
     def check(self) -> None:
-        """Raise LockLost unless the lock is still held."""
-        if self.ended:
+        """Raise LockLost unless the work may go on. After an operator's request, that is its subclass Stopped."""
+        stop = self.stopped
+        if stop and not self._lease.loss():
+            raise stop_error(stop)
+        if self._lease.over():
             raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or 'its block has ended'}")
 
     def sleep(self, duration: Duration) -> None:
-        """Sleep like time.sleep, but raise LockLost as soon as the lock ends."""
-        self._lease.wait(self._lease.over, seconds("duration", duration, 0, math.inf))
+        """Sleep like time.sleep, but raise as soon as `check` would."""
+        self._lease.wait(self._lease.must_stop, seconds("duration", duration, 0, math.inf))
         self.check()
 
     def on_end(self, callback: Callable[[], object]) -> None:
-        """Call a function in another thread when the lock ends for any reason. The release waits up to 1 s for it."""
+        """Call a function in another thread when the lock has `ended`. The release waits up to 1 s for it."""
         lease = self._lease
 
         def watch() -> None:
             try:
-                lease.wait(lease.over)
+                lease.wait(lease.must_stop)
+                lease.see_stop()
                 callback()
             finally:
                 lease.watchers.remove(watch)
@@ -116,7 +126,7 @@ class Lock:
         self.on_end(lambda: callback() if self.lost else None)
 
     def cancel_on_end(self, task: F) -> F:
-        """Cancel a task or future when the lock ends for any reason, and return it."""
+        """Cancel a task or future when the lock has `ended` for any reason, and return it."""
 
         def cancel() -> None:
             if isinstance(task, concurrent.futures.Future):
@@ -131,7 +141,7 @@ class Lock:
     def report(self, outcome: Outcome, *, exit: int = 0) -> None:
         """Choose the outcome that the end of the block reports. `exit` is an exit code or a signal's number.
 
-        A later exception or loss overrides a success, except for `sys.exit(0)`.
+        A later exception or loss overrides a success, except for `sys.exit(0)` and an operator's stop.
         """
         if outcome not in get_args(Outcome):
             raise ValueError(f"invalid outcome {outcome!r}: use one of {', '.join(get_args(Outcome))}")

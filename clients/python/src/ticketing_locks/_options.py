@@ -10,6 +10,7 @@ from ._input import trim, variable
 from ._values import DAY, Duration, local_zone, millis, seconds
 
 MAX_NOTE = 256
+MAX_ALERT_AFTER = 1000
 MAX_SLOTS = 2**32 - 1
 PERIODS = {"minute": 60, "hour": 3600, "day": DAY, "week": 7 * DAY}
 
@@ -21,6 +22,7 @@ class Options:
     cooldown: float
     period: float  # the nominal length of once_per, or infinity
     fields: dict[str, Any]  # more fields of the acquire
+    keep_output: bool
 
     @property
     def is_job(self) -> bool:
@@ -97,6 +99,18 @@ def limit_fields(overdue: Duration, minimum: Duration) -> dict[str, Any]:
         fields["overdue"] = millis(overdue)
     if minimum := seconds("minimum", minimum, 0, 7 * DAY):
         fields["minimum"] = millis(minimum)
+    return fields
+
+
+def alert_fields(warn_after: Duration, alert_after: int) -> dict[str, Any]:
+    fields: dict[str, Any] = {}
+    warn_after = seconds("warn_after", warn_after, 0, 365 * DAY)
+    if warn_after:
+        fields["warn_after"] = millis(warn_after)
+    if type(alert_after) is not int or not 1 <= alert_after <= MAX_ALERT_AFTER:
+        raise ValueError(f"invalid alert_after {alert_after!r}: use a whole number from 1 to {MAX_ALERT_AFTER}")
+    if alert_after > 1:
+        fields["alert_after"] = alert_after
     return fields
 
 

@@ -3,12 +3,16 @@
 import asyncio
 import concurrent.futures
 import subprocess
+import traceback
 from dataclasses import dataclass
 from typing import Literal
+
+from ._errors import Stopped
 
 Outcome = Literal["succeeded", "failed", "signalled", "timed_out", "cut_short", "interrupted"]
 
 MAX_EXIT = 255
+MAX_OUTPUT = 4096  # bytes
 
 # The first three are one class from Python 3.11 on.
 _TIMEOUTS = (TimeoutError, asyncio.TimeoutError, concurrent.futures.TimeoutError, subprocess.TimeoutExpired)
@@ -19,6 +23,8 @@ class Ending:
     outcome: Outcome
     exit: int = 0  # the exit code or signal
     broken_off: bool = False  # threads and processes of the block may still be working
+    stopped: bool = False  # the block ended because an operator asked for that
+    output: str = ""  # for the page of the run
 
     @property
     def succeeded(self) -> bool:
@@ -28,6 +34,7 @@ class Ending:
 SUCCEEDED = Ending("succeeded")
 FAILED = Ending("failed")
 INTERRUPTED = Ending("interrupted", broken_off=True)
+STOPPED = Ending("interrupted", broken_off=True, stopped=True)
 
 
 def is_clean_exit(error: BaseException | None) -> bool:
@@ -38,6 +45,8 @@ def ending_of(error: BaseException | None) -> Ending:
     """Return the ending of a block that raised this exception."""
     if error is None:
         return SUCCEEDED
+    if isinstance(error, Stopped):  # also that of an enclosing hold
+        return INTERRUPTED
     if isinstance(error, _TIMEOUTS):
         return Ending("timed_out", broken_off=True)
     if isinstance(error, subprocess.CalledProcessError) and isinstance(error.returncode, int):
@@ -46,6 +55,12 @@ def ending_of(error: BaseException | None) -> Ending:
         return Ending("failed", _exit_code(error.code), broken_off=True)
     # sys.exit(0) is not a success, because signal handlers use it to break work off.
     return FAILED if isinstance(error, Exception) else INTERRUPTED
+
+
+def output_of(error: BaseException) -> str:
+    """Return the end of an exception's traceback, without a part of a character at its start."""
+    text = "".join(traceback.format_exception(error))
+    return text.encode(errors="replace")[-MAX_OUTPUT:].decode(errors="ignore")
 
 
 def _exit_code(code: object) -> int:

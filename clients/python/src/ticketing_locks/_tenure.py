@@ -1,16 +1,19 @@
 """The caller's side of one hold: it acquires all keys, and judges the result."""
 
+import asyncio
 import dataclasses
 import logging
 from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime, timezone
 
 from ._claim import TRY_TIMEOUT, Caller, Claim
-from ._errors import LockLost, PeriodOver, Unavailable, Unconfirmed
+from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
+from ._lease import stop_error
 from ._lock import Grant, Lock, Work
 from ._options import Options
-from ._outcome import INTERRUPTED, Ending, ending_of, is_clean_exit
+from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
 from ._pools import spare_thread
+from ._trace import Headers
 from ._transport import Answer, Transport
 from ._values import now
 
@@ -26,9 +29,7 @@ CLEANUP_WAIT = 1  # the same if the result is already an error
 
 
 class Tenure:
-    def __init__(
-        self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: str | None
-    ) -> None:
+    def __init__(self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: Headers) -> None:
         self.transport, self.options, self.keys = transport, options, keys
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
@@ -66,6 +67,8 @@ class Tenure:
                 self._claims.append(claim)
                 claim.start()
                 yield self._decided
+                if self.lease.stop:  # of an earlier key, or of a grant whose first answer was lost
+                    raise stop_error(self.lease.stop)
                 if self._ended or self.lease.over():
                     break
                 if not claim.grant:
@@ -85,7 +88,7 @@ class Tenure:
 
     def _decided(self) -> bool:
         claim = self._claims[-1]
-        return bool(claim.grant or claim.error or self._ended or self.lease.over())
+        return bool(claim.grant or claim.error or self._ended or self.lease.must_stop())
 
     def _accept(self, grants: dict[str, Grant], started_at: datetime) -> None:
         self._check_period(grants[self.keys[0]], started_at)
@@ -107,7 +110,25 @@ class Tenure:
     # End.
 
     def ending(self, error: BaseException | None, told_to_stop: bool = False) -> Ending:
-        """Return how the block ended. Work that was told to stop often returns normally, although it is incomplete."""
+        """Return how the block ended. `told_to_stop` means that its task was cancelled."""
+        ending = self._ending_after_stop(error) if self.lease.stop_seen else self._own_ending(error, told_to_stop)
+        if self.options.keep_output and error is not None and not ending.succeeded:
+            return dataclasses.replace(ending, output=output_of(error))
+        return ending
+
+    def _ending_after_stop(self, error: BaseException | None) -> Ending:
+        """Only a reported success shows that the work was complete."""
+        reported = self._work.reported if self._work else None
+        if not reported or not reported.succeeded:
+            return STOPPED
+        if error is None or is_clean_exit(error):
+            return reported
+        if isinstance(error, Stopped | asyncio.CancelledError):
+            return dataclasses.replace(reported, broken_off=True, stopped=True)
+        return STOPPED
+
+    def _own_ending(self, error: BaseException | None, told_to_stop: bool) -> Ending:
+        """Work that was told to stop often returns normally, although it is incomplete."""
         ending = ending_of(error)
         reported = self._work.reported if self._work else None
         looks_complete = error is None or is_clean_exit(error)
@@ -151,7 +172,7 @@ class Tenure:
         return REPORT_WAIT if self.lease.ending.succeeded and self.options.periodic else RELEASE_WAIT
 
     def check_result(self, error: Exception | None = None) -> None:
-        """Raise LockLost or Unconfirmed after the release. `error` is the block's own exception."""
+        """Raise LockLost, Unconfirmed or Stopped after the release. `error` is the block's own exception."""
         lease = self.lease
         if lease.inherited():
             return
@@ -171,3 +192,6 @@ class Tenure:
                 raise Unconfirmed(key, f"the job succeeded, but may run again: {answer.message}", answer.code)
             if answer.code not in ("ok", "gone"):
                 log.warning("lock %r may stay locked until its lease expires: %s", key, answer.message)
+
+        if lease.stop and lease.ending.stopped and not isinstance(error, Stopped):
+            raise stop_error(lease.stop) from error

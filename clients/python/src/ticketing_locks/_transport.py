@@ -19,6 +19,7 @@ from ._config import Config
 from ._http import Connection, NotHTTP, Response, wait_readable
 from ._input import token_hint
 from ._lease import Lease
+from ._trace import Headers
 from ._values import now
 
 # In seconds.
@@ -85,10 +86,11 @@ class Transport:
     def __init__(self, config: Config) -> None:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
+        self.old_server_until = -math.inf  # until then, acquires leave out the fields that a server has rejected
         self._nodes = [_Node(url) for url in config.urls]
         weakref.finalize(self, _close_idle, self._nodes)
 
-    def request(self, op: str, breaker: "Breaker | None" = None, trace: str | None = None) -> "Request":
+    def request(self, op: str, breaker: "Breaker | None" = None, trace: Headers | None = None) -> "Request":
         return Request(self, op, breaker or Breaker(), trace)
 
     def new_lease(self, length: float) -> Lease:
@@ -136,7 +138,7 @@ class Request:
     stay open: the first answer counts. Only an acquire closes them, because it may accept only its latest grant.
     """
 
-    def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: str | None) -> None:
+    def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.round = max(len(transport.config.urls), MIN_ROUND)
         self._transport, self._config = transport, transport.config
@@ -213,9 +215,7 @@ class Request:
             headers["Authorization"] = f"Bearer {self._token}"
         if len(self._config.urls) > 1:
             headers["Ticketing-Cluster"] = "required"
-        if self._trace:
-            headers["traceparent"] = self._trace
-        return headers
+        return headers | (self._trace or {})
 
     def _await(self, latest: _Attempt, deadline: float) -> Answer:
         """Return the answer to the latest attempt, or a final answer to an earlier one."""

@@ -5,15 +5,17 @@ import math
 import threading
 import time
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from . import _client
 from ._config import Config
 from ._input import parse_duration
-from ._lease import Lease
+from ._lease import Lease, Stop
 from ._options import MAX_SLOTS
+from ._trace import Headers
 from ._transport import Answer, Breaker, Request, Transport
-from ._values import checked_key, now
+from ._values import DAY, Duration, checked_key, now, seconds
 
 __all__ = ["FakeServer"]
 
@@ -29,12 +31,16 @@ class _Grant:
     claim: str = ""
     periodic: bool = False
     minimum_end: float = 0
+    stoppable: bool = False
 
 
 @dataclass
 class _Key:
     grants: list[_Grant] = field(default_factory=list)
     outcomes: list[str] = field(default_factory=list)
+    outputs: list[str] = field(default_factory=list)
+    pause: dict[str, str] = field(default_factory=dict)  # the fields of an answer
+    pause_end: float = 0
     done: bool = False
     cooldown_end: float = 0
     version: int = 0
@@ -62,12 +68,38 @@ class FakeServer:
     def lose(self, key: str) -> None:
         """Take a lock away from its holders. They see the loss before this call returns."""
         with self._changed:
-            leases = [lease for lease in self._leases if lease.has(key) and not lease.ended]
+            leases = self._leases_of(key)
             if not leases:
                 raise LookupError(f"cannot take {key!r} away: the code under test doesn't hold it")
             for lease in leases:
                 lease.lose(key, "the test took it away")
             self._set_grants(key, [])
+
+    def stop(self, key: str, *, by: str = "an operator", reason: str = "a test") -> None:
+        """Ask the holders of a key to stop, as an operator would. They can see that when this call returns."""
+        with self._changed:
+            leases = self._leases_of(key)
+            if not leases:
+                raise LookupError(f"cannot stop {key!r}: the code under test doesn't hold it")
+            if not all(grant.stoppable for grant in self._key(key).grants):
+                raise ValueError(f"cannot stop {key!r}: its holder is not stoppable")
+            for lease in leases:
+                lease.ask_to_stop(Stop(key, by, reason))
+
+    def pause(self, key: str, duration: Duration = 3600, *, by: str = "an operator", reason: str = "a test") -> None:
+        """Pause a job for a time, or until `resume`. A run in progress goes on."""
+        length = seconds("duration", duration, 0, 400 * DAY)
+        until = datetime.now(timezone.utc) + timedelta(seconds=length)
+        with self._changed:
+            state = self._key(checked_key(key))
+            state.pause = {"paused_until": until.isoformat(), "by": by, "reason": reason}
+            state.pause_end = now() + length
+
+    def resume(self, key: str) -> None:
+        """End the pause of a job."""
+        with self._changed:
+            self._key(key).pause_end = 0
+            self._changed.notify_all()
 
     def occupy(self, key: str, *, name: str = "another client", note: str = "") -> None:
         """Let another client hold a free key until `free` is called."""
@@ -92,6 +124,14 @@ class FakeServer:
         """Return the outcomes that the runs of a job have reported, the oldest first."""
         with self._changed:
             return self._key(key).outcomes.copy()
+
+    def outputs(self, key: str) -> list[str]:
+        """Return the tracebacks that runs with `keep_output` have sent, the oldest first."""
+        with self._changed:
+            return self._key(key).outputs.copy()
+
+    def _leases_of(self, key: str) -> list[Lease]:
+        return [lease for lease in self._leases if lease.has(key) and not lease.ended]
 
     def _transport(self, config: Config) -> Transport:
         return _FakeTransport(config, self)
@@ -128,19 +168,23 @@ class FakeServer:
 
         def is_free() -> bool:
             limit = min([slots, *(grant.slots for grant in state.grants)])
-            return len(state.grants) < limit and now() >= state.cooldown_end
+            return len(state.grants) < limit and now() >= max(state.cooldown_end, state.pause_end)
 
         self._changed.wait_for(is_free, min(wait, _STEP))
         if periodic and state.done and not body.get("again"):
             return Answer("done", "the job has already succeeded in this period")
-        if not is_free() and wait > _STEP:
-            return Answer("waiting", "the claim still waits")
-        if not is_free():
+        pause = state.pause if now() < state.pause_end else {}
+        blocked = bool(pause) or not is_free()
+        skips = pause and body.get("skip_paused")
+        if blocked and wait > _STEP and not skips:
+            return Answer("waiting", "the claim still waits", pause)
+        if blocked:
             cooldown = math.ceil(max(0, state.cooldown_end - now()) * 1000)
-            return Answer("held", "the key stayed locked for the entire wait", {"cooldown_ms": cooldown})
+            return Answer("held", "the key stayed locked for the entire wait", {"cooldown_ms": cooldown, **pause})
 
         token, minimum_end = next(self._tokens), now() + _seconds(body, "minimum")
         grant = _Grant(token, body["name"], body.get("note", ""), slots, body["claim"], periodic, minimum_end)
+        grant.stoppable = "stoppable" in body
         self._set_grants(body["key"], [*state.grants, grant])
         fields = {"token": token, "exclusive": slots == 1, "durable": True}
         if "schedule" in body:
@@ -150,6 +194,8 @@ class FakeServer:
     def _release(self, state: _Key, body: dict[str, Any]) -> Answer:
         if "outcome" in body:
             state.outcomes.append(body["outcome"])
+        if "output" in body:
+            state.outputs.append(body["output"])
         grant = next((grant for grant in state.grants if str(grant.token) == body["token"]), None)
         if not grant:
             return Answer("not_current", "the test took it away")
@@ -173,7 +219,7 @@ class _FakeTransport(Transport):
         super().__init__(config)
         self.server = server
 
-    def request(self, op: str, breaker: Breaker | None = None, trace: str | None = None) -> Request:
+    def request(self, op: str, breaker: Breaker | None = None, trace: Headers | None = None) -> Request:
         return _FakeRequest(self, op, breaker or Breaker(), trace)
 
     def shares_servers(self, other: Transport) -> bool:
