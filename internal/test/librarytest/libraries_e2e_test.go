@@ -25,11 +25,12 @@ func TestJavaLibrary(t *testing.T) {
 	t.Parallel()
 	dir, ticketing := t.TempDir(), testenv.Program(t)
 	save(t, dir, "viewer", testenv.Run(t, dir, nil, ticketing, "admin", "credential", "add", "test", "--role=viewer", "--file=credentials"))
+	admin := testenv.Run(t, dir, nil, ticketing, "admin", "credential", "add", "ana", "--role=admin", "--file=credentials")
 	s := serve(t, dir, "--admin-credentials-file=credentials", "--data-dir=data")
 	certificates := saveCertificates(t)
 	secure := serve(t, certificates, "--tls-cert=server.pem", "--tls-key=server-key.pem", "--tls-client-ca=clients.pem")
 	env := append(clientEnv, "TEST_URL=http://"+s.HTTP, "TEST_ADDR="+s.Listen, "TEST_CONSOLE="+s.Console)
-	env = append(env, "TEST_TLS_ADDR="+secure.HTTP, "TEST_TLS_DIR="+certificates)
+	env = append(env, "TEST_TLS_ADDR="+secure.HTTP, "TEST_TLS_DIR="+certificates, "TEST_ADMIN_TOKEN="+strings.TrimSpace(admin))
 	target := testenv.Maven(t, env, "checkstyle:check", "package")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {

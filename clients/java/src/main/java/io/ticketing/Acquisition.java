@@ -67,6 +67,7 @@ final class Acquisition {
      * Returns the lock, or nothing if a key stayed locked.
      *
      * @throws AlreadyDoneException if the period has its success
+     * @throws PausedException if the key is unavailable because of a pause
      */
     Optional<Lock> acquire() throws InterruptedException {
         findOwnLocks();
@@ -136,6 +137,7 @@ final class Acquisition {
                     tokens.add(answer.token());
                 }
                 case "held" -> {
+                    checkNotPaused(key, answer);
                     answer.millis("cooldown_ms").ifPresent(onCooldown);
                     return false;
                 }
@@ -149,7 +151,7 @@ final class Acquisition {
         return true;
     }
 
-    /** Repeats a claim until it has a final answer. That is "waiting" only if the hold is lost. */
+    /** Repeats a claim until it has a final answer. That is "waiting" only if the hold is lost or stopped. */
     private Answer decide(Claim claim, Hold hold) throws InterruptedException {
         boolean mayBeOwn = !suspects.isEmpty();
         try (WaitLog log = new WaitLog(locks, claim.key)) {
@@ -165,7 +167,7 @@ final class Acquisition {
                     mayBeOwn = !isHeldByOthers(claim.key);
                 }
 
-                boolean goesOn = isWaiting ? hold.isHeld() : claim.attempts.canRetry(answer);
+                boolean goesOn = isWaiting ? hold.mayWork() : claim.attempts.canRetry(answer);
                 if (!goesOn) {
                     return answer;
                 }
@@ -208,6 +210,15 @@ final class Acquisition {
         }
         if (terms.period() != null) {
             terms.period().check(key, reason, cause);
+        }
+    }
+
+    private static void checkNotPaused(String key, Answer held) {
+        Optional<Pause> pause = Pause.of(held);
+        if (pause.isPresent()) {
+            var paused = new PausedException(key, pause.get());
+            warn(paused.getMessage());
+            throw paused;
         }
     }
 

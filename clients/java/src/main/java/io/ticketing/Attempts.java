@@ -42,21 +42,21 @@ final class Attempts {
     }
 
     /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
-    Answer send(String operation, JsonObject body, String traceparent, Duration poll, Duration limit)
+    Answer send(String operation, JsonObject body, TraceContext trace, Duration poll, Duration limit)
             throws InterruptedException {
         try (Exchanges single = new Exchanges()) {
-            return send(single, operation, body, traceparent, poll, limit);
+            return send(single, operation, body, trace, poll, limit);
         }
     }
 
-    private Answer send(Exchanges copies, String operation, JsonObject body, String traceparent, Duration poll,
+    private Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration poll,
             Duration limit) throws InterruptedException {
         Duration usual = Deadline.min(transport.lateness().multipliedBy(2), LONGEST_SILENCE);
         Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), limit);
         Deadline before = Deadline.now();
         boolean earlierUnknown = hadUnknown;
         hadUnknown = true; // stays so after an interrupt
-        Answer answer = transport.send(copies, operation, body, traceparent, timeout);
+        Answer answer = transport.send(copies, operation, body, trace, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
         if (firstSent == null && !answer.is(Answer.UNREACHABLE)) {
             firstSent = before;
@@ -78,20 +78,20 @@ final class Attempts {
     }
 
     /** Adds a copy of a request that the server answers at once. It leaves a part of the time for others. */
-    Answer hedge(Exchanges copies, String operation, JsonObject body, String traceparent, Duration left)
+    Answer hedge(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration left)
             throws InterruptedException {
         Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
-        return send(copies, operation, body, traceparent, Duration.ZERO, share);
+        return send(copies, operation, body, trace, Duration.ZERO, share);
     }
 
     /** Repeats a request until it is decided or the time is over. An interrupt stays set, and doesn't stop it. */
-    Answer finish(String operation, JsonObject body, String traceparent, Deadline deadline) {
+    Answer finish(String operation, JsonObject body, TraceContext trace, Deadline deadline) {
         boolean interrupted = Thread.interrupted();
         Answer answer = Answer.unknown("interrupted");
         try (Exchanges copies = new Exchanges()) {
             do {
                 try {
-                    answer = hedge(copies, operation, body, traceparent, Deadline.max(deadline.left(), FIRST_SILENCE));
+                    answer = hedge(copies, operation, body, trace, Deadline.max(deadline.left(), FIRST_SILENCE));
                     if (canRetry(answer)) {
                         pause(deadline.left());
                     }

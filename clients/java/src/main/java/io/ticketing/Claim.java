@@ -21,11 +21,13 @@ final class Claim {
     private static final Duration LONGEST_CANCEL_PAUSE = Duration.ofSeconds(5);
     /** Limits the cancels that go on for the whole time of a minimum. */
     private static final Semaphore LONG_CANCELS = new Semaphore(256);
+    /** Servers before version 0.3.0 reject these fields. The lock is the same without them. */
+    private static final List<String> NEW_FIELDS = List.of("stoppable", "skip_paused", "warn_after", "alert_after");
 
     final String key;
     final Attempts attempts;
     /** The caller's trace context at the acquire, or null. */
-    final String traceparent = Tracing.traceparent();
+    final TraceContext trace = Tracing.current();
 
     private final String secret = UUID.randomUUID().toString();
     private final Deadline began = Deadline.now();
@@ -50,10 +52,40 @@ final class Claim {
                     .forEach(token -> tokens.add(Long.toUnsignedString(token)));
             body.add("holding", tokens);
         }
+        if (locks.transport.hasOldServer()) {
+            dropNewFields();
+        }
     }
 
     /** Asks for the key once. It returns after about the poll, and within the limit. */
     Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
+        Deadline waitEnd = Deadline.after(waitLeft);
+        Deadline end = Deadline.after(limit);
+        Answer answer = send(waitLeft, longestPoll, limit);
+        if (!rejectsNewField(answer)) {
+            return answer;
+        }
+        locks.transport.noteOldServer();
+        dropNewFields();
+        return send(waitEnd.left(), longestPoll, end.left());
+    }
+
+    /** The code is "unsupported" if only the leader is old. */
+    private static boolean rejectsNewField(Answer answer) {
+        boolean isRejected = answer.is("invalid") || answer.is("unsupported");
+        return isRejected
+                && NEW_FIELDS.stream().anyMatch(name -> answer.message().contains("unknown field \"" + name + "\""));
+    }
+
+    private void dropNewFields() {
+        if (body.has("warn_after") || body.has("alert_after")) {
+            Transport.LOG.log(Level.WARNING,
+                    "job \"{0}\": warnAfter and alertAfter have no effect: upgrade the server to 0.3.0", key);
+        }
+        NEW_FIELDS.forEach(body::remove);
+    }
+
+    private Answer send(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
         Duration wait = Deadline.min(waitLeft, MAX_WAIT);
         Duration poll = Deadline.max(isQueued ? longestPoll : Deadline.min(FIRST_POLL, longestPoll), SHORTEST_POLL);
         body.addProperty("wait", Durations.millis(wait));
@@ -64,7 +96,7 @@ final class Claim {
 
         boolean earlierMayHold = mayHold;
         mayHold = true; // stays so after an interrupt
-        Answer answer = attempts.send("acquire", body, traceparent, Deadline.min(wait, poll), limit);
+        Answer answer = attempts.send("acquire", body, trace, Deadline.min(wait, poll), limit);
         mayHold = switch (answer.code()) {
             case Answer.OK, Answer.UNKNOWN, "waiting", "superseded" -> true;
             case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive

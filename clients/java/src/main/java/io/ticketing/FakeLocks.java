@@ -1,5 +1,7 @@
 package io.ticketing;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -15,6 +17,8 @@ import java.util.Map;
  * waiters have no order. A schedule has a tick in each minute, whatever its fields say. It is thread-safe.
  */
 public final class FakeLocks {
+    private static final String OPERATOR = "an operator";
+
     private final FakeServer server = new FakeServer();
     private final Locks locks = client("test");
     private final Locks others = client("another client");
@@ -41,12 +45,40 @@ public final class FakeLocks {
         if (!server.evict(key)) {
             throw new IllegalStateException("take away \"" + key + "\": nobody holds the key");
         }
-        for (Hold hold : Hold.all()) {
-            boolean isOurs = hold.locks == locks || hold.locks == others;
-            if (isOurs && hold.grants().stream().anyMatch(grant -> grant.key().equals(key))) {
-                hold.revoke(key);
-            }
+        holdsOf(key).forEach(hold -> hold.revoke(key));
+    }
+
+    /**
+     * Asks the holders of a key to stop, as an operator would. They know it when this call returns.
+     *
+     * @throws IllegalStateException if nobody holds the key, or a holder is not {@link LockRequest#stoppable}
+     */
+    public void stop(String key, String reason) {
+        List<Hold> holds = holdsOf(key);
+        if (holds.isEmpty()) {
+            throw new IllegalStateException("stop \"" + key + "\": nobody holds the key");
         }
+        if (!holds.stream().allMatch(hold -> hold.terms.options().has("stoppable"))) {
+            throw new IllegalStateException("stop \"" + key + "\": its holder is not stoppable");
+        }
+        holds.forEach(hold -> hold.askToStop(new Stop(key, OPERATOR, reason)));
+    }
+
+    /** Pauses a job for a time, or until {@link #resume}. A run in progress goes on. */
+    public void pause(String key, Duration time, String reason) {
+        server.pause(key, new Pause(OPERATOR, reason, Instant.now().plus(time)));
+    }
+
+    /** Ends the pause of a job. */
+    public void resume(String key) {
+        server.pause(key, null);
+    }
+
+    private List<Hold> holdsOf(String key) {
+        return Hold.all().stream()
+                .filter(hold -> hold.locks == locks || hold.locks == others)
+                .filter(hold -> hold.grants().stream().anyMatch(grant -> grant.key().equals(key)))
+                .toList();
     }
 
     /** Lets another client hold a key until the returned lock is closed. It waits if the key is locked. */
@@ -62,5 +94,10 @@ public final class FakeLocks {
     /** Returns the outcomes that were reported for a key, oldest first. */
     public List<Outcome> outcomes(String key) {
         return server.outcomes(key);
+    }
+
+    /** Returns the exceptions that runs with {@link LockRequest#keepOutput} have sent for a key, oldest first. */
+    public List<String> outputs(String key) {
+        return server.outputs(key);
     }
 }

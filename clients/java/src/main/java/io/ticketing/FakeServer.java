@@ -29,6 +29,8 @@ final class FakeServer implements Endpoint {
         private final List<Entry> holders = new ArrayList<>();
         private final List<Entry> evicted = new ArrayList<>();
         private final List<Outcome> outcomes = new ArrayList<>();
+        private final List<String> outputs = new ArrayList<>();
+        private Pause pause;
         private Deadline coolsUntil = Deadline.now();
         private Entry lastSuccess;
         private Instant succeededAt;
@@ -36,7 +38,16 @@ final class FakeServer implements Endpoint {
 
         boolean admits(Request request) {
             long slots = holders.stream().mapToLong(held -> held.request().slots()).reduce(request.slots(), Math::min);
-            return holders.size() < slots && coolsUntil.passed();
+            return holders.size() < slots && unavailableFor().isZero();
+        }
+
+        Duration pausedFor() {
+            return pause == null ? Duration.ZERO
+                    : Deadline.max(Duration.between(Instant.now(), pause.until()), Duration.ZERO);
+        }
+
+        Duration unavailableFor() {
+            return Deadline.max(coolsUntil.left(), pausedFor());
         }
 
         boolean isDone(Request request) {
@@ -80,7 +91,7 @@ final class FakeServer implements Endpoint {
     }
 
     @Override
-    public synchronized Answer exchange(String operation, String json, String traceparent) throws InterruptedException {
+    public synchronized Answer exchange(String operation, String json, TraceContext trace) throws InterruptedException {
         Deadline sent = Deadline.now();
         Request request = new Request(JsonParser.parseString(json).getAsJsonObject());
         Key key = key(request.text("key"));
@@ -110,6 +121,16 @@ final class FakeServer implements Endpoint {
         return List.copyOf(key(name).outcomes);
     }
 
+    synchronized List<String> outputs(String name) {
+        return List.copyOf(key(name).outputs);
+    }
+
+    /** Replaces the pause of a job. Null ends it. */
+    synchronized void pause(String name, Pause pause) {
+        key(name).pause = pause;
+        notifyAll();
+    }
+
     private Key key(String name) {
         return keys.computeIfAbsent(name, unused -> new Key());
     }
@@ -132,10 +153,14 @@ final class FakeServer implements Endpoint {
                 changed(key);
                 return grant(entry, arrived);
             }
-            if (pollEnd.passed()) {
-                return waitEnd.passed() ? held(key) : error("waiting", "the claim still waits");
+            boolean skips = request.has("skip_paused") && !key.pausedFor().isZero();
+            if (skips || waitEnd.passed()) {
+                return withPause(key, held(key));
             }
-            Duration sleep = key.coolsUntil.passed() ? pollEnd.left() : key.coolsUntil.left();
+            if (pollEnd.passed()) {
+                return withPause(key, error("waiting", "the claim still waits"));
+            }
+            Duration sleep = key.unavailableFor().isZero() ? pollEnd.left() : key.unavailableFor();
             TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(sleep, pollEnd.left()).toNanos());
         }
         return error("superseded", "the claim was cancelled");
@@ -158,6 +183,15 @@ final class FakeServer implements Endpoint {
         JsonObject body = error("held", "the key stayed locked for the entire wait");
         if (!key.coolsUntil.passed()) {
             body.addProperty("cooldown_ms", key.coolsUntil.left().toMillis());
+        }
+        return body;
+    }
+
+    private static JsonObject withPause(Key key, JsonObject body) {
+        if (!key.pausedFor().isZero()) {
+            body.addProperty("paused_until", key.pause.until().toString());
+            body.addProperty("by", key.pause.by());
+            body.addProperty("reason", key.pause.reason());
         }
         return body;
     }
@@ -192,6 +226,9 @@ final class FakeServer implements Endpoint {
         }
         if (request.has("outcome") && (current.isPresent() || evicted.isPresent())) {
             key.outcomes.add(Outcome.valueOf(request.text("outcome").toUpperCase(Locale.ROOT)));
+        }
+        if (request.has("output")) {
+            key.outputs.add(request.text("output"));
         }
         evicted.ifPresent(key.evicted::remove);
         if (current.isEmpty()) {

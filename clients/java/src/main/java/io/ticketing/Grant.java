@@ -1,8 +1,9 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.Optional;
 
 /** The lease on one key. The monitor of its {@link Hold} guards the fields that change. */
 final class Grant {
@@ -66,8 +67,8 @@ final class Grant {
         return body;
     }
 
-    /** Releases the key. The outcome may be null. The answer is "not_current" only if the lock was lost. */
-    Answer release(Outcome outcome, Duration cooldown, Deadline deadline) {
+    /** Releases the key. The outcome and the output may be null. "not_current" means that the lock was lost. */
+    Answer release(Outcome outcome, String output, Duration cooldown, Deadline deadline) {
         JsonObject body = request();
         if (outcome != null) {
             body.addProperty("outcome", outcome.wireName());
@@ -75,9 +76,10 @@ final class Grant {
         if (!cooldown.isZero()) {
             body.addProperty("cooldown", Durations.millis(cooldown));
         }
-        String traceparent = Objects.toString(Tracing.traceparent(), claim.traceparent);
+        TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
         Attempts attempts = transport.attempts(Attempts.URGENT);
-        Answer result = attempts.finish("release", body, traceparent, deadline);
+        Answer result = output == null ? attempts.finish("release", body, trace, deadline)
+                : releaseWithOutput(attempts, body, output, trace, deadline);
         if (result.is("not_current")) {
             return explainEnd(result, attempts);
         }
@@ -85,9 +87,22 @@ final class Grant {
         // If the server rejects an option, such as the cooldown of a shared lock, the key must still become free.
         boolean isRejected = !result.is(Answer.OK) && !result.isTemporary();
         if (isRejected && !body.equals(request())) {
-            attempts.finish("release", request(), traceparent, deadline);
+            attempts.finish("release", request(), trace, deadline);
         }
         return result;
+    }
+
+    /** A server before 0.3.0 rejects the output, and so can a proxy's filter. The outcome must still arrive. */
+    private Answer releaseWithOutput(Attempts attempts, JsonObject body, String output, TraceContext trace,
+            Deadline deadline) {
+        JsonObject full = body.deepCopy();
+        full.addProperty("output", output);
+        Answer answer = attempts.finish("release", full, trace, Deadline.after(deadline.left().dividedBy(2)));
+        if (answer.is(Answer.OK) || answer.is("not_current")) {
+            return answer;
+        }
+        Transport.LOG.log(Level.WARNING, "release \"{0}\": repeating it without the output: {1}", key(), answer);
+        return attempts.finish("release", body, trace, deadline);
     }
 
     /** Decides whether a lock that is gone was lost, or was ended by an earlier copy of its own release. */

@@ -5,6 +5,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -32,7 +33,13 @@ final class Hold {
     private Deadline maximum = Deadline.after(Deadline.FOREVER);
     /** Why the lock is lost, or null. It never comes back. */
     private Loss loss;
+    /** An operator's request, or null. It ends the work, but neither the lock nor its renewals. */
+    private Stop stop;
+    /** The work has ended, so a request to stop comes too late. */
+    private boolean isWorkOver;
     private boolean closed;
+    /** The failure of the work, for the release. It is null without keepOutput. */
+    private volatile String output;
 
     private record Loss(String key, String reason, boolean isTimeout) {
         TicketingException exception(Throwable cause) {
@@ -57,11 +64,15 @@ final class Hold {
         Grant grant = new Grant(locks.transport, terms, claim, answer);
         grants.add(grant);
         ALL.add(this);
+        noteStop(grant, answer);
         Transport.THREADS.execute(() -> keep(grant));
     }
 
-    /** Starts to count the maximum. Returns false if a key is lost already. */
+    /** Starts to count the maximum. Returns false if a key is lost already, and throws after a stop. */
     synchronized boolean begin() {
+        if (stop != null) {
+            throw stop.exception(null);
+        }
         if (!isHeld()) {
             return false;
         }
@@ -94,6 +105,36 @@ final class Hold {
         return loss == null;
     }
 
+    synchronized boolean mayWork() {
+        return isHeld() && stop == null;
+    }
+
+    synchronized Optional<Stop> stop() {
+        return Optional.ofNullable(stop);
+    }
+
+    /** Signals the work as a loss does. Only the first request counts. */
+    synchronized void askToStop(Stop request) {
+        if (!mayWork() || isWorkOver) {
+            return;
+        }
+        stop = request;
+        Transport.THREADS.execute( // a slow handler of the log must not delay the renewals
+                () -> Transport.LOG.log(Level.WARNING, "hold \"{0}\": {1}", request.key(), request.describe()));
+        notifyAll();
+        notifyListeners();
+    }
+
+    synchronized void endWork() {
+        isWorkOver = true;
+    }
+
+    void noteFailure(Throwable failure) {
+        if (terms.keepsOutput()) {
+            output = Output.of(failure);
+        }
+    }
+
     synchronized boolean isTimedOut() {
         return !isHeld() && loss != null && loss.isTimeout();
     }
@@ -105,15 +146,18 @@ final class Hold {
         return grants.stream().map(Grant::usable).reduce(maximum.left(), Deadline::min);
     }
 
-    /** Returns the exception that says why the lock has ended. The cause may be null. */
+    /** Returns the exception that says why the work must end. The cause may be null. */
     synchronized TicketingException whyEnded(Throwable cause) {
-        return loss != null ? loss.exception(cause)
+        if (loss != null) {
+            return loss.exception(cause);
+        }
+        return stop != null ? stop.exception(cause)
                 : new TicketingException("hold", terms.keys().get(0), "closed", "the lock has been released", cause);
     }
 
     synchronized String state() {
         if (isHeld()) {
-            return "held";
+            return stop == null ? "held" : "stopping";
         }
         return loss != null ? "lost" : "closed";
     }
@@ -130,10 +174,10 @@ final class Hold {
 
     synchronized boolean awaitEnd(Duration time) throws InterruptedException {
         Deadline deadline = Deadline.after(time);
-        while (isHeld() && !deadline.passed()) {
+        while (mayWork() && !deadline.passed()) {
             TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(deadline.left(), CHECK_TIME).toNanos());
         }
-        return !isHeld();
+        return !mayWork();
     }
 
     synchronized boolean extend(Duration time) {
@@ -175,15 +219,23 @@ final class Hold {
             // A lease stands still while a cluster has no leader, so the server may still have the lock.
             Deadline deadline = Deadline.after(RELEASE_TIME);
             Outcome failure = lost.isTimeout() ? Outcome.TIMED_OUT : Outcome.FAILED;
-            grants.forEach(grant -> grant.release(failure, Duration.ZERO, deadline));
+            grants.forEach(grant -> grant.release(failure, output, Duration.ZERO, deadline));
             throw lost.exception(null);
         }
 
+        Optional<Stop> request = stop();
+        release(request.isPresent() ? Outcome.INTERRUPTED : outcome, cooldown);
+        if (request.isPresent()) {
+            throw request.get().exception(null);
+        }
+    }
+
+    private void release(Outcome outcome, Duration cooldown) {
         boolean mustRecord = outcome == Outcome.SUCCEEDED && terms.mustRecord();
         Deadline deadline = Deadline.after(mustRecord ? REPORT_TIME : RELEASE_TIME);
         List<TicketingException> failures = new ArrayList<>();
         for (Grant grant : grants) {
-            Answer answer = grant.release(outcome, cooldown, deadline);
+            Answer answer = grant.release(outcome, outcome == Outcome.SUCCEEDED ? null : output, cooldown, deadline);
             if (answer.is(Answer.OK)) {
                 continue;
             }
@@ -229,7 +281,7 @@ final class Hold {
             Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", lost.key(), lost.reason());
         }
         if (lost != null && lost.isTimeout()) { // if this fails, the lease ends it
-            grant.release(Outcome.TIMED_OUT, Duration.ZERO, Deadline.after(RELEASE_TIME));
+            grant.release(Outcome.TIMED_OUT, null, Duration.ZERO, Deadline.after(RELEASE_TIME));
         }
     }
 
@@ -257,12 +309,19 @@ final class Hold {
                 }
                 if (isHeld()) { // a late success doesn't bring a lock back
                     grant.count(answer);
+                    noteStop(grant, answer);
                 }
             }
             if (answer.is(Answer.OK)) {
                 return;
             }
             attempts.pause(remaining());
+        }
+    }
+
+    private void noteStop(Grant grant, Answer answer) {
+        if (answer.flag("stop")) {
+            askToStop(new Stop(grant.key(), answer.text("by").orElse(""), answer.text("reason").orElse("")));
         }
     }
 
@@ -278,7 +337,7 @@ final class Hold {
     }
 
     private void notifyListeners() {
-        if (isHeld()) {
+        if (mayWork()) {
             return;
         }
         while (!closed && !lossListeners.isEmpty()) {

@@ -69,7 +69,7 @@ final class HttpEndpoint implements Endpoint {
     }
 
     @Override
-    public Answer exchange(String operation, String json, String traceparent) throws InterruptedException {
+    public Answer exchange(String operation, String json, TraceContext trace) throws InterruptedException {
         String secret;
         try {
             secret = token == null ? null : token.get();
@@ -84,7 +84,7 @@ final class HttpEndpoint implements Endpoint {
         Pool used = (canWait ? waiters : holders).get();
         Deadline sent = Deadline.now();
         try {
-            int status = used.http.send(request(operation, json, secret, traceparent), bounded).statusCode();
+            int status = used.http.send(request(operation, json, secret, trace), bounded).statusCode();
             used.mayHaveIdle.set(true);
             Answer answer = read(operation, status, text.toString(UTF_8), sent);
             boolean isRejected = answer.is("unauthorized") && secret != null;
@@ -110,7 +110,7 @@ final class HttpEndpoint implements Endpoint {
         }
     }
 
-    private HttpRequest request(String operation, String json, String secret, String traceparent)
+    private HttpRequest request(String operation, String json, String secret, TraceContext trace)
             throws UnknownHostException {
         HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(operation))
                 .header("Content-Type", "application/json")
@@ -121,8 +121,11 @@ final class HttpEndpoint implements Endpoint {
         if (secret != null) {
             request.header("Authorization", "Bearer " + secret);
         }
-        if (traceparent != null) {
-            request.header("traceparent", traceparent);
+        if (trace != null) {
+            request.header("traceparent", trace.parent());
+        }
+        if (trace != null && !trace.state().isEmpty()) {
+            request.header("tracestate", trace.state());
         }
         return request.build();
     }

@@ -63,18 +63,26 @@ public final class Lock implements AutoCloseable {
         return grant.answer.text("warning");
     }
 
-    /** Reports whether the work may go on. It reads the clock, so it is also right after a pause of the process. */
+    /**
+     * Reports whether the work may go on, so it is false after a {@link #stopRequest}. It reads the clock, so it is
+     * also right after a pause of the process.
+     */
     public boolean isHeld() {
-        return hold.isHeld();
+        return hold.mayWork();
+    }
+
+    /** Returns an operator's request to stop the work. The lock is still renewed until it is closed. */
+    public Optional<Stop> stopRequest() {
+        return hold.stop();
     }
 
     /**
      * Returns if the work may go on.
      *
-     * @throws TicketingException with the code {@code lost} or {@code closed} if the lock has ended
+     * @throws TicketingException with the code {@code lost}, {@code stopped} or {@code closed} otherwise
      */
     public void check() {
-        if (!hold.isHeld()) {
+        if (!hold.mayWork()) {
             throw hold.whyEnded(null);
         }
     }
@@ -90,22 +98,22 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * Runs an action when the lock is lost, or at once if it already is. The action must not block. It never runs
-     * after {@link #close}, so {@code lock.onLost(Thread.currentThread()::interrupt)} is safe.
+     * Runs an action when the lock is lost or stopped, or at once if it already is. The action must not block. It
+     * never runs after {@link #close}, so {@code lock.onLost(Thread.currentThread()::interrupt)} is safe.
      */
     public void onLost(Runnable action) {
         hold.onLost(Objects.requireNonNull(action));
     }
 
     /**
-     * Runs an action when the lock ends for any reason, or at once if it has ended. On a close, it runs before the
-     * release is sent. Use it to stop other threads and child processes. The action must not block.
+     * Runs an action when the lock ends for any reason or is stopped, or at once if that has happened. On a close, it
+     * runs before the release is sent. Use it to stop other threads and child processes. The action must not block.
      */
     public void onEnd(Runnable action) {
         hold.onEnd(Objects.requireNonNull(action));
     }
 
-    /** Sleeps until the lock ends, but not longer than this time. Returns true if it has ended. */
+    /** Sleeps until the lock ends or is stopped, but not longer than this time. Returns true if that has happened. */
     public boolean awaitEnd(Duration time) throws InterruptedException {
         return hold.awaitEnd(Durations.checkNotNegative("time", time));
     }
@@ -127,10 +135,19 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
+     * Sets the exception that the release sends with {@link LockRequest#keepOutput}, unless it reports a success.
+     * {@link LockRequest#run} and {@link LockRequest#call} do this themselves.
+     */
+    public void noteFailure(Throwable failure) {
+        hold.noteFailure(Objects.requireNonNull(failure));
+    }
+
+    /**
      * Releases the lock, within about 10 s. If no server answers, it logs a warning, and the lease frees the key.
      * Further calls do nothing. A run with a period or a schedule counts as failed: see {@link #close(Outcome)}.
      *
-     * @throws TicketingException with the code {@code lost} if another holder may have worked at the same time
+     * @throws TicketingException with the code {@code lost} if another holder may have worked at the same time, and
+     *     with {@code stopped} after a {@link #stopRequest}
      */
     @Override
     public void close() {
@@ -139,13 +156,15 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Like {@link #close()}, and reports how the work ended. A success starts the {@link LockRequest#cooldown}. A lost
-     * lock is always reported as failed or timed out.
+     * lock is always reported as failed or timed out, and a stopped one as interrupted.
      *
      * @throws TicketingException also with the code {@code not_recorded} if the job has a period, a schedule or
      *     {@code overdue}, and no server confirmed its success within 30 s
      */
     public void close(Outcome outcome) {
-        close(outcome, outcome == Outcome.SUCCEEDED ? hold.terms.cooldown() : Duration.ZERO);
+        hold.endWork();
+        boolean succeeded = outcome == Outcome.SUCCEEDED && hold.stop().isEmpty();
+        close(outcome, succeeded ? hold.terms.cooldown() : Duration.ZERO);
     }
 
     /** Combines {@link #close(Outcome)} and {@link #closeWithCooldown}. This cooldown follows any outcome. */

@@ -22,6 +22,8 @@ public final class LockRequest {
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofSeconds(250);
     private static final Duration MAX_OVERDUE = Duration.ofDays(400);
+    private static final Duration MAX_WARN_AFTER = Duration.ofDays(365);
+    private static final int MAX_ALERT_AFTER = 1000;
     private static final int MAX_NOTE_BYTES = 256;
 
     private final Locks locks;
@@ -36,6 +38,10 @@ public final class LockRequest {
     private Duration retryTime;
     private Instant startBy;
     private Consumer<Duration> onCooldown = left -> { };
+    private Consumer<Pause> onPause = pause -> { };
+    /** Null leaves it to the call. */
+    private Boolean stoppable;
+    private boolean keepsOutput;
     private Duration oncePer;
     private ZoneId zone;
     private Instant scheduledAt;
@@ -132,6 +138,35 @@ public final class LockRequest {
         return job();
     }
 
+    /** Reports a run to operators when it takes longer, up to 365 days. The default depends on recent successes. */
+    public LockRequest warnAfter(Duration time) {
+        Durations.check(named("warnAfter"), time, Duration.ofMillis(1), MAX_WARN_AFTER);
+        options.addProperty("warn_after", Durations.millis(time));
+        return job();
+    }
+
+    /** Alerts operators only after failures in this many periods in a row: 1 to 1000. The default is 1. */
+    public LockRequest alertAfter(int periods) {
+        require(periods >= 1 && periods <= MAX_ALERT_AFTER, "alertAfter " + periods + " must be 1 to 1000");
+        options.addProperty("alert_after", periods);
+        return job();
+    }
+
+    /** Sends up to 4 KiB of the work's exception to the page of the run. See {@link Lock#noteFailure}. */
+    public LockRequest keepOutput() {
+        keepsOutput = true;
+        return job();
+    }
+
+    /**
+     * Says whether operators may ask the work to stop. By default they may with {@link #run} and {@link #call}, which
+     * interrupt it. With {@link #hold}, allow it only if the work checks its lock or has an action for its end.
+     */
+    public LockRequest stoppable(boolean allowed) {
+        stoppable = allowed;
+        return this;
+    }
+
     /**
      * Lets the job succeed once in each period of the calendar. The length is a week, or whole seconds that divide a
      * day. The wait ends with the period.
@@ -202,14 +237,21 @@ public final class LockRequest {
         return this;
     }
 
+    /** Calls an action if the request gives up because an operator has paused the job. */
+    public LockRequest onPause(Consumer<Pause> action) {
+        onPause = Objects.requireNonNull(action);
+        return this;
+    }
+
     /**
      * Waits for the lock without limit, also while no server is available.
      *
      * @throws AlreadyDoneException if the job has succeeded in this period
+     * @throws PausedException if the job has a period or a schedule, and is paused
      * @throws TicketingException if a retry can't help, for example after a denial
      */
     public Lock hold() throws InterruptedException {
-        return acquire(Deadline.FOREVER).orElseThrow();
+        return acquire(Deadline.FOREVER, false).orElseThrow();
     }
 
     /** Like {@link #tryHold(Duration)}, but gives up at once if the lock is held. */
@@ -220,15 +262,11 @@ public final class LockRequest {
     /**
      * Waits for the lock for up to this time.
      *
-     * @return empty only if a server answered that the key stayed locked, or that the period has its success
+     * @return empty only if a server answered that the key stayed locked, or that the job is done or paused
      * @throws TicketingException for every other failure, such as a denial or an unreachable server
      */
     public Optional<Lock> tryHold(Duration wait) throws InterruptedException {
-        try {
-            return acquire(Durations.checkNotNegative(named("wait"), wait));
-        } catch (AlreadyDoneException e) {
-            return Optional.empty();
-        }
+        return acquireOrSkip(wait, false);
     }
 
     /**
@@ -237,14 +275,15 @@ public final class LockRequest {
      *
      * <p>If the lock ends early, the thread is interrupted, and the call throws a {@link TicketingException} with the
      * code {@code lost} instead of the effect of that interrupt. Any other exception of the work is thrown as it is,
-     * with the loss as a suppressed exception.
+     * with the loss as a suppressed exception. An operator's stop does the same with the code {@code stopped}, but the
+     * lock stays held until the work has ended.
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);
-        return Runner.call(hold(), work);
+        return Runner.call(acquire(Deadline.FOREVER, true).orElseThrow(), work);
     }
 
-    /** Like {@link #call}, without a result. Returns false if the job has already succeeded in this period. */
+    /** Like {@link #call}, without a result. Returns false if the job is done or {@link #onPause paused}. */
     public <E extends Exception> boolean run(Task<E> task) throws E, InterruptedException {
         return tryRun(Deadline.FOREVER, task);
     }
@@ -257,7 +296,7 @@ public final class LockRequest {
     /** Like {@link #run}, but returns false if the key stays locked for this time. */
     public <E extends Exception> boolean tryRun(Duration wait, Task<E> task) throws E, InterruptedException {
         Objects.requireNonNull(task);
-        Optional<Lock> granted = tryHold(wait);
+        Optional<Lock> granted = acquireOrSkip(wait, true);
         if (granted.isEmpty()) {
             return false;
         }
@@ -267,13 +306,33 @@ public final class LockRequest {
         });
     }
 
-    private Optional<Lock> acquire(Duration wait) throws InterruptedException {
+    private Optional<Lock> acquireOrSkip(Duration wait, boolean interruptsWork) throws InterruptedException {
+        try {
+            return acquire(Durations.checkNotNegative(named("wait"), wait), interruptsWork);
+        } catch (AlreadyDoneException | PausedException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Lock> acquire(Duration wait, boolean interruptsWork) throws InterruptedException {
         JsonObject fields = options.deepCopy();
         Period period = choosePeriod(fields);
+        if (period != null) {
+            fields.addProperty("skip_paused", true);
+        }
+        if (Objects.requireNonNullElse(stoppable, interruptsWork)) {
+            fields.addProperty("stoppable", true);
+        }
+
         boolean mustRecord = period != null || !overdue.isZero();
-        Terms terms = new Terms(keys, fields, lease, minimum, maximum, cooldown, period, mustRecord);
+        Terms terms = new Terms(keys, fields, lease, minimum, maximum, cooldown, period, mustRecord, keepsOutput);
         require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
-        return new Acquisition(locks, terms, Acquisition.Limits.of(wait, retryTime, startBy), onCooldown).acquire();
+        try {
+            return new Acquisition(locks, terms, Acquisition.Limits.of(wait, retryTime, startBy), onCooldown).acquire();
+        } catch (PausedException e) {
+            onPause.accept(e.pause());
+            throw e;
+        }
     }
 
     /** Adds the zone and the start to the fields of a periodic job, and returns its period. Other requests get null. */

@@ -24,7 +24,8 @@ public enum Outcome {
         if (failure instanceof TimeoutException) {
             return TIMED_OUT;
         }
-        return failure instanceof CancellationException || isInterruption(failure) ? INTERRUPTED : FAILED;
+        boolean isStop = failure instanceof TicketingException e && e.code().equals("stopped");
+        return isStop || failure instanceof CancellationException || isInterruption(failure) ? INTERRUPTED : FAILED;
     }
 
     /** Reports whether an exception, or one of its causes, is Java's reaction to {@link Thread#interrupt}. */

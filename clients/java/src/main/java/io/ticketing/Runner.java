@@ -1,18 +1,23 @@
 package io.ticketing;
 
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
-/** Runs work under a lock, interrupts it if the lock ends, and closes the lock with the work's outcome. */
+/** Runs work under a lock, interrupts it if the lock ends or is stopped, and closes the lock with its outcome. */
 final class Runner {
     private static final ThreadLocal<Runner> INNERMOST = new ThreadLocal<>();
+    /** How often a wait for a stopped future checks that the lock is still held. */
+    private static final long CHECK_MILLIS = 100;
 
     private final Lock lock;
     private final Thread worker = Thread.currentThread();
     private final Runner enclosing = INNERMOST.get();
     private boolean isWorking = true;
-    /** The lock ended during the work, and the worker was interrupted for that. */
+    /** The lock ended or was stopped during the work, and the worker was interrupted for that. */
     private volatile boolean wasStopped;
 
     private Runner(Lock lock) {
@@ -26,7 +31,7 @@ final class Runner {
         try {
             runner.start();
             result = work.call(lock);
-            outcome = result instanceof Future<?> future ? await(future) : Outcome.SUCCEEDED;
+            outcome = result instanceof Future<?> future ? runner.await(future) : Outcome.SUCCEEDED;
         } catch (Throwable failure) {
             runner.closeAfter(failure);
             throw failure;
@@ -36,11 +41,12 @@ final class Runner {
     }
 
     /** Keeps the lock until a returned future is complete. Its exception stays in it, for the caller. */
-    private static Outcome await(Future<?> future) throws InterruptedException {
+    private Outcome await(Future<?> future) throws InterruptedException {
         try {
-            future.get();
+            get(future);
             return Outcome.SUCCEEDED;
         } catch (ExecutionException e) {
+            lock.noteFailure(Objects.requireNonNullElse(e.getCause(), e));
             return Outcome.of(e.getCause());
         } catch (CancellationException e) {
             return Outcome.INTERRUPTED;
@@ -48,6 +54,30 @@ final class Runner {
             future.cancel(true);
             throw e;
         }
+    }
+
+    /** Goes on waiting after a stop: a cancelled future is done at once, but its task can still be working. */
+    private void get(Future<?> future) throws ExecutionException, InterruptedException {
+        try {
+            future.get();
+        } catch (InterruptedException e) {
+            boolean isComplete = lock.stopRequest().isPresent() && awaitWhileHeld(future);
+            if (!isComplete) {
+                throw e;
+            }
+        }
+    }
+
+    private boolean awaitWhileHeld(Future<?> future) throws ExecutionException, InterruptedException {
+        while (lock.hold.isHeld()) {
+            try {
+                future.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                return true;
+            } catch (TimeoutException e) {
+                continue;
+            }
+        }
+        return false;
     }
 
     private void start() {
@@ -89,6 +119,7 @@ final class Runner {
 
     /** Closes after work that returned. Work that was told to stop often returns early, so that is not a success. */
     private void closeWith(Outcome outcome) throws InterruptedException {
+        lock.hold.endWork();
         endWork();
         boolean cutOff = outcome == Outcome.SUCCEEDED && worker.isInterrupted();
         boolean closedByWorker = !wasStopped && lock.hold.state().equals("closed");
@@ -106,7 +137,9 @@ final class Runner {
 
     /** Closes after work that threw. It throws only if that exception is the effect of this runner's interrupt. */
     private void closeAfter(Throwable failure) {
+        lock.hold.endWork();
         endWork();
+        lock.noteFailure(failure);
         TicketingException end = null;
         try {
             lock.close(Outcome.of(failure));

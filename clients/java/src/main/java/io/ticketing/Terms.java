@@ -12,9 +12,10 @@ import java.util.List;
  * @param cooldown follows a success
  * @param period null without a period and a schedule
  * @param mustRecord whether somebody depends on the record of a success
+ * @param keepsOutput whether the release carries the work's exception
  */
 record Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
-        Duration cooldown, Period period, boolean mustRecord) {
+        Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput) {
     static final Duration MAX_COOLDOWN = Duration.ofDays(7);
 
     /** How far a lease reaches beyond the maximum, so that a living holder ends its lock itself. */

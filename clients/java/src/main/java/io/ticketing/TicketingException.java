@@ -21,8 +21,8 @@ public final class TicketingException extends RuntimeException {
 
     /**
      * Returns a code of the HTTP API, such as {@code denied}, or one of the library: {@code unreachable},
-     * {@code nested}, {@code too_late}, {@code lost}, {@code closed}, {@code unconfirmed}, {@code not_recorded} or
-     * {@code cut_off}.
+     * {@code nested}, {@code too_late}, {@code lost}, {@code stopped}, {@code closed}, {@code unconfirmed},
+     * {@code not_recorded} or {@code cut_off}.
      */
     public String code() {
         return code;

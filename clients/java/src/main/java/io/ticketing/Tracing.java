@@ -2,10 +2,14 @@ package io.ticketing;
 
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
+import java.util.StringJoiner;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 
 /** Reads the caller's OpenTelemetry context. It uses reflection, so that the library doesn't depend on that API. */
 final class Tracing {
     private static final String PACKAGE = "io.opentelemetry.api.trace.";
+    private static final Pattern VALID_STATE = Pattern.compile("[ -~]{1,512}");
     private static final Tracing API = find();
 
     private final Method current;
@@ -14,6 +18,8 @@ final class Tracing {
     private final Method traceId;
     private final Method spanId;
     private final Method isSampled;
+    private final Method traceState;
+    private final Method forEachEntry;
 
     private Tracing() throws ReflectiveOperationException {
         Class<?> span = Class.forName(PACKAGE + "Span");
@@ -24,6 +30,8 @@ final class Tracing {
         traceId = context.getMethod("getTraceId");
         spanId = context.getMethod("getSpanId");
         isSampled = context.getMethod("isSampled");
+        traceState = context.getMethod("getTraceState");
+        forEachEntry = Class.forName(PACKAGE + "TraceState").getMethod("forEach", BiConsumer.class);
     }
 
     private static Tracing find() {
@@ -34,22 +42,32 @@ final class Tracing {
         }
     }
 
-    /** Returns the W3C header for the span of this thread, or null. */
-    static String traceparent() {
+    /** Returns the context of the span of this thread, or null. */
+    static TraceContext current() {
         try {
-            return API == null ? null : API.header();
+            return API == null ? null : API.read();
         } catch (ReflectiveOperationException e) {
             Transport.LOG.log(Level.DEBUG, "can't read the trace context", e);
             return null;
         }
     }
 
-    private String header() throws ReflectiveOperationException {
+    private TraceContext read() throws ReflectiveOperationException {
         Object context = spanContext.invoke(current.invoke(null));
         if (!(Boolean) isValid.invoke(context)) {
             return null;
         }
         String flags = (Boolean) isSampled.invoke(context) ? "01" : "00";
-        return String.join("-", "00", (String) traceId.invoke(context), (String) spanId.invoke(context), flags);
+        String parent = "00-" + traceId.invoke(context) + "-" + spanId.invoke(context) + "-" + flags;
+        return new TraceContext(parent, stateOf(context));
+    }
+
+    /** Leaves a state out that is too long for the server. */
+    private String stateOf(Object context) throws ReflectiveOperationException {
+        StringJoiner entries = new StringJoiner(",");
+        BiConsumer<String, String> add = (key, value) -> entries.add(key + "=" + value);
+        forEachEntry.invoke(traceState.invoke(context), add);
+        String state = entries.toString();
+        return VALID_STATE.matcher(state).matches() ? state : "";
     }
 }

@@ -18,12 +18,14 @@ final class Transport {
     static final System.Logger LOG = System.getLogger("io.ticketing");
 
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
+    private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
 
     private final List<? extends Endpoint> endpoints;
     private final String name;
     private final AtomicInteger current = new AtomicInteger();
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
     private volatile boolean hasWorked;
+    private volatile Deadline oldServerUntil = Deadline.now();
 
     private record Lateness(Duration time, Deadline expiry) {
     }
@@ -51,6 +53,15 @@ final class Transport {
         return hasWorked;
     }
 
+    /** Reports whether a server before version 0.3.0 has answered recently. It may be upgraded at any time. */
+    boolean hasOldServer() {
+        return !oldServerUntil.passed();
+    }
+
+    void noteOldServer() {
+        oldServerUntil = Deadline.after(OLD_SERVER_MEMORY);
+    }
+
     /** Returns how late a recent answer was. It grows when the route, the server or this process is slow. */
     Duration lateness() {
         Lateness recent = lateness;
@@ -65,13 +76,13 @@ final class Transport {
     }
 
     /** Sends a copy of a request. The message of a failure names the address. The trace context may be null. */
-    Answer send(Exchanges copies, String operation, JsonObject body, String traceparent, Duration timeout)
+    Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration timeout)
             throws InterruptedException {
         int index = current.get();
         Endpoint endpoint = endpoints.get(index);
         String json = body.toString();
         Deadline sent = Deadline.now();
-        Answer answer = copies.add(() -> endpoint.exchange(operation, json, traceparent), timeout);
+        Answer answer = copies.add(() -> endpoint.exchange(operation, json, trace), timeout);
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }

@@ -3,6 +3,7 @@ package io.ticketing;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 
 /** Logs why an acquire is still waiting, at growing intervals. One waiter of a client reports for each key. */
 final class WaitLog implements AutoCloseable {
@@ -37,7 +38,10 @@ final class WaitLog implements AutoCloseable {
         if (!isReporter) {
             return;
         }
-        if (answer.is("waiting")) {
+        Optional<Pause> pause = Pause.of(answer);
+        if (pause.isPresent()) {
+            log("still waiting", pause.get().describe());
+        } else if (answer.is("waiting")) {
             Transport.THREADS.execute(this::reportHolders); // the next poll must follow at once
         } else {
             log("still retrying", answer.toString());

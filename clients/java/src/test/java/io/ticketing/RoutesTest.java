@@ -165,7 +165,8 @@ class RoutesTest {
     void traceContextIsSentWithoutACallback() throws Exception {
         List<String> headers = new CopyOnWriteArrayList<>();
         Proxy.Fault record = (exchange, status, body) -> {
-            headers.add(exchange.getRequestHeaders().getFirst("traceparent"));
+            var sent = exchange.getRequestHeaders();
+            headers.add(sent.getFirst("traceparent") + " " + sent.getFirst("tracestate"));
             Proxy.pass(exchange, status, body);
         };
         proxy.once.put("acquire", record);
@@ -173,14 +174,14 @@ class RoutesTest {
         String trace = "0af7651916cd43dd8448eb211c80319c";
         String span = "b7ad6b7169203331";
 
-        Scope scope = Span.wrap(SpanContext.create(trace, span, TraceFlags.getSampled(), TraceState.getDefault()))
-                .makeCurrent();
+        TraceState state = TraceState.builder().put("old", "1").put("new", "2").build();
+        Scope scope = Span.wrap(SpanContext.create(trace, span, TraceFlags.getSampled(), state)).makeCurrent();
         Lock lock;
         try (scope) {
             lock = proxied.hold(key);
         }
         lock.close();
-        assertThat(headers).hasSize(2).containsOnly("00-" + trace + "-" + span + "-01");
+        assertThat(headers).hasSize(2).containsOnly("00-" + trace + "-" + span + "-01 new=2,old=1");
     }
 
     @Test

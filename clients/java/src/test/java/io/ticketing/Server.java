@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.net.URI;
@@ -33,6 +34,32 @@ final class Server {
                 .header("Content-Type", "application/json")
                 .header("Authorization", "Bearer " + System.getenv("TICKETING_TOKEN"))
                 .POST(HttpRequest.BodyPublishers.ofString(body));
+        return send(request);
+    }
+
+    /** Reads a route of the admin API. */
+    static JsonObject admin(String route) {
+        return sendAsOperator(adminRequest(route));
+    }
+
+    /** Carries out an action of the operator ana on a key. The other fields are JSON. */
+    static void act(String action, String key, String fields) {
+        String body = "{\"key\": \"" + key + "\", " + fields + "}";
+        sendAsOperator(adminRequest("actions/" + action).POST(HttpRequest.BodyPublishers.ofString(body)));
+    }
+
+    private static HttpRequest.Builder adminRequest(String route) {
+        return HttpRequest.newBuilder(URI.create(System.getenv("TEST_CONSOLE")).resolve("/api/v1/" + route));
+    }
+
+    private static JsonObject sendAsOperator(HttpRequest.Builder request) {
+        var response = send(request.header("Content-Type", "application/json")
+                .header("Authorization", "Bearer " + System.getenv("TEST_ADMIN_TOKEN")));
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return JsonParser.parseString(response.body()).getAsJsonObject();
+    }
+
+    private static HttpResponse<String> send(HttpRequest.Builder request) {
         try {
             return HTTP.send(request.timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
         } catch (IOException | InterruptedException e) {

@@ -23,7 +23,7 @@ final class Invocation {
     private Invocation() {
     }
 
-    /** Calls a job with its locking. A loss of the lock is thrown, or added to the job's own exception. */
+    /** Calls a job with its locking. A loss or a stop is thrown, or added to the job's own exception. */
     static <T> T around(TaskWithResult<T> call) throws Throwable {
         Invocation outer = CURRENT.get();
         Invocation invocation = new Invocation();
@@ -32,6 +32,7 @@ final class Invocation {
         try {
             result = call.call();
         } catch (Throwable failure) {
+            invocation.noteFailure(failure);
             invocation.end(Outcome.of(failure)).ifPresent(failure::addSuppressed);
             throw failure;
         } finally {
@@ -69,6 +70,12 @@ final class Invocation {
         }
         unlocked = true;
         return true;
+    }
+
+    private void noteFailure(Throwable failure) {
+        if (run != null) {
+            run.lock().noteFailure(failure);
+        }
     }
 
     private Optional<LockException> end(Outcome outcome) {

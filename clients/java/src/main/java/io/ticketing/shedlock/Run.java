@@ -76,7 +76,7 @@ final class Run {
     /**
      * Releases the lock, and then frees the guard.
      *
-     * @return an exception if the lock was lost, or if the server has not confirmed the end
+     * @return an exception if the lock was lost or stopped, or if the server has not confirmed the end
      */
     Optional<LockException> end(Optional<Outcome> outcome) {
         ended = true;

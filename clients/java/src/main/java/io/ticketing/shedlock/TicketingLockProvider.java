@@ -8,10 +8,10 @@ import io.ticketing.TicketingException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -23,7 +23,8 @@ import net.javacrumbs.shedlock.support.LockException;
  * Keeps ShedLock's locks in Ticketing. It is immutable and thread-safe.
  *
  * <p>A run is skipped only if a server answers that the lock is held. Other failures are a {@link LockException}.
- * If a lock is lost before {@code lockAtMostFor}, the thread that acquired it is interrupted.
+ * If a lock is lost before {@code lockAtMostFor}, the thread that acquired it is interrupted. So it is if an operator
+ * stops the job, which then keeps its lock until it has ended.
  *
  * <p>Most jobs ignore an interrupt. So each run first acquires a second key, its guard, with {@code lockAtMostFor} as
  * the minimum, and cancels it when the job has ended. If the holder is cut off or dies, the guard keeps the other
@@ -43,7 +44,9 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     private final Duration lease;
     private final boolean guarded;
     private final Predicate<String> isJob;
-    private final Map<String, Duration> overdue;
+    /** Adds the options of single jobs to the request for a name. */
+    private final BiConsumer<String, LockRequest> options;
+    private final boolean keepsOutput;
 
     /** Uses the names of the locks as keys, and a lease of 60 s. */
     public TicketingLockProvider(Locks locks) {
@@ -57,18 +60,19 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
 
     /** Also sets the lease, 1 to 250 s. A job survives an outage of about two thirds of it. */
     public TicketingLockProvider(Locks locks, String prefix, Duration lease) {
-        this(locks, prefix, lease, true, name -> true, Map.of());
+        this(locks, prefix, lease, true, name -> true, (name, request) -> { }, false);
     }
 
     private TicketingLockProvider(Locks locks, String prefix, Duration lease, boolean guarded, Predicate<String> isJob,
-            Map<String, Duration> overdue) {
+            BiConsumer<String, LockRequest> options, boolean keepsOutput) {
         locks.request(prefix + "name").lease(lease); // so a mistake shows at the start, not at the first run
         this.locks = locks;
         this.prefix = prefix;
         this.lease = lease;
         this.guarded = guarded;
         this.isJob = isJob;
-        this.overdue = Map.copyOf(overdue);
+        this.options = options;
+        this.keepsOutput = keepsOutput;
     }
 
     /**
@@ -76,20 +80,43 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
      * holder may still be working then, so use this only for jobs whose writes are fenced.
      */
     public TicketingLockProvider withTakeover() {
-        return new TicketingLockProvider(locks, prefix, lease, false, isJob, overdue);
+        return new TicketingLockProvider(locks, prefix, lease, false, isJob, options, keepsOutput);
     }
 
     /** Returns a provider that shows only these names on the Jobs page. Leave out names such as "order-42". */
     public TicketingLockProvider withJobs(Predicate<String> names) {
-        return new TicketingLockProvider(locks, prefix, lease, guarded, Objects.requireNonNull(names), overdue);
+        Objects.requireNonNull(names);
+        return new TicketingLockProvider(locks, prefix, lease, guarded, names, options, keepsOutput);
     }
 
     /** Returns a provider that has the server report this job if it has no success for so long. Zero ends that. */
     public TicketingLockProvider withOverdue(String name, Duration limit) {
-        locks.request(key(name)).overdue(limit); // so a mistake shows at the start
-        Map<String, Duration> limits = new HashMap<>(overdue);
-        limits.put(name, limit);
-        return new TicketingLockProvider(locks, prefix, lease, guarded, isJob, limits);
+        return withOption(name, request -> request.overdue(limit));
+    }
+
+    /** Returns a provider that has the server report a run of this job that takes longer. */
+    public TicketingLockProvider withWarnAfter(String name, Duration limit) {
+        return withOption(name, request -> request.warnAfter(limit));
+    }
+
+    /** Returns a provider whose job alerts only after this many failures in a row. */
+    public TicketingLockProvider withAlertAfter(String name, int failures) {
+        return withOption(name, request -> request.alertAfter(failures));
+    }
+
+    /** Returns a provider that sends the exception of each failed job to the page of its run. */
+    public TicketingLockProvider withOutput() {
+        return new TicketingLockProvider(locks, prefix, lease, guarded, isJob, options, true);
+    }
+
+    private TicketingLockProvider withOption(String job, Consumer<LockRequest> option) {
+        option.accept(locks.request(key(job))); // so a mistake shows at the start
+        BiConsumer<String, LockRequest> added = (name, request) -> {
+            if (name.equals(job)) {
+                option.accept(request);
+            }
+        };
+        return new TicketingLockProvider(locks, prefix, lease, guarded, isJob, options.andThen(added), keepsOutput);
     }
 
     /**
@@ -164,8 +191,10 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
         String name = configuration.getName();
         LockRequest request = request(name, configuration.getLockAtMostFor());
         request.minimum(configuration.getLockAtLeastFor());
-        if (overdue.containsKey(name)) {
-            request.overdue(overdue.get(name));
+        request.stoppable(true); // Run interrupts the job
+        options.accept(name, request);
+        if (keepsOutput && isJob.test(name)) {
+            request.keepOutput();
         }
         return isJob.test(name) ? request.job() : request;
     }

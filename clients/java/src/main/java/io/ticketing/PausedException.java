@@ -1,0 +1,21 @@
+package io.ticketing;
+
+/**
+ * An operator has paused the job, so this run is skipped. Only {@link LockRequest#hold} and {@link LockRequest#call}
+ * throw it, for a job with a period or a schedule.
+ */
+public final class PausedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final Pause pause;
+
+    PausedException(String key, Pause pause) {
+        super("acquire \"" + key + "\": skipped: " + pause.describe());
+        this.pause = pause;
+    }
+
+    /** Returns who has paused the job, why, and until when. */
+    public Pause pause() {
+        return pause;
+    }
+}
