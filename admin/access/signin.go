@@ -116,7 +116,7 @@ func (a *Access) Link(base string) string {
 }
 
 // makeLink returns a new one-time link to a command on this machine. The one from the start works
-// only once. The request's own host is no help, because commands also connect to the raft port or to a socket.
+// only once. It ignores the request's host, because commands also connect to the raft port or to a socket.
 func (a *Access) makeLink(w http.ResponseWriter, _ *http.Request) {
 	if a.config.Base == "" {
 		answer.Refuse(w, &answer.Problem{

@@ -127,8 +127,8 @@ func (a *API) manualStopHint(body *action) string {
 	if k.Held && k.Token == token {
 		who = cmp.Or(k.Holder.Name, k.Holder.Addr)
 	}
-	key := display.ShellWord(body.Key)
-	hint := "End the process of " + who + " on its machine. If its lock then stays: ticketing locks release --token " + body.Token + " -- " + key
+	release := "ticketing locks release --token " + body.Token + " -- " + display.ShellWord(body.Key)
+	hint := "End the process of " + who + " on its machine. If its lock then stays: " + release
 	if a.jobOf(body.Key) != nil {
 		hint = "To keep other machines from taking over, pause the job first. " + hint
 	}

@@ -18,7 +18,7 @@ const (
 // hasStandbys reports whether the waiters of a key only stand by, to take over if its holder fails.
 //
 // They must run the holder's command. And either that is the run of a job, or they wait without a limit for a holder that
-// renews its lease. The wait alone is no sign, because "ticketing run" has no limit by default.
+// renews its lease. The wait alone proves nothing, because "ticketing run" has no limit by default.
 func (a *API) hasStandbys(key string) bool {
 	k := a.Locks.Key(key)
 	if !k.Held || k.Waiters > maxStandbys {

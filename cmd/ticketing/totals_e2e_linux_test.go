@@ -40,7 +40,8 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 
 	after := usage(c.leader())
 	web := after.Namespaces[0]
-	if web.Granted != 3 || web.Locks.Rejected == 0 || web.Locks != before.Namespaces[0].Locks || !after.TotalsSince.Equal(before.TotalsSince) {
+	continued := web.Locks == before.Namespaces[0].Locks && after.TotalsSince.Equal(before.TotalsSince)
+	if web.Granted != 3 || web.Locks.Rejected == 0 || !continued {
 		t.Errorf("got %+v, before the fail-over %+v", after, before)
 	}
 	if time.Since(after.TotalsSince) > time.Hour {

@@ -16,7 +16,7 @@ const (
 	firstRunLimit = 24 * time.Hour
 )
 
-// WarnAfter returns how long a run may last before its job is slow. It is 0 if there is no limit: a job with
+// WarnAfter returns how long a run may last before its job is slow. It is 0 without a limit: a job with
 // neither a success nor a period may be a service that runs for months.
 func WarnAfter(j *lock.Job) time.Duration {
 	if j.WarnAfter != 0 {
