@@ -102,6 +102,9 @@ func jobListText(list *jobs.List) string {
 
 // jobStateWithReason returns a text such as "FAILING (failed with exit code 3)".
 func jobStateWithReason(j *jobs.Job) string {
+	if j.State == jobs.Paused {
+		return printable(j.Text)
+	}
 	reason := jobReasonText(j)
 	if reason == "" {
 		return jobStateText(j.State)
@@ -132,8 +135,8 @@ func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location) {
 		fmt.Fprintf(t, "asked to stop\t%s\n", stopText(j.Stop, zone))
 	}
 	if j.Pause != nil {
-		fmt.Fprintf(t, "paused\t%s\n", pauseText(j.Pause, zone))
-		fmt.Fprintf(t, "\tto end it now: %s\n", commandFor("jobs resume", j.Key))
+		until := j.Pause.Until.In(zone).Format(time.DateTime)
+		fmt.Fprintf(t, "paused until\t%s; to resume now: %s\n", until, commandFor("jobs resume", j.Key))
 	}
 }
 

@@ -45,6 +45,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return conflictReason(f.Schedule, f.Conflict)
 	case f.State == Failing && missed.Ending != 0:
 		return missedReason(j, missed, now) + "; before that: " + RunOf(ran, now).Text
+	case f.State == Failing && (f.Stop != nil || IsSlow(j, now)): // the summary begins with the current run
+		return "before that: " + RunOf(ran, now).Text
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
 		return RunOf(ran, now).Text + "; a later run reported no outcome"
 	case f.State == Succeeded && f.awaitsRun(ran, now):

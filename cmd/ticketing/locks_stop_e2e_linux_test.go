@@ -1,0 +1,81 @@
+//go:build e2e
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// wantPrinted checks the exit code of a command, and parts of what it has printed.
+func wantPrinted(t *testing.T, r result, code int, parts ...string) {
+	t.Helper()
+	if r.code != code {
+		t.Fatalf("want the exit code %d, got %v", code, r)
+	}
+	for _, part := range parts {
+		if !strings.Contains(r.stdout+r.stderr, part) {
+			t.Errorf("the output lacks %q: %v", part, r)
+		}
+	}
+}
+
+func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0, defaultTimers...)
+	operate := func(args ...string) result { return c.operate(c.nodes[0], args...) }
+	awaitJob := func(text string) {
+		t.Helper()
+		eventually(t, text, func() bool { return strings.Contains(operate("jobs", "report").stdout, text) })
+	}
+	env := append(c.env(), fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)) // where it is noon
+	job := func(script string, flags ...string) []string {
+		args := strings.Fields("run report --once-per day --keep-output --warn-after 1s")
+		return append(append(args, flags...), "--", "sh", "-c", script)
+	}
+
+	wantPrinted(t, programResult(t, env, job(`printf '\033[31mno such table\n' >&2; exit 3`)...), 3)
+	awaitJob(`| \x1b[31mno such table`)
+	wantPrinted(t, programResult(t, env, "run", "report", "--", "true"), exitOK)
+	awaitJob("it lacked the job's flags")
+	wantPrinted(t, operate("status"), exitOK, "healthy: locks are granted, but 1 job needs attention (1 failing)")
+
+	cleanedUp := filepath.Join(t.TempDir(), "cleaned-up")
+	hung := programCommand(env, job("trap 'sleep 0.3; touch "+cleanedUp+"; exit 1' TERM; echo ready; while :; do sleep 0.1; done")...)
+	out := readLines(t, &hung.Stdout)
+	if err := hung.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { hung.Process.Kill() })
+	out.await("ready")
+	awaitJob("FAILING (still running for")
+	wantPrinted(t, operate("jobs", "report"), exitOK, "locks stop", "slow after")
+
+	stop := operate("locks", "stop", "report", "--pause", "2h", "--reason", "it hangs", "--wait", "1m")
+	wantPrinted(t, stop, exitOK, "the work has ended", "the job is paused until")
+	if _, err := os.Stat(cleanedUp); err != nil {
+		t.Errorf("the command returned before the work had ended: %v", err)
+	}
+	waitExit(t, hung)
+
+	if skipped := programResult(t, env, job("echo it ran")...); skipped.stdout != "" || !strings.Contains(skipped.stderr, "it hangs") {
+		t.Errorf("a run during the pause: %v", skipped)
+	}
+	wantPrinted(t, operate("status", "--strict"), exitOK, "1 paused")
+	wantPrinted(t, operate("locks", "show", "report"), exitOK, "paused", "it hangs")
+	wantPrinted(t, operate("locks", "stop", "report"), exitRefused, "is not held")
+	wantPrinted(t, operate("jobs", "pause", "report", "--for", "3h", "--reason", "repairs"), exitOK, "ticketing jobs resume report")
+	wantPrinted(t, operate("jobs", "report"), exitOK, "(repairs)", "jobs resume report", "stopped by")
+
+	wantPrinted(t, operate("jobs", "resume", "report"), exitOK, "--scheduled-at")
+	wantPrinted(t, operate("status", "--strict"), exitDegraded)
+	wantPrinted(t, programResult(t, env, job("true")...), exitOK)
+	wantPrinted(t, operate("status", "--strict"), exitOK)
+
+	c.acquire("plain", longestLease)
+	wantPrinted(t, operate("locks", "stop", "plain"), exitRefused, "can't be asked", "locks release --token")
+}
