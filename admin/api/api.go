@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
@@ -88,6 +89,7 @@ type Config struct {
 	Events      *events.Recorder
 	Memory      share.Memory
 	Runs        *runs.Store
+	Contention  *contention.Profile
 	LogURL      func() string            // the template of admin.log_url; may be nil
 	Refused     func() map[string]uint64 // rejected acquires since TotalsSince, by reason (service.Refusal)
 	Traces      Traces                   // nil if tracing is disabled
@@ -202,6 +204,8 @@ func (a *API) routes() []route {
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),
+		get("/contention", a.contention, "since", "from", "to").with(needsHistory),
+		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
 		get("/cluster", a.cluster).with(needsNothing),
 		get("/traces", a.traces, "outcome", "slowest", "key", "limit").with(needsNothing),

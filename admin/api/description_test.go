@@ -127,7 +127,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 			continue
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
-		request += map[string]string{"/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web", "/release-preview": "?client=web"}[path]
+		request += map[string]string{"/key": "?key=k", "/contention/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web", "/release-preview": "?client=web"}[path]
 		if strings.HasPrefix(path, "/run") {
 			request += run
 		}

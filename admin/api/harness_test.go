@@ -31,6 +31,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
@@ -52,7 +53,7 @@ func newWorld(t testing.TB) *world {
 	t.Helper()
 	past := history.New(1 << 20)
 	recorder, kept := events.New(past.Add), runs.New(4<<20)
-	s := service.New(local.New(100), service.Config{Limits: service.DefaultLimits(), Observer: observer{recorder, kept}})
+	s := service.New(local.New(100), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept}})
 	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +65,7 @@ func newWorld(t testing.TB) *world {
 	})
 	w.api = New(Config{
 		Locks: s, Connections: w.conns, Node: w.node, Table: rows, Events: recorder, Memory: share.Memory{History: past, Charts: lines}, Ask: w.askOther,
-		Runs: kept,
+		Runs: kept, Contention: contention.New(new(contention.Store), s, func() time.Time { return time.Time{} }),
 		Raft: func() Raft {
 			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
 		},

@@ -206,6 +206,28 @@ paths:
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Usage"}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /contention:
+    get:
+      summary: "Get the contention profile: who waited how long for which keys, and who held them"
+      x-role: viewer
+      parameters:
+        - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "a duration such as 90m, up to 30d"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds; with to, instead of since"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Contention"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /contention/key:
+    get:
+      summary: "Get the utilization and the percentiles of a key in the last hour. The server measures a key from its first wait, or from this request"
+      x-role: viewer
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string}}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/KeyUse"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /release-preview:
     get:
       summary: "Show what release-all would release; prefix or client is required"
@@ -916,6 +938,89 @@ components:
         timeout: {type: integer}
         rejected: {type: integer, description: "for load or by a rule"}
         max_wait_ms: {type: integer, description: "0 if it was less than 100 ms"}
+    Contention:
+      description: "the waiting in a range of time. from, to, known_since and keys_from are Unix milliseconds"
+      type: object
+      additionalProperties: false
+      required: [from, to, known_since, waiting, standbys, rows, step_ms, series_ms, keys_from, keys]
+      properties:
+        from: {type: integer, description: "the range is widened to whole minutes, or to whole hours if it starts more than a day ago"}
+        to: {type: integer}
+        known_since: {type: integer, description: "nothing is known about earlier times"}
+        waiting: {$ref: "#/components/schemas/Waiting"}
+        standbys: {$ref: "#/components/schemas/Waiting"}
+        top: {$ref: "#/components/schemas/TopCause"}
+        rows: {type: array, items: {$ref: "#/components/schemas/ContentionRow"}, description: "at most 1,500. They add up to waiting and standbys"}
+        step_ms: {type: integer}
+        series_ms: {type: array, items: {type: number}, description: "the waiting in each step from the start of the range, without standbys"}
+        keys_from: {type: integer, description: "keys covers only the range from then on"}
+        keys: {type: array, items: {$ref: "#/components/schemas/KeyUse"}, description: "the 50 measured keys with the most waiting, including that of standbys"}
+    Waiting:
+      description: "a sum of waits"
+      type: object
+      additionalProperties: false
+      required: [wait_ms, waits, timeouts]
+      properties:
+        wait_ms: {type: number, description: "the time of all waiters together"}
+        waits: {type: integer, description: "waits that ended"}
+        timeouts: {type: integer, description: "waits that ended in a timeout"}
+    ContentionRow:
+      description: "the waiting of one program for one cause"
+      type: object
+      additionalProperties: false
+      required: [namespace, pattern, cause, holder, waiter, standby, wait_ms, waits, timeouts, hold_ms, holds]
+      properties:
+        namespace: {type: string, description: "its prefix; empty for none"}
+        pattern: {type: string, description: "the key, with * for numbers and IDs; empty for other keys"}
+        cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
+        holder: {type: string, description: "its program; empty for other holders, and for other causes"}
+        waiter: {type: string, description: "its program; empty for other waiters"}
+        standby: {type: boolean, description: "it is the standby of an election or a job"}
+        wait_ms: {type: number, description: "the time of all waiters together"}
+        waits: {type: integer, description: "waits that ended"}
+        timeouts: {type: integer, description: "waits that ended in a timeout"}
+        hold_ms: {type: number, description: "the time of the ended grants that somebody waited for; only in the row without a waiter"}
+        holds: {type: integer, description: "the number of these grants"}
+    TopCause:
+      description: "the cause of the most waiting on one pattern, without standbys; absent if nobody waited"
+      type: object
+      additionalProperties: false
+      required: [namespace, pattern, cause, holder, share]
+      properties:
+        namespace: {type: string, description: "its prefix; empty for none"}
+        pattern: {type: string, description: "the key, with * for numbers and IDs; empty for other keys"}
+        cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
+        holder: {type: string, description: "its program; empty for other holders, and for other causes"}
+        share: {type: number, description: "of all waiting, from 0 to 1"}
+        mean_hold_ms: {type: number, description: "absent if none of its grants has ended"}
+    KeyUse:
+      description: "the use of a key while the server measured it"
+      type: object
+      additionalProperties: false
+      required: [key, namespace, pattern, measured_ms, utilization, mean_holders, wait_ms, grants, timeouts, waits, holds]
+      properties:
+        key: {type: string}
+        namespace: {type: string}
+        pattern: {type: string}
+        measured_ms: {type: number, description: "the time that the other figures cover"}
+        utilization: {type: number, description: "the part of that time in which it had a holder, from 0 to 1"}
+        mean_holders: {type: number}
+        wait_ms: {type: number, description: "the time of all waiters together"}
+        grants: {type: integer}
+        timeouts: {type: integer}
+        waits: {$ref: "#/components/schemas/Percentiles"}
+        holds: {$ref: "#/components/schemas/Percentiles"}
+    Percentiles:
+      description: "the durations of ended waits or grants. A percentile is an estimate within 12.5 %"
+      type: object
+      additionalProperties: false
+      required: [count, p50_ms, p90_ms, p99_ms, max_ms]
+      properties:
+        count: {type: integer}
+        p50_ms: {type: number}
+        p90_ms: {type: number}
+        p99_ms: {type: number}
+        max_ms: {type: number}
     Timeline:
       type: object
       additionalProperties: false

@@ -40,6 +40,8 @@ type Options struct {
 	Service service.Observer
 	Server  server.Observer
 	Replica replica.Observer
+	// Profile is service.Config.Profile.
+	Profile bool
 }
 
 // Node is one running server.
@@ -132,7 +134,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 	limits := service.DefaultLimits()
 	limits.WaitersPerKey, limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
 	if !cfg.Clustered() && !cfg.Durable() {
-		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service})
+		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile})
 		return nil
 	}
 	c, err := newCluster(ctx, cfg, n.log, n.fail, o.Replica)
@@ -141,7 +143,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 	}
 	limits.Keys = wire.MaxKeysCluster
 	n.cluster, c.namespaces, c.reloadFailed = c, n.namespaceDigest, n.reloadFailed.Load
-	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Clustered: true})
+	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Clustered: true})
 	return nil
 }
 

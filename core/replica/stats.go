@@ -22,6 +22,7 @@ type Stats struct {
 	Quorum          int // voters that must store an entry; 0 without voters
 
 	LastContact   time.Duration // since the leader's last message, or since raft started; 0 on the leader and without raft
+	HeardLeader   time.Time     // when another leader last sent a message, or this node voted or stepped down; zero for never
 	LeaderChanges uint64        // how often this node has learned of a new leader since the process started
 	SavedAt       int64         // Unix time at which this node last sent a backup snapshot; 0 for never
 	Peers         []PeerLag     // other members that have responded at least once; nil if this node does not serve
@@ -56,8 +57,9 @@ func (g *generation) count(st *Stats) {
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
 	st.State = roles[g.raft.State()]
 	st.Serving = st.State == Leader && g.r.serving.Load()
+	st.HeardLeader = g.raft.LastContact()
 	if st.State == Follower || st.State == Candidate {
-		last := g.raft.LastContact()
+		last := st.HeardLeader
 		if last.IsZero() {
 			last = g.began
 		}

@@ -30,6 +30,7 @@ type Profile struct {
 	store      *Store
 	source     Source
 	lastLeader func() time.Time
+	started    time.Time
 
 	mu          sync.Mutex
 	term        *term // nil until the node has served
@@ -38,7 +39,7 @@ type Profile struct {
 
 // New returns a Profile. lastLeader returns when this node last heard from another leader, or zero. Call Run.
 func New(store *Store, source Source, lastLeader func() time.Time) *Profile {
-	return &Profile{store: store, source: source, lastLeader: lastLeader}
+	return &Profile{store: store, source: source, lastLeader: lastLeader, started: time.Now()}
 }
 
 // Run collects until the context ends, and once more then.

@@ -141,7 +141,7 @@ func TestAWaitShowsInTheMinutesInWhichItHappens(t *testing.T) {
 			t.Errorf("got the range %v to %v, want the second minute", r.From, r.To)
 		}
 		wantCauses(t, r, map[Cause]time.Duration{Held: time.Minute})
-		if use, _ := n.Key("k", start); use.Measured != 215e6 || use.Busy != 215e6 || use.Wait != 215e6 {
+		if use := n.Key("k"); use.Measured != 215e6 || use.Busy != 215e6 || use.Wait != 215e6 {
 			t.Errorf("got %+v", use)
 		}
 	})

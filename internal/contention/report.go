@@ -21,7 +21,9 @@ const (
 type Report struct {
 	// From and To are the range that was asked for, widened to whole buckets and cut to what is kept.
 	From, To time.Time
-	Rows     []Row // the largest first
+	// KnownSince is when the profile began: at its oldest bucket, or at the start of this node.
+	KnownSince time.Time
+	Rows       []Row // the largest first
 	// Series has the waiting in each Step in µs, without standbys. It starts at From.
 	Series []int64
 	Step   time.Duration
@@ -34,7 +36,7 @@ type Report struct {
 type window struct{ from, to, step int64 }
 
 func newWindow(from, to, now time.Time) window {
-	w := window{from: from.UnixMicro(), to: min(to.UnixMicro(), now.UnixMicro()), step: minute}
+	w := window{from: min(from.UnixMicro(), now.UnixMicro()), to: min(to.UnixMicro(), now.UnixMicro()), step: minute}
 	if w.from < oldest(minute, now) {
 		w.from, w.step = max(w.from, oldest(hour, now)), hour
 	}
@@ -56,7 +58,36 @@ func (w window) hasHourOf(b *bucket) bool {
 // Report returns the waiting between two times.
 func (p *Profile) Report(from, to time.Time) Report {
 	p.collect(freshTime)
-	return p.store.report(from, to, time.Now())
+	r := p.store.report(from, to, time.Now())
+	r.KnownSince = time.UnixMicro(min(p.store.first(), p.started.UnixMicro()))
+	return r
+}
+
+// Totals returns the sums of all rows.
+func (r *Report) Totals() (waiting, standbys Counts) {
+	for _, row := range r.Rows {
+		if row.Standby {
+			standbys.Add(row.Counts)
+		} else {
+			waiting.Add(row.Counts)
+		}
+	}
+	return waiting, standbys
+}
+
+// Top returns the cause of the most waiting on one pattern, summed over its waiters. It ignores standbys.
+func (r *Report) Top() (top Row) {
+	sums := table{}
+	for _, row := range r.Rows {
+		row.Waiter = ""
+		sums.add(row.Labels, row.Counts)
+	}
+	for _, row := range sums.ranked() {
+		if !row.Standby && row.Wait > top.Wait {
+			top = row
+		}
+	}
+	return top
 }
 
 func (s *Store) report(from, to, now time.Time) Report {
@@ -78,7 +109,7 @@ func (s *Store) report(from, to, now time.Time) Report {
 	})
 	r.Rows = sum.folded(MaxReportRows).ranked()
 
-	keys, keysFrom := s.keys(w.from, w.to, now, func(k *KeyUse) bool { return true })
+	keys, keysFrom := s.keys(w.from, w.to, now, func(*KeyUse) bool { return true })
 	r.Keys = slices.DeleteFunc(rankKeys(keys), func(k *KeyUse) bool { return k.Wait == 0 })
 	r.Keys, r.KeysFrom = r.Keys[:min(len(r.Keys), maxReportKeys)], keysFrom
 	return r
@@ -158,16 +189,11 @@ func rankKeys(keys map[string]*KeyUse) []*KeyUse {
 	return list
 }
 
-// Key returns the use of a key since a time within KeySpan, and the start of that minute. The key is measured from
-// now on, if it wasn't.
-func (p *Profile) Key(key string, since time.Time) (use KeyUse, from time.Time) {
+// Key returns the use of a key within KeySpan. The key is measured from now on, if it wasn't.
+func (p *Profile) Key(key string) *KeyUse {
 	p.source.MeasureKey(key)
 	p.collect(freshTime)
 	now := time.Now()
-	match := func(k *KeyUse) bool { return k.Key == key }
-	sums, from := p.store.keys(floor(since.UnixMicro(), minute), now.UnixMicro()+1, now, match)
-	if sum := sums[key]; sum != nil {
-		use = *sum
-	}
-	return use, from
+	sums, _ := p.store.keys(0, now.UnixMicro()+1, now, func(k *KeyUse) bool { return k.Key == key })
+	return cmp.Or(sums[key], &KeyUse{Key: key})
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -162,6 +163,17 @@ func (s *Store) countedUntil(term int64) (until int64, settled bool) {
 		}
 	}
 	return until, time.Since(s.mergedAt) >= settleTime
+}
+
+// first returns the start of the oldest counts, or math.MaxInt64.
+func (s *Store) first() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first := int64(math.MaxInt64)
+	for _, b := range s.buckets {
+		first = min(first, b.From)
+	}
+	return first
 }
 
 // Stamp implements kept.Table.

@@ -129,7 +129,7 @@ func (c *console) build(i *Instance) {
 	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName(), Totals: counted}
 	config := api.Config{
 		Locks: n.Service(), Connections: n.Clients(), Node: n, Table: c.table, Events: c.events, Memory: memory,
-		Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
+		Contention: i.profile.Profile, Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
 		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
 		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,

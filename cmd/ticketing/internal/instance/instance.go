@@ -60,6 +60,7 @@ type Instance struct {
 	telemetry    *telemetry.Telemetry
 	history      *history.Store
 	runs         *runs.Store
+	profile      profiler
 	files        []*kept.File // of the history and the tables; none without a data directory
 	events       *events.Recorder
 	console      *console
@@ -83,6 +84,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 		i.stopWatching(ctx)
 		return nil, err
 	}
+	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.openFiles(dir)
 	}
@@ -194,6 +196,7 @@ func (i *Instance) stopWatching(ctx context.Context) {
 		err = i.console.stop(ctx)
 	}
 	i.events.Close()
+	i.profile.stop()
 	saving, cancelSaving := context.WithTimeout(context.WithoutCancel(ctx), historyEndTime)
 	defer cancelSaving()
 	defer i.closeFiles(saving)

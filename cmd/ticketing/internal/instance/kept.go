@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
@@ -19,6 +20,7 @@ type keptTable struct {
 func (i *Instance) tables() []keptTable {
 	return []keptTable{
 		{kept.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
+		{kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 	}
 }
 

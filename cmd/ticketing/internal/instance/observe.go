@@ -13,5 +13,6 @@ var _ node.HTTPObserver = (*metrics.Connections)(nil)
 func (i *Instance) observe(o node.Options) node.Options {
 	o.Service = observers{telemetry: i.telemetry, events: i.events, runs: i.runs}
 	o.Server, o.Replica = i.telemetry.Server(), i.telemetry.Replica()
+	o.Profile = true
 	return o
 }

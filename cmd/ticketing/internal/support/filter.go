@@ -55,8 +55,8 @@ func patterns(format string, words ...string) (list []*regexp.Regexp) {
 	return list
 }
 
-// keys match the name of a key in JSON, and in the text format of logs and traces.
-var keys = regexp.MustCompile(`("(?:ticketing\.)?key": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+// keys match the name or the pattern of a key in JSON, and in the text format of logs and traces.
+var keys = regexp.MustCompile(`("(?:(?:ticketing\.)?key|pattern)": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {

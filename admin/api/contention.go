@@ -1,0 +1,180 @@
+package api
+
+import (
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// Contention is the answer to GET /contention. Its times of day are Unix milliseconds.
+type Contention struct {
+	From       int64           `json:"from"`
+	To         int64           `json:"to"`
+	KnownSince int64           `json:"known_since"`
+	Waiting    Waiting         `json:"waiting"` // without standbys
+	Standbys   Waiting         `json:"standbys"`
+	Top        *TopCause       `json:"top,omitempty"`
+	Rows       []ContentionRow `json:"rows"`
+	Step       int64           `json:"step_ms"`
+	Series     []float64       `json:"series_ms"`
+	KeysFrom   int64           `json:"keys_from"`
+	Keys       []KeyUse        `json:"keys"`
+}
+
+// Waiting is a sum of waits.
+type Waiting struct {
+	Wait     float64 `json:"wait_ms"`
+	Waits    int64   `json:"waits"`
+	Timeouts int64   `json:"timeouts"`
+}
+
+// Blame names a cause of waiting. An empty Pattern or Holder means "other".
+type Blame struct {
+	Namespace string `json:"namespace"`
+	Pattern   string `json:"pattern"`
+	Cause     string `json:"cause"`
+	Holder    string `json:"holder"`
+}
+
+// ContentionRow is the waiting of one program for one cause. The row without a Waiter has the other programs, and
+// the time that the holder held the keys.
+type ContentionRow struct {
+	Blame
+	Waiter  string `json:"waiter"`
+	Standby bool   `json:"standby"`
+	Waiting
+	Hold  float64 `json:"hold_ms"`
+	Holds int64   `json:"holds"`
+}
+
+// TopCause is the cause of the most waiting.
+type TopCause struct {
+	Blame
+	Share    float64 `json:"share"`
+	MeanHold float64 `json:"mean_hold_ms,omitempty"`
+}
+
+// KeyUse is the use of a key while it was measured.
+type KeyUse struct {
+	Key         string      `json:"key"`
+	Namespace   string      `json:"namespace"`
+	Pattern     string      `json:"pattern"`
+	Measured    float64     `json:"measured_ms"`
+	Utilization float64     `json:"utilization"`
+	MeanHolders float64     `json:"mean_holders"`
+	Wait        float64     `json:"wait_ms"`
+	Grants      int64       `json:"grants"`
+	Timeouts    int64       `json:"timeouts"`
+	Waits       Percentiles `json:"waits"`
+	Holds       Percentiles `json:"holds"`
+}
+
+// Percentiles describe durations.
+type Percentiles struct {
+	Count int64   `json:"count"`
+	P50   float64 `json:"p50_ms"`
+	P90   float64 `json:"p90_ms"`
+	P99   float64 `json:"p99_ms"`
+	Max   float64 `json:"max_ms"`
+}
+
+func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
+	from, to, err := contentionRange(r.URL.Query(), time.Now())
+	if err != nil {
+		return err
+	}
+	answer.JSON(w, contentionOf(new(a.Contention.Report(from, to))))
+	return nil
+}
+
+// contentionRange reads the parameter since, or from and to.
+func contentionRange(v url.Values, now time.Time) (from, to time.Time, err error) {
+	if !v.Has("from") && !v.Has("to") {
+		since := time.Hour
+		if v.Has("since") {
+			since, err = input.Duration(v.Get("since"))
+		}
+		if err != nil || since <= 0 || since > contention.HourSpan {
+			return from, to, badRequest("since must be a duration such as 15m, up to 30d")
+		}
+		return now.Add(-since), now, nil
+	}
+	if v.Has("since") {
+		return from, to, badRequest("use either since, or from and to")
+	}
+	const bits = 49 // until the year 10000, so that µs don't overflow
+	first, errFirst := strconv.ParseInt(v.Get("from"), 10, bits)
+	last, errLast := strconv.ParseInt(v.Get("to"), 10, bits)
+	if errFirst != nil || errLast != nil || first < 0 || last <= first {
+		return from, to, badRequest("from and to must be Unix times in milliseconds, and to must be the later one")
+	}
+	return time.UnixMilli(first), time.UnixMilli(last), nil
+}
+
+func contentionOf(r *contention.Report) Contention {
+	c := Contention{
+		From: r.From.UnixMilli(), To: r.To.UnixMilli(), KnownSince: r.KnownSince.UnixMilli(), KeysFrom: r.KeysFrom.UnixMilli(),
+		Step: r.Step.Milliseconds(), Rows: []ContentionRow{}, Series: []float64{}, Keys: []KeyUse{},
+	}
+	waiting, standbys := r.Totals()
+	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
+	if top := r.Top(); top.Wait > 0 {
+		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
+		c.Top.MeanHold = fromMicroseconds(top.Hold / max(1, top.Holds))
+	}
+	for _, row := range r.Rows {
+		c.Rows = append(c.Rows, ContentionRow{
+			Blame: blameOf(row.Labels), Waiter: row.Waiter, Standby: row.Standby, Waiting: waitingOf(row.Counts),
+			Hold: fromMicroseconds(row.Hold), Holds: row.Holds,
+		})
+	}
+	for _, wait := range r.Series {
+		c.Series = append(c.Series, fromMicroseconds(wait))
+	}
+	for _, k := range r.Keys {
+		c.Keys = append(c.Keys, keyUseOf(k))
+	}
+	return c
+}
+
+func blameOf(l contention.Labels) Blame {
+	return Blame{Namespace: l.Namespace, Pattern: l.Pattern, Cause: l.Cause.String(), Holder: l.Holder}
+}
+
+func waitingOf(c contention.Counts) Waiting {
+	return Waiting{Wait: fromMicroseconds(c.Wait), Waits: c.Waits, Timeouts: c.Timeouts}
+}
+
+// keyUse answers GET /contention/key.
+func (a *API) keyUse(w http.ResponseWriter, r *http.Request) error {
+	key := r.URL.Query().Get("key")
+	if !validKey(key) {
+		return badRequest(messageInvalidKey)
+	}
+	answer.JSON(w, keyUseOf(a.Contention.Key(key)))
+	return nil
+}
+
+func keyUseOf(k *contention.KeyUse) KeyUse {
+	return KeyUse{
+		Key: k.Key, Namespace: k.Namespace, Pattern: contention.Pattern(k.Key, k.Namespace),
+		Measured: fromMicroseconds(k.Measured), Utilization: ratio(k.Busy, k.Measured), MeanHolders: ratio(k.Held, k.Measured),
+		Wait: fromMicroseconds(k.Wait), Grants: k.Grants, Timeouts: k.Timeouts,
+		Waits: percentilesOf(&k.Waits), Holds: percentilesOf(&k.Holds),
+	}
+}
+
+func percentilesOf(h *contention.Histogram) Percentiles {
+	at := func(part float64) float64 { return fromMicroseconds(h.Quantile(part)) }
+	return Percentiles{Count: h.Count, P50: at(0.5), P90: at(0.9), P99: at(0.99), Max: fromMicroseconds(h.Max)}
+}
+
+// fromMicroseconds returns milliseconds.
+func fromMicroseconds(n int64) float64 { return float64(n) / 1000 }
+
+func ratio(part, whole int64) float64 { return float64(part) / float64(max(1, whole)) }
