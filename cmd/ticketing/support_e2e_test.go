@@ -101,7 +101,8 @@ systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+t
 		for name, want := range map[string]string{
 			"README.txt": "goroutines.txt", "status.txt": "healthy", "log.txt": `"msg":"serving"`, "keys.json": key, "events.txt": "in total", "traces.json": key,
 			"config-running.txt": tokens, "config-file.txt": config, "connections.json": "client_token", "limits.json": "reject_at",
-			"metrics.txt": "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",
+			"contention.json": "known_since",
+			"metrics.txt":     "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",
 		} {
 			if !strings.Contains(files[name], want) {
 				t.Errorf("%s: missing %q:\n%s", name, want, files[name])

@@ -36,7 +36,11 @@ type Report struct {
 type window struct{ from, to, step int64 }
 
 func newWindow(from, to, now time.Time) window {
-	w := window{from: min(from.UnixMicro(), now.UnixMicro()), to: min(to.UnixMicro(), now.UnixMicro()), step: minute}
+	w := window{from: from.UnixMicro(), to: min(to.UnixMicro(), now.UnixMicro()), step: minute}
+	if w.from > w.to { // it is in the future
+		w.to = floor(w.to, minute)
+		w.from = w.to
+	}
 	if w.from < oldest(minute, now) {
 		w.from, w.step = max(w.from, oldest(hour, now)), hour
 	}

@@ -23,6 +23,7 @@ var allPages = []consolePage{
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},
 	{"live", "/live", "document.querySelectorAll('.event').length > 10"},
+	{"contention", "/contention", "document.querySelectorAll('.ranking').length === 3 && document.querySelector('.waiting i')"},
 	{"admission", "/admission", "document.querySelectorAll('.gauge').length === 3"},
 	{"connections", "/connections", "document.querySelectorAll('tbody tr').length > 0"},
 	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},

@@ -7,6 +7,7 @@ import { Audit } from './pages/audit.js';
 import { ClientPage } from './pages/client.js';
 import { Cluster } from './pages/cluster.js';
 import { Connections } from './pages/connections.js';
+import { Contention } from './pages/contention.js';
 import { Deploy } from './pages/deploy.js';
 import { JobPage } from './pages/job.js';
 import { Jobs } from './pages/jobs.js';
@@ -59,7 +60,7 @@ const sections = [
       { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },
     ],
   },
-  // The place of { name: 'Contention', icon: 'M2 3h12M2 8h7M2 13h3', pages: [{ path: '/contention', show: Contention }] },
+  { name: 'Contention', icon: 'M2 3h12M2 8h7M2 13h3', pages: [{ path: '/contention', show: Contention }] },
   {
     name: 'Clients',
     icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2',

@@ -120,7 +120,7 @@ func TestFilter(t *testing.T) {
 	}
 	f.HashKeys = true
 	const hash = "3bf8b157c4238eef" // as in traces with trace.hash_keys
-	for _, text := range []string{`"key": "order-42",`, `{"ticketing.key":"order-42"}`, `key=order-42 x`, `ticketing.key="order-42" x`, `"key": "order\u002d42"`} {
+	for _, text := range []string{`"key": "order-42",`, `"pattern": "order-42"`, `{"ticketing.key":"order-42"}`, `key=order-42 x`, `ticketing.key="order-42" x`, `"key": "order\u002d42"`} {
 		if got := string(f.Apply([]byte(text))); strings.Contains(got, "42\"") || !strings.Contains(got, hash) {
 			t.Errorf("%q: got %q, want the hash %s", text, got, hash)
 		}

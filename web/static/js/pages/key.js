@@ -7,6 +7,7 @@ import { renewedInTime, timed } from '../table.js';
 import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
+import { KeyUse } from '../contention/key-use.js';
 import { Timeline } from '../timeline.js';
 
 /** The shortest time between two renderings because of events, in ms. */
@@ -50,7 +51,8 @@ export function KeyPage() {
         ${d.row.holders ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onStopped=${answer.reload} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
         : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`}
         <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
-          <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>`}</${Answer}></div>
+          <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>
+        <${KeyUse} of=${key}/>`}</${Answer}></div>
       <div class="stack span-8"><${Timeline} of=${{ key }} idle=${last && !answer.data.row.held ? last.ago_ms + last.held_for_ms : 0} held=${answer.data ? holding(answer.data, answer.at) : []}/></div>
       ${answer.data && html`<section class="card"><details><summary>Raw JSON</summary><pre class="raw">${JSON.stringify(answer.data, null, 2)}</pre></details></section>`}
     </div>

@@ -107,6 +107,7 @@ function Waiting({ of: { contended }, at }) {
   return html`<section class="card flush waiting">
     <header>
       <h2>Longest queues</h2><span class="muted">now</span>
+      <a class="more" href=${href('/contention')}>Who causes it</a>
       <a class="more" href=${href('/keys', { contended: '1', sort: 'waiters', order: 'desc' })}>Show all</a>
     </header>
     ${rows}

@@ -1,0 +1,68 @@
+package api
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, start := newWorld(t), time.Now()
+		named := func(name string) *service.Session {
+			c, _ := w.session()
+			w.service.Identify(c, name)
+			return c
+		}
+		slow, quick := named("api-0 checkout[7]"), named("web-1 shop[8]")
+		for i := range uint64(10) {
+			w.acquire(slow, "stock/42", 0)
+			w.acquire(quick, "stock/42", time.Minute)
+			time.Sleep(480 * time.Millisecond)
+			w.service.Release(slow, "stock/42", 100+2*i)
+			w.service.Release(quick, "stock/42", 101+2*i)
+			time.Sleep(120 * time.Millisecond)
+		}
+
+		var c Contention
+		w.get("/contention?since=15m", &c)
+		top := TopCause{Blame{Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}, 1, 480}
+		if c.Top == nil || *c.Top != top || c.Waiting != (Waiting{Wait: 4800, Waits: 10}) || c.KnownSince != start.UnixMilli() {
+			t.Errorf("got %+v with the top cause %+v", c, c.Top)
+		}
+		var k KeyUse
+		w.get("/contention/key?key=stock/42", &k)
+		if k.Measured != 6000 || k.Utilization != 0.8 || k.Waits.Count != 10 || k.Holds.Max != 480 || math.Abs(k.Waits.P50-480) > 60 {
+			t.Errorf("got %+v", k)
+		}
+		if len(c.Keys) != 1 || c.Keys[0] != k {
+			t.Errorf("got the keys %+v, want %+v", c.Keys, k)
+		}
+
+		for _, from := range []time.Time{start.Add(-time.Hour), start.AddDate(-1, 0, 0), start.AddDate(1, 0, 0)} {
+			var other Contention
+			w.get(fmt.Sprintf("/contention?from=%d&to=%d", from.UnixMilli(), from.Add(time.Minute).UnixMilli()), &other)
+			if other.Top != nil || len(other.Rows) > 0 {
+				t.Errorf("from %v: got %+v", from, other)
+			}
+		}
+	})
+}
+
+func TestContentionRejectsBadRanges(t *testing.T) {
+	w := newWorld(t)
+	for _, query := range []string{
+		"?since=", "?since=31d", "?since=-1h", "?since=soon", "?from=5", "?from=5&to=5", "?from=-1&to=5",
+		"?from=1&to=9223372036854775807", "?since=1h&from=1&to=2", "/key", "/key?key=a%20b",
+	} {
+		if got := w.as(access.Viewer, http.MethodGet, "/contention"+query, ""); got.Code != http.StatusBadRequest {
+			t.Errorf("%s: got %d %s", query, got.Code, got.Body)
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package browser
+
+import (
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/kept"
+)
+
+// pastWaiting is a contention.Source with the rows of some minutes, by their age.
+type pastWaiting struct {
+	ages []time.Duration // the oldest first
+	rows func(age time.Duration) []contention.Row
+}
+
+func (p *pastWaiting) CollectContention(each func(*contention.Batch, time.Duration)) {
+	now := time.Duration(time.Now().Truncate(time.Minute).UnixNano())
+	for _, age := range p.ages {
+		each(&contention.Batch{Term: -p.ages[0], From: -age, To: time.Minute - age, Rows: p.rows(age)}, now)
+	}
+}
+
+func (*pastWaiting) MeasureKey(string) {}
+
+// startWithProfile starts a server whose data directory has a profile of the past.
+func startWithProfile(t testing.TB, past *pastWaiting) (*server, credentials) {
+	dir, store := t.TempDir(), new(contention.Store)
+	contention.New(store, past, func() time.Time { return time.Time{} }).Report(time.Now(), time.Now())
+	spec := kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
+	kept.OpenTable(store, spec, dir, slog.Default()).Close(t.Context())
+	return startSingle(t, "--data-dir", dir)
+}
+
+func charge(pattern, holder, waiter string, wait time.Duration) contention.Row {
+	labels := contention.Labels{Pattern: pattern, Holder: holder, Waiter: waiter}
+	return contention.Row{Labels: labels, Counts: contention.Counts{Wait: wait.Microseconds(), Waits: 40}}
+}
+
+// shopRows has a slow checkout an hour ago, and a slow import since.
+func shopRows(age time.Duration) []contention.Row {
+	if age < 30*time.Minute {
+		return []contention.Row{charge("catalog", "batch-1 import", "web-1 shop", 59*time.Second)}
+	}
+	held, cooldown := charge("stock/*", "api-0 checkout", "", 0), charge("mail/*", "", "web-1 mailer", 4*time.Second)
+	held.Counts = contention.Counts{Hold: 48e6, Holds: 100}
+	cooldown.Cause = contention.Cooldown
+	standby := charge("scheduler", "web-1 scheduler", "web-2 scheduler", time.Minute)
+	standby.Standby = true
+	return []contention.Row{
+		held, cooldown, standby, charge("stock/*", "api-0 checkout", "web-1 shop", 50*time.Second),
+		charge("stock/*", "api-0 checkout", "web-2 shop", 21*time.Second), charge("stock/*", "api-1 <b>restock", "web-3 shop", 15*time.Second),
+		charge("order-*", "api-2 billing", "web-1 shop", 9*time.Second), charge("", "", "", time.Second),
+	}
+}
+
+const blameSentence = "document.querySelector('.sentence')?.textContent.replaceAll(/\\s+/g, ' ')"
+
+// ranking is an expression for the names in a ranking.
+func ranking(name string) string {
+	cells := fmt.Sprintf("document.querySelectorAll('[data-ranking=%s] td:first-child > :first-child')", name)
+	return "[..." + cells + "].map((cell) => cell.textContent).join()"
+}
+
+func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
+	past := &pastWaiting{ages: []time.Duration{63 * time.Minute, 62 * time.Minute, 3 * time.Minute}, rows: shopRows}
+	s, tokens := startWithProfile(t, past)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.click("nav a[href='#/contention']")
+	w.await(blameSentence + " === 'import on batch-1 caused 100 % of all waiting, by holding catalog.'")
+	w.click(".shortcuts a[href*='at=']")
+	w.await(blameSentence + " === 'checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
+
+	w.await(ranking("pattern") + " === 'stock/*,order-*,mail/*,Other keys'")
+	w.await(ranking("holder") + " === 'api-0 checkout,api-1 <b>restock' && " + ranking("waiter") + " === 'web-1 shop,web-2 shop'")
+	w.button("api-1 <b>restock")
+	w.await(ranking("waiter") + " === 'web-3 shop'")
+	w.button("mail/*")
+	w.await(ranking("holder") + " === 'Cooldown' && " + ranking("waiter") + " === 'web-1 mailer'")
+	w.button("Waiters")
+	w.await(ranking("waiter") + ".startsWith('web-1 shop,') && " + ranking("pattern") + " === 'stock/*,order-*'")
+	w.button("Standbys (2 min 00 s)")
+	w.await(ranking("waiter") + " === 'web-2 scheduler'")
+
+	w.to("/contention?from=1000&to=2000")
+	w.await(blameSentence + " === 'Nothing is known about this time.'")
+}
+
+func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
+	s, tokens := startSingle(t)
+	holder := connectWith(t, client.Config{Addrs: []string{s.client}, Name: "api-0 checkout[7]"})
+	ticket := acquire(t, holder, "stock/42", time.Minute)
+	next := wait(t, connect(t, s.client), "stock/42", time.Minute)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.to("/key?key=stock/42")
+	w.await("document.querySelector('.key-use .large')?.textContent === '100\\u00a0%' && document.querySelector('.key-use a')")
+	ticket.Close()
+	<-next
+	w.await("[...document.querySelectorAll('.key-use td:first-child')].map((td) => td.textContent).join() === 'Wait,Hold'")
+	w.click(".key-use a")
+	w.await(blameSentence + "?.startsWith('checkout on api-0 caused 100 %') && " + ranking("key") + " === 'stock/42'")
+}
+
+// BenchmarkContentionPage measures the time from a link to the rankings, with more rows in each bucket than it can keep.
+func BenchmarkContentionPage(b *testing.B) {
+	past := &pastWaiting{rows: func(age time.Duration) (rows []contention.Row) {
+		for i := range 400 {
+			n := i*7919 + int(age/time.Minute)*31
+			pattern, holder, waiter := fmt.Sprintf("team-%c/*", 'a'+n%26), fmt.Sprint("api-", n%41, " checkout"), fmt.Sprint("web-", n%43, " shop")
+			rows = append(rows, charge(pattern, holder, waiter, time.Duration(n%1000)*time.Millisecond))
+		}
+		return rows
+	}}
+	for age := contention.HourSpan; age > 0; age -= time.Minute {
+		if age <= contention.MinuteSpan || age%time.Hour == 0 {
+			past.ages = append(past.ages, age)
+		}
+	}
+	s, tokens := startWithProfile(b, past)
+	eventually(b, "the profile is loaded", func() bool {
+		var last struct{ Rows []any }
+		return s.get(tokens["viewer"], "/contention?since=2m", &last) == nil && len(last.Rows) > 0
+	})
+	w := openTab(b)
+	w.signIn(s, tokens["viewer"])
+	for _, since := range []string{"1h", "24h", "30d"} {
+		w.to("/keys")
+		w.await("!document.querySelector('.ranking')")
+		began := time.Now()
+		w.to("/contention?since=" + since)
+		w.await("document.querySelectorAll('.ranking').length === 3")
+		b.ReportMetric(float64(time.Since(began).Milliseconds()), "ms/"+since)
+	}
+}
