@@ -72,7 +72,7 @@ func Update(b *Bundle, s Spec, o Options) (Change, error) {
 	if s.has(TargetKubernetes) { // the first step restarts the nodes
 		return withInstallStep(out, err, false)
 	}
-	return withInstallStep(out, err, false, "If you have changed settings other than namespaces, then restart the nodes, one at a time, as described under \"Restart a node\".")
+	return withInstallStep(out, err, false, "If you have changed settings other than namespaces and the webhook, then restart the nodes, one at a time, as described under \"Restart a node\".")
 }
 
 // AddNode adds a node to a bundle. The steps add it to the running cluster. By default, its ports

@@ -98,6 +98,7 @@ func (c *checker) all() {
 	if c.settingsFit() {
 		c.settings()
 		c.namespaces()
+		c.receivers()
 	}
 	c.count()
 	for i := range c.s.Nodes {

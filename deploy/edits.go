@@ -84,7 +84,7 @@ func (m *maker) putNotedEdit(name string, generated, edit []byte) {
 // putConfig adds the configuration of node i. An edited one gets the current members and the settings
 // that have changed in the Spec, and keeps all others. A replacement starts from the file of the old node.
 func (m *maker) putConfig(name string, i int) error {
-	id, settings := m.s.Nodes[i].ID, withWebhook(m.s.settings(i), m.out.File(webhookFile) != nil)
+	id, settings := m.s.Nodes[i].ID, withWebhook(m.s.settings(i), m.out.File(webhookFile) != nil, m.s.Name)
 	generated, err := m.nodeConfig(id, settings)
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (m *maker) putConfig(name string, i int) error {
 		if slices.Contains(before.Targets, m.s.Target) {
 			before.Target = m.s.Target
 		}
-		applyChanges(merged, withWebhook(before.settings(j), m.before.hash(webhookFile) != ""), settings)
+		applyChanges(merged, withWebhook(before.settings(j), m.before.hash(webhookFile) != "", before.Name), settings)
 	}
 	if from != id {
 		maps.Copy(merged, m.s.generated(i)) // its own ID, addresses and paths

@@ -41,8 +41,8 @@ func (m *maker) podFiles(i int) (files []podFile) {
 		return nil
 	}
 	id := m.s.Nodes[i].ID
-	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs, webhookFile}
-	for _, name := range names {
+	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs}
+	for _, name := range append(names, m.out.webhookFiles()...) {
 		// The operator may add the certificate later.
 		if m.out.File(nodeDir(id)+"/"+name) != nil || m.s.ownCertificates() && (name == serverCert || name == serverKey) {
 			files = append(files, podFile{id + "_" + strings.ReplaceAll(name, "/", "_"), nodeDir(id) + "/" + name, m.s.podName(i) + "/" + name})

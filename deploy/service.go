@@ -9,14 +9,14 @@ import (
 // unit is the data for the templates of a node's service.
 type unit struct {
 	Cluster, ID, DataDir string
-	Program              string // path of the program
-	FromPackage          bool   // the package provides the program, the unit and the user
-	Low                  bool   // a port is below 1024
-	StateDir             string // below /var/lib, "" if the data is elsewhere
-	Own                  bool   // the operator provides the certificates for clients
-	Request              bool   // the node creates its key and a certificate request
-	Webhook              bool   // the node has webhookFile
-	Files                []File // of the node, by their paths below its directory
+	Program              string   // path of the program
+	FromPackage          bool     // the package provides the program, the unit and the user
+	Low                  bool     // a port is below 1024
+	StateDir             string   // below /var/lib, "" if the data is elsewhere
+	Own                  bool     // the operator provides the certificates for clients
+	Request              bool     // the node creates its key and a certificate request
+	WebhookFiles         []string // with its secrets
+	Files                []File   // of the node, by their paths below its directory
 }
 
 // PackagedService returns the systemd unit and the system user of the Debian and RPM packages. They suit
@@ -38,7 +38,7 @@ func (m *maker) serviceFiles(n *Node) error {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
 		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
-		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, Webhook: m.out.File(webhookFile) != nil,
+		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, WebhookFiles: m.out.webhookFiles(),
 	}
 	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
 	if u.FromPackage {

@@ -163,6 +163,7 @@ func (c *checker) settings() {
 			}
 		}
 		delete(set, namespaceSetting) // see checker.namespaces
+		delete(set, receiverSetting)  // see checker.receivers
 		names := slices.Sorted(maps.Keys(set))
 		for _, name := range names {
 			if _, ok := generated[name]; ok {

@@ -157,7 +157,10 @@ func (v *verifier) modes() {
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
 	base := originalBase(name)
-	return strings.HasSuffix(base, "-key.pem") || slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml", webhookFile}, base)
+	if strings.HasSuffix(base, "-key.pem") || webhookSecretName.MatchString(base) {
+		return true
+	}
+	return slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml"}, base)
 }
 
 // nodes loads each node's configuration like the server does.

@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 func TestTheWebhookFileCanBeOnlyOnTheNodes(t *testing.T) {
@@ -93,5 +97,73 @@ func TestAnApplianceRejectsAWebhookFileThatItWouldLack(t *testing.T) {
 	s.Settings = map[string]any{"webhook": map[string]any{"url_file": "/etc/url"}}
 	if _, err := s.Check(); err == nil || !strings.Contains(err.Error(), webhookFile) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// withReceivers returns a Spec as ParseSpec reads it from cluster.toml.
+func withReceivers(t *testing.T, s Spec, text string) Spec {
+	t.Helper()
+	var file struct{ Settings map[string]any }
+	if err := toml.Unmarshal([]byte(strings.ReplaceAll(text, ";", "\n")), &file); err != nil {
+		t.Fatal(err)
+	}
+	s.Settings = file.Settings
+	return s
+}
+
+const twoReceivers = `settings.webhook.heartbeat_url_file="webhook-beat";[[settings.namespace]];prefix="a/";` +
+	`[[settings.webhook.receiver]];name="a";format="pagerduty";routing_key_file="webhook-a";namespaces=["a/"];` +
+	`[[settings.webhook.receiver]];name="b";format="teams";url_file="webhook-b"`
+
+func TestReceiversAndTheirSecretsReachTheNodes(t *testing.T) {
+	const key = "s3cret0123456789abcdef0123456789"
+	for target, carrier := range map[string][2]string{
+		TargetSystemd:    {"nodes/b/install.sh", `place 640 webhook-a "$etc/webhook-a"`},
+		TargetAppliance:  {"nodes/b/" + volumeFile, key},
+		TargetKubernetes: {"kubernetes.yaml", "orders-1/webhook-beat"},
+	} {
+		b := render(t, specOf("abc", target), Options{})
+		s := withReceivers(t, specOf("abc", target), twoReceivers)
+		b.put("webhook-b", modeOpen, []byte(secretURL))
+		b.put("webhook-beat", modeOpen, []byte(secretURL))
+		if _, err := Render(s, Options{Keep: b}); err == nil || !strings.Contains(err.Error(), "lacks the file webhook-a") {
+			t.Errorf("without a file: got %v", err)
+		}
+		b.put("webhook-a", modeOpen, []byte(key))
+		b = render(t, s, Options{Keep: b})
+		if !strings.Contains(string(b.File(carrier[0])), carrier[1]) {
+			t.Errorf("%s lacks %s", carrier[0], carrier[1])
+		}
+		for _, f := range b.Files {
+			if strings.Contains(f.Masked(), "s3cret") {
+				t.Errorf("%s shows a secret", f.Path)
+			}
+		}
+
+		dir := writeBundle(t, b)
+		if r := verify(t, dir, testTime); r.Faults != nil {
+			t.Error(r.Faults)
+		}
+		cfg, _, err := config.Load(config.Sources{File: filepath.Join(dir, "nodes/b/ticketing.toml")})
+		targets, _ := cfg.WebhookTargets()
+		if err != nil || len(targets.Receivers) != 2 || targets.Receivers[0].RoutingKey != key || cfg.Webhook.ClusterName != s.Name {
+			t.Errorf("got %+v, %+v, %v", targets, cfg.Webhook, err)
+		}
+	}
+}
+
+func TestInvalidReceiversAreFaultsOfTheSpec(t *testing.T) {
+	const start = `[[settings.webhook.receiver]];name="a";`
+	for text, want := range map[string]string{
+		start + `url_file="tokens"`:                       "such as webhook-billing",
+		start + `url_file="https://chat.example/s3cret"`:  "such as webhook-billing",
+		start + `url_file="/etc/url"`:                     "such as webhook-billing",
+		start + `url_file="webhook-a";namespaces=["a/"]`:  "add a [[settings.namespace]]",
+		start + `url_file="webhook-a";format="pagerduty"`: "settings.webhook.receiver[0].routing_key_file",
+	} {
+		s := withReceivers(t, specOf("a", TargetAppliance), text)
+		if _, err := s.Check(); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
 	}
 }

@@ -80,6 +80,9 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 	for _, n := range cfg.Namespaces {
 		fmt.Fprintf(t, "namespace\t%s\n", n)
 	}
+	for _, r := range cfg.Receivers {
+		fmt.Fprintf(t, "receiver\t%s\n", r)
+	}
 	fmt.Fprintf(t, "log\t%s, %s\n", strings.ToLower(cfg.LogLevel.String()), cfg.LogFormat)
 	if cfg.Durable() {
 		fmt.Fprintf(t, "data directory\t%s\n", cfg.DataDir)

@@ -14,6 +14,9 @@ func (c Config) Hash() string {
 		fmt.Fprintf(h, "%s=%s\n", k.Name, text(k.field))
 	}
 	fmt.Fprint(h, c.NamespaceDigest())
+	for _, r := range c.Receivers {
+		fmt.Fprintln(h, r)
+	}
 	return hex.EncodeToString(h.Sum(nil)[:6])
 }
 

@@ -56,9 +56,12 @@ type Config struct {
 	Cluster Cluster `toml:"cluster"`
 	Trace   Trace   `toml:"trace"`
 	Webhook Webhook `toml:"webhook"`
+	Metrics Metrics `toml:"metrics"`
 
 	// Namespaces are the sections [[namespace]] of the file. They have no flag and no variable.
 	Namespaces []Namespace
+	// Receivers are the sections [[webhook.receiver]]. Only the file has them too.
+	Receivers []Receiver
 
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source
@@ -82,6 +85,7 @@ type Admin struct {
 	Listen          string   `toml:"listen" value:"HOST:PORT" help:"address to listen on for the web console, the admin API and metrics"`
 	CredentialsFile string   `toml:"credentials_file" value:"FILE" reload:"true" help:"file with the admin credentials: name, role, hash and expiry of each"`
 	AllowedHosts    []string `toml:"allowed_hosts" value:"HOST,..." help:"additional host names that the admin server accepts in requests"`
+	PublicURL       string   `toml:"public_url" value:"URL" reload:"true" help:"address at which people open the console, for the links in notifications; by default that of the node that posts"`
 	AuditFile       string   `toml:"audit_file" value:"FILE" help:"audit log file; by default audit.jsonl in the data directory, or else a file in the user's state directory"`
 	HistoryMemory   int      `toml:"history_memory" value:"MIB" help:"memory in MiB for what the console remembers of past locks, 8 to 1024"`
 	OutputMemory    int      `toml:"output_memory" value:"MIB" help:"memory in MiB for the runs of jobs and their kept output, 4 to 256"`
@@ -112,6 +116,14 @@ type Trace struct {
 	Slow     time.Duration `toml:"slow_threshold" value:"DURATION" help:"always trace acquires that wait at least this long, 1ms to 4m15s"`
 	HashKeys bool          `toml:"hash_keys" help:"show hashes instead of keys in traces"`
 }
+
+// Metrics configures the metrics.
+type Metrics struct {
+	MaxJobKeys int `toml:"max_job_keys" value:"N" reload:"true" help:"maximum number of jobs that have series of their own, with their key as a label, 0 to 10000"`
+}
+
+// maxJobKeys is the number of job records that a server keeps.
+const maxJobKeys = 10_000
 
 // Default returns the configuration of a server without any settings. It serves only this machine.
 func Default() Config {

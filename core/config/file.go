@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -38,6 +39,8 @@ func (c *checker) loadTable(table map[string]any, prefix, file string, lines map
 		switch {
 		case key == namespaceKey:
 			c.loadNamespaces(value, file, lines)
+		case key == receiverKey:
+			c.loadReceivers(value, file, lines)
 		case i >= 0:
 			if path, ok := value.(string); ok && c.keys[i].isPath() && path != "" && !filepath.IsAbs(path) {
 				value = filepath.Join(filepath.Dir(file), path)
@@ -65,8 +68,11 @@ func (c *checker) validKeys(prefix string) string {
 			valid = append(valid, key)
 		}
 	}
-	if prefix == "" {
+	switch prefix {
+	case "":
 		valid = append(valid, "[["+namespaceKey+"]]")
+	case "webhook.":
+		valid = append(valid, "[["+receiverKey+"]]")
 	}
 	return strings.Join(slices.Compact(valid), ", ")
 }
@@ -99,7 +105,8 @@ const maxKeyLine = 128
 // for its own errors.
 func keyLines(data []byte) map[string]int {
 	lines := map[string]int{}
-	section, n, namespaces := "", 0, 0
+	section, n := "", 0
+	listed := map[string]int{} // the number of sections in each list
 	for line := range bytes.Lines(data) {
 		n++
 		if len(lines) > 2*bounded.Settings.Keys { // most of them are text in a string
@@ -113,10 +120,10 @@ func keyLines(data []byte) map[string]int {
 		if match[2] == nil {
 			name = string(match[1])
 			section = name + "."
-			if name == namespaceKey {
-				at := namespaceAt(namespaces)
+			if name == namespaceKey || name == receiverKey {
+				at := fmt.Sprintf("%s[%d]", name, listed[name])
 				lines[at], section = n, at+"."
-				namespaces++
+				listed[name]++
 			}
 		}
 		if lines[name] == 0 {

@@ -19,7 +19,7 @@ type Sources struct {
 	Flags map[string]string
 	// PlannedTokens are the names of client tokens that don't exist yet. Namespaces may use them.
 	PlannedTokens []string
-	// Elsewhere means that the server runs on another machine, which alone has the file with the webhook's URL.
+	// Elsewhere means that the server runs on another machine, which alone has the files with the webhook's secrets.
 	Elsewhere bool
 }
 
@@ -65,7 +65,8 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.loadFlags(from.Flags)
 	c.loadTokens()
 	c.check()
-	c.webhookURL(!from.Elsewhere)
+	c.notifications()
+	c.webhookTargets(!from.Elsewhere)
 	c.namespaces(from.PlannedTokens)
 	c.warnLiteralPaths()
 	c.warnOldNames()

@@ -65,6 +65,7 @@ func TestKeys(t *testing.T) {
 		admin.listen TICKETING_ADMIN_LISTEN admin-listen
 		admin.credentials_file TICKETING_ADMIN_CREDENTIALS_FILE admin-credentials-file
 		admin.allowed_hosts TICKETING_ADMIN_ALLOWED_HOSTS admin-allowed-hosts
+		admin.public_url TICKETING_ADMIN_PUBLIC_URL admin-public-url
 		admin.audit_file TICKETING_ADMIN_AUDIT_FILE admin-audit-file
 		admin.history_memory TICKETING_ADMIN_HISTORY_MEMORY admin-history-memory
 		admin.output_memory TICKETING_ADMIN_OUTPUT_MEMORY admin-output-memory
@@ -86,7 +87,10 @@ func TestKeys(t *testing.T) {
 		trace.sample_ratio TICKETING_TRACE_SAMPLE_RATIO trace-sample-ratio
 		trace.slow_threshold TICKETING_TRACE_SLOW_THRESHOLD trace-slow-threshold
 		trace.hash_keys TICKETING_TRACE_HASH_KEYS trace-hash-keys
-		webhook.url_file TICKETING_WEBHOOK_URL_FILE webhook-url-file`)
+		webhook.url_file TICKETING_WEBHOOK_URL_FILE webhook-url-file
+		webhook.heartbeat_url_file TICKETING_WEBHOOK_HEARTBEAT_URL_FILE webhook-heartbeat-url-file
+		webhook.cluster_name TICKETING_WEBHOOK_CLUSTER_NAME webhook-cluster-name
+		metrics.max_job_keys TICKETING_METRICS_MAX_JOB_KEYS metrics-max-job-keys`)
 	var got []string
 	for _, k := range Keys() {
 		got = append(got, k.Name, k.Env, k.Flag)
@@ -144,6 +148,11 @@ var samples = map[string]struct{ text, toml string }{
 	"trace.slow_threshold": {"2s", `"2s"`},
 	"trace.hash_keys":      {"true", "true"},
 	"webhook.url_file":     {"/w", `"/w"`},
+
+	"webhook.heartbeat_url_file": {"/h", `"/h"`},
+	"webhook.cluster_name":       {"orders", `"orders"`},
+	"admin.public_url":           {"https://locks.example.com", `"https://locks.example.com"`},
+	"metrics.max_job_keys":       {"100", "100"},
 }
 
 func valueOf(c Config, key string) string {
@@ -313,7 +322,7 @@ func TestNeedRestart(t *testing.T) {
 	}) {
 		t.Errorf("applied on SIGHUP, but reported: %v", got)
 	}
-	if want := len(Keys()) - 14; len(got) != want {
+	if want := len(Keys()) - 18; len(got) != want {
 		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}

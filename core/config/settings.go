@@ -43,7 +43,7 @@ type Setting struct {
 	Source     string // where it was set: "FILE:LINE", "environment NAME", "flag --NAME" or "default"
 }
 
-// Settings returns every key with its current value, and then the namespaces. For secrets it returns only
+// Settings returns every key with its current value, and then the namespaces and receivers. For secrets it returns only
 // whether they are set.
 func (c Config) Settings() []Setting {
 	var list []Setting
@@ -59,6 +59,9 @@ func (c Config) Settings() []Setting {
 	}
 	for i, n := range c.Namespaces {
 		list = append(list, Setting{namespaceAt(i), n.String(), c.sources[namespaceAt(i)].String()})
+	}
+	for i, r := range c.Receivers {
+		list = append(list, Setting{receiverAt(i), r.String(), c.sources[receiverAt(i)].String()})
 	}
 	return list
 }

@@ -82,6 +82,7 @@ func TestReference(t *testing.T) {
 		fmt.Fprintf(&b, "| `%s` | `%s` | %s | %s | %s |\n", name, k.Env, flag, initial, help)
 	}
 	b.WriteString("\n## [[namespace]]\n\nOnly the file can set [namespaces](namespaces.md#rules). *reload*\n")
+	b.WriteString("\n## [[webhook.receiver]]\n\nOnly the file can set [receivers](notifications.md#receivers). *reload*\n")
 	golden(t, "../../docs/SETTINGS.md", b.String())
 }
 

@@ -144,6 +144,7 @@ func (c *checker) ranges() {
 	if err := logurl.Check(c.Admin.LogURL); err != nil {
 		c.fault("admin.log_url", "%v", err)
 	}
+	inRange(c, "metrics.max_job_keys", c.Metrics.MaxJobKeys, 0, maxJobKeys)
 	inRange(c, "trace.sample_ratio", c.Trace.Sample, 0, 1)
 	inRange(c, "trace.slow_threshold", c.Trace.Slow, minTraceSlow, maxTraceSlow)
 	if f := c.LogFormat; f != LogText && f != LogJSON {

@@ -11,7 +11,8 @@ import (
 func TestTheWebhookURLStaysSecret(t *testing.T) {
 	const good = "https://chat.example/s3cret"
 	for _, c := range []struct{ setting, content, want string }{
-		{"url", good + "\r\n", good}, {"url", "\ufeff" + good, good},
+		{"url", good + "\r\n", good}, {"url", "\ufeff" + good, good}, {"url", good + "\u200b\n", good},
+		{"url", good + "\u200bx", ""}, {"url", good + "\u200e", ""}, {"url", good + "\u00a0x", ""},
 		{"url", "", ""}, {"url", "chat.example/s3cret", ""}, {"url", good + "\n" + good, ""}, {"url", good + " # chat", ""},
 		{"url", "https:///s3cret", ""}, {"missing", good, ""}, {good, good, ""},
 	} {

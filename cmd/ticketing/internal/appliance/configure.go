@@ -39,7 +39,7 @@ const (
 
 // accepted matches the files that are taken from an upload. Scripts and units are not, because an
 // administrator must not be able to run unsigned code.
-var accepted = regexp.MustCompile(`^(ticketing\.toml|tokens|admin-credentials|webhook-url|appliance\.json|tls/[a-z-]{1,64}\.pem)$`)
+var accepted = regexp.MustCompile(`^(ticketing\.toml|tokens|admin-credentials|webhook-[a-z0-9_-]{1,56}|appliance\.json|tls/[a-z-]{1,64}\.pem)$`)
 
 // path returns where a file of the appliance is. As for its scripts, DESTDIR replaces the root directory.
 func path(name string) string { return filepath.Join(os.Getenv("DESTDIR"), name) }

@@ -1,0 +1,159 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// The values of Receiver.Format.
+const (
+	FormatSlack        = "slack"
+	FormatTeams        = "teams"
+	FormatPagerDuty    = "pagerduty"
+	FormatAlertmanager = "alertmanager"
+)
+
+var formats = []string{FormatSlack, FormatTeams, FormatPagerDuty, FormatAlertmanager}
+
+const (
+	// DefaultReceiver is the name of the receiver that webhook.url_file sets.
+	DefaultReceiver = "default"
+	// HeartbeatName stands for webhook.heartbeat_url_file where receivers are named.
+	HeartbeatName = "heartbeat"
+
+	maxReceivers    = 32
+	maxReceiverName = 40
+
+	receiverKey = "webhook.receiver"
+)
+
+// receiverName is also valid in the name of a file, and as the value of a label.
+var receiverName = regexp.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9_-]{0,%d}$`, maxReceiverName-1))
+
+// Receiver is a system that the server posts problems to.
+type Receiver struct {
+	Name           string
+	Format         string
+	URLFile        string
+	RoutingKeyFile string   // only with FormatPagerDuty
+	Namespaces     []string // the prefixes of the namespaces whose jobs it receives; nil for all events
+}
+
+// String returns the settings on one line. They have no secret.
+func (r Receiver) String() string {
+	s := fmt.Sprintf("%s: %s, all events", r.Name, r.Format)
+	if r.Namespaces != nil {
+		s = fmt.Sprintf("%s: %s, namespaces %q", r.Name, r.Format, r.Namespaces)
+	}
+	if r.URLFile != "" {
+		s += ", url_file " + r.URLFile
+	}
+	if r.RoutingKeyFile != "" {
+		s += ", routing_key_file " + r.RoutingKeyFile
+	}
+	return s
+}
+
+// receiverAt returns the key of the receiver at a position.
+func receiverAt(i int) string { return fmt.Sprintf("%s[%d]", receiverKey, i) }
+
+// loadReceivers sets the receivers from the tables of the file.
+func (c *checker) loadReceivers(value any, file string, lines map[string]int) {
+	list, ok := value.([]any)
+	if !ok {
+		c.fault(receiverKey, "must be a list of sections: start each with [[%s]], in double brackets", receiverKey)
+		return
+	}
+	if len(list) > maxReceivers {
+		c.fault(receiverKey, "too many receivers: %d; the maximum is %d", len(list), maxReceivers)
+		return
+	}
+	c.Receivers = make([]Receiver, len(list))
+	for i, item := range list {
+		at := receiverAt(i)
+		c.sources[at] = source{file, lines[at]}
+		c.Receivers[i].Format = FormatSlack
+		table, _ := item.(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(table)) {
+			key := at + "." + name
+			c.sources[key] = source{file, lines[key]}
+			if err := c.Receivers[i].set(name, table[name], filepath.Dir(file)); err != nil {
+				c.fault(key, "%v", err)
+				c.invalid[key] = true
+			}
+		}
+	}
+}
+
+// set sets one key. Relative paths start at dir.
+func (r *Receiver) set(name string, value any, dir string) error {
+	switch name {
+	case "name":
+		return parse(&r.Name, value)
+	case "format":
+		return parse(&r.Format, value)
+	case "url_file":
+		return parsePath(&r.URLFile, value, dir)
+	case "routing_key_file":
+		return parsePath(&r.RoutingKeyFile, value, dir)
+	case "namespaces":
+		list, _ := value.([]any)
+		if len(list) == 0 {
+			return errors.New(`use a list of prefixes, such as ["billing/"]; for all events, remove the line`)
+		}
+		return parse(&r.Namespaces, value)
+	}
+	return errors.New("unknown key; valid keys: name, format, url_file, routing_key_file, namespaces")
+}
+
+func parsePath(field *string, value any, dir string) error {
+	if err := parse(field, value); err != nil || *field == "" {
+		return err
+	}
+	if !filepath.IsAbs(*field) {
+		*field = filepath.Join(dir, *field)
+	}
+	*field = input.Path(*field)
+	return nil
+}
+
+// receivers checks the receivers against each other and the namespaces.
+func (c *checker) receivers() {
+	taken := map[string]bool{DefaultReceiver: c.Webhook.URLFile != "", HeartbeatName: true}
+	for i, r := range c.Receivers {
+		fault := func(name, format string, args ...any) { c.fault(receiverAt(i)+"."+name, format, args...) }
+		switch {
+		case !receiverName.MatchString(r.Name):
+			fault("name", "missing or invalid name: use up to %d lower-case letters, digits, hyphens and underscores", maxReceiverName)
+		case taken[r.Name]:
+			fault("name", "the name %q is in use; choose another", r.Name)
+		}
+		taken[r.Name] = true
+
+		pages := r.Format == FormatPagerDuty
+		switch {
+		case !slices.Contains(formats, r.Format):
+			fault("format", "unknown format: use one of %s; for Discord and Mattermost, use slack", strings.Join(formats, ", "))
+		case pages && r.RoutingKeyFile == "":
+			fault("routing_key_file", "not set; name a file with the integration key of the PagerDuty service")
+		case !pages && r.RoutingKeyFile != "":
+			fault("routing_key_file", "only the format %s has a key; remove the line, or set that format", FormatPagerDuty)
+		case !pages && r.URLFile == "":
+			fault("url_file", "not set; name a file with the receiver's URL")
+		}
+
+		for _, prefix := range r.Namespaces {
+			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })
+			if prefix != "" && !isConfigured {
+				fault("namespaces", "no namespace has the prefix %.80q; correct it, or add a [[namespace]] with this prefix", prefix)
+			}
+		}
+	}
+}
