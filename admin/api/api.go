@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	_ "embed"
+	"encoding/json"
 	"io"
 	"log/slog"
 	"net/http"
@@ -119,6 +120,8 @@ type Config struct {
 	ConfigFile string
 	// WebhookError returns the error of the last post. It may be nil.
 	WebhookError func() error
+	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.
+	Notified func(receiver string, after int64) json.RawMessage
 	// Appliance is nil on other machines.
 	Appliance Appliance
 	Logger    *slog.Logger
@@ -200,6 +203,7 @@ func (a *API) routes() []route {
 		get("/timeline", a.timeline, "key", "client", "since", "before").with(needsHistory),
 		get("/client", a.client, "name"),
 		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
+		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing),
 		get("/connections", a.connections).with(needsNothing),
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),

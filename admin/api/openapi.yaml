@@ -252,6 +252,19 @@ paths:
           description: "OK"
           content: {application/json: {}}
         default: {$ref: "#/components/responses/Problem"}
+  /notified:
+    get:
+      summary: "Get what the webhook has posted to a receiver; the nodes of a cluster copy it from each other"
+      x-role: admin
+      parameters:
+        - {name: receiver, in: query, required: false, schema: {type: string}, description: "the name of the receiver"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "the version that is copied already"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "null unless there is a newer version. The format can change between versions"
+          content: {application/json: {}}
+        default: {$ref: "#/components/responses/Problem"}
   /connections:
     get:
       summary: "List open and recently closed client connections"

@@ -17,7 +17,7 @@ import (
 // trueInAnOutage lists the routes that neither read nor change locks, jobs, namespaces, members or
 // snapshots, or that describe the outage. Every other route must refuse.
 var trueInAnOutage = []string{
-	"/node", "/overview", "/cluster", "/history", "/memory", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
+	"/node", "/overview", "/cluster", "/history", "/memory", "/notified", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
 	"/actions/close-connection", "/actions/drain", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
 }

@@ -2,6 +2,7 @@
 // Metrics. Locks, Connections and Raft count events as observers of the core packages. Each scrape
 // reads the current state from Sources.
 //
-// Clients can't create label values. Counters exist from the start with the value 0, so that a rate
+// Clients can't create label values, except for the keys of up to Jobs.MaxKeys jobs.
+// Counters exist from the start with the value 0, so that a rate
 // includes the first event.
 package metrics

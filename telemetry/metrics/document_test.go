@@ -27,7 +27,7 @@ func TestDocumentListsEveryMetric(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := make(map[string]string) // rows by metric, without the last column
-	for name, f := range families(t, withNamespace(newClusterMetrics())) {
+	for name, f := range families(t, withJobs(withNamespace(newClusterMetrics()))) {
 		if ours(name) {
 			want[name] = row(f)
 		}
@@ -71,7 +71,7 @@ func row(f *dto.MetricFamily) string {
 }
 
 // openLabels are labels with arbitrary values. The document lists only their names.
-var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer", "prefix"}
+var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer", "prefix", "key", "receiver"}
 
 // labels describes the labels of a metric and their values.
 func labels(f *dto.MetricFamily) string {
@@ -89,7 +89,8 @@ func labels(f *dto.MetricFamily) string {
 	}
 	var list []string
 	for _, name := range names {
-		if slices.Contains(openLabels, name) {
+		ofOneJob := name == "state" && values["key"] != nil // only the current state has a series
+		if ofOneJob || slices.Contains(openLabels, name) {
 			list = append(list, "`"+name+"`")
 			continue
 		}

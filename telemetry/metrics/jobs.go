@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,20 +16,51 @@ type Jobs struct {
 	Records            []*lock.Job // none on a follower, whose copy can be old
 	Deadlocks          int
 	Delivered, Dropped uint64 // messages of the webhook
+
+	Known     bool     // this node serves, so Records has all jobs
+	Prefixes  []string // of the namespaces
+	MaxKeys   int      // how many jobs may have their key in a label
+	Receivers []Receiver
+}
+
+// Receiver has the totals of a receiver of the webhook.
+type Receiver struct {
+	Name                            string
+	Delivered, Omitted, Undelivered uint64 // events
+	Failing                         bool
 }
 
 // jobState collects the metrics of Jobs.
 type jobState struct {
 	collector
-	metrics                   *Metrics
-	jobs, deadlocks, messages sendFunc
+	metrics *Metrics
+
+	jobs, deadlocks, known, byNamespace, alerting sendFunc
+	state, success, duration, running, without    sendFunc
+	messages, events, failing                     sendFunc
 }
 
 func newJobState(m *Metrics) *jobState {
 	s := &jobState{metrics: m}
 	s.jobs = s.gauge("ticketing_jobs", "Number of jobs by state. 0 on followers.", "state")
 	s.deadlocks = s.gauge("ticketing_deadlocks", "Number of cycles of clients that wait for each other, up to 16.")
+	s.known = s.gauge("ticketing_jobs_known", "Whether this node serves, so that its metrics of jobs are complete (1), or not (0).")
+	s.byNamespace = s.gauge("ticketing_namespace_jobs", "Number of jobs in a namespace by state. Only on the leader.", "prefix", "state")
+	s.alerting = s.gauge("ticketing_jobs_alerting",
+		"Number of jobs that raise an alert. Missing if there are none. A job whose key may be a label has its own series.",
+		"prefix", "key", "state")
+
+	s.state = s.gauge("ticketing_job_state", "1 for the current state of a job.", "prefix", "key", "state")
+	s.success = s.gauge("ticketing_job_last_success_timestamp_seconds",
+		"End of a job's last success as a Unix time. Missing if it has none.", "prefix", "key")
+	s.duration = s.gauge("ticketing_job_last_success_duration_seconds",
+		"Duration of a job's last success in seconds. Missing if it has none.", "prefix", "key")
+	s.running = s.gauge("ticketing_job_running_seconds", "Age of a job's current run in seconds. 0 if it doesn't run.", "prefix", "key")
+	s.without = s.gauge("ticketing_jobs_without_series", "Number of jobs beyond metrics.max_job_keys, which have no series of their own.")
+
 	s.messages = s.counter("ticketing_webhook_messages_total", "Total number of messages for the webhook by outcome.", "outcome")
+	s.events = s.counter("ticketing_webhook_events_total", "Total number of events for a receiver by outcome.", "receiver", "outcome")
+	s.failing = s.gauge("ticketing_webhook_failing", "Whether the last post to a receiver has failed (1) or not (0).", "receiver")
 	return s
 }
 
@@ -37,13 +70,105 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 	if read := s.metrics.sources.Load().Jobs; read != nil {
 		st = read()
 	}
-	s.messages(ch, float64(st.Delivered), "delivered")
-	s.messages(ch, float64(st.Dropped), "dropped")
-	if !s.metrics.knowsLocks() {
+	s.collectWebhook(ch, &st)
+	knowsLocks := s.metrics.knowsLocks()
+	s.known(ch, boolValue(st.Known && knowsLocks))
+	if !knowsLocks {
 		return
 	}
-	for state, n := range jobs.Count(st.Records, time.Now()) {
+
+	now := time.Now()
+	for state, n := range jobs.Count(st.Records, now) {
 		s.jobs(ch, float64(n), string(state))
 	}
 	s.deadlocks(ch, float64(st.Deadlocks))
+	if !st.Known {
+		return
+	}
+
+	// The oldest jobs get the series, so that a new job takes none away, and every leader chooses the same.
+	st.Records = slices.SortedFunc(slices.Values(st.Records), func(a, b *lock.Job) int {
+		return cmp.Or(cmp.Compare(a.Created, b.Created), cmp.Compare(a.Key, b.Key))
+	})
+	s.collectNamespaces(ch, &st, now)
+	s.collectAlerting(ch, &st, now)
+	s.collectEachJob(ch, &st, now)
+}
+
+func (s *jobState) collectWebhook(ch chan<- prometheus.Metric, st *Jobs) {
+	s.messages(ch, float64(st.Delivered), "delivered")
+	s.messages(ch, float64(st.Dropped), "dropped")
+	for _, r := range st.Receivers {
+		s.events(ch, float64(r.Delivered), r.Name, "delivered")
+		s.events(ch, float64(r.Omitted), r.Name, "omitted")
+		s.events(ch, float64(r.Undelivered), r.Name, "undelivered")
+		s.failing(ch, boolValue(r.Failing), r.Name)
+	}
+}
+
+// prefixLabel returns the label of a job's namespace. It is "*" outside of all namespaces.
+func (st *Jobs) prefixLabel(j *lock.Job) string { return jobs.PrefixOf(j.Key, st.Prefixes) + "*" }
+
+func (s *jobState) collectNamespaces(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+	members := map[string][]*lock.Job{"*": nil}
+	for _, prefix := range st.Prefixes {
+		members[prefix+"*"] = nil
+	}
+	for _, j := range st.Records {
+		label := st.prefixLabel(j)
+		members[label] = append(members[label], j)
+	}
+	for label, list := range members {
+		for state, n := range jobs.Count(list, now) {
+			s.byNamespace(ch, float64(n), label, string(state))
+		}
+	}
+}
+
+// collectAlerting names up to MaxKeys of the jobs that raise an alert, whether or not they have other series.
+// It counts the rest by namespace, with an empty key.
+func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+	type series struct {
+		prefix, key string
+		state       jobs.State
+	}
+	counts, named := map[series]int{}, 0
+	for _, j := range st.Records {
+		state, slow := jobs.Problems(j, now)
+		if state == "" && !slow {
+			continue
+		}
+		prefix, key := st.prefixLabel(j), ""
+		if named < st.MaxKeys {
+			key = jobs.Label(j.Key)
+			named++
+		}
+		if state != "" {
+			counts[series{prefix, key, state}]++
+		}
+		if slow {
+			counts[series{prefix, key, jobs.Slow}]++
+		}
+	}
+	for one, n := range counts {
+		s.alerting(ch, float64(n), one.prefix, one.key, string(one.state))
+	}
+}
+
+func (s *jobState) collectEachJob(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+	named := min(len(st.Records), st.MaxKeys)
+	s.without(ch, float64(len(st.Records)-named))
+	for _, j := range st.Records[:named] {
+		prefix, key := st.prefixLabel(j), jobs.Label(j.Key)
+		s.state(ch, 1, prefix, key, string(jobs.StateOf(j, now)))
+		if last := &j.LastSuccess; last.Token != 0 {
+			s.success(ch, last.End.Seconds(), prefix, key)
+			s.duration(ch, (last.End - last.Start).Seconds(), prefix, key)
+		}
+		var age time.Duration
+		if j.Running.Token != 0 {
+			age = max(0, now.Sub(jobs.Time(j.Running.Start)))
+		}
+		s.running(ch, age.Seconds(), prefix, key)
+	}
 }

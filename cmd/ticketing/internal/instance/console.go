@@ -36,6 +36,7 @@ import (
 // console is the admin server with the parts that it serves.
 type console struct {
 	log         *slog.Logger
+	addr        string // on which it listens
 	access      *access.Access
 	events      *events.Recorder
 	table       *table.Table
@@ -75,12 +76,12 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	default:
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
 	}
-	c = &console{log: i.Logger, events: i.events}
+	c = &console{log: i.Logger, addr: addr, events: i.events}
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
 	base := ""
 	if ln != nil {
-		base = consoleBase(addr, tlsConfig)
+		base = admin.BaseURL(addr, tlsConfig)
 	}
 	c.access = access.New(access.Config{
 		Credentials: credentials, Local: local, TLS: tlsConfig != nil, Suffix: cookieSuffix(cfg, addr),
@@ -134,7 +135,8 @@ func (c *console) build(i *Instance) {
 		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
 		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
-		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, WebhookError: i.notifier.counts.LastError, ConfigFile: i.File,
+		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
+		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}

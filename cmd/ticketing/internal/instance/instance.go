@@ -153,7 +153,7 @@ func (i *Instance) Ping() {
 
 // Reload applies those settings that can change while the server runs.
 func (i *Instance) Reload(cfg config.Config) error {
-	url, err := cfg.WebhookURL()
+	targets, err := cfg.WebhookTargets()
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (i *Instance) Reload(cfg config.Config) error {
 	if err := i.node.Reload(cfg); err != nil {
 		return err
 	}
-	i.notifier.url.Store(&url)
+	i.configureWebhook(&cfg, targets)
 	i.loaded(cfg)
 	return nil
 }

@@ -1,173 +1,179 @@
-// Package webhook posts failed jobs and changes of health to a URL.
+// Package webhook posts the problems of jobs, changes of health and outages to receivers, and calls the heartbeat
+// URL. Start at Notifier.Run.
 //
-// One goroutine compares the state with what it has reported, so no lock waits for a receiver. Nothing is
-// stored or replicated: a new leader reports all that is wrong in one message, and may so repeat an event.
+// One goroutine reads the server's state each second, so no lock waits for a receiver. Each receiver has a sender,
+// which compares that view with its ledger, queues the differences as events, and posts them.
+//
+// The ledger is not in the Raft log, because an outage must be reported without a majority. Each node saves it in a
+// file, and followers copy the leader's. An event is in the ledger a second before it is posted. So after a crash,
+// a message can be repeated, but a problem that was posted is still known, and gets its closing event.
 package webhook
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/url"
-	"strings"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
-const (
-	pollInterval = time.Second
-	postTimeout  = 5 * time.Second
-	// maxAttempts is how often a message is sent. The pauses grow from 1 s to 256 s.
-	maxAttempts = 6
-	// resyncPause follows a dropped message. Then the sender reports all that is wrong, like a new leader.
-	resyncPause = time.Hour
-	// messageInterval is the time between two messages. Those about health may be early by healthLead in total.
-	messageInterval = 30 * time.Second
-	healthLead      = 4 * messageInterval
-)
+const pollInterval = time.Second
 
-// Config configures Run.
+// Config connects a Notifier to its server.
 type Config struct {
-	URL       func() string // a secret; "" turns the webhook off
-	Source    string        // names this server in messages
-	State     func() node.State
-	Health    func() api.Health
-	Jobs      func() []*lock.Job
+	// FilePrefix and a receiver's name make the name of its ledger's file. With "", nothing is saved.
+	FilePrefix string
+	State      func() node.State
+	Members    func() []replica.MemberState
+	Health     func() api.Health
+	Jobs       func() []*lock.Job
+	// Ping returns if the server works, and blocks if it hangs.
+	Ping func()
+	// Ask sends a GET request to another node and decodes its answer.
+	Ask       func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
 	Transport http.RoundTripper // nil for the default
-	Counts    *Counts
 	Logger    *slog.Logger
 }
 
-// Counts are the numbers of messages since the start.
-type Counts struct {
-	Delivered, Dropped atomic.Uint64
-	last               atomic.Pointer[error]
+// Settings are what a reload can change.
+type Settings struct {
+	config.Targets
+	Origin
+	Prefixes []string // of all namespaces
 }
 
-// LastError returns the error of this leader's last post to the current URL. It doesn't contain the URL.
-func (c *Counts) LastError() error {
-	if err := c.last.Load(); err != nil {
-		return *err
-	}
-	return nil
+// Notifier posts to all receivers. The zero value is ready for Configure.
+type Notifier struct {
+	settings           atomic.Pointer[Settings]
+	delivered, dropped atomic.Uint64 // messages
+	heartbeat          lastError
+
+	mu      sync.Mutex
+	senders map[string]*sender // by the receiver's name
 }
 
-// sender delivers the messages of one leadership to one URL.
-type sender struct {
-	Config
-	url      string
-	changes  changes
-	next     message  // collects events
-	current  *message // is being delivered
-	attempts int
-	retryAt  time.Time
-	nextAt   time.Time
-	resyncAt time.Time // zero unless a message was dropped
-}
+// Configure sets or replaces the settings. Call it before Run.
+func (n *Notifier) Configure(s Settings) { n.settings.Store(&s) }
 
 // Run posts until the context ends.
-func Run(ctx context.Context, c Config) {
+func (n *Notifier) Run(ctx context.Context, c Config) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { n.beat(ctx, c) })
+
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	var s *sender
 	for {
+		settings := n.settings.Load()
+		senders := n.updateSenders(ctx, c, settings.Receivers, &running)
+		if len(senders) > 0 {
+			v := look(c, settings)
+			for _, s := range senders {
+				s.show(v)
+			}
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		to, st := c.URL(), c.State()
-		leads := st.Outage() == nil
-		// A leader without a successor continues, because no other node would report the outage.
-		if s != nil && (to != s.url || !leads && st.Leader.ID != "" && st.Leader.ID != st.ID) {
-			s = nil
-			c.Counts.last.Store(nil)
-		}
-		if s == nil && leads && to != "" {
-			s = &sender{Config: c, url: to}
-		}
-		if s != nil {
-			s.step(ctx, leads, time.Now())
-		}
 	}
 }
 
-func (s *sender) step(ctx context.Context, leads bool, now time.Time) {
-	if !s.resyncAt.IsZero() && now.After(s.resyncAt) {
-		s.changes, s.resyncAt = changes{}, time.Time{}
+// updateSenders starts a sender for each new receiver, and stops those of removed ones. It returns the current ones.
+func (n *Notifier) updateSenders(ctx context.Context, c Config, receivers []config.Target, running *sync.WaitGroup) map[string]*sender {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	current := make(map[string]*sender, len(receivers))
+	for _, r := range receivers {
+		s := n.senders[r.Name]
+		if s == nil {
+			own, stop := context.WithCancel(ctx)
+			s = newSender(n, c, r.Name, stop)
+			running.Go(func() { s.run(own) })
+		}
+		current[r.Name] = s
 	}
-	s.changes.ofHealth(&s.next, s.Health(), leads, now)
-	if leads {
-		s.changes.ofJobs(&s.next, s.Jobs(), now)
+	for name, s := range n.senders {
+		if current[name] == nil {
+			s.stop()
+		}
 	}
-	due := s.nextAt
-	if s.next.healthEvents > 0 {
-		due = due.Add(-healthLead)
-	}
-	if s.current == nil && len(s.next.Events) > 0 && !now.Before(due) {
-		s.current, s.next, s.attempts = new(s.next), message{}, 0
-		s.current.seal(s.Source)
-		s.nextAt = now.Add(max(0, s.nextAt.Sub(now)) + messageInterval)
-	}
-	if s.current != nil && !now.Before(s.retryAt) {
-		s.attempt(ctx)
-	}
+	n.senders = current
+	return current
 }
 
-func (s *sender) attempt(ctx context.Context) {
-	err := s.post(ctx)
-	s.Counts.last.Store(&err)
-	switch s.attempts++; {
-	case err == nil:
-		s.Counts.Delivered.Add(1)
-		s.current = nil
-	case ctx.Err() != nil:
-	case s.attempts < maxAttempts:
-		s.Logger.Warn("cannot post to the webhook; trying again", "attempt", s.attempts, "error", err)
-		s.retryAt = time.Now().Add(time.Second << (2 * (s.attempts - 1)))
-	default:
-		s.Logger.Error("cannot post to the webhook; message dropped", "events", len(s.current.Events), "error", err)
-		s.Counts.Dropped.Add(1)
-		s.resyncAt = time.Now().Add(resyncPause)
-		s.next.Undelivered += s.current.Undelivered + s.current.Omitted + len(s.current.Events)
-		s.current = nil
-	}
+// currentSenders returns a map that doesn't change.
+func (n *Notifier) currentSenders() map[string]*sender {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.senders
 }
 
-// post sends the current message. Its error doesn't contain the URL.
-func (s *sender) post(ctx context.Context) error {
-	body, err := json.Marshal(s.current)
-	if err != nil {
-		return err
+// Ledger returns a receiver's ledger for another node, or nil unless its version is greater than after.
+func (n *Notifier) Ledger(receiver string, after int64) json.RawMessage {
+	s := n.currentSenders()[receiver]
+	if s == nil {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, postTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url, bytes.NewReader(body))
-	if err != nil {
-		return errors.New("invalid URL")
+	published := s.published.Load()
+	if published == nil || published.version <= after {
+		return nil
 	}
-	req.Header.Set("Content-Type", "application/json")
-	req.Close = true
-	// Following a redirect could turn the POST into a GET that succeeds.
-	client := http.Client{Transport: s.Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	res, err := client.Do(req)
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		err = errors.New(strings.ReplaceAll(e.Err.Error(), req.URL.Hostname(), "HOST")) // some services have the secret there
+	return published.Cluster
+}
+
+// LastError returns the error of a receiver whose last post has failed, or nil. It contains no secret.
+func (n *Notifier) LastError() error {
+	senders := n.currentSenders()
+	for _, name := range slices.Sorted(maps.Keys(senders)) {
+		if err := senders[name].last.get(); err != nil {
+			return fmt.Errorf("receiver %s: %w", name, err)
+		}
 	}
-	if err != nil {
-		return err
+	if err := n.heartbeat.get(); err != nil {
+		return fmt.Errorf("%s: %w", config.HeartbeatName, err)
 	}
-	defer res.Body.Close()
-	if res.StatusCode/100 != 2 {
-		return fmt.Errorf("HTTP status %d", res.StatusCode)
+	return nil
+}
+
+// Messages returns the numbers of messages to all receivers since the start.
+func (n *Notifier) Messages() (delivered, dropped uint64) {
+	return n.delivered.Load(), n.dropped.Load()
+}
+
+// Receivers returns the totals of each receiver since it was configured.
+func (n *Notifier) Receivers() (list []metrics.Receiver) {
+	for name, s := range n.currentSenders() {
+		list = append(list, metrics.Receiver{
+			Name: name, Failing: s.last.get() != nil,
+			Delivered: s.events.delivered.Load(), Omitted: s.events.omitted.Load(), Undelivered: s.events.undelivered.Load(),
+		})
+	}
+	return list
+}
+
+// lastError holds the result of the last request to a URL.
+type lastError struct{ err atomic.Pointer[error] }
+
+func (l *lastError) set(err error) { l.err.Store(&err) }
+
+func (l *lastError) get() error {
+	if err := l.err.Load(); err != nil {
+		return *err
 	}
 	return nil
 }

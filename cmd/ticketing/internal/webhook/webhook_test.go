@@ -1,123 +1,29 @@
 package webhook
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
-	"log/slog"
-	"maps"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/node"
 )
 
-// world is a node and a receiver. The test holds mu, except while time passes.
-type world struct {
-	t      *testing.T
-	mu     sync.Mutex
-	state  node.State
-	health api.Health
-	jobs   map[string]*lock.Job
-	status int // 0: the receiver hangs
-	posts  []message
-	log    string
-	counts Counts
-}
-
-func locked[T any](w *world, read func() T) func() T {
-	return func() T {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return read()
-	}
-}
-
-func (w *world) Write(p []byte) (int, error) {
-	return locked(w, func() int { w.log += string(p); return len(p) })(), nil
-}
-
-func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
-	var m message
-	if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
-		w.t.Error(err)
-	}
-	status := locked(w, func() int { w.posts = append(w.posts, m); return w.status })()
-	if status == 0 {
-		<-r.Context().Done()
-		return nil, errors.New("no answer from " + r.URL.Host)
-	}
-	return &http.Response{StatusCode: status, Header: http.Header{"Location": {"/login"}}, Body: http.NoBody}, nil
-}
-
-// withLeader runs a test after the first message of a leader.
-func withLeader(t *testing.T, test func(*world)) {
-	synctest.Test(t, func(t *testing.T) {
-		w := &world{
-			t: t, state: node.State{Clustered: true, ID: "a", Serving: true}, health: api.Health{State: api.StateHealthy},
-			jobs: map[string]*lock.Job{}, status: http.StatusOK,
-		}
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		go Run(t.Context(), Config{
-			URL: func() string { return "https://secret.invalid/secret" }, Source: "a", Transport: w, Counts: &w.counts,
-			State: locked(w, func() node.State { return w.state }), Health: locked(w, func() api.Health { return w.health }),
-			Jobs:   locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
-			Logger: slog.New(slog.NewTextHandler(w, nil)),
-		})
-		w.want(time.Minute, "health: healthy")
-		test(w)
-	})
-}
-
-func (w *world) during(d time.Duration) []message {
-	w.posts = nil
-	w.mu.Unlock()
-	time.Sleep(d)
-	synctest.Wait()
-	w.mu.Lock()
-	return w.posts
-}
-
-// want expects one post for each text.
-func (w *world) want(d time.Duration, texts ...string) []message {
-	w.t.Helper()
-	got := w.during(d)
-	if !slices.EqualFunc(got, texts, func(m message, text string) bool { return strings.Contains(m.Text, text) }) {
-		w.t.Fatalf("got %+v, want %q", got, texts)
-	}
-	return got
-}
-
-func (w *world) run(key string, e lock.Ending) *lock.Job {
-	now := time.Duration(time.Now().UnixNano())
-	r := lock.Run{Report: lock.Report{Ending: e}, Token: 1, Holder: "db-1 report[7]", Start: now, End: now}
-	j := &lock.Job{Key: key}
-	if old := w.jobs[key]; old != nil {
-		*j = *old
-	}
-	if j.Runs = []lock.Run{r}; e.Success() {
-		j.LastSuccess = r
-	} else if e != lock.Missed {
-		j.LastFailure = r
-	}
-	w.jobs[key] = j
-	return j
-}
+// aWhile is longer than every pause between two events, except for a reminder.
+const aWhile = 2 * jobPause
 
 func TestEachProblemOfAJobIsPostedOnce(t *testing.T) {
-	withLeader(t, func(w *world) {
+	withChat(t, func(w *world) {
 		w.run("a", lock.Failed)
-		w.want(time.Hour, `job "a": failed (on db-1`)
+		w.want(aWhile, "job \"a\": failed (on db-1, started 2000-01-01T00:01:00Z)\n```\n<https://console.example/#/run?key=a&token=1>")
 		w.run("a", lock.Lost)
-		w.want(time.Hour)
+		w.want(aWhile)
 		w.want(reminderPause, `job "a": lost`)
 		w.run("a", lock.Succeeded).Overdue = time.Hour
 		w.want(2*time.Hour, "has recovered: succeeded", "is overdue: no success for more than 1h")
@@ -126,27 +32,15 @@ func TestEachProblemOfAJobIsPostedOnce(t *testing.T) {
 		w.want(time.Minute, "it has recovered since")
 		w.run("b", lock.Missed)
 		w.want(time.Minute)
-		w.want(jobPause, "missed: the key was held by db-1")
-		w.run("```<!channel>", lock.Failed)
-		w.want(time.Minute, `\x60\x60\x60\x3c!channel>`)
+		m := w.want(jobPause, "missed: the key was held by db-1")[0]
+		if e := m.Events[0]; e.URL != "https://console.example/#/job?key=b" || !strings.Contains(e.Text, "--scheduled-at") {
+			w.t.Errorf("got %+v", e)
+		}
 	})
 }
 
-// hourly gives a job a schedule, and a success for the current tick.
-func (w *world) hourly(key string) *lock.Job {
-	j, tick := w.run(key, lock.Succeeded), time.Duration(time.Now().Truncate(time.Hour).UnixNano())
-	if j.Plan.ID != 0 && tick > j.Plan.Next {
-		j.Unasked = j.Plan.Next
-	}
-	j.Plan = lock.Plan{
-		ID: 1, Text: "@hourly", Zone: "UTC", Holder: "db-1 report[7]", LateAfter: 5 * time.Minute,
-		Tick: tick, Next: tick + time.Hour, LateAt: tick + 65*time.Minute,
-	}
-	return j
-}
-
 func TestALateJobIsPostedOnceLikeAnOverdueOne(t *testing.T) {
-	withLeader(t, func(w *world) {
+	withChat(t, func(w *world) {
 		w.hourly("a")
 		w.want(time.Hour)
 		m := w.want(2*time.Hour, `job "a" is late: no machine asked for the tick of 2000-01-01 01:00 UTC`)[0]
@@ -154,34 +48,35 @@ func TestALateJobIsPostedOnceLikeAnOverdueOne(t *testing.T) {
 			w.t.Errorf("got %+v", e)
 		}
 		w.hourly("a")
-		w.want(time.Hour, "has recovered")
+		w.want(aWhile, "has recovered")
 	})
 }
 
 func TestATickWithoutARequestIsPostedEvenIfTheJobWasNeverLate(t *testing.T) {
-	withLeader(t, func(w *world) {
+	withChat(t, func(w *world) {
 		j := w.hourly("a")
 		j.Plan.LateAt += 2 * time.Hour
 		w.want(2 * time.Hour)
 		w.hourly("a")
-		w.want(time.Hour, `job "a" was late: no machine asked for the tick of 2000-01-01 01:00 UTC`)
+		w.want(aWhile, `job "a" was late: no machine asked for the tick of 2000-01-01 01:00 UTC`)
 	})
 }
 
 func TestANewLeaderPostsTheTicksOfALongOutage(t *testing.T) {
-	withLeader(t, func(w *world) {
+	withChat(t, func(w *world) {
 		from := w.hourly("a").LastSuccess.End
-		w.state.Serving, w.state.Leader.ID = false, "b"
+		w.kill("a")
 		w.want(3 * time.Hour)
 		j := w.hourly("a")
 		j.Outages = []lock.Outage{{From: from, To: j.LastSuccess.End}}
-		w.state.Serving, w.state.Leader.ID = true, "a"
-		w.want(time.Hour, "was late: no request arrived for the tick of 2000-01-01 01:00 UTC: the server was unavailable")
+		w.leader = "b"
+		w.start("b")
+		w.want(aWhile, "was late: no request arrived for 2 ticks since 2000-01-01 01:00 UTC: the server was unavailable")
 	})
 }
 
 func TestAConflictAndAnImpossibleRecordArePosted(t *testing.T) {
-	withLeader(t, func(w *world) {
+	withChat(t, func(w *world) {
 		j := w.hourly("a")
 		j.Replaced = []lock.Plan{{ID: 2, Text: "@daily", Zone: "UTC", Holder: "db-2 report[8]", LateAt: j.Plan.Next, Rival: true}}
 		w.want(10*time.Minute, `job "a" is in conflict: db-1 has '@hourly' in UTC, but db-2 has '@daily' in UTC`)
@@ -193,20 +88,118 @@ func TestAConflictAndAnImpossibleRecordArePosted(t *testing.T) {
 	})
 }
 
-func TestManyFailuresNeitherFloodNorDelayADeadlock(t *testing.T) {
-	withLeader(t, func(w *world) {
-		for i := range 500 {
-			w.run(fmt.Sprint(i), lock.Failed)
+func TestARetryThatHangsIsAProblemOfItsOwn(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.run("a", lock.Succeeded)
+		w.run("a", lock.Failed)
+		w.want(time.Minute, `job "a": failed`)
+		w.edit("a").Running = w.newRun()
+		m := w.want(aWhile, `job "a" is slow: still running for 5 min`)[0]
+		if e := m.Events[0]; e.Kind != kindSlow || !strings.HasSuffix(e.URL, "#/run?key=a&token=3") {
+			w.t.Errorf("got %+v", e)
 		}
-		w.want(time.Second, "further events: 480\njobs now: 500 failing")
+		w.run("a", lock.Succeeded)
+		m = w.want(aWhile, "is no longer slow")[0]
+		if len(m.Events) != 2 || m.Events[0].Kind != kindSlowEnded || m.Events[1].Kind != kindRecovered {
+			w.t.Errorf("got %+v", m.Events)
+		}
+	})
+}
+
+func TestAPauseClosesAProblemUntilItEnds(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.run("a", lock.Failed)
+		w.want(time.Minute, "failed")
+		now := unix(time.Now())
+		w.edit("a").Pause = lock.Pause{Since: now, Until: now + time.Hour, By: "ann", Reason: "migration"}
+		w.want(time.Minute, "raises no alert for now: paused by ann")
+		w.run("a", lock.Interrupted)
+		w.want(50 * time.Minute)
+		w.want(time.Hour, `job "a": interrupted`)
+	})
+}
+
+func TestToleratedFailuresAreNotPosted(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.run("a", lock.Failed).AlertAfter = 2
+		w.want(10 * time.Minute)
+		w.run("a", lock.Succeeded)
+		w.want(10 * time.Minute)
+		first := w.run("a", lock.Failed).Runs
+		w.want(10 * time.Minute)
+		j := w.run("a", lock.Failed)
+		j.Runs, j.FailedPeriods = slices.Concat(first, j.Runs), 2
+		w.want(10*time.Minute, `job "a": failed`)
+	})
+	withChat(t, func(w *world) {
+		w.hourly("a").AlertAfter = 2
+		w.want(2 * time.Hour)
+		w.hourly("a")
+		w.want(time.Hour)
+	})
+}
+
+// tally returns the keys of a kind of event in the messages to the chat, and the number of omitted events.
+func (w *world) tally(kind string) (keys []string, omitted int) {
+	for _, m := range decoded[slackMessage](w, "chat") {
+		omitted += m.Omitted
+		for _, e := range m.Events {
+			if e.Kind == kind && strings.Contains(m.Text, e.Text) {
+				keys = append(keys, e.Key)
+			}
+		}
+	}
+	slices.Sort(keys)
+	return keys, omitted
+}
+
+func TestAChatGetsEachOfManyEventsByNameOrInACount(t *testing.T) {
+	withChat(t, func(w *world) {
+		each := func(from, to int, e lock.Ending) {
+			for i := from; i < to; i++ {
+				w.run(fmt.Sprint(strings.Repeat("k", 120), i), e)
+			}
+		}
+		each(0, 100, lock.Failed)
+		w.during(time.Minute)
+		first, omitted := w.tally(kindFailed)
+		last := string(w.requests[len(w.requests)-1].body)
+		if len(first) != maxChatJobEvents || omitted != 80 || !strings.Contains(last, `further events: 80\njobs now: 100 failing`) {
+			w.t.Fatalf("%d named, %d omitted, and last: %s", len(first), omitted, last)
+		}
+		each(100, 110, lock.Failed)
+		w.during(time.Minute)
+		second, _ := w.tally(kindFailed)
+
+		each(0, 110, lock.Succeeded)
+		w.during(2 * time.Minute)
+		closed, omitted := w.tally(kindRecovered)
+		for _, key := range slices.Concat(first, second) {
+			if !slices.Contains(closed, key) {
+				w.t.Errorf("no closing event for %s", key)
+			}
+		}
+		if total := w.nodes["a"].Receivers()[0]; len(closed)+omitted != 110 || total.Delivered+total.Omitted != 1+2*110 {
+			w.t.Errorf("%d closed, %d omitted, in total %+v", len(closed), omitted, total)
+		}
+	})
+}
+
+func TestChangesOfHealthNeitherWaitNorFlood(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.run("a", lock.Failed)
+		w.want(3*time.Second, "failed")
 		w.health = api.Health{State: api.StateDegraded, Problems: []api.Notice{{Message: "deadlock: a cycle", Hint: "Release it."}}}
-		w.want(2*time.Second, "deadlock: a cycle. Release it.")
+		w.want(3*time.Second, "deadlock: a cycle. Release it.")
 		w.health.Problems = []api.Notice{{Message: "the same with other figures", Hint: "Release it."}}
 		w.want(time.Minute)
+		w.health.Warnings = []api.Notice{{Message: "a reload failed", Hint: "Correct it."}}
+		w.want(aWhile, "a reload failed. Correct it.")
 		posts := 0
 		for i := range 100 {
 			w.health.State = fmt.Sprint("state ", i)
-			posts += len(w.during(3 * time.Second))
+			w.during(3 * time.Second)
+			posts += len(w.requests)
 		}
 		if w.want(time.Minute, "state 99"); posts > 15 {
 			w.t.Errorf("%d posts in 5 minutes", posts)
@@ -214,51 +207,168 @@ func TestManyFailuresNeitherFloodNorDelayADeadlock(t *testing.T) {
 	})
 }
 
-func TestANewLeaderPostsWhatMayBeUnreported(t *testing.T) {
-	withLeader(t, func(w *world) {
-		w.state.Serving, w.health.State = false, api.StateUnavailable
-		w.want(5 * time.Second)
-		w.want(time.Minute, "health: unavailable") // it has no successor
-		w.state.Leader.ID, w.health.State = "b", api.StateHealthy
-		w.run("failing", lock.Failed)
-		w.run("old", lock.Failed)
-		w.run("old", lock.Succeeded)
-		w.want(time.Hour)
-		w.run("recent", lock.Failed)
-		w.run("recent", lock.Succeeded)
-		w.state.Serving, w.state.Leader.ID = true, "a"
-		if m := w.want(time.Hour, `"failing"`)[0]; len(m.Events) != 3 || !strings.Contains(m.Text, `"recent"`) {
-			w.t.Errorf("got %+v", m)
+func TestTheNextLeaderRepeatsNothingAndClosesProblems(t *testing.T) {
+	for name, change := range map[string]func(*world){
+		"restart":   func(w *world) { w.kill("a"); w.during(aWhile); w.start("a") },
+		"fail-over": func(w *world) { w.start("b"); w.during(2 * time.Second); w.kill("a"); w.leader = "b" },
+		"hand-over": func(w *world) { w.leader = "b"; w.start("b") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withChat(t, func(w *world) {
+				for _, key := range []string{"lasts\xff", "recovers", "forgotten", "passed"} {
+					w.run(key, lock.Failed)
+				}
+				w.run("passed", lock.Succeeded)
+				w.want(time.Minute, "recovered since")
+				change(w)
+				w.run("recovers", lock.Succeeded)
+				delete(w.jobs, "forgotten")
+				events := w.want(aWhile, `job "forgotten" was forgotten`)[0].Events
+				if len(events) != 2 || events[0].Key != "recovers" || events[0].Kind != kindRecovered || events[1].Kind != kindRecovered {
+					w.t.Errorf("got %+v", events)
+				}
+			})
+		})
+	}
+}
+
+func TestTheNextLeaderDeliversWhatWasStillWaiting(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.start("b")
+		w.status["chat"] = http.StatusBadGateway
+		w.run("a", lock.Failed)
+		id := w.want(2*time.Second, "failed")[0].ID
+		w.kill("a")
+		w.leader, w.status["chat"] = "b", http.StatusOK
+		if got := w.want(aWhile, "failed")[0].ID; got != id {
+			w.t.Errorf("the ID %s became %s", id, got)
 		}
 	})
 }
 
-func TestRetriesEndAndKeepTheURLSecret(t *testing.T) {
-	for _, status := range []int{0, http.StatusFound, http.StatusBadGateway} {
-		withLeader(t, func(w *world) {
-			w.status = status
-			w.run("a", lock.Failed)
-			got := w.want(time.Hour, slices.Repeat([]string{`"a"`}, maxAttempts)...)
-			if got[0].ID != got[1].ID || w.counts.Dropped.Load() != 1 || !strings.Contains(w.log, "dropped") || strings.Contains(w.log, "secret") {
-				w.t.Errorf("got %+v, and the log:\n%s", got, w.log)
+func TestADamagedFileIsReplacedAndANewerOneKept(t *testing.T) {
+	for content, kept := range map[string]bool{`{"format":2}`: true, `{"for`: false, `{"own":{},"cluster":{"open":{"a":null}}}`: false} {
+		withChat(t, func(w *world) {
+			w.kill("a")
+			file := filepath.Join(w.dir, "a-chat")
+			if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+				w.t.Fatal(err)
 			}
-			if err := w.counts.LastError(); err == nil || strings.Contains(err.Error(), "secret") {
-				w.t.Errorf("got the last error %v", err)
-			}
-			w.status = http.StatusNoContent
-			w.run("b", lock.Failed)
-			w.want(time.Minute, "could not be delivered: 1")
-			w.want(3*resyncPause, `job "a": failed`)
-			if err := w.counts.LastError(); err != nil {
-				w.t.Errorf("after a delivery: %v", err)
+			w.start("a")
+			w.want(time.Minute, "reports from now on")
+			if now, _ := os.ReadFile(file); (string(now) == content) != kept || !strings.Contains(w.log, "cannot read") {
+				w.t.Errorf("%s became %s, with the log %s", content, now, w.log)
 			}
 		})
 	}
 }
 
-func TestAWarningIsPostedOnce(t *testing.T) {
-	withLeader(t, func(w *world) {
-		w.health.Warnings = []api.Notice{{Message: "a reload failed", Hint: "Correct it."}}
-		w.want(time.Hour, "a reload failed. Correct it.")
+func TestAFollowerReportsAnOutageAndItsEndEvenAfterARestart(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.start("b")
+		w.want(time.Minute)
+		w.leader = ""
+		w.want(5 * time.Second)
+		w.leader = "a"
+		w.want(55 * time.Second)
+
+		w.kill("a")
+		w.leader = ""
+		w.want(10 * time.Second)
+		m := w.want(3*time.Second, "node b has had no leader since 2000-01-01T00:03:01Z")[0]
+		if e := m.Events[0]; e.Kind != kindHealth || e.State != api.StateUnavailable {
+			w.t.Errorf("got %+v", e)
+		}
+		w.kill("b")
+		w.start("b")
+		w.want(67 * time.Second)
+		w.leader = "a"
+		w.start("a")
+		m = w.want(aWhile, "node b had no leader for 1m20s, from 2000-01-01T00:03:01Z to 2000-01-01T00:04:21Z; the leader is a")[0]
+		if e := m.Events[0]; e.State != api.StateHealthy || !strings.Contains(e.URL, "#/history?from=") {
+			w.t.Errorf("got %+v", e)
+		}
+	})
+}
+
+func TestAfterADroppedMessageTheReceiverLearnsHowThingsStand(t *testing.T) {
+	for _, status := range []int{hangs, http.StatusFound, http.StatusBadGateway} {
+		withChat(t, func(w *world) {
+			n := w.nodes["a"]
+			w.status["chat"] = status
+			w.run("brief", lock.Failed)
+			w.run("lasting", lock.Failed)
+			w.during(time.Minute)
+			if got := decoded[slackMessage](w, "chat"); got[0].ID != got[1].ID {
+				w.t.Errorf("got %+v", got)
+			}
+			w.run("brief", lock.Succeeded)
+			w.during(7 * time.Minute)
+			if _, dropped := n.Messages(); dropped != 1 || !strings.Contains(w.log, "dropped") || strings.Contains(w.log, "secret") {
+				w.t.Errorf("%d dropped, with the log:\n%s", dropped, w.log)
+			}
+			if err := n.LastError(); err == nil || strings.Contains(err.Error(), "secret") || !n.Receivers()[0].Failing {
+				w.t.Errorf("got the last error %v", err)
+			}
+
+			w.status["chat"] = http.StatusNoContent
+			m := w.want(aWhile, "could not be delivered: 1")[0]
+			if !strings.Contains(m.Text, `"brief" has recovered`) || !strings.Contains(m.Text, `"lasting": failed`) {
+				w.t.Errorf("got %s", m.Text)
+			}
+			if err := n.LastError(); err != nil || n.Receivers()[0].Undelivered != 1 {
+				w.t.Errorf("after a delivery: %v, %+v", err, n.Receivers())
+			}
+		})
+	}
+}
+
+func TestEachReceiverGetsItsNamespacesAndWaitsForNoOther(t *testing.T) {
+	receivers := []config.Target{receiver("all", config.FormatSlack), receiver("chat", config.FormatSlack, "billing/", "")}
+	inWorld(t, receivers, func(w *world) {
+		w.status["all"], w.health.State = hangs, api.StateDegraded
+		w.want(3 * time.Second)
+		for _, key := range []string{"billing/a", "billing/eu/a", "data/a", "other"} {
+			w.run(key, lock.Failed)
+		}
+		w.want(2*time.Second, "jobs now: 2 failing")
+		if keys, _ := w.tally(kindFailed); !slices.Equal(keys, []string{"billing/a", "other"}) {
+			w.t.Errorf("got %q", keys)
+		}
+
+		w.settings.Receivers = []config.Target{receiver("chat", config.FormatSlack, "billing/")}
+		w.reload()
+		w.want(time.Minute, `job "other" is no longer in the namespaces`)
+		w.settings.Receivers = []config.Target{receiver("chat", config.FormatSlack, "billing/")}
+		w.settings.Receivers[0].URL += "-new"
+		w.reload()
+		w.want(aWhile, `job "billing/a": failed`)
+		if len(w.requests) != 1 {
+			w.t.Errorf("a removed receiver gets requests: %q", w.requests)
+		}
+	})
+}
+
+func TestTheHeartbeatComesOnlyWhileLocksCanBeGranted(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		want := func(d time.Duration, n int) {
+			w.t.Helper()
+			if w.during(d); len(w.requests) != n {
+				w.t.Errorf("%d requests in %s, want %d", len(w.requests), d, n)
+			}
+		}
+		w.settings.HeartbeatURL = "https://secret.invalid/beat/secret"
+		w.reload()
+		w.start("b")
+		want(10*time.Minute, 10)
+		w.leader = ""
+		want(10*time.Minute, 0)
+		w.leader, w.grace = "b", time.Minute
+		want(time.Minute, 0)
+		w.grace, w.status["beat"] = 0, http.StatusBadGateway
+		want(time.Minute, 6)
+		if err := w.nodes["b"].LastError(); err == nil || strings.Count(w.log, "heartbeat") != 1 {
+			w.t.Errorf("got %v, and the log:\n%s", err, w.log)
+		}
 	})
 }

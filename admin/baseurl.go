@@ -1,4 +1,4 @@
-package instance
+package admin
 
 import (
 	"crypto/tls"
@@ -9,10 +9,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 )
 
-// consoleBase returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.
+// BaseURL returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.
 //
 // A browser can't open an address such as [::], and rejects a host that the certificate doesn't name.
-func consoleBase(addr string, conf *tls.Config) string {
+func BaseURL(addr string, conf *tls.Config) string {
 	if conf == nil {
 		return "http://" + addr
 	}
@@ -24,6 +24,8 @@ func consoleBase(addr string, conf *tls.Config) string {
 		for _, ip := range leaf.IPAddresses {
 			candidates = append(candidates, ip.String())
 		}
+		// A link may be opened on another machine, so the names that work only on this one come last.
+		candidates = append(slices.DeleteFunc(slices.Clone(candidates), loopback.Is), candidates...)
 	}
 	opens := func(name string) bool { return !strings.Contains(name, "*") && leaf.VerifyHostname(name) == nil }
 	first := slices.IndexFunc(candidates, opens)

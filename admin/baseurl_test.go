@@ -1,4 +1,4 @@
-package instance
+package admin
 
 import (
 	"crypto/tls"
@@ -17,6 +17,7 @@ func TestTheConsolesLinkNamesAHostOfItsCertificate(t *testing.T) {
 		{"[::]:5280", []string{"*.example", "n1.example"}, "", "https://n1.example:5280"},
 		{"0.0.0.0:5280", nil, "10.0.0.1", "https://10.0.0.1:5280"},
 		{"[::]:5280", []string{"*.example"}, "", "https://localhost:5280"},
+		{"[::]:5280", []string{"localhost", "n1.example"}, "", "https://n1.example:5280"},
 		{"10.0.0.1:5280", []string{"n1.example"}, "10.0.0.1", "https://10.0.0.1:5280"},
 		{"127.0.0.1:5280", []string{"n1.example", "localhost"}, "", "https://localhost:5280"},
 		{"127.0.0.1:5280", []string{"n1.example"}, "", "https://127.0.0.1:5280"},
@@ -25,7 +26,7 @@ func TestTheConsolesLinkNamesAHostOfItsCertificate(t *testing.T) {
 		if c.ip != "" {
 			leaf.IPAddresses = []net.IP{net.ParseIP(c.ip)}
 		}
-		got := consoleBase(c.addr, &tls.Config{Certificates: []tls.Certificate{{Leaf: leaf}}})
+		got := BaseURL(c.addr, &tls.Config{Certificates: []tls.Certificate{{Leaf: leaf}}})
 		if got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}

@@ -1,0 +1,64 @@
+package instance
+
+import (
+	"context"
+	"path/filepath"
+	"sync"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/webhook"
+	"github.com/ticketing-io/ticketing/core/config"
+)
+
+// notifier runs the webhook.
+type notifier struct {
+	webhook.Notifier
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// startWebhook also starts it without a receiver, because a reload can add one.
+func (i *Instance) startWebhook() error {
+	targets, err := i.Node.WebhookTargets()
+	if err != nil {
+		return err
+	}
+	i.configureWebhook(&i.Node, targets)
+
+	n := &i.notifier
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel = cancel
+	n.running.Go(func() {
+		n.Run(ctx, webhook.Config{
+			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
+			Jobs: i.node.Service().Jobs, Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
+		})
+	})
+	return nil
+}
+
+func (i *Instance) configureWebhook(cfg *config.Config, targets config.Targets) {
+	running := *cfg
+	running.Admin.Listen = i.console.addr // a reload doesn't move the console
+	i.notifier.Configure(webhook.Settings{Targets: targets, Origin: webhook.OriginOf(&running), Prefixes: prefixesOf(cfg)})
+}
+
+// ledgerPrefix returns where the webhook saves what it has posted. A server in memory saves it too, beside its audit
+// log: it forgets its jobs in a restart, and must then close their problems.
+func (i *Instance) ledgerPrefix() string {
+	const name = ".notified-"
+	if dir := support.DataDir(&i.Node); dir != "" {
+		return filepath.Join(dir, name)
+	}
+	if audit := i.Node.AuditFile(i.Env); audit != "" {
+		return audit + name
+	}
+	return ""
+}
+
+func (n *notifier) stop() {
+	if n.cancel != nil {
+		n.cancel()
+		n.running.Wait()
+	}
+}

@@ -1,0 +1,103 @@
+package webhook
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// The kinds of events.
+const (
+	kindHealth     = "health"
+	kindFailed     = "job_failed"
+	kindMissed     = "job_missed"
+	kindOverdue    = "job_overdue" // also for a late job, which needs the same attention
+	kindConflict   = "job_conflict"
+	kindImpossible = "job_impossible"
+	kindRecovered  = "job_recovered" // closes the five kinds above, also if the job was paused or forgotten
+	kindSlow       = "job_slow"
+	kindSlowEnded  = "job_slow_ended"
+	kindTest       = "test"
+)
+
+// Limits of an event's text in bytes.
+const (
+	maxJobText    = 1000
+	maxHealthText = 8000
+)
+
+// topic is the type of a problem. Its value is the name of the alert in Alertmanager.
+type topic string
+
+const (
+	topicJob      topic = "TicketingJobProblem"
+	topicSlow     topic = "TicketingJobSlow"
+	topicHealth   topic = "TicketingDegraded"
+	topicDeadlock topic = "TicketingDeadlock"
+	topicOutage   topic = "TicketingNoLeader"
+	topicTest     topic = "TicketingTest"
+)
+
+// subject identifies a problem. A job, for example, has one problem of topicJob at most, whose state can change.
+type subject struct {
+	Topic topic  `json:"topic"`
+	Name  string `json:"name,omitempty"` // the label of a job, the ID of a node, or the hash of a notice
+}
+
+func (s subject) String() string { return string(s.Topic) + " " + s.Name }
+
+func (s subject) isJob() bool { return s.Topic == topicJob || s.Topic == topicSlow }
+
+func (s subject) isCritical() bool { return s.Topic == topicOutage || s.Topic == topicDeadlock }
+
+// phase says what an event does to its problem.
+type phase string
+
+const (
+	opens  phase = "opens" // or updates
+	closes phase = "closes"
+	passed phase = "passed" // the problem was over when it was found, so no closing event follows
+)
+
+// event is something that a receiver must learn.
+type event struct {
+	Subject subject   `json:"subject"`
+	Phase   phase     `json:"phase"`
+	Kind    string    `json:"kind"`
+	Time    time.Time `json:"time"`
+	State   string    `json:"state"` // of the health or the job
+	Text    string    `json:"text"`
+	Page    string    `json:"page,omitempty"` // of the console, such as "job?key=a"
+
+	// These are the same in all events of a problem, because receivers recognize it by them.
+	Since   time.Time `json:"since"`
+	Cluster string    `json:"cluster"`
+	Prefix  string    `json:"prefix,omitempty"`
+}
+
+// key returns the label of the event's job, or "".
+func (e *event) key() string {
+	if e.Subject.isJob() {
+		return e.Subject.Name
+	}
+	return ""
+}
+
+// link returns the address of the event's page in the console.
+func (e *event) link(o Origin) string { return o.Console + "/#/" + e.Page }
+
+// shorten returns at most limit bytes of a text. It marks a cut, and counts the lines after it.
+func shorten(text string, limit int) string {
+	const markBytes = len("… (more lines: 99999)")
+	if len(text) <= limit {
+		return text
+	}
+	kept := input.Truncate(text, max(0, limit-markBytes))
+	lines := strings.Count(text, "\n") - strings.Count(kept, "\n")
+	if lines == 0 {
+		return kept + "…"
+	}
+	return fmt.Sprintf("%s… (more lines: %d)", kept, lines)
+}

@@ -1,0 +1,88 @@
+package webhook
+
+import (
+	"slices"
+	"time"
+)
+
+// Limits of an outbox.
+const (
+	maxChatJobEvents    = 20
+	maxChatHealthEvents = 5
+	maxPagerEvents      = 500 // about jobs, and as many about health
+)
+
+// finder compares one view with a ledger, and adds the differences to its outbox.
+type finder struct {
+	*ledger
+	view   *view
+	pages  bool // see format.pages
+	counts *eventCounts
+
+	jobEvents int // in the outbox
+}
+
+func newFinder(l *ledger, v *view, pages bool, counts *eventCounts) *finder {
+	return &finder{ledger: l, view: v, pages: pages, counts: counts, jobEvents: l.Outbox.size(true)}
+}
+
+// reportJob adds an event about a job, and reports whether that is done. If not, a later view must try again.
+//
+// A chat must not be flooded, so it gets a count instead of the events that have no room. Only the closing event
+// of a problem that the chat knows by name waits for room. For a pager, every event waits.
+func (f *finder) reportJob(s subject, p phase, describe func() event) bool {
+	hasRoom, mustWait := f.jobEvents < maxPagerEvents, true
+	if !f.pages {
+		hasRoom = f.jobEvents < maxChatJobEvents
+		mustWait = p == closes && !f.Open[s.String()].Unnamed
+	}
+	if !hasRoom && mustWait {
+		return false
+	}
+
+	e := f.complete(describe(), s, p, maxJobText)
+	f.record(&e, hasRoom)
+	if !hasRoom {
+		f.omit()
+		return true
+	}
+	f.Outbox.add(e)
+	f.jobEvents++
+	return true
+}
+
+// reportHealth adds an event about health, unless a pager's outbox is full. It returns whether it has.
+func (f *finder) reportHealth(s subject, p phase, e event) bool {
+	if f.pages && f.Outbox.size(false) >= maxPagerEvents {
+		return false
+	}
+	e.Kind = kindHealth
+	e = f.complete(e, s, p, maxHealthText)
+	f.record(&e, true)
+	f.Outbox.add(e)
+
+	// A chat's events about health have one subject in each ledger, so the newest ones say how things stand.
+	if !f.pages && f.Outbox.waitingHealth() > maxChatHealthEvents {
+		f.Outbox.Waiting = slices.Delete(f.Outbox.Waiting, 0, 1)
+		f.omit()
+	}
+	return true
+}
+
+func (f *finder) omit() {
+	f.Outbox.Omitted++
+	f.counts.omitted.Add(1)
+}
+
+// complete fills in what an event's description has left empty.
+func (f *finder) complete(e event, s subject, p phase, maxText int) event {
+	e.Subject, e.Phase, e.Text = s, p, shorten(e.Text, maxText)
+	e.Time = f.view.now.UTC().Truncate(time.Millisecond)
+	if e.Since.IsZero() {
+		e.Since = e.Time
+	}
+	if e.Cluster == "" {
+		e.Cluster = f.view.Cluster
+	}
+	return e
+}

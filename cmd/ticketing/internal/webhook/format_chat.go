@@ -1,0 +1,98 @@
+package webhook
+
+import (
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+const (
+	// maxSlackText is Discord's limit in characters, which is below Slack's. It is applied to bytes.
+	maxSlackText = 2000
+	// maxTeamsBody is the 28 KB that Teams accepts.
+	maxTeamsBody = 28_000
+	// maxTeamsText lets one event fit even if JSON doubles each of its bytes.
+	maxTeamsText = 8000
+	// maxSource is the length of the sender's name in a chat in bytes.
+	maxSource = 150
+)
+
+// markup has what could end a code block, or form a link, a mention, an entity or a function of Adaptive Cards.
+var markup = strings.NewReplacer(
+	"`", `\x60`, "<", `\x3c`, "](", `]\x28`, "{{", `\x7b\x7b`, "&lt;", `\x26lt;`, "&gt;", `\x26gt;`, "&amp;", `\x26amp;`,
+	"@everyone", `\x40everyone`, "@here", `\x40here`, "@channel", `\x40channel`,
+)
+
+// inert makes a text with keys and the names of clients safe to show. Pagers need that too: they pass it on to chats.
+func inert(text string) string { return markup.Replace(display.Text(text)) }
+
+func heading(o Origin) string { return "Ticketing on " + shorten(inert(o.Source), maxSource) }
+
+// slackMessage has the text for Slack, and the same events for programs.
+type slackMessage struct {
+	ID          string       `json:"id"`
+	Source      string       `json:"source"`
+	Text        string       `json:"text"`
+	Events      []slackEvent `json:"events"`
+	Omitted     int          `json:"omitted"`
+	Undelivered int          `json:"undelivered"`
+	Jobs        jobs.Counts  `json:"jobs,omitempty"`
+}
+
+type slackEvent struct {
+	Kind  string    `json:"kind"`
+	Time  time.Time `json:"time"`
+	Key   string    `json:"key,omitempty"`
+	State string    `json:"state"`
+	Text  string    `json:"text"`
+	URL   string    `json:"url"`
+}
+
+func encodeSlack(b batch, _ config.Target, o Origin) ([]byte, bool) {
+	m := slackMessage{ID: b.ID, Source: o.Source, Omitted: b.Omitted, Undelivered: b.Undelivered, Jobs: b.Jobs}
+	lines, footer := []string{heading(o)}, strings.Join(b.footer(), "\n")
+	block := func(text, link string) string { return "```\n" + text + "\n```\n<" + link + ">" }
+	for _, e := range b.Events {
+		link := e.link(o)
+		m.Events = append(m.Events, slackEvent{e.Kind, e.Time, e.key(), e.State, e.Text, link})
+		room := maxSlackText - len(heading(o)+"\n"+block("", link)+"\n"+footer)
+		lines = append(lines, block(shorten(inert(e.Text), room), link))
+	}
+	if footer != "" {
+		lines = append(lines, footer)
+	}
+	m.Text = strings.Join(lines, "\n")
+	return encode(m), len(m.Text) <= maxSlackText
+}
+
+// object is a JSON object.
+type object = map[string]any
+
+// encodeTeams returns an Adaptive Card. Its texts are TextRuns, because those have no Markdown.
+func encodeTeams(b batch, _ config.Target, o Origin) ([]byte, bool) {
+	paragraph := func(text, color string) object {
+		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text, "color": color}}}
+	}
+	body := []object{paragraph(heading(o), "Accent")}
+	for _, e := range b.Events {
+		color := map[phase]string{opens: "Attention", closes: "Good", passed: "Warning"}[e.Phase]
+		first, rest, hasMore := strings.Cut(shorten(inert(e.Text), maxTeamsText), "\n")
+		items := []object{paragraph(first, color)}
+		if hasMore {
+			items = append(items, paragraph(rest, "Default"))
+		}
+		open := object{"type": "Action.OpenUrl", "title": "Open in the console", "url": e.link(o)}
+		items = append(items, object{"type": "ActionSet", "actions": []object{open}})
+		body = append(body, object{"type": "Container", "separator": true, "items": items})
+	}
+	for _, line := range b.footer() {
+		body = append(body, paragraph(line, "Default"))
+	}
+	card := object{"type": "AdaptiveCard", "version": "1.2", "msteams": object{"width": "Full"}, "body": body}
+	attachment := object{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}
+	message := encode(object{"type": "message", "attachments": []object{attachment}})
+	return message, len(message) <= maxTeamsBody
+}

@@ -1,0 +1,100 @@
+package webhook
+
+import (
+	"time"
+)
+
+// ledger has what a receiver knows, or will know when it has accepted the outbox.
+type ledger struct {
+	// Version is the Unix time of the last change in µs. It rises even if the clock doesn't.
+	Version int64  `json:"version"`
+	Format  string `json:"format"`
+	Address string `json:"address"` // a short hash of the receiver's secrets
+
+	Open   map[string]*problem `json:"open,omitempty"` // by subject
+	Outbox outbox              `json:"outbox"`
+
+	// Since is the Unix time before which no failure is reported.
+	Since time.Duration `json:"since"`
+	// Jobs has an entry for each job that has had an event, by its label.
+	Jobs        map[string]reported `json:"jobs,omitempty"`
+	Health      string              `json:"health,omitempty"` // the identity of the last event about health
+	HealthState string              `json:"health_state,omitempty"`
+	// Members has the cluster's name at the time when each member was last seen, by the member's ID.
+	Members map[string]string `json:"members,omitempty"`
+
+	changed bool // since it was published
+}
+
+// problem is a problem that has not been closed.
+type problem struct {
+	Last event `json:"last"`
+	// Unnamed means that the receiver got only a count that includes it.
+	Unnamed bool `json:"unnamed,omitempty"`
+	// Stale means that it was reported to an earlier address.
+	Stale bool `json:"stale,omitempty"`
+}
+
+// lookBack is how old a failure may be that a new receiver gets although a success has followed.
+const lookBack = 20 * time.Minute
+
+// prepare adapts the ledger to the receiver's current settings. A new address may be another channel, so it gets
+// all open problems again. It may also be the same channel with a new secret, so they stay open.
+func (l *ledger) prepare(format, address string, now time.Time) {
+	if l.Format != format {
+		*l = ledger{Version: l.Version, Format: format, Since: unix(now.Add(-lookBack))}
+	}
+	if l.Open == nil {
+		l.Open = map[string]*problem{}
+	}
+	if l.Jobs == nil {
+		l.Jobs = map[string]reported{}
+	}
+	if l.Address == address {
+		return
+	}
+	l.Address, l.Health, l.changed = address, "", true
+	for _, p := range l.Open {
+		p.Stale = true
+	}
+}
+
+// record notes what an event does to its problem, and completes it with what the problem's events have in common.
+func (l *ledger) record(e *event, named bool) {
+	l.changed = true
+	if e.Phase == passed {
+		return
+	}
+	id := e.Subject.String()
+	if earlier := l.Open[id]; earlier != nil {
+		e.Since, e.Cluster, e.Prefix = earlier.Last.Since, earlier.Last.Cluster, earlier.Last.Prefix
+		named = named || !earlier.Unnamed
+	}
+	if e.Phase == closes {
+		delete(l.Open, id)
+		return
+	}
+	l.Open[id] = &problem{Last: *e, Unnamed: !named}
+}
+
+// advance gives the ledger a new version if it has changed, and reports whether it has.
+func (l *ledger) advance(now time.Time) bool {
+	if !l.changed {
+		return false
+	}
+	l.Version, l.changed = max(l.Version+1, now.UnixMicro()), false
+	return true
+}
+
+// unix converts a time to that of a job's record.
+func unix(t time.Time) time.Duration { return time.Duration(t.UnixNano()) }
+
+// isWhole reports whether a decoded ledger has what the code relies on.
+func (l *ledger) isWhole() bool {
+	for id, p := range l.Open {
+		if p == nil || p.Last.Subject.String() != id {
+			return false
+		}
+	}
+	return l.Outbox.Sending == nil || len(l.Outbox.Sending.Events) > 0
+}

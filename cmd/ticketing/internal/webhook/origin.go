@@ -1,0 +1,48 @@
+package webhook
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/loopback"
+)
+
+// Origin describes the server in messages.
+type Origin struct {
+	Source  string // the host, and the node
+	Cluster string // tells the problems of two clusters apart
+	Console string // a URL without a final slash
+}
+
+// OriginOf returns the Origin of a server on this machine.
+func OriginOf(cfg *config.Config) Origin {
+	host, _ := os.Hostname()
+	host = cmp.Or(host, "localhost")
+	o := Origin{Source: host, Cluster: host, Console: consoleURL(cfg)}
+	if cfg.Clustered() {
+		o.Source += ", node " + cfg.Cluster.NodeID
+	}
+	if members := cfg.Cluster.Members; len(members) > 0 {
+		o.Cluster = members[0].Raft
+	}
+	o.Cluster = cmp.Or(cfg.Webhook.ClusterName, o.Cluster)
+	return o
+}
+
+// consoleURL returns admin.public_url, or else the address at which browsers most likely reach the console.
+func consoleURL(cfg *config.Config) string {
+	if cfg.Admin.PublicURL != "" {
+		return strings.TrimRight(cfg.Admin.PublicURL, "/")
+	}
+	addr := cfg.Admin.Listen
+	isSelf := func(m config.Member) bool { return m.ID == cfg.Cluster.NodeID && m.Admin != "" }
+	if i := slices.IndexFunc(cfg.Cluster.Members, isSelf); i >= 0 && !loopback.Is(addr) {
+		addr = cfg.Cluster.Members[i].Admin
+	}
+	conf, _ := cfg.AdminTLS() // the configuration is valid
+	return admin.BaseURL(addr, conf)
+}

@@ -1,0 +1,61 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	postTimeout = 5 * time.Second
+	// maxAnswer is how many bytes of a receiver's answer are read.
+	maxAnswer = 4096
+)
+
+// Answer is a receiver's response. Its body can contain secrets, so it is never logged.
+type Answer struct {
+	Status int // 0 if there was no response
+	Body   string
+}
+
+// post sends JSON to a URL, or a GET request if the body is nil. Its error doesn't contain the URL.
+func post(ctx context.Context, transport http.RoundTripper, address string, body []byte) (Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, postTimeout)
+	defer cancel()
+	method := http.MethodPost
+	if body == nil {
+		method = http.MethodGet
+	}
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+	if err != nil {
+		return Answer{}, errors.New("invalid URL")
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	req.Close = true
+
+	// Following a redirect could turn the POST into a GET that succeeds.
+	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	res, err := client.Do(req)
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		err = errors.New(strings.ReplaceAll(e.Err.Error(), req.URL.Hostname(), "HOST")) // some services have the secret there
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+	defer res.Body.Close()
+
+	text, _ := io.ReadAll(io.LimitReader(res.Body, maxAnswer)) // the status decides, even if the body breaks off
+	answer := Answer{res.StatusCode, string(text)}
+	if res.StatusCode/100 != 2 {
+		return answer, fmt.Errorf("HTTP status %d", res.StatusCode)
+	}
+	return answer, nil
+}

@@ -1,0 +1,255 @@
+package webhook
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+const (
+	// maxAttempts is how often a message is sent. The pauses grow from 1 s to 256 s.
+	maxAttempts = 6
+	// chatInterval is the time between two batches for a chat. Those about health may be early by healthLead in total.
+	chatInterval = 30 * time.Second
+	healthLead   = 4 * chatInterval
+	// repeatInterval is how often a receiver that forgets problems gets the open ones again.
+	repeatInterval = time.Minute
+)
+
+// sender reports to one receiver. Other goroutines use only the fields above the blank line.
+type sender struct {
+	views     chan *view // has the latest one
+	stop      context.CancelFunc
+	last      lastError
+	events    eventCounts
+	published atomic.Pointer[snapshot]
+
+	Config
+	notifier *Notifier
+	name     string
+	target   config.Target
+	format   format
+	saver    *saver
+
+	own     journal // of this node's outages
+	cluster journal // of all else; only the leader changes it
+	leads   bool
+	counts  jobs.Counts
+	nextAt  time.Time // when a chat may get the next batch
+}
+
+// journal is a ledger with the state that need not survive the process.
+type journal struct {
+	ledger
+	differences differences
+	attempts    int
+	retryAt     time.Time
+	repeatAt    time.Time
+	toRepeat    []string // subjects
+}
+
+// restart forgets all but the ledger.
+func (j *journal) restart() { *j = journal{ledger: j.ledger, differences: differences{}} }
+
+// eventCounts are numbers of events.
+type eventCounts struct{ delivered, omitted, undelivered atomic.Uint64 }
+
+func newSender(n *Notifier, c Config, name string, stop context.CancelFunc) *sender {
+	c.Logger = c.Logger.With("receiver", name)
+	s := &sender{views: make(chan *view, 1), stop: stop, Config: c, notifier: n, name: name}
+	s.own.restart()
+	s.cluster.restart()
+	return s
+}
+
+// show replaces a view that the sender has not read yet. It never blocks, because it has only one caller.
+func (s *sender) show(v *view) {
+	select {
+	case <-s.views:
+	default:
+	}
+	s.views <- v
+}
+
+func (s *sender) run(ctx context.Context) {
+	s.load()
+	defer s.saver.close()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case v := <-s.views:
+			s.step(ctx, v)
+		}
+	}
+}
+
+// step posts only what an earlier step has sealed and published. In between, it is saved and copied.
+func (s *sender) step(ctx context.Context, v *view) {
+	at := slices.IndexFunc(v.Receivers, func(t config.Target) bool { return t.Name == s.name })
+	s.retarget(v.Receivers[at])
+	s.followLeadership(ctx, v)
+	s.find(v)
+	s.publish()
+
+	journals := []*journal{&s.own}
+	if s.leads {
+		journals = append(journals, &s.cluster)
+	}
+	for _, j := range journals {
+		if j.Outbox.Sending != nil && !time.Now().Before(j.retryAt) {
+			s.attempt(ctx, j, v.Origin)
+		}
+		s.sealIfDue(j)
+		s.publish()
+		if s.format.forgets && j.attempts == 0 {
+			s.repeat(ctx, j, v.Origin)
+		}
+	}
+}
+
+// retarget applies the receiver's settings. A corrected address is tried at once.
+func (s *sender) retarget(t config.Target) {
+	if addressOf(t) != addressOf(s.target) {
+		s.own.attempts, s.own.retryAt = 0, time.Time{}
+		s.cluster.attempts, s.cluster.retryAt = 0, time.Time{}
+		s.last.set(nil)
+	}
+	s.target, s.format = t, formats[t.Format]
+}
+
+func addressOf(t config.Target) string { return shortHash(t.URL + "\n" + t.RoutingKey) }
+
+// followLeadership keeps the cluster's ledger as new as possible.
+func (s *sender) followLeadership(ctx context.Context, v *view) {
+	if v.leads != s.leads {
+		s.cluster.restart()
+		s.last.set(nil)
+	}
+	switch {
+	case v.leads && !s.leads:
+		s.copyFromAll(ctx, v)
+	case v.follows():
+		s.adopt(s.fetch(ctx, v.state.Leader, s.cluster.Version))
+	}
+	s.leads = v.leads
+}
+
+// find adds the events that are due to the outboxes.
+func (s *sender) find(v *view) {
+	finderOf := func(j *journal) *finder {
+		j.prepare(s.target.Format, addressOf(s.target), v.now)
+		return newFinder(&j.ledger, v, s.format.pages, &s.events)
+	}
+	getsHealth := s.target.Namespaces == nil
+	own := finderOf(&s.own)
+	if getsHealth || len(own.Open) > 0 {
+		own.ofOutage(s.own.differences, s.cluster.HealthState)
+	}
+	if !s.leads {
+		return
+	}
+
+	f := finderOf(&s.cluster)
+	s.counts = f.ofJobs(s.target.Namespaces)
+	switch {
+	case !getsHealth:
+		f.closeHealth()
+	case s.format.pages:
+		f.ofNotices(s.cluster.differences)
+	default:
+		f.ofHealth(s.cluster.differences)
+	}
+	if getsHealth && s.format.pages && !s.format.forgets {
+		f.ofRemovedMembers()
+	}
+}
+
+// sealIfDue starts the next batch.
+func (s *sender) sealIfDue(j *journal) {
+	box, now := &j.Outbox, time.Now()
+	if box.Sending != nil || len(box.Waiting) == 0 {
+		return
+	}
+	if !s.format.pages {
+		due := s.nextAt
+		if box.waitingHealth() > 0 {
+			due = due.Add(-healthLead)
+		}
+		if now.Before(due) {
+			return
+		}
+		s.nextAt = now.Add(max(0, s.nextAt.Sub(now)) + chatInterval)
+	}
+
+	var counts jobs.Counts
+	if s.leads {
+		counts = s.counts
+	}
+	box.seal(s.format.batchSize, counts)
+	j.changed = true
+}
+
+// attempt posts the next message of a batch.
+func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
+	body, events := s.format.next(*j.Outbox.Sending, s.target, o)
+	_, err := post(ctx, s.Transport, s.format.url(s.target), body)
+	if err != nil && ctx.Err() != nil {
+		return
+	}
+	s.last.set(err)
+	j.attempts++
+	switch {
+	case err == nil:
+		s.notifier.delivered.Add(1)
+		s.events.delivered.Add(uint64(events))
+		j.Outbox.delivered(events)
+	case j.attempts < maxAttempts:
+		s.Logger.Warn("cannot post to the webhook; trying again", "attempt", j.attempts, "error", err)
+		j.retryAt = time.Now().Add(time.Second << (2 * (j.attempts - 1)))
+		return
+	default:
+		lost := j.Outbox.drop()
+		s.Logger.Error("cannot post to the webhook; message dropped", "events_lost", lost, "events_kept", len(j.Outbox.Waiting), "error", err)
+		s.notifier.dropped.Add(1)
+		s.events.undelivered.Add(uint64(lost))
+	}
+	j.attempts, j.changed = 0, true
+}
+
+// repeat posts the open problems again, a message at a time. After an error, the next round repeats them.
+func (s *sender) repeat(ctx context.Context, j *journal, o Origin) {
+	now := time.Now()
+	if len(j.toRepeat) == 0 && !now.Before(j.repeatAt) {
+		j.repeatAt = now.Add(repeatInterval)
+		for id, p := range j.Open {
+			if now.Sub(p.Last.Time) >= repeatInterval/2 { // a newer one has just been posted
+				j.toRepeat = append(j.toRepeat, id)
+			}
+		}
+	}
+
+	var b batch
+	n := min(len(j.toRepeat), s.format.batchSize)
+	for _, id := range j.toRepeat[:n] {
+		if p := j.Open[id]; p != nil {
+			b.Events = append(b.Events, p.Last)
+		}
+	}
+	j.toRepeat = j.toRepeat[n:]
+	if len(b.Events) == 0 {
+		return
+	}
+
+	body, _ := s.format.next(b, s.target, o)
+	_, err := post(ctx, s.Transport, s.format.url(s.target), body)
+	s.last.set(err)
+	if err != nil && ctx.Err() == nil {
+		s.Logger.Warn("cannot post to the webhook; the open problems are repeated in a minute", "error", err)
+		j.toRepeat = nil
+	}
+}

@@ -1,0 +1,61 @@
+package webhook
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// view is the server at one moment. All senders share it, and none changes it.
+type view struct {
+	*Settings
+	now     time.Time
+	state   node.State
+	members []replica.MemberState
+	health  api.Health
+	leads   bool      // this node serves, so it knows all jobs and problems
+	jobs    []jobView // only if it leads
+}
+
+// jobView is a job's record, and what follows from it.
+type jobView struct {
+	*lock.Job
+	label   string // see jobs.Label
+	prefix  string // of its namespace
+	state   jobs.State
+	problem jobs.State // the state if it raises an alert, or ""
+	slow    bool       // its current run raises an alert
+	setback lock.Run
+}
+
+func look(c Config, settings *Settings) *view {
+	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health()}
+	if v.state.Outage() != nil {
+		return v
+	}
+
+	// A node that has stopped serving returns no jobs, which must not look as if all were forgotten.
+	records := c.Jobs()
+	after := c.State()
+	v.leads = after.Outage() == nil && after.Term == v.state.Term
+	if !v.leads {
+		return v
+	}
+
+	v.jobs = make([]jobView, len(records))
+	for i, j := range records {
+		problem, slow := jobs.Problems(j, v.now)
+		v.jobs[i] = jobView{
+			Job: j, label: jobs.Label(j.Key), prefix: jobs.PrefixOf(j.Key, settings.Prefixes),
+			state: jobs.StateOf(j, v.now), problem: problem, slow: slow, setback: jobs.LastSetback(j, v.now),
+		}
+	}
+	return v
+}
+
+// follows reports whether another node is the leader.
+func (v *view) follows() bool { return v.state.Leader.ID != "" && v.state.Leader.ID != v.state.ID }
