@@ -29,7 +29,7 @@ type cluster struct {
 }
 
 // limits are the nodes' environment variables. The waiter limit is low enough to be reached.
-var limits = []string{"MAX_TOTAL_WAITERS=40", "TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none"}
+var limits = []string{"MAX_TOTAL_WAITERS=40", "TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10"}
 
 func startSingle(t *testing.T) *cluster {
 	t.Helper()
@@ -101,6 +101,12 @@ func (c *cluster) command(args ...string) *exec.Cmd {
 // load runs clients until the test ends. Their acquires wait, time out or are rejected, leases
 // expire, releases come too late, and handshakes fail.
 func (c *cluster) load() {
+	eventually(c.t, func() string {
+		if out, err := c.command("run", "report", "--overdue", "1h", "--", "true").CombinedOutput(); err != nil {
+			return fmt.Sprintf("a job doesn't run: %v\n%s", err, out)
+		}
+		return ""
+	})
 	run(c.t, c.command("bench", "--workers", "64", "--keys", "4", "--connections", "8", "--hold", "2ms", "--wait", "1s", "--duration", "10m"), os.Kill)
 	unknownToken := filepath.Join(c.t.TempDir(), "token")
 	if err := os.WriteFile(unknownToken, []byte("nobody-knows-this-token\n"), 0o600); err != nil {

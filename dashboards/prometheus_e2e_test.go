@@ -34,7 +34,7 @@ type prometheus struct {
 
 // startPrometheus starts Prometheus with the provisioned configuration, but with shorter intervals
 // and the given targets. Native histograms are on, which must not empty any panel.
-func startPrometheus(t *testing.T, targets []string) *prometheus {
+func startPrometheus(t *testing.T, targets []string, alertmanagers ...string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	config := strings.NewReplacer("15s", tick, "5s", tick).Replace(read(t, "provisioning/prometheus.yml"))
@@ -43,6 +43,9 @@ func startPrometheus(t *testing.T, targets []string) *prometheus {
 		t.Fatal("no target 127.0.0.1:5280 in the provisioned configuration")
 	}
 	config = strings.Replace(config, target, "          - "+strings.Join(targets, "\n          - "), 1)
+	if alertmanagers != nil {
+		config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: %q}]}]}\n", alertmanagers)
+	}
 	rules := regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(read(t, rulesFile), "$1: "+tick)
 	for file, text := range map[string]string{"prometheus.yml": config, "ticketing.rules.yml": rules} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {

@@ -7,21 +7,38 @@ func jobs() []*dashboard.Panel {
 	byState := func(matcher string) []query {
 		return []query{{expr: aggregate("max", "state", clusterSeries("ticketing_jobs", matcher)), legend: "{{state}}"}}
 	}
+	ofEachJob := func(title, about, expr string) *dashboard.Panel {
+		return graph(panel{
+			title: title, unit: seconds, width: 8, height: 7, limits: limits(good), empty: "none",
+			about:   about + " Shows the ten highest. Needs the setting metrics.max_job_keys.",
+			queries: []query{{expr: "topk(10, " + aggregate("max", "key", expr) + ")", legend: "{{key}}"}},
+		}, logarithmic)
+	}
+	badJobs := clusterSeries("ticketing_namespace_jobs", `state=~"impossible|overdue|late|failing|missed|conflict|slow"`)
 	return []*dashboard.Panel{
 		graph(panel{
 			title: "Jobs that need attention", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a machine asked, but no run started in time. conflict: machines have different schedules. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them.",
-			queries: byState(`state=~"impossible|overdue|late|failing|missed|conflict|cut_short"`),
-		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "cut_short": "yellow"})),
+			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a machine asked, but no run started in time. conflict: machines have different schedules. slow: a run lasts too long. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them.",
+			queries: byState(`state=~"impossible|overdue|late|failing|missed|conflict|slow|cut_short"`),
+		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "slow": "light-orange", "cut_short": "yellow"})),
 		graph(panel{
 			title: "Other jobs", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "idle: no machine asked to run it in its last period. finished: the result is unknown, because its client reports no outcome.",
-			queries: byState(`state=~"running|idle|succeeded|finished"`),
-		}, stacked, colored(map[string]string{"succeeded": good, "running": quiet, "idle": grey, "finished": "purple"})),
+			about:   "paused: an operator has paused it. idle: no machine asked to run it in its last period. finished: the result is unknown, because its client reports no outcome.",
+			queries: byState(`state=~"paused|running|idle|succeeded|finished"`),
+		}, stacked, colored(map[string]string{"succeeded": good, "running": quiet, "paused": "light-purple", "idle": grey, "finished": "purple"})),
 		graph(panel{
 			title: "Deadlocks", unit: count, width: 8, height: 7, limits: limits(good),
 			about:   "Cycles of clients that wait for each other. The command ticketing status shows each with the release that ends it.",
 			queries: []query{{expr: aggregate("max", "", clusterSeries("ticketing_deadlocks")), legend: "deadlocks"}},
 		}, colored(map[string]string{"deadlocks": bad})),
+		graph(panel{
+			title: "Jobs with problems in each namespace", unit: count, width: 8, height: 7, limits: limits(good),
+			about:   "Jobs that need attention, by the prefix of their namespace. * has the jobs outside of all namespaces.",
+			queries: []query{{expr: aggregate("max", "prefix", aggregate("sum", "prefix, instance", badJobs)), legend: "{{prefix}}"}},
+		}, stacked),
+		ofEachJob("Time since a job's last success", "It falls to 0 with each success.",
+			"time() - "+clusterSeries("ticketing_job_last_success_timestamp_seconds")),
+		ofEachJob("Duration of a job's last success", "A line that keeps rising is a job that will outgrow its period.",
+			clusterSeries("ticketing_job_last_success_duration_seconds")),
 	}
 }

@@ -296,50 +296,6 @@ groups:
           description: "Locks on {{ $labels.job }} released by operators in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
 
-      - alert: TicketingJobOverdue
-        # The range bridges a change of leader.
-        expr: max by (job) (sum by (job, instance) (max_over_time(ticketing_jobs{state=~"overdue|late"}[1m]))) > 0
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Jobs on {{ $labels.job }} are late or overdue"
-          description: "Jobs on {{ $labels.job }} that no machine started at their tick, or without a success within their limit: {{ $value }}. To see which, run: ticketing jobs"
-          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
-
-      - alert: TicketingJobFailing
-        # The range bridges a change of leader.
-        expr: max by (job) (sum by (job, instance) (max_over_time(ticketing_jobs{state=~"failing|missed"}[1m]))) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Jobs on {{ $labels.job }} are failing"
-          description: "Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs"
-          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
-
-      - alert: TicketingJobConflict
-        # A rollout can cause a short conflict. The range bridges a change of leader.
-        expr: max by (job) (max_over_time(ticketing_jobs{state="conflict"}[1m])) > 0
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Machines disagree about the schedules of jobs on {{ $labels.job }}"
-          description: "Jobs on {{ $labels.job }} that run with two schedules or time zones: {{ $value }}. To see the machines, run: ticketing jobs"
-          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
-
-      - alert: TicketingJobRecordImpossible
-        # The range bridges a change of leader.
-        expr: max by (job) (max_over_time(ticketing_jobs{state="impossible"}[1m])) > 0
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Records of jobs on {{ $labels.job }} have times in the future"
-          description: "Jobs on {{ $labels.job }} whose record a wrong clock has damaged: {{ $value }}. Their runs can be rejected. To see which, run: ticketing jobs"
-          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobrecordimpossible
-
       - alert: TicketingWebhookFailing
         expr: sum by (job) (increase(ticketing_webhook_messages_total{outcome="dropped"}[1h])) > 0
         labels:
@@ -348,6 +304,76 @@ groups:
           summary: "{{ $labels.job }} can't post to its webhook"
           description: "A message of {{ $labels.job }} about jobs or health was dropped in the last hour. Locks are not affected."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
+
+  - name: ticketing.jobs
+    interval: 15s
+    rules:
+      # Exists while the jobs are known. A server before 0.3.0 doesn't say so: then any count of its jobs will do.
+      - record: job:ticketing_jobs_known:count
+        expr: count by (job) (ticketing_jobs_known == 1 or (ticketing_jobs unless on (job, instance) ticketing_jobs_known))
+      # The jobs that raise an alert. They have the label key only with metrics.max_job_keys. While no leader can be
+      # scraped, the last result stays, so that no alert resolves. That ends 6 hours after the last target has vanished.
+      # The second line is for servers before 0.3.0; its range bridges their change of leader.
+      - record: job_key:ticketing_jobs_alerting:held
+        expr: |
+          max by (job, prefix, key, state) (ticketing_jobs_alerting)
+          or max by (job, state) (max_over_time(ticketing_jobs[1m]) > 0 unless on (job, instance) max_over_time(ticketing_jobs_known[1m]))
+          or (
+            job_key:ticketing_jobs_alerting:held
+            and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
+            unless on (job) job:ticketing_jobs_known:count
+          )
+
+      - alert: TicketingJobOverdue
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state=~"overdue|late"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} is late or overdue{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} are late or overdue{{ end }}"
+          description: "{{ if $labels.key }}No machine started the job at its tick, or it has had no success within its limit. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} that no machine started at their tick, or without a success within their limit: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+
+      - alert: TicketingJobFailing
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state=~"failing|missed"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} is failing{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} are failing{{ end }}"
+          description: "{{ if $labels.key }}Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+      - alert: TicketingJobSlow
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="slow"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} runs too long{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} run too long{{ end }}"
+          description: "{{ if $labels.key }}Its run has lasted longer than its --warn-after, and may hang. Nothing stops it. The command ticketing jobs, with its key, shows the host.{{ else }}Jobs on {{ $labels.job }} whose run has lasted longer than their --warn-after: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobslow
+
+      - alert: TicketingJobConflict
+        # A rollout can cause a short conflict.
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="conflict"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has two schedules{{ else }}Machines disagree about the schedules of jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }}{{ end }}"
+          description: "{{ if $labels.key }}It runs with two schedules or time zones. The command ticketing jobs, with its key, names the machines.{{ else }}Jobs on {{ $labels.job }} that run with two schedules or time zones: {{ $value }}. To see the machines, run: ticketing jobs{{ end }}"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
+
+      - alert: TicketingJobRecordImpossible
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="impossible"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has a time in the future{{ else }}Records of jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} have times in the future{{ end }}"
+          description: "{{ if $labels.key }}A wrong clock has damaged its record. Its runs can be rejected.{{ else }}Jobs on {{ $labels.job }} whose record a wrong clock has damaged: {{ $value }}. Their runs can be rejected. To see which, run: ticketing jobs{{ end }}"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobrecordimpossible
 
   - name: ticketing.safety
     interval: 2s

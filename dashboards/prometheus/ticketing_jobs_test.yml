@@ -1,4 +1,4 @@
-# Tests of the alerts about jobs, deadlocks and the webhook.
+# Tests of the alerts about jobs, deadlocks and the webhook. The tests that have only ticketing_jobs are servers before 0.3.0.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -95,6 +95,100 @@ tests:
               summary: "Jobs on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a period: 2. To see which, run: ticketing jobs"
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+  - name: a job that keeps failing hides no other, and those beyond the cap are counted
+    interval: 1m
+    input_series:
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x30
+      - series: ticketing_jobs{job="ticketing", instance="a", state="failing"}
+        values: 9x30
+      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
+        values: 1x30
+      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="billing/*", key="billing/payroll", state="missed"}
+        values: _x10 1x20
+      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="billing/*", state="failing"}
+        values: _x10 3x20
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: TicketingJobFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
+            exp_annotations:
+              summary: "Job data/etl on ticketing is failing"
+              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+      - eval_time: 16m
+        alertname: TicketingJobFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
+            exp_annotations:
+              summary: "Job data/etl on ticketing is failing"
+              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+          - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*", key: billing/payroll}
+            exp_annotations:
+              summary: "Job billing/payroll on ticketing is failing"
+              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+          - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*"}
+            exp_annotations:
+              summary: "Jobs in billing/* on ticketing are failing"
+              description: "Jobs on ticketing whose last run failed, or that missed a period: 3. To see which, run: ticketing jobs"
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+
+  - name: an alert lasts through 30 minutes without a leader, and ends when the next leader says so
+    interval: 1m
+    input_series:
+      - series: up{job="ticketing", instance="a"}
+        values: 1x9 0x50
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x9 stale
+      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
+        values: 1x9 stale
+      - series: ticketing_jobs_known{job="ticketing", instance="b"}
+        values: 0x39 1x20
+      - series: ticketing_jobs{job="ticketing", instance="b", state="failing"}
+        values: 0x39 1x4 0x15
+      - series: ticketing_jobs_alerting{job="ticketing", instance="b", prefix="data/*", key="data/etl", state="failing"}
+        values: _x40 1x4 stale
+    alert_rule_test:
+      - eval_time: 39m
+        alertname: TicketingJobFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
+            exp_annotations:
+              summary: "Job data/etl on ticketing is failing"
+              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+      - eval_time: 41m
+        alertname: TicketingJobFailing
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
+            exp_annotations:
+              summary: "Job data/etl on ticketing is failing"
+              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+      - {eval_time: 45m, alertname: TicketingJobFailing, exp_alerts: []}
+
+  - name: a slow run, until it ends
+    interval: 1m
+    input_series:
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x10
+      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/backup", state="slow"}
+        values: 1x4 stale
+    alert_rule_test:
+      - {eval_time: 30s, alertname: TicketingJobSlow, exp_alerts: []}
+      - {eval_time: 5m, alertname: TicketingJobSlow, exp_alerts: []}
+      - eval_time: 2m
+        alertname: TicketingJobSlow
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/backup}
+            exp_annotations:
+              summary: "Job data/backup on ticketing runs too long"
+              description: "Its run has lasted longer than its --warn-after, and may hang. Nothing stops it. The command ticketing jobs, with its key, shows the host."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobslow
 
   - name: a dropped message
     interval: 15s
