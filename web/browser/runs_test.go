@@ -1,0 +1,234 @@
+package browser
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// chat receives the server's notifications, and shows their link on a page of its own.
+type chat struct {
+	t     *testing.T
+	url   string
+	texts output
+}
+
+// startWithChat starts a server that posts to a chat.
+func startWithChat(t *testing.T, args ...string) (*server, credentials, *chat) {
+	t.Helper()
+	c := &chat{t: t}
+	receiver := httptest.NewServer(c)
+	t.Cleanup(receiver.Close)
+	c.url = receiver.URL
+	file := filepath.Join(t.TempDir(), "url")
+	save(t, file, []byte(c.url))
+	s, tokens := startSingle(t, append(args, "--data-dir", t.TempDir(), "--webhook-url-file", file)...)
+	return s, tokens, c
+}
+
+func (c *chat) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodGet {
+		fmt.Fprintf(w, `<!doctype html><a href="%s">Open</a>`, html.EscapeString(c.findLink()))
+		return
+	}
+	var message struct{ Text string }
+	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+		c.t.Errorf("notification: %v", err)
+	}
+	io.WriteString(&c.texts, message.Text+"\n")
+}
+
+var runLink = regexp.MustCompile(`http://[^\s|>]+#/run\?[^\s|>]+`)
+
+func (c *chat) findLink() string { return html.UnescapeString(runLink.FindString(c.texts.String())) }
+
+// link waits for the first link to a run.
+func (c *chat) link() string {
+	c.t.Helper()
+	eventually(c.t, "a notification links to a run", func() bool { return c.findLink() != "" })
+	return c.findLink()
+}
+
+// job is a process of "ticketing run".
+type job struct {
+	out   output
+	ended chan struct{}
+}
+
+// runJob starts "ticketing run" with a shell script.
+func (s *server) runJob(script string, args ...string) *job {
+	s.t.Helper()
+	j := &job{ended: make(chan struct{})}
+	cmd := exec.Command(program, append(append([]string{"run", "--addr", s.client}, args...), "--", "sh", "-c", script)...)
+	cmd.Env = append(os.Environ(), "TRACEPARENT=00-"+exampleTrace+"-00f067aa0ba902b7-01")
+	cmd.Stdout, cmd.Stderr = &j.out, &j.out
+	if err := cmd.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	go func() {
+		cmd.Wait()
+		close(j.ended)
+	}()
+	s.t.Cleanup(func() {
+		cmd.Process.Signal(syscall.SIGTERM)
+		<-j.ended
+	})
+	return j
+}
+
+const exampleTrace = "5b8aa5a2d2c872e8321cf37308d69df2"
+
+func (j *job) awaitEnd(t *testing.T) string {
+	t.Helper()
+	select {
+	case <-j.ended:
+	case <-time.After(timeout):
+		t.Fatalf("the job still runs: %s", j.out.String())
+	}
+	return j.out.String()
+}
+
+// awaitOnFirstScreen waits until a text can be read without scrolling: nothing covers or clips it.
+func (b *tab) awaitOnFirstScreen(text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`((text) => {
+		const nodes = document.createTreeWalker(document.querySelector('main') ?? document.body, NodeFilter.SHOW_TEXT);
+		while (nodes.nextNode()) {
+			const node = nodes.currentNode, start = node.data.indexOf(text), range = new Range();
+			if (start < 0) continue;
+			range.setStart(node, start);
+			range.setEnd(node, start + text.length);
+			const visible = (r) => document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2) === node.parentElement;
+			return scrollY === 0 && range.getClientRects().length > 0 && [...range.getClientRects()].every(visible);
+		}
+	})(%s)`, js(text)))
+}
+
+// fact returns an expression for the value of a fact.
+func fact(name string) string {
+	return fmt.Sprintf("[...document.querySelectorAll('.facts dt')].find((d) => d.textContent === %q)?.nextElementSibling.textContent", name)
+}
+
+// On a phone without a session, the link of a notification leads through the sign-in to the reason of the failure.
+func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
+	s, tokens, chat := startWithChat(t, "--admin-log-url", "https://logs.example/search?q={key}")
+	const reason = `relation "<b>ledger</b>" does not exist`
+	script := fmt.Sprintf(`seq -f 'imported row %%g' 500; printf '\033[31mERROR:\033[0m %%s\n' '%s'; exit 3`, reason)
+	s.runJob(script, "billing/pay&roll", "--overdue", "26h", "--keep-output").awaitEnd(t)
+
+	w := openTab(t)
+	w.expects("/api/v1/session")
+	w.setTheme(themes[2])
+	w.open(chat.link())
+	signIn := func(role string) {
+		w.fill(`input[name="token"]`, tokens[role])
+		w.click(`button[type="submit"]`)
+		w.awaitOnFirstScreen("failed with exit code 3")
+	}
+	signIn("viewer")
+	w.awaitText("you need the role operator")
+	w.awaitText("1 job needs attention")
+	if eval[bool](w, "/ledger|Pause…/.test(document.body.innerText)") {
+		t.Error("a viewer sees the output or an action")
+	}
+
+	w.expects("401") // a poll can follow the sign-out
+	w.button("Sign out")
+	signIn("operator")
+	w.awaitOnFirstScreen(reason)
+	w.inspect("run-failed", loadAxe(t))
+	w.awaitOnFirstScreen(reason)
+	host, _ := os.Hostname()
+	w.await(js(host) + ".startsWith(" + fact("Host") + " || '?')")
+	w.await(fact("Waited") + "?.match(/\\d m?s/)")
+	w.await(fact("Duration") + "?.match(/\\d m?s/)")
+	w.await(`document.querySelector('a[href="https://logs.example/search?q=billing%2Fpay%26roll"]')`)
+
+	w.click(".job-now a")
+	w.await("location.hash.startsWith('#/job?') && document.querySelector('.job-runs')")
+	w.awaitOnFirstScreen(reason)
+	w.click(".job-runs tbody a")
+	w.click(`.run-facts a[href$="` + exampleTrace + `"]`)
+	w.await("document.querySelector('.waterfall')")
+}
+
+// From the link of a notification, one dialog stops a hung job and keeps the next machine from starting it.
+func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
+	s, tokens, chat := startWithChat(t)
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	flags := []string{"backup", "--once-per", "24h", "--warn-after", "1s", "--lease", "200s"}
+	hung := s.runJob("trap 'echo cleaned up; exit 1' TERM; sleep 600 & wait", flags...)
+	chat.link()
+	next := s.runJob("echo second copy", flags...)
+
+	// The chat is another site, so the first request has no cookie.
+	w.open(strings.Replace(chat.url, "127.0.0.1", "localhost", 1))
+	w.do(evaluate("document.querySelector('a').click()"))
+	eventually(t, "the page says that the run is slow", func() bool { return strings.Contains(w.text(), "longer than its limit of 1 s") })
+	w.inspect("run-slow", "")
+	w.button("Stop…")
+	w.fill(`dialog input[name="reason"]`, "the NAS hangs")
+	w.inspect("stop-dialog", loadAxe(t))
+	w.button("Stop and pause")
+	if out := hung.awaitEnd(t); !strings.Contains(out, "cleaned up") {
+		t.Errorf("the hung job got no TERM: %s", out)
+	}
+	if out := next.awaitEnd(t); strings.Contains(out, "second copy") || !strings.Contains(out, "the NAS hangs") {
+		t.Errorf("the next machine must skip the job, and say why: %s", out)
+	}
+	w.await(`/interrupted.*the-admin asked it to stop.*the NAS hangs/s.test(document.querySelector('.verdict').innerText)`)
+	w.await(`/the-admin paused the job until/.test(document.querySelector('.pause-note')?.innerText)`)
+	w.await("!document.querySelector('.job-alerts, dialog[open]')")
+
+	w.click(".job-now a")
+	w.await("document.querySelector('.job-runs')")
+	w.inspect("job-paused", "")
+	w.button("Resume…")
+	w.fill(`dialog input[name="reason"]`, "the NAS is back")
+	w.button("Resume job")
+	w.awaitText("Job resumed.")
+	if out := s.runJob("echo second copy", flags...).awaitEnd(t); !strings.Contains(out, "second copy") {
+		t.Errorf("the job didn't run after its pause: %s", out)
+	}
+
+	w.button("Pause…")
+	w.set("pause", "900000")
+	w.fill(`dialog input[name="reason"]`, "maintenance")
+	w.button("Pause job")
+	w.awaitText("maintenance")
+	var paused struct {
+		Pause struct{ Since, Until time.Time }
+	}
+	err := s.get(tokens["viewer"], "/job?key=backup", &paused)
+	if length := paused.Pause.Until.Sub(paused.Pause.Since); err != nil || length.Round(time.Second) != 15*time.Minute {
+		t.Errorf("got a pause of %v, %v; want 15 minutes", length, err)
+	}
+
+	// The page of a key stops any holder that offers it, and explains why it can't stop another.
+	worker := s.runJob("sleep 600", "worker")
+	w.to("/key?key=worker")
+	w.awaitText("Force release…")
+	w.button("Stop…")
+	w.fill(`dialog input[name="reason"]`, "a test")
+	w.button("Stop")
+	worker.awaitEnd(t)
+	acquire(t, connectWith(t, client.Config{Addrs: []string{s.client}, Name: "web-1 legacy"}), "worker", 200*time.Second)
+	w.await(fact("Client") + " === 'web-1 legacy'")
+	w.button("Stop…")
+	w.awaitText("This holder can't be asked to stop")
+	w.inspect("cannot-stop", "")
+}
