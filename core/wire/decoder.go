@@ -54,10 +54,10 @@ type framer struct {
 	n    int    // length of the incomplete frame in part
 	part [MaxFrame]byte
 
-	body      *body // the last extended frame; nil while the extension is off
-	maxBody   int   // of the longest kind
-	isRequest bool
-	long      []byte // an incomplete extended frame, which may not fit into part
+	body    *body // the last extended frame; nil while the extension is off
+	maxBody int
+	maxLong int    // the same for OpLong; 0 where that is not allowed
+	long    []byte // an incomplete extended frame, which may not fit into part
 }
 
 // feed provides the next input. It is dropped after an error.
@@ -77,7 +77,7 @@ func (f *framer) next(header func(Op) int) ([]byte, bool) {
 	if f.n > 0 {
 		return f.resume(header)
 	}
-	if f.body != nil && (len(f.long) > 0 || len(f.data) > 0 && Op(f.data[0]) == OpExtended) {
+	if f.body != nil && f.atExtended() {
 		return f.nextExtended()
 	}
 	frame, used, err := cut(f.data, header)
@@ -94,19 +94,36 @@ func (f *framer) next(header func(Op) int) ([]byte, bool) {
 	return frame, true
 }
 
+// atExtended reports whether the input starts or continues an extended frame.
+func (f *framer) atExtended() bool {
+	return len(f.long) > 0 || len(f.data) > 0 && f.limit(f.data[0]) > 0
+}
+
+// limit returns the longest body of a frame that starts with this byte, or 0 if that starts no extended frame.
+func (f *framer) limit(first byte) int {
+	switch Op(first) {
+	case OpExtended:
+		return f.maxBody
+	case OpLong:
+		return f.maxLong
+	}
+	return 0
+}
+
 // nextExtended returns a frame whose header has its length.
 func (f *framer) nextExtended() ([]byte, bool) {
 	data, before := f.data, len(f.long)
 	if before > 0 {
-		f.long = append(f.long, data[:min(len(data), extendedHeader+f.maxBody+1-before)]...)
+		f.long = append(f.long, data[:min(len(data), extendedHeader+f.limit(f.long[0])+1-before)]...)
 		data = f.long
 	}
-	size := bodyHeader
+	limit := f.limit(data[0])
+	size := limit
 	if len(data) >= extendedHeader {
 		size = int(binary.BigEndian.Uint16(data[1:]))
 	}
 	switch end := extendedHeader + size; {
-	case size > f.limit(data):
+	case size > limit:
 		f.fail(LineTooLong)
 	case size < bodyHeader || len(data) > end && data[end] != '\n':
 		f.fail(BadRequest)
@@ -117,14 +134,6 @@ func (f *framer) nextExtended() ([]byte, bool) {
 		return data[:end], true
 	}
 	return nil, false
-}
-
-// limit returns the longest body of the extended frame that starts with data. A request's kind can lower it.
-func (f *framer) limit(data []byte) int {
-	if f.isRequest && len(data) > extendedHeader {
-		return maxRequestBody(Op(data[extendedHeader]))
-	}
-	return f.maxBody
 }
 
 func (f *framer) partial() bool { return f.n > 0 || len(f.long) > 0 }
@@ -213,7 +222,7 @@ func (d *RequestDecoder) Next() (Request, bool) {
 		if len(frame) == 0 {
 			continue
 		}
-		if Op(frame[0]) == OpExtended {
+		if op := Op(frame[0]); op == OpExtended || op == OpLong {
 			return d.f.body.request(frame), true
 		}
 		req, err := parseRequest(frame, d.key)
@@ -238,7 +247,7 @@ func (d *RequestDecoder) Partial() bool { return d.f.partial() }
 
 // Extend makes the decoder accept extended frames. A server calls it after Hello.
 func (d *RequestDecoder) Extend() {
-	d.f.body, d.f.maxBody, d.f.isRequest = new(body), MaxReleaseBody, true
+	d.f.body, d.f.maxBody, d.f.maxLong = new(body), MaxBody, MaxReleaseBody
 }
 
 // parseRequest checks the fields in the order that the protocol defines: lease, key. lastKey is a

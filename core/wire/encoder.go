@@ -27,7 +27,11 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(153, x.Stoppable).duration(154, x.WarnAfter).number(155, x.AlertAfter)
 	e = e.flag(156, x.Stop).text(157, x.By).text(158, x.Reason).number(159, x.PausedUntil)
 	dst = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
-	binary.BigEndian.PutUint16(dst[start+1:], uint16(len(dst)-start-extendedHeader))
+	size := len(dst) - start - extendedHeader
+	if op == OpRelease && size > MaxBody {
+		dst[start] = byte(OpLong)
+	}
+	binary.BigEndian.PutUint16(dst[start+1:], uint16(size))
 	return append(dst, '\n')
 }
 

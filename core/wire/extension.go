@@ -10,6 +10,8 @@ const Hello = "\x00ticketing extension"
 const (
 	// OpExtended starts a frame of the extension. Its kind is another op.
 	OpExtended Op = 'X'
+	// OpLong replaces OpExtended in a request whose body exceeds MaxBody. Servers before version 0.3.0 don't know it.
+	OpLong Op = 'Y'
 	// OpState tells whether the node serves, and its feature level.
 	OpState Op = 'S'
 	// OpQueued gives a waiting acquire its stamp. The answer follows later.
@@ -26,7 +28,7 @@ const (
 const (
 	// MaxBody is the longest body of an extended request in bytes.
 	MaxBody = 2048
-	// MaxReleaseBody replaces MaxBody for OpRelease, which can have an Output. Servers before version 0.3.0 don't accept it.
+	// MaxReleaseBody is that of OpLong. Only a release with an Output needs it.
 	MaxReleaseBody = MaxBody + MaxOutput
 	// MaxReplyBody is that of a reply. Only OpObserve exceeds MaxBody.
 	MaxReplyBody = 32 << 10

@@ -60,7 +60,8 @@ func extensionVectors(t testing.TB) (list []extensionVector) {
 		}
 		list = append(list, more...)
 	}
-	return list
+	// The file of 0.2.0 uses the outcome 6, which is now valid. pause.json repeats the case with 7.
+	return slices.DeleteFunc(list, func(v extensionVector) bool { return v.Name == "an unknown outcome" })
 }
 
 func (v *extensionVector) body() body {

@@ -61,7 +61,7 @@ async fn serve(mut stream: DuplexStream, table: watch::Sender<Table>) -> io::Res
 
 /// Handles the first request in `input`, if it is complete. Returns the number of its bytes.
 fn take_request(input: &[u8], caller: &mut Caller, table: &watch::Sender<Table>) -> Option<usize> {
-    caller.extended = input.starts_with(b"X");
+    caller.extended = matches!(input.first(), Some(b'X' | b'Y'));
     let (request, used) = if caller.extended {
         Frame::decode(input).expect("the broker sends valid frames")?
     } else {

@@ -153,7 +153,7 @@ impl Peer {
     /// Returns the next request, or `None` when the client closed the connection.
     pub async fn read(&mut self) -> Option<Asked> {
         loop {
-            if self.input.starts_with(b"X") {
+            if matches!(self.input.first(), Some(b'X' | b'Y')) {
                 assert!(self.hello, "an extended request without the hello");
                 if let Some((x, used)) = Frame::decode(&self.input).unwrap() {
                     let (key, extended) =

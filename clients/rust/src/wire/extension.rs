@@ -34,6 +34,8 @@ pub(crate) const MAX_HOLDING: usize = 16;
 /// The limits of a reply in bytes, from its kind to its last field.
 const MIN_BODY: usize = 9;
 const MAX_BODY: usize = 32 << 10;
+/// The longest request that starts with `X`. A release with output can be longer, and then starts with `Y`.
+const MAX_SHORT_REQUEST: usize = 2048;
 
 /// How the work under a lock ended.
 #[derive(Clone, Copy, PartialEq)]
@@ -208,6 +210,9 @@ impl<'a> Frame<'a> {
         field(out, 161, bytes(self.output));
         field(out, 162, text(self.trace_state));
         let length = (out.len() - start - 3) as u16;
+        if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
+            out[start] = b'Y';
+        }
         out[start + 1..start + 3].copy_from_slice(&length.to_be_bytes());
         out.push(b'\n');
     }
