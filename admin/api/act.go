@@ -162,8 +162,7 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 		}
 	}
 	a.Logger.Warn("operator action", "action", name, "user", user.Name, "outcome", line.Outcome, "reason", body.Reason)
-	// Viewers see events but not the audit log, so the event doesn't name the user.
-	a.Events.Add(events.Event{Kind: events.Action, Key: body.Key, Text: name + ", " + line.Outcome + ": " + body.Reason})
+	a.Events.Add(actionEvent(&line))
 	if auditErr := a.writeAudit(line); auditErr != nil {
 		a.Logger.Error("cannot write the result of an action to the audit log", "action", name, "outcome", line.Outcome, "error", auditErr)
 	}

@@ -201,6 +201,7 @@ func (a *API) routes() []route {
 		get("/run", a.runDetails, "key", "token").with(needsCopy),
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory),
 		get("/timeline", a.timeline, "key", "client", "since", "before").with(needsHistory),
+		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "before", "limit").with(needsHistory),
 		get("/client", a.client, "name"),
 		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
 		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing),

@@ -146,7 +146,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /search:
     get:
-      summary: "Find keys in the history and the job records, and programs that held locks"
+      summary: "Find keys in the history and the job records, programs that held locks, and traces by their IDs"
       x-role: viewer
       parameters:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
@@ -175,6 +175,29 @@ paths:
         "200":
           description: "OK"
           content: {application/json: {schema: {$ref: "#/components/schemas/Timeline"}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /activity:
+    get:
+      summary: "List what happened on the whole server in a time range, newest first"
+      description: |
+        Entries are outages, nodes, leaders, deadlocks, failed work, lost locks, waits of a second or more, rejections and operators'
+        actions. An entry that lasted is in each range that it overlaps.
+      x-role: viewer
+      parameters:
+        - {name: kind, in: query, required: false, schema: {type: string}, description: "only these topics, separated by commas"}
+        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key, and outages"}
+        - {name: prefix, in: query, required: false, schema: {type: string, maxLength: 128}, description: "only keys with this prefix, such as that of a namespace, and outages"}
+        - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "text in a key, client, address, reason, user, token or trace ID; case is ignored"}
+        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "a range that ends now"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the range in Unix ms; replaces since"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
+        - {name: before, in: query, required: false, schema: {type: string}, description: "the next field of the previous page"}
+        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "entries of a page"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+      responses:
+        "200":
+          description: "OK"
+          content: {application/json: {schema: {$ref: "#/components/schemas/Activity"}}}
         default: {$ref: "#/components/responses/Problem"}
   /client:
     get:
@@ -857,15 +880,17 @@ components:
         released_by: {$ref: "#/components/schemas/Releaser"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
+        trace_id: {type: string, description: "of an unusual event whose trace was recorded"}
+        outage: {$ref: "#/components/schemas/Outage", description: "with the kind outage: itself. With expired: the outage that kept the holder from renewing"}
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader or action"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended or outage"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
         token: {type: string, description: "fencing token of the grant; a grant and its end have the same"}
         waited_ms: {type: integer, description: "how long the acquire waited; 0 if it was granted in less than 100 ms"}
-        held_for_ms: {type: integer, description: "at the end of a grant: how long it was held"}
+        held_for_ms: {type: integer, description: "at the end of a grant: how long it was held. With outage, node_up and deadlock_ended: how long that state lasted"}
         renewals: {type: integer}
         holder: {$ref: "#/components/schemas/Blocker"}
         cooldown_after: {$ref: "#/components/schemas/Blocker", description: "replaces holder if most of the wait was for the cooldown after this grant"}
@@ -898,6 +923,10 @@ components:
             required: [key, ago_ms, job]
             properties: {key: {type: string}, ago_ms: {type: integer, description: "since its last use"}, job: {type: boolean}, last: {$ref: "#/components/schemas/Past"}}
         matched: {type: integer, description: "all matching keys"}
+        traces:
+          description: "if q is a trace ID or a traceparent header: the runs and unusual events in that trace"
+          type: array
+          items: {type: object, additionalProperties: false, required: [id, key, run, in_memory], properties: {id: {type: string}, key: {type: string}, token: {type: string}, run: {type: boolean, description: "GET /run knows the token"}, in_memory: {type: boolean, description: "GET /traces/{id} has the spans"}}}
         programs:
           description: "client names without process IDs, and how many of their grants the history has"
           type: array
@@ -913,7 +942,7 @@ components:
       type: object
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
-      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}}
+      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}, succeeded: {type: integer, description: "releases that reported a success"}, failed: {type: integer, description: "releases that reported another outcome"}}
     RunDetails:
       description: "one run of a job, with what the server remembers beside the job's record"
       type: object
@@ -928,6 +957,7 @@ components:
         trace_id: {type: string, description: "missing if no trace was recorded"}
         log_url: {type: string, description: "from admin.log_url; always http or https"}
         has_output: {type: boolean, description: "GET /run/output has its output"}
+        outage: {$ref: "#/components/schemas/Outage", description: "the outage that made it lose its lock"}
     RunOutput:
       type: object
       additionalProperties: false
@@ -1042,8 +1072,55 @@ components:
         from_ms: {type: integer, description: "start of the time range, in ms before now"}
         complete_since_ms: {type: integer, description: "in ms before now: from then on, everything unusual is known"}
         events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
-        minutes: {type: array, description: "newest first, only on the first page and not for a client. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
+        minutes: {type: array, description: "newest first, only on the first page, and not for a key together with a client. Those of a client are those of its program. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
         next: {type: string, description: "cursor of the next page; empty on the last one"}
+        totals: {$ref: "#/components/schemas/Totals", description: "present where minutes are"}
+        outages: {type: array, description: "only on the first page, the oldest first", items: {$ref: "#/components/schemas/Outage"}}
+    Outage:
+      description: "a time of a second or more in which no node served"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, ongoing, text]
+      properties:
+        from_ms: {type: integer, description: "Unix time"}
+        to_ms: {type: integer, description: "Unix time; now if it is ongoing"}
+        ongoing: {type: boolean, description: "as far as the node that answers knows"}
+        text: {type: string, description: "how it began and ended, for people"}
+    Topic: {type: string, enum: [outage, node, leader, deadlock, failure, lost, wait, rejection, action, other], description: "a group of kinds of events"}
+    Activity:
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, complete_since_ms, entries, next, counts, buckets, outages, omitted]
+      properties:
+        from_ms: {type: integer, description: "the range, in Unix time like all times here"}
+        to_ms: {type: integer}
+        complete_since_ms: {type: integer, description: "earlier events may be missing"}
+        entries: {type: array, description: "the newest first", items: {$ref: "#/components/schemas/ActivityEntry"}}
+        next: {type: string, description: "cursor of the next page; empty on the last one"}
+        counts: {type: object, additionalProperties: {type: integer}, description: "the entries of the whole range by topic, with all filters but kind"}
+        buckets: {type: array, description: "the entries of all pages by topic, in 60 equal parts of the range", items: {type: object, additionalProperties: {type: integer}}}
+        outages: {type: array, description: "those in the range, whatever the filters", items: {$ref: "#/components/schemas/Outage"}}
+        omitted: {type: integer, description: "unusual events in the range's minutes that exceeded the limits per minute, and were only counted. It is that of the key, or else of all keys"}
+    ActivityEntry:
+      type: object
+      additionalProperties: false
+      required: [topic, at_ms, event]
+      properties:
+        topic: {$ref: "#/components/schemas/Topic"}
+        at_ms: {type: integer, description: "for an outage, a deadlock and a node that is down: the beginning"}
+        event: {$ref: "#/components/schemas/PastEvent", description: "for these three, held_for_ms is how long they lasted"}
+        ongoing: {type: boolean, description: "one of these three has not ended"}
+        run: {type: boolean, description: "GET /run knows the event's key and token"}
+        action:
+          type: object
+          additionalProperties: false
+          required: [name, outcome, reason]
+          properties:
+            name: {type: string}
+            outcome: {type: string, enum: [done, rejected, unknown]}
+            reason: {type: string}
+            user: {type: string, description: "only for the role operator"}
+            target: {type: string, description: "what it changed beside the key; only for the role operator"}
     Client:
       type: object
       additionalProperties: false
@@ -1061,7 +1138,7 @@ components:
       type: object
       additionalProperties: false
       required: [step_ms, age_ms, points, series, leaders]
-      properties: {step_ms: {type: integer}, age_ms: {type: integer}, points: {type: integer}, series: {$ref: "#/components/schemas/Series"}, leaders: {type: array, description: "leader changes in this time, oldest first; an empty id means that there was no leader", items: {type: object, additionalProperties: false, required: [ago_ms, id], properties: {ago_ms: {type: integer}, id: {type: string}}}}}
+      properties: {step_ms: {type: integer}, age_ms: {type: integer}, points: {type: integer}, series: {$ref: "#/components/schemas/Series"}, leaders: {type: array, description: "leader changes in this time, oldest first; an empty id means that there was no leader", items: {type: object, additionalProperties: false, required: [ago_ms, id], properties: {ago_ms: {type: integer}, id: {type: string}}}}, outages: {type: array, description: "the oldest first", items: {$ref: "#/components/schemas/Outage"}}}
     Series:
       type: object
       additionalProperties: false
@@ -1087,7 +1164,7 @@ components:
       type: object
       additionalProperties: false
       required: [token, owner, client, address, end, held_for_ms, renewals, ago_ms, waited_ms]
-      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
+      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
     Connection:
       type: object
       additionalProperties: false
@@ -1312,7 +1389,7 @@ components:
       type: object
       additionalProperties: false
       required: [kind]
-      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}}
+      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
     AuditLine:
       type: object
       additionalProperties: false

@@ -23,7 +23,7 @@ var trueInAnOutage = []string{
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.
-var aboutThePast = []string{"/timeline", "/run/output"}
+var aboutThePast = []string{"/timeline", "/activity", "/contention", "/run/output"}
 
 var (
 	fullDisk = node.State{Role: node.Single, Durable: true, Reason: errDisk.Error()}

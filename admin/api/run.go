@@ -22,6 +22,7 @@ type RunDetails struct {
 	TraceID   string   `json:"trace_id,omitempty"`
 	LogURL    string   `json:"log_url,omitempty"`
 	HasOutput bool     `json:"has_output"`
+	Outage    *Outage  `json:"outage,omitempty"` // the one that made it lose its lock
 }
 
 // RunOutput is the answer to GET /run/output.
@@ -68,6 +69,9 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
 	}
 	f.LogURL = a.logURL(&f, now)
+	if run.Ending == lock.Lost {
+		f.Outage = a.causeOfLoss(token)
+	}
 	answer.JSON(w, f)
 	return nil
 }

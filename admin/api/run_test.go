@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
-// testTrace is the trace of everything that an observer reports.
+// testTrace is the trace of each acquire and of the failed runs of web.
 const testTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
 
 // observer passes the service's events on, as a server does.
@@ -26,12 +26,17 @@ type observer struct {
 
 func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 	o.runs.Acquired(e, testTrace)
-	return o.Recorder.AcquireDecided(e)
+	o.Recorder.Acquired(e, testTrace)
+	return nil
 }
 
 func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
-	o.runs.Released(e, testTrace)
-	o.Recorder.ReleaseDecided(e)
+	trace := ""
+	if e.Job && e.Report.Ending == lock.Failed && e.Holder.Name == "web" {
+		trace = testTrace
+	}
+	o.runs.Released(e, trace)
+	o.Recorder.Released(e, trace)
 }
 
 // startRun acquires a free key as a job.

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -16,6 +18,7 @@ type Search struct {
 	Keys     []pastKeyForm `json:"keys"`
 	Matched  int           `json:"matched"`
 	Programs []programForm `json:"programs"`
+	Traces   []foundTrace  `json:"traces,omitempty"`
 }
 
 type pastKeyForm struct {
@@ -30,7 +33,7 @@ type programForm struct {
 	Grants int    `json:"grants"`
 }
 
-// search finds keys and programs in the history, and keys among the job records.
+// search finds keys and programs in the history, keys among the job records, and traces by their IDs.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	q, limit, err := keyQuery(r)
 	if err != nil {
@@ -49,6 +52,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	}
 	slices.SortFunc(f.Programs, func(a, b programForm) int { return cmp.Or(b.Grants-a.Grants, cmp.Compare(a.Name, b.Name)) })
 	f.Programs = f.Programs[:min(limit, len(f.Programs))]
+	f.Traces = a.findInTrace(q.Q, limit)
 	answer.JSON(w, f)
 	return nil
 }
@@ -78,4 +82,53 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 		return cmp.Or(rank(&a)-rank(&b), cmp.Compare(a.Ago, b.Ago), cmp.Compare(a.Key, b.Key))
 	})
 	return list
+}
+
+// foundTrace is a key that has a part in a trace.
+type foundTrace struct {
+	ID       string `json:"id"`
+	Key      string `json:"key"`
+	Token    string `json:"token,omitempty"`
+	Run      bool   `json:"run"`       // GET /run knows the token
+	InMemory bool   `json:"in_memory"` // GET /traces/{id} has the spans
+}
+
+// traceID matches a trace ID, alone or in a traceparent header.
+var traceID = regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
+
+// traceIDIn returns the trace ID that a search text names, or "".
+func traceIDIn(text string) string {
+	if m := traceID.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text))); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// findInTrace returns the runs and unusual events of a trace. They are kept much longer than its spans.
+func (a *API) findInTrace(text string, limit int) (found []foundTrace) {
+	id := traceIDIn(text)
+	if id == "" {
+		return nil
+	}
+	inMemory := a.findTrace(id, "")
+	add := func(key string, token uint64) {
+		f := foundTrace{ID: id, Key: key, InMemory: inMemory != nil}
+		if token != 0 {
+			f.Token = decimal(token)
+			_, f.Run = a.Runs.Find(key, token)
+		}
+		if len(found) < limit && !slices.Contains(found, f) {
+			found = append(found, f)
+		}
+	}
+	for _, run := range a.Runs.InTrace(id, limit) {
+		add(run.Key, run.Token)
+	}
+	for _, e := range a.Memory.History.InTrace(id, limit) {
+		add(e.Key, e.Token)
+	}
+	if len(found) == 0 && inMemory != nil {
+		add(inMemory.Key, 0)
+	}
+	return found
 }

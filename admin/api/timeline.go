@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -32,6 +33,7 @@ type TimelineEvent struct {
 	Cooldown int64   `json:"cooldown_ms,omitempty"`
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
 	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
+	Outage        *Outage `json:"outage,omitempty"` // the outage itself, or the one that made a holder lose its lock
 	events.Details
 }
 
@@ -44,14 +46,16 @@ type Holder struct {
 
 // Minute counts the events of one minute.
 type Minute struct {
-	Ago      int64  `json:"ago_ms"` // since the start of the minute
-	Granted  uint32 `json:"granted"`
-	Released uint32 `json:"released"`
-	Expired  uint32 `json:"expired"`
-	Timeout  uint32 `json:"timeout"`
-	Busy     uint32 `json:"busy"`
-	MaxWait  uint32 `json:"max_wait_ms"`
-	Rejected uint32 `json:"rejected,omitempty"`
+	Ago       int64  `json:"ago_ms"` // since the start of the minute
+	Granted   uint32 `json:"granted"`
+	Released  uint32 `json:"released"`
+	Expired   uint32 `json:"expired"`
+	Timeout   uint32 `json:"timeout"`
+	Busy      uint32 `json:"busy"`
+	MaxWait   uint32 `json:"max_wait_ms"`
+	Rejected  uint32 `json:"rejected,omitempty"`
+	Succeeded uint32 `json:"succeeded,omitempty"`
+	Failed    uint32 `json:"failed,omitempty"`
 }
 
 // Timeline is the answer to GET /timeline.
@@ -61,6 +65,8 @@ type Timeline struct {
 	Events        []TimelineEvent `json:"events"`
 	Minutes       []Minute        `json:"minutes"`
 	Next          string          `json:"next"`
+	Totals        *Totals         `json:"totals,omitempty"`
+	Outages       []Outage        `json:"outages,omitempty"`
 }
 
 // timelineSpans are the valid values of the parameter since.
@@ -68,25 +74,45 @@ var timelineSpans = map[string]time.Duration{
 	"15m": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour, "7d": 7 * 24 * time.Hour, "30d": 30 * 24 * time.Hour,
 }
 
-func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
-	v := r.URL.Query()
+// timelineSpan returns the range of the parameter since.
+func timelineSpan(v url.Values) (time.Duration, error) {
 	span, ok := timelineSpans[cmp.Or(v.Get("since"), "1h")]
 	if !ok {
-		return badRequest("since must be 15m, 1h, 24h, 7d or 30d")
+		return 0, badRequest("since must be 15m, 1h, 24h, 7d or 30d")
+	}
+	return span, nil
+}
+
+// pageCursor returns the parameter before, or 0.
+func pageCursor(v url.Values) (int64, error) {
+	if v.Get("before") == "" {
+		return 0, nil
+	}
+	before, err := strconv.ParseInt(v.Get("before"), 10, 64)
+	if err != nil || before <= 0 {
+		return 0, badRequest("before must be the next field of the previous page")
+	}
+	return before, nil
+}
+
+func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
+	v := r.URL.Query()
+	span, err := timelineSpan(v)
+	if err != nil {
+		return err
 	}
 	now := time.Now()
 	q := history.Query{Key: v.Get("key"), Since: now.Add(-span).UnixMicro(), Limit: timelineRows}
-	if name := v.Get("client"); name != "" {
+	name := v.Get("client")
+	if name != "" {
 		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
+		q.Program = func(h lock.Holder) bool { return h.Is(events.Program(name)) }
 	}
 	if q.Key != "" && !validKey(q.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	if before := v.Get("before"); before != "" {
-		var err error
-		if q.Before, err = strconv.ParseInt(before, 10, 64); err != nil || q.Before <= 0 {
-			return badRequest("before must be the next field of the previous page")
-		}
+	if q.Before, err = pageCursor(v); err != nil {
+		return err
 	}
 	for _, g := range a.grantsOf(new(a.Locks.Key(q.Key)), 0) {
 		q.Sharing = append(q.Sharing, history.Holding{
@@ -104,7 +130,16 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 			f.Minutes = append(f.Minutes, Minute{
 				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
 				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
+				Succeeded: m.Succeeded, Failed: m.Failed,
 			})
+		}
+		f.Outages = outagesOf(t.Outages)
+	}
+	counted := q.Before == 0 && (name == "" || q.Key == "")
+	if counted {
+		f.Totals = TotalsOf(f.Minutes, span.Milliseconds(), ageOf(t.Counted, now))
+		if program := events.Program(name); program != name {
+			f.Totals.Program = program
 		}
 	}
 	answer.JSON(w, f)
@@ -129,6 +164,9 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		if b := e.Behind; b != nil {
 			f.Holder = &Holder{b.Client, b.Address, decimal(b.Token)}
 		}
+		if e.Outage != nil {
+			f.Outage = new(outageOf(*e.Outage))
+		}
 		if e.Cooling {
 			f.Holder, f.CooldownAfter = nil, f.Holder
 		}
@@ -146,6 +184,7 @@ type leaderForm struct {
 type historyForm struct {
 	charts.Form
 	Leaders []leaderForm `json:"leaders"`
+	Outages []Outage     `json:"outages"`
 }
 
 func (a *API) history(w http.ResponseWriter, r *http.Request) error {
@@ -153,8 +192,10 @@ func (a *API) history(w http.ResponseWriter, r *http.Request) error {
 	if !ok {
 		return badRequest("span must be 15m or 24h")
 	}
-	all, now := historyForm{f, []leaderForm{}}, time.Now()
-	for _, l := range a.Memory.History.Leaders(now.UnixMicro() - 1000*f.Step*int64(f.Points)) {
+	now := time.Now()
+	since := now.UnixMicro() - 1000*f.Step*int64(f.Points)
+	all := historyForm{Form: f, Leaders: []leaderForm{}, Outages: outagesOf(a.outagesSince(since))}
+	for _, l := range a.Memory.History.Leaders(since) {
 		all.Leaders = append(all.Leaders, leaderForm{ageOf(l.At, now), l.Client})
 	}
 	answer.JSON(w, all)

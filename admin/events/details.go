@@ -16,6 +16,7 @@ type Details struct {
 	Slots      uint32 `json:"slots,omitempty"` // 0 if it is exclusive
 	Note       string `json:"note,omitempty"`
 	ReleasedBy Client `json:"released_by,omitzero"` // only if that was not the holder
+	Trace      string `json:"trace_id,omitempty"`   // only of an unusual event
 }
 
 // Client is the JSON form of a lock.Holder.
@@ -33,6 +34,18 @@ func (d *Details) For(kind Kind) (shown Details) {
 		shown.Outcome = lock.Lost.String()
 	}
 	return shown
+}
+
+// traced adds a trace ID to new details, which may be nil.
+func (d *Details) traced(trace string) *Details {
+	if trace == "" {
+		return d
+	}
+	if d == nil {
+		d = new(Details)
+	}
+	d.Trace = trace
+	return d
 }
 
 // shareDetails returns nil for an exclusive lock without a note.

@@ -32,6 +32,32 @@ const (
 	CooldownEnded Kind = "cooldown_ended" // by an operator
 )
 
+// The kinds of events about the state of the servers, and about deadlocks. Holder.Name is the ID of a node, or the
+// holder of Key. If an event ends a state, Held is how long that lasted.
+const (
+	Started       Kind = "started" // a server process
+	NodeDown      Kind = "node_down"
+	NodeUp        Kind = "node_up"
+	NodeRemoved   Kind = "node_removed" // while it was down
+	Deadlock      Kind = "deadlock"
+	DeadlockEnded Kind = "deadlock_ended"
+	Outage        Kind = "outage" // no node served; only the history has it
+)
+
+// OfNode reports whether events of this kind are about a node.
+func (k Kind) OfNode() bool {
+	return k == Leader || k == Started || k == NodeDown || k == NodeUp || k == NodeRemoved
+}
+
+// OfDeadlock reports whether this is the beginning or the end of a deadlock.
+func (k Kind) OfDeadlock() bool { return k == Deadlock || k == DeadlockEnded }
+
+// Operator says who carried out an action, and on what. Like the audit log, it needs the role operator.
+type Operator struct {
+	User   string `json:"user"`
+	Target string `json:"target,omitempty"` // beside the key
+}
+
 // Event is something that happened to a lock or to this server.
 type Event struct {
 	Seq      uint64
@@ -52,6 +78,8 @@ type Event struct {
 	Cooldown time.Duration // ends: how long the key cools down
 	Attempt  uint32        // acquires with a claim
 	Details  *Details      // nil for most events
+	Lease    time.Duration // Expired: as requested last
+	Operator *Operator     // Action
 }
 
 // Behind describes a grant that another client waited for.
@@ -92,7 +120,7 @@ func (e *Event) Form(now time.Time) Form {
 	}
 	if e.Holder != (lock.Holder{}) {
 		f.Client, f.Address = e.Holder.Name, e.Holder.Addr
-		if e.Kind != NotCurrent && e.Kind != Leader { // their grant is unknown, or there is none
+		if e.Kind != NotCurrent && !e.Kind.OfNode() && !e.Kind.OfDeadlock() { // their grant is unknown, or there is none
 			f.Owner = strconv.FormatUint(e.Owner, 10)
 		}
 	}

@@ -64,9 +64,12 @@ func (r *Recorder) Close() {
 	clear(r.watch)
 }
 
-// Add records an event that the service doesn't report. It sets At and Unusual.
+// Add records an event that the service doesn't report. It sets Unusual, and At if that is zero.
 func (r *Recorder) Add(e Event) {
-	e.At, e.Unusual = time.Now(), true
+	if e.At.IsZero() {
+		e.At = time.Now()
+	}
+	e.Unusual = true
 	r.add(&e)
 }
 
@@ -99,11 +102,17 @@ func signal(c chan struct{}) {
 
 // AcquireDecided implements service.Observer.
 func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
+	r.Acquired(e, "")
+	return nil
+}
+
+// Acquired records the end of an acquire. trace is the ID of its trace, or "".
+func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 	// The end of a grant has neither its wait nor its note.
 	granted := e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed
 	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped || e.Result == service.AcquirePaused
 	if !needed && !unusual(e) && r.watches.Load() == 0 {
-		return nil
+		return
 	}
 	note := Event{
 		At: e.At.Add(e.Waited), Kind: Kind(e.Result.String()), Key: e.Key, Token: e.Token, Owner: e.Owner,
@@ -115,8 +124,10 @@ func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 	if note.Unusual && e.Behind.Token != 0 {
 		note.Behind = &Behind{e.Behind.Token, e.Behind.Holder, e.Behind.Held, e.Behind.Cooldown > 0}
 	}
+	if note.Unusual {
+		note.Details = note.Details.traced(trace)
+	}
 	r.add(&note)
-	return nil
 }
 
 // unusual reports whether people may ask about an acquire later. That excludes attempts with wait 0
@@ -134,13 +145,16 @@ func unusual(e *service.AcquireEvent) bool {
 }
 
 // ReleaseDecided implements service.Observer.
-func (r *Recorder) ReleaseDecided(e *service.ReleaseEvent) {
+func (r *Recorder) ReleaseDecided(e *service.ReleaseEvent) { r.Released(e, "") }
+
+// Released records a release. trace is the ID of the trace of a failed run, or "".
+func (r *Recorder) Released(e *service.ReleaseEvent, trace string) {
 	switch {
 	case e.Current && e.Forced:
-		r.ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}), true)
+		r.add(new(ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)))
 	case e.Current:
 		details, unusual := releaseDetails(e)
-		r.ended(Released, e.Key, &e.End, details, unusual)
+		r.add(new(ended(Released, e.Key, &e.End, details.traced(trace), unusual)))
 	default:
 		r.add(&Event{At: e.At, Kind: NotCurrent, Key: e.Key, Token: e.Token, Holder: e.By, Text: "release", Unusual: true})
 	}
@@ -162,15 +176,20 @@ func (r *Recorder) LeaseRenewed(e *service.RenewEvent) {
 }
 
 // LeaseEnded implements service.Observer.
-func (r *Recorder) LeaseEnded(e *service.LeaseEvent) {
-	r.ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}), true)
+func (r *Recorder) LeaseEnded(e *service.LeaseEvent) { r.Expired(e, "") }
+
+// Expired is like Released, for an expired lease.
+func (r *Recorder) Expired(e *service.LeaseEvent, trace string) {
+	note := ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)
+	note.Lease = e.Lease
+	r.add(&note)
 }
 
-func (r *Recorder) ended(kind Kind, key string, e *service.End, details *Details, unusual bool) {
-	r.add(&Event{
+func ended(kind Kind, key string, e *service.End, details *Details, unusual bool) Event {
+	return Event{
 		At: e.At, Kind: kind, Key: key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals,
 		Cooldown: e.Cooldown, Unusual: unusual, Details: details,
-	})
+	}
 }
 
 // GateChanged implements service.Observer.

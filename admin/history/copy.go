@@ -2,6 +2,7 @@ package history
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -34,6 +35,12 @@ type Part struct {
 	Events  []Event   `json:"events"`
 	Keys    []KeyPart `json:"keys"`
 	Minutes []Minute  `json:"minutes"`
+
+	// Earlier releases ignore these.
+	Missed       int64     `json:"missed,omitempty"`
+	PushedClient int64     `json:"pushed_client,omitempty"`
+	Clients      []KeyPart `json:"clients,omitempty"`
+	Terms        []Term    `json:"terms,omitempty"`
 }
 
 // KeyPart contains the changes of a key.
@@ -49,7 +56,10 @@ type KeyPart struct {
 func (s *Store) Part(from Cursor) Part {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := Part{Next: from, Began: s.began, Lost: s.lost, Pushed: s.pushed, Minutes: s.all.since(from.Events - late)}
+	p := Part{
+		Next: from, Began: s.began, Lost: s.lost, Pushed: s.pushed,
+		Missed: s.missed, PushedClient: s.pushedClient, Terms: s.termsAfter(from.Keys),
+	}
 	i := sort.Search(len(s.log), func(i int) bool { return s.log[i].stamp > from.Events })
 	for ; i < len(s.log); i++ {
 		// Events with the same stamp belong to the same part, because the cursor can't separate
@@ -72,6 +82,7 @@ func (s *Store) Part(from Cursor) Part {
 	}
 	complete := from.Keys - from.Backlog
 	p.Next.Backlog = 0
+	countsChanged := max(from.Events, from.Keys) - late
 	for holdings := 0; entry != nil; entry = entry.Prev() {
 		k := entry.Value.(*key)
 		if holdings >= partHoldings && k.stamp != p.Next.Keys {
@@ -80,19 +91,42 @@ func (s *Store) Part(from Cursor) Part {
 		}
 		part := k.part(complete)
 		holdings += part.rows()
-		p.Keys = append(p.Keys, part)
+		p.add(k, part)
 		p.Next.Keys = k.stamp
+		countsChanged = min(countsChanged, firstCounted(part.Holders))
 	}
+	p.Minutes = s.all.since(countsChanged)
 	return p
 }
 
+func (p *Part) add(k *key, part KeyPart) {
+	if k.isClient() {
+		p.Clients = append(p.Clients, part)
+	} else {
+		p.Keys = append(p.Keys, part)
+	}
+}
+
+// firstCounted returns the earliest start of the grants that have ended. The end of a grant changes the counts of the
+// minute of its start, however long ago that was.
+func firstCounted(holders []Holding) int64 {
+	first := int64(math.MaxInt64)
+	for i := range holders {
+		if holders[i].End != "" {
+			first = min(first, holders[i].Granted)
+		}
+	}
+	return first
+}
+
 func (k *key) part(from int64) KeyPart {
-	p := KeyPart{Key: k.name, Since: k.since, Minutes: k.minutes.since(from - late)}
+	p := KeyPart{Key: k.name, Since: k.since}
 	for _, h := range k.holders {
 		if h.stamp >= secondOf(from) {
 			p.Holders = append(p.Holders, h)
 		}
 	}
+	p.Minutes = k.minutes.since(min(from-late, firstCounted(p.Holders)))
 	for _, e := range k.skips {
 		if e.stamp > from {
 			p.Skips = append(p.Skips, *e)
@@ -101,7 +135,7 @@ func (k *key) part(from int64) KeyPart {
 	return p
 }
 
-func (p *KeyPart) rows() int { return 1 + len(p.Holders) + len(p.Skips) }
+func (p *KeyPart) rows() int { return 1 + len(p.Holders) + len(p.Skips) + len(p.Minutes)/2 }
 
 // totals returns the counts of all keys together.
 func (s *Store) totals() minutes {
@@ -115,7 +149,10 @@ func (s *Store) totals() minutes {
 func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first := &Part{Began: s.began, Lost: s.lost, Pushed: s.pushed, Minutes: slices.Clone(s.all)}
+	first := &Part{
+		Began: s.began, Lost: s.lost, Pushed: s.pushed,
+		Missed: s.missed, PushedClient: s.pushedClient, Minutes: slices.Clone(s.all), Terms: slices.Clone(s.terms),
+	}
 	log, names := slices.Clone(s.log), make([]string, 0, len(s.keys))
 	for entry := s.recent.Back(); entry != nil; entry = entry.Prev() {
 		names = append(names, entry.Value.(*key).name)
@@ -126,22 +163,23 @@ func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 			for ; len(log) > 0 && len(p.Events) < partEvents; log = log[1:] {
 				p.Events = append(p.Events, *log[0])
 			}
-			p.Keys, names = s.wholeKeys(names)
+			names = s.addWholeKeys(p, names)
 		}
 	}, Cursor{Events: s.stamp, Keys: s.stamp}
 }
 
-// wholeKeys returns as many of the keys as fit into a part, and the remaining names.
-func (s *Store) wholeKeys(names []string) (list []KeyPart, rest []string) {
+// addWholeKeys adds as many of the keys as fit into a part, and returns the remaining names.
+func (s *Store) addWholeKeys(p *Part, names []string) (rest []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for rows := 0; len(names) > 0 && rows < partHoldings; names = names[1:] {
 		if k := s.keys[names[0]]; k != nil {
 			part := k.part(0)
-			list, rows = append(list, part), rows+part.rows()
+			p.add(k, part)
+			rows += part.rows()
 		}
 	}
-	return list, names
+	return names
 }
 
 // Merge adds a part of another node's history. Existing events stay unchanged.
@@ -157,10 +195,17 @@ func (s *Store) Merge(p *Part) {
 	for i := range p.Keys {
 		s.mergeKey(&p.Keys[i])
 	}
+	for i := range p.Clients {
+		s.mergeKey(&p.Clients[i])
+	}
+	for _, t := range p.Terms {
+		s.mergeTerm(t)
+	}
 	for i := range p.Minutes {
-		s.all.at(p.Minutes[i].Minute, dayMinutes).merge(&p.Minutes[i])
+		s.all.at(p.Minutes[i].row(), dayMinutes).merge(&p.Minutes[i])
 	}
 	s.lost, s.pushed = max(s.lost, p.Lost), max(s.pushed, p.Pushed)
+	s.missed, s.pushedClient = max(s.missed, p.Missed), max(s.pushedClient, p.PushedClient)
 	if !p.More { // everything that the other node knows was copied
 		s.began = min(s.began, p.Began)
 	}
@@ -178,7 +223,7 @@ func (s *Store) mergeKey(p *KeyPart) {
 		news = k.skip(&e, s.stamp) || news
 	}
 	for i := range p.Minutes {
-		m := k.minutes.at(p.Minutes[i].Minute, keyMinutes)
+		m := k.minutes.at(p.Minutes[i].row(), k.mostMinutes())
 		was := *m
 		m.merge(&p.Minutes[i])
 		news = news || *m != was

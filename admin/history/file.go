@@ -10,8 +10,14 @@ import (
 	"github.com/ticketing-io/ticketing/internal/kept"
 )
 
-// fileFormat is the number of the file's format.
-const fileFormat = 1
+const (
+	// fileFormat is the number of the file's format. Format 2 only adds to format 1: the writers and outcomes of minutes,
+	// the counts of clients, terms, and further kinds and fields of events.
+	fileFormat = 2
+	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
+	// to this much too early.
+	heartbeat = 5e6
+)
 
 // File keeps a Store in a data directory.
 type File = kept.File
@@ -27,6 +33,7 @@ type saver struct {
 	store   *Store
 	saved   Cursor
 	minutes minutes // the counts of all keys, as saved
+	terms   []Term  // as saved last
 }
 
 // Merge implements kept.Content.
@@ -46,14 +53,22 @@ func (s *saver) Damaged() { s.store.Add(nil, 1) }
 func (s *saver) Unsaved() (part any, more bool) {
 	p, all := s.store.Part(s.saved), s.store.totals()
 	p.Minutes = slices.DeleteFunc(slices.Clone(all), func(m Minute) bool {
-		saved, found := s.minutes.find(m.Minute)
+		saved, found := s.minutes.find(m.row())
 		return found && saved == m
 	})
 	s.saved, s.minutes = p.Next, all
-	if len(p.Events)+len(p.Keys)+len(p.Minutes) == 0 {
+	idle := len(p.Events)+len(p.Keys)+len(p.Clients)+len(p.Minutes) == 0
+	if idle && !slices.ContainsFunc(p.Terms, s.isDue) {
 		return nil, false
 	}
+	s.terms = p.Terms
 	return &p, p.More
+}
+
+// isDue reports whether the change of a term is worth a write of its own.
+func (s *saver) isDue(t Term) bool {
+	at := slices.IndexFunc(s.terms, t.same)
+	return at < 0 || t.Ended != s.terms[at].Ended || t.Until-s.terms[at].Until >= heartbeat
 }
 
 // Snapshot implements kept.Content.

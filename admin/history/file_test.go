@@ -135,7 +135,7 @@ func TestDamageIsReported(t *testing.T) {
 			t.Errorf("the damage is not reported: %+v, %s", got, &torn.log)
 		}
 		torn.run("d", "web")
-		if again := startWith(t, torn.content()); len(again.keys) != 3 || again.keys["c"] != nil || again.log.Len() > 0 {
+		if again := startWith(t, torn.content()); len(again.keys)-again.clients.Len() != 3 || again.keys["c"] != nil || again.log.Len() > 0 {
 			t.Errorf("got %v, %s", again.Keys(), &again.log)
 		}
 	})

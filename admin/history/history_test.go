@@ -120,7 +120,7 @@ func TestSlowWaitsAreKeptAndCopied(t *testing.T) {
 }
 
 // The limit must hold for any number of events and for the longest names. With usual names, 64 MiB
-// fit the last 16 holders of 10,000 keys. This test uses a quarter of that.
+// fit the last 16 holders of 8,500 keys. This test uses a quarter of that.
 func TestMemoryLimit(t *testing.T) {
 	const limit = 16 * mib
 	heap := func() int {
@@ -129,7 +129,7 @@ func TestMemoryLimit(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
-	for _, test := range []struct{ name, keys, minutes, least int }{{40, 2500, keyMinutes, 2500}, {128, 15_000, 4, 0}} {
+	for _, test := range []struct{ name, keys, minutes, least int }{{40, 2125, keyMinutes, 2125}, {128, 15_000, 4, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			before := heap()
 			l := locks{Store: New(limit)}
@@ -281,7 +281,7 @@ func TestCopyIsComplete(t *testing.T) {
 			}
 		}
 		got, all := b.Timeline(Query{Limit: 1e6}), a.Timeline(Query{Limit: 1e6})
-		if len(got.Events) != len(all.Events) || got.Since != begun.UnixMicro() || len(b.keys) != 3000 {
+		if len(got.Events) != len(all.Events) || got.Since != begun.UnixMicro() || len(b.keys)-b.clients.Len() != 3000 {
 			t.Errorf("got %d of %d events since %v, %d keys", len(got.Events), len(all.Events), time.UnixMicro(got.Since), len(b.keys))
 		}
 		want(t, b.Timeline(Query{Key: "k2999", Limit: 10}), "released new", "granted new", "expired web", "granted web")

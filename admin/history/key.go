@@ -48,6 +48,8 @@ type key struct {
 	texts   int   // memory of the skips, and of the strings and details in holders
 	stamp   int64 // when it was last changed here
 	entry   *list.Element
+
+	clientEntry *list.Element // in Store.clients; nil for a key
 }
 
 // Estimated memory in bytes: of a key with its map entry but without its name, and of each holder
@@ -55,7 +57,7 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 36
+	minuteSize  = 52
 )
 
 func (k *key) size() int {
@@ -110,6 +112,7 @@ func (k *key) complete(known, h *Holding) (changed bool) {
 	all := events.Details{
 		Outcome: cmp.Or(had.Outcome, h.Details.Outcome), ExitCode: cmp.Or(had.ExitCode, h.Details.ExitCode), Signal: cmp.Or(had.Signal, h.Details.Signal),
 		Slots: cmp.Or(had.Slots, h.Details.Slots), Note: cmp.Or(had.Note, h.Details.Note), ReleasedBy: cmp.Or(had.ReleasedBy, h.Details.ReleasedBy),
+		Trace: cmp.Or(had.Trace, h.Details.Trace),
 	}
 	if all == had {
 		return ends

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 const (
@@ -13,19 +14,28 @@ const (
 	dayMinutes = 24*60 + 5
 	// keyMinutes is how many minutes are kept for one key. Only those with events count.
 	keyMinutes = 32
+	// clientMinutes is the same for one program on one machine: slightly more than an hour.
+	clientMinutes = 65
 )
 
 // Minute has the counts of one minute.
+//
+// Each server process counts in rows of its own, so two leaders in one minute add up. A row without a Writer comes from
+// an earlier release, or is such a sum.
 type Minute struct {
-	Minute   uint32 `json:"minute"` // number of the minute since 1970
-	Granted  uint32 `json:"granted,omitempty"`
-	Released uint32 `json:"released,omitempty"`
-	Expired  uint32 `json:"expired,omitempty"`
-	Timeout  uint32 `json:"timeout,omitempty"`
-	Busy     uint32 `json:"busy,omitempty"`
-	Rejected uint32 `json:"rejected,omitempty"`
-	MaxWait  uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
-	Kept     uint32 `json:"kept,omitempty"`     // unusual events that were stored
+	Minute    uint32 `json:"minute"` // number of the minute since 1970
+	Writer    uint32 `json:"writer,omitempty"`
+	Granted   uint32 `json:"granted,omitempty"`
+	Released  uint32 `json:"released,omitempty"`
+	Succeeded uint32 `json:"succeeded,omitempty"` // of Released, as reported by their holders
+	Failed    uint32 `json:"failed,omitempty"`
+	Expired   uint32 `json:"expired,omitempty"`
+	Timeout   uint32 `json:"timeout,omitempty"`
+	Busy      uint32 `json:"busy,omitempty"`
+	Rejected  uint32 `json:"rejected,omitempty"`
+	MaxWait   uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
+	Kept      uint32 `json:"kept,omitempty"`     // unusual events that were stored
+	Omitted   uint32 `json:"omitted,omitempty"`  // and those that were not
 }
 
 // minuteOf returns the number of the minute of a Unix time in µs.
@@ -36,6 +46,7 @@ func (m *Minute) count(e *events.Event) {
 	switch e.Kind {
 	case events.Released, events.Forced:
 		m.Released++
+		m.countOutcome(e.Details)
 	case events.Expired:
 		m.Expired++
 	case events.Timeout:
@@ -50,53 +61,123 @@ func (m *Minute) count(e *events.Event) {
 	m.MaxWait = max(m.MaxWait, uint32(min(e.Waited.Milliseconds(), math.MaxUint32)))
 }
 
-// merge combines the counts with those of another node. Both saw the same events or a part of them,
-// so the greater count is right.
-func (m *Minute) merge(o *Minute) {
-	m.Granted, m.Released, m.Expired = max(m.Granted, o.Granted), max(m.Released, o.Released), max(m.Expired, o.Expired)
-	m.Timeout, m.Busy, m.MaxWait, m.Kept = max(m.Timeout, o.Timeout), max(m.Busy, o.Busy), max(m.MaxWait, o.MaxWait), max(m.Kept, o.Kept)
-	m.Rejected = max(m.Rejected, o.Rejected)
+func (m *Minute) countOutcome(d *events.Details) {
+	switch {
+	case d == nil || d.Outcome == "":
+	case isFailure(d):
+		m.Failed++
+	default:
+		m.Succeeded++
+	}
 }
 
-// minutes is sorted. Minutes can be missing.
+// isFailure reports whether a holder reported something else than a success. d may be nil.
+func isFailure(d *events.Details) bool {
+	return d != nil && d.Outcome != "" && d.Outcome != lock.Succeeded.String() && d.Outcome != lock.CutShort.String()
+}
+
+func (m *Minute) counts() [10]*uint32 {
+	return [...]*uint32{&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Kept, &m.Omitted}
+}
+
+// merge combines two copies of a row. Counts only rise, so the greater one is right.
+func (m *Minute) merge(o *Minute) {
+	others := o.counts()
+	for i, n := range m.counts() {
+		*n = max(*n, *others[i])
+	}
+	m.MaxWait = max(m.MaxWait, o.MaxWait)
+}
+
+// add adds the counts of another row.
+func (m *Minute) add(o *Minute) {
+	others := o.counts()
+	for i, n := range m.counts() {
+		*n += *others[i]
+	}
+	m.MaxWait = max(m.MaxWait, o.MaxWait)
+}
+
+// row identifies a Minute.
+type row struct{ minute, writer uint32 }
+
+func (m *Minute) row() row { return row{m.Minute, m.Writer} }
+
+func (r row) compare(o row) int {
+	return cmp.Or(cmp.Compare(r.minute, o.minute), cmp.Compare(r.writer, o.writer))
+}
+
+// minutes is sorted by minute and writer. Minutes can be missing.
 type minutes []Minute
 
-// find returns the counts of a minute, which are zero if it is missing.
-func (m minutes) find(minute uint32) (_ Minute, found bool) {
-	if at, found := slices.BinarySearchFunc(m, minute, func(m Minute, n uint32) int { return cmp.Compare(m.Minute, n) }); found {
-		return m[at], true
+// find returns a row. Its counts are zero if it is missing.
+func (m minutes) find(r row) (_ Minute, found bool) {
+	at, found := slices.BinarySearchFunc(m, r, func(m Minute, r row) int { return m.row().compare(r) })
+	if !found {
+		return Minute{Minute: r.minute, Writer: r.writer}, false
 	}
-	return Minute{Minute: minute}, false
+	return m[at], true
 }
 
-// granted counts a grant if its minute is still kept.
-func (m minutes) granted(minute uint32) {
-	for i := len(m) - 1; i >= 0 && m[i].Minute >= minute; i-- {
-		if m[i].Minute == minute {
-			m[i].Granted++
-		}
-	}
-}
-
-// at returns a minute and adds it if it is missing. At the limit, it replaces the oldest minute. A
-// minute that is older than all kept ones is not stored.
-func (m *minutes) at(minute uint32, most int) *Minute {
+// at returns a row and adds it if it is missing. At the limit, it replaces the oldest row. A
+// row that is older than all kept ones is not stored.
+func (m *minutes) at(r row, most int) *Minute {
 	list := *m
 	i := len(list)
-	for i > 0 && list[i-1].Minute > minute {
+	for i > 0 && list[i-1].row().compare(r) > 0 {
 		i--
 	}
-	if i > 0 && list[i-1].Minute == minute {
+	if i > 0 && list[i-1].row() == r {
 		return &list[i-1]
 	}
+	empty := Minute{Minute: r.minute, Writer: r.writer}
 	if len(list) < most {
-		*m = slices.Insert(list, i, Minute{Minute: minute})
+		*m = slices.Insert(list, i, empty)
 		return &(*m)[i]
 	}
 	if i == 0 {
 		return &Minute{}
 	}
 	copy(list, list[1:i])
-	list[i-1] = Minute{Minute: minute}
+	list[i-1] = empty
 	return &list[i-1]
 }
+
+// since returns the rows from a Unix time in µs on.
+func (m minutes) since(at int64) []Minute {
+	first := minuteOf(max(0, at))
+	i := slices.IndexFunc(m, func(m Minute) bool { return m.Minute >= first })
+	if i < 0 {
+		return nil
+	}
+	return slices.Clone(m[i:])
+}
+
+// sums returns one row for each minute. An earlier release passes on the rows that it has copied without their
+// writers, so such a row repeats the others instead of adding to them.
+func (m minutes) sums() (list []Minute) {
+	for len(m) > 0 {
+		sum, earlier := Minute{Minute: m[0].Minute}, Minute{}
+		for ; len(m) > 0 && m[0].Minute == sum.Minute; m = m[1:] {
+			if m[0].Writer == 0 {
+				earlier = m[0]
+			} else {
+				sum.add(&m[0])
+			}
+		}
+		sum.merge(&earlier)
+		list = append(list, sum)
+	}
+	return list
+}
+
+// completeSince returns the Unix time in µs from which on a list with this limit has dropped no row.
+func (m minutes) completeSince(most int) int64 {
+	if len(m) < most {
+		return 0
+	}
+	return startOf(m[0].Minute + 1)
+}
+
+// startOf returns the Unix time in µs at which a minute begins.
+func startOf(minute uint32) int64 { return int64(minute) * 60e6 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -12,6 +13,9 @@ func (s *Store) Keys() []Use {
 	defer s.mu.Unlock()
 	list := make([]Use, 0, len(s.keys))
 	for _, k := range s.keys {
+		if k.isClient() {
+			continue
+		}
 		use := Use{Key: k.name}
 		if n := len(k.minutes); n > 0 {
 			use.At = int64(k.minutes[n-1].Minute) * 60e6
@@ -49,4 +53,16 @@ func (s *Store) Programs(text string) map[string]int {
 		}
 	}
 	return grants
+}
+
+// InTrace returns up to most unusual events that belong to a trace, the last stored one first.
+func (s *Store) InTrace(id string, most int) (found []Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range slices.Backward(s.log) {
+		if e.Details != nil && e.Details.Trace == id && len(found) < most {
+			found = append(found, *e)
+		}
+	}
+	return found
 }

@@ -2,6 +2,8 @@ package history
 
 import (
 	"container/list"
+	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -12,12 +14,14 @@ const (
 	// eventPart is the divisor for the share of unusual events in the memory: a quarter. Keys use
 	// the rest.
 	eventPart = 4
+	// clientPart is the divisor for how much of the memory the counts of clients may take from the keys.
+	clientPart = 32
 	// keyMinuteMax and minuteMax limit how many unusual events of one minute are kept, per key and
 	// in total. Otherwise, clients that time out in a loop would push out older events. The counts
 	// include all events.
 	keyMinuteMax = 20
 	minuteMax    = 600
-	// operatorMinuteMax replaces both for forced releases. One action can release all locks.
+	// operatorMinuteMax replaces both for operators' actions and deadlocks. One action can release all locks.
 	operatorMinuteMax = 2 * minuteMax
 )
 
@@ -38,7 +42,13 @@ type Event struct {
 	Attempt  uint32      `json:"attempt,omitempty"`
 	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
 
-	Details *events.Details `json:"details,omitempty"`
+	Details  *events.Details  `json:"details,omitempty"`
+	Lease    int64            `json:"lease,omitempty"` // ms; of an expired grant
+	Operator *events.Operator `json:"operator,omitempty"`
+
+	// These are set only in the result of a query.
+	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
+	Ongoing bool    `json:"-"` // the state that the event begins has not ended
 
 	stamp int64 // when it was stored here
 }
@@ -52,25 +62,37 @@ type Holder struct {
 
 // Store is the history of a server. Its methods are safe for concurrent use.
 type Store struct {
-	limit int
+	limit  int
+	writer uint32 // see Minute
 
 	mu     sync.Mutex
 	stamp  int64              // of the last change: Unix time in µs, strictly increasing
 	began  int64              // Unix time in µs of the first possible event
 	lost   int64              // Unix time in µs of the last unusual event that was evicted or missed
+	missed int64              // Unix time in µs of the last event that was not even counted
 	log    []*Event           // unusual events
 	known  map[int64]struct{} // times of the events in log
 	inLog  int                // bytes
-	keys   map[string]*key
-	recent list.List // of *key, the last changed one first
-	inKeys int       // bytes
-	pushed int64     // Unix time in µs of the last change of an evicted key
-	all    minutes   // counts of all keys together
+	keys   map[string]*key    // also the counts of clients; see clientName
+	recent list.List          // of *key, the last changed one first
+	inKeys int                // bytes
+	pushed int64              // Unix time in µs of the last change of an evicted key
+	all    minutes            // counts of all keys together
+	terms  []Term             // by their start
+	states map[subject]*Event // the last event in log about each node and deadlock
+	name   []byte             // a buffer for clientName
+
+	clients      list.List // the entries of recent that count for clients, in the same order
+	inClients    int       // their part of inKeys
+	pushedClient int64     // like pushed
 }
 
 // New returns a store that uses at most limit bytes.
 func New(limit int) *Store {
-	return &Store{limit: limit, began: time.Now().UnixMicro(), known: map[int64]struct{}{}, keys: map[string]*key{}}
+	return &Store{
+		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(),
+		known: map[int64]struct{}{}, keys: map[string]*key{}, states: map[subject]*Event{},
+	}
 }
 
 // Add stores events in the order in which they happened. lost is the number of events that are
@@ -81,7 +103,7 @@ func (s *Store) Add(batch []events.Event, lost uint64) {
 	defer s.mu.Unlock()
 	s.tick(now)
 	if lost > 0 {
-		s.lost = now.UnixMicro()
+		s.lost, s.missed = now.UnixMicro(), now.UnixMicro()
 	}
 	micros := now.UnixMicro()
 	for i := range batch {
@@ -98,10 +120,13 @@ func (s *Store) Serving() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tick(now)
-	s.all.at(minuteOf(now.UnixMicro()), dayMinutes)
+	s.all.at(s.rowAt(now.UnixMicro()), dayMinutes)
 }
 
 func (s *Store) tick(now time.Time) { s.stamp = max(s.stamp+1, now.UnixMicro()) }
+
+// rowAt returns the row in which this process counts an event at a Unix time in µs.
+func (s *Store) rowAt(at int64) row { return row{minuteOf(at), s.writer} }
 
 func (s *Store) add(e *events.Event, at int64) {
 	switch e.Kind {
@@ -111,30 +136,32 @@ func (s *Store) add(e *events.Event, at int64) {
 		e = new(*e)
 		e.Kind = events.Granted
 	}
-	total := s.all.at(minuteOf(at), dayMinutes)
-	total.count(e)
 	if e.Key == "" {
 		s.keep(eventOf(e, at))
 		return
 	}
+	s.countForClient(e, at)
 	k := s.key(e.Key)
 	before := k.size()
-	minute := k.minutes.at(minuteOf(at), keyMinutes)
-	minute.count(e)
-	if k.record(e, at, s.stamp) {
-		began := minuteOf(at - e.Held.Microseconds())
-		s.all.granted(began)
-		if began != minute.Minute {
-			k.minutes.at(began, keyMinutes)
-			minute = k.minutes.at(minuteOf(at), keyMinutes) // it may have moved
-		}
-		k.minutes.granted(began)
+	ended := k.record(e, at, s.stamp)
+	if ended {
+		began := s.rowAt(at - e.Held.Microseconds())
+		s.all.at(began, dayMinutes).Granted++
+		k.minutes.at(began, keyMinutes).Granted++
 	}
-	byOperator := e.Kind == events.Forced || e.Kind == events.CooldownEnded
-	if e.Unusual && (byOperator && total.Kept < operatorMinuteMax || minute.Kept < keyMinuteMax && total.Kept < minuteMax) {
+	total, minute := s.all.at(s.rowAt(at), dayMinutes), k.minutes.at(s.rowAt(at), keyMinutes)
+	total.count(e)
+	minute.count(e)
+
+	urgent := e.Kind == events.Forced || e.Kind == events.CooldownEnded || e.Kind == events.Action || e.Kind.OfDeadlock()
+	hasRoom := urgent && total.Kept < operatorMinuteMax || minute.Kept < keyMinuteMax && total.Kept < minuteMax
+	if e.Unusual && hasRoom {
 		minute.Kept++
 		total.Kept++
 		s.keep(k.explain(e, at))
+	} else if e.Unusual {
+		minute.Omitted++
+		total.Omitted++
 	} else if isSkip(e.Kind) {
 		if n := len(k.skips); n > 0 {
 			at = max(at, k.skips[n-1].At+1) // one success skips all waiters at once
@@ -163,7 +190,7 @@ func eventOf(e *events.Event, at int64) *Event {
 	return &Event{
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
-		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details,
+		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details, Lease: e.Lease.Milliseconds(), Operator: e.Operator,
 	}
 }
 
@@ -176,11 +203,13 @@ func (s *Store) keep(e *Event) {
 	s.log = append(s.log, e)
 	s.known[e.At] = struct{}{}
 	s.inLog += e.size()
+	s.noteState(e)
 	for s.inLog > s.limit/eventPart {
 		first := s.log[0]
 		s.lost = max(s.lost, first.At)
 		s.inLog -= first.size()
 		delete(s.known, first.At)
+		s.forgetState(first)
 		s.log[0] = nil
 		s.log = s.log[1:]
 	}
@@ -195,18 +224,21 @@ func (s *Store) has(at int64) bool {
 const (
 	eventSize   = 192 + 60 // with its entries in log and known
 	textSize    = 16       // of a string, in addition to its characters
-	detailsSize = 80 + 2*textSize
+	detailsSize = 96 + 2*textSize
 )
 
 func sizeOf(d *events.Details) int {
 	if d == nil {
 		return 0
 	}
-	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
+	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.Trace) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
 }
 
 func (e *Event) size() int {
 	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details)
+	if e.Operator != nil {
+		n += 32 + len(e.Operator.User) + len(e.Operator.Target) + 2*textSize
+	}
 	if e.Behind != nil {
 		n += 48 + len(e.Behind.Client) + len(e.Behind.Address) + 2*textSize
 	}
@@ -215,15 +247,16 @@ func (e *Event) size() int {
 
 // key returns the entry of a key and creates it if necessary.
 func (s *Store) key(name string) *key {
-	if first := s.recent.Front(); first != nil && first.Value.(*key).name == name {
-		return first.Value.(*key) // a grant and its end often follow each other
-	}
 	k := s.keys[name]
 	if k == nil {
 		k = &key{name: name, since: max(s.began, s.pushed)}
 		s.keys[name] = k
 		k.entry = s.recent.PushFront(k)
 		s.inKeys += k.size()
+		if strings.Contains(name, " ") {
+			k.clientEntry = s.clients.PushFront(k)
+			s.inClients += k.size()
+		}
 	}
 	return k
 }
@@ -234,10 +267,27 @@ func (s *Store) changed(k *key, before int) {
 	k.stamp = s.stamp
 	s.recent.MoveToFront(k.entry)
 	s.inKeys += k.size() - before
-	for s.inKeys > s.limit-s.limit/eventPart {
-		last := s.recent.Remove(s.recent.Back()).(*key)
-		delete(s.keys, last.name)
-		s.inKeys -= last.size()
-		s.pushed = max(s.pushed, last.stamp)
+	if k.isClient() {
+		s.clients.MoveToFront(k.clientEntry)
+		s.inClients += k.size() - before
 	}
+	for s.inClients > s.limit/clientPart {
+		s.evict(s.clients.Back().Value.(*key))
+	}
+	for s.inKeys > s.limit-s.limit/eventPart {
+		s.evict(s.recent.Back().Value.(*key))
+	}
+}
+
+func (s *Store) evict(k *key) {
+	s.recent.Remove(k.entry)
+	delete(s.keys, k.name)
+	s.inKeys -= k.size()
+	if !k.isClient() {
+		s.pushed = max(s.pushed, k.stamp)
+		return
+	}
+	s.clients.Remove(k.clientEntry)
+	s.inClients -= k.size()
+	s.pushedClient = max(s.pushedClient, k.stamp)
 }

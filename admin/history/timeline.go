@@ -13,7 +13,9 @@ import (
 type Query struct {
 	Key    string                 // "" for all keys
 	Client func(lock.Holder) bool // nil for all clients
-	Since  int64                  // Unix time in µs
+	// Program selects the counts of Client. It receives names without process IDs, and addresses with any port.
+	Program func(lock.Holder) bool
+	Since   int64 // Unix time in µs
 	// Current is the current grant of the key, which may not be in the history yet; nil if there is
 	// none.
 	Current *Holding
@@ -25,7 +27,9 @@ type Query struct {
 // Timeline is the result of a Query.
 type Timeline struct {
 	Events  []Event  // the newest first
-	Minutes []Minute // empty if the query has a client
+	Minutes []Minute // the newest first; empty for a Client without a Program, or with a Key
+	Counted int64    // Unix time in µs from which on Minutes count everything
+	Outages []Outage // the oldest first
 	Since   int64    // Unix time in µs from which on all unusual events are known
 	More    int64    // Query.Before for the next page; 0 if this is the last one
 }
@@ -33,26 +37,44 @@ type Timeline struct {
 // Timeline returns the unusual events that match a query, and the last grants of the key or client.
 func (s *Store) Timeline(q Query) Timeline {
 	t, all := s.find(&q)
-	slices.SortStableFunc(all, newestFirst)
-	all = joined(lastAttempts(all))
-	if q.Before > 0 {
-		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= q.Before })
+	if q.Key == "" && q.Client == nil {
+		all = appendOutages(all, t.Outages)
 	}
-	n := min(max(q.Limit, 1), len(all))
+	t.Events, t.More = page(arranged(all), q.Before, q.Limit)
+	nameOutages(t.Events, s.Outages(0))
+	return t
+}
+
+// arranged returns the events as people read them: the newest first, and each wait once.
+func arranged(all []Event) []Event {
+	orderGrants(all)
+	slices.Reverse(all) // most of them were in the order of their times
+	slices.SortFunc(all, newestFirst)
+	return joined(lastAttempts(all))
+}
+
+// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
+func page(all []Event, before int64, limit int) (_ []Event, more int64) {
+	if before > 0 {
+		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
+	}
+	n := min(max(limit, 1), len(all))
 	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
 		n++ // keep events of the same time on one page
 	}
 	if n < len(all) {
-		t.More = all[n-1].At
+		more = all[n-1].At
 	}
-	t.Events = all[:n]
-	return t
+	return all[:n], more
 }
 
 // newestFirst compares events. Within a microsecond, a key may be released, granted and released
 // again.
 func newestFirst(a, b Event) int {
-	return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Token, a.Token), cmp.Compare(rank(a.Kind), rank(b.Kind)))
+	if a.At != b.At {
+		return cmp.Compare(b.At, a.At)
+	}
+	return cmp.Or(cmp.Compare(b.Token, a.Token), cmp.Compare(rank(a.Kind), rank(b.Kind)), cmp.Compare(a.Key, b.Key))
 }
 
 func rank(k events.Kind) int {
@@ -73,6 +95,9 @@ func (s *Store) find(q *Query) (t Timeline, all []Event) {
 	seen := map[grant]bool{} // grants from the log, which are also in keys
 	add := func(e *Event) {
 		if e.At < q.Since || q.Key != "" && e.Key != q.Key || q.Client != nil && !q.Client(lock.Holder{Name: e.Client, Addr: e.Address}) {
+			return
+		}
+		if q.Client != nil && e.Kind.OfNode() { // a client can have the name of a node
 			return
 		}
 		if id := (grant{e.Kind, e.Token}); e.isOfGrant() {
@@ -101,9 +126,8 @@ func (s *Store) find(q *Query) (t Timeline, all []Event) {
 	for i := range q.Sharing {
 		add(new(q.Sharing[i].event(q.Key)))
 	}
-	if q.Client == nil {
-		t.Minutes = s.minutesOf(q.Key, q.Since)
-	}
+	t.Minutes, t.Counted = s.countsOf(q)
+	t.Outages = s.outages(q.Since)
 	return t, all
 }
 
@@ -141,12 +165,17 @@ func (e *Event) ID() string {
 	if isSkip(e.Kind) { // its time is only unique for its key
 		return strconv.FormatInt(e.At, 10) + "-" + e.Key
 	}
+	if e.Kind == events.Outage {
+		return "outage-" + strconv.FormatInt(e.At, 10)
+	}
 	return strconv.FormatInt(e.At, 10)
 }
 
 // isOfGrant reports whether the event is a grant or its end. A token has at most one event of each
 // kind.
-func (e *Event) isOfGrant() bool { return e.Token != 0 && e.Kind != events.NotCurrent }
+func (e *Event) isOfGrant() bool {
+	return e.Token != 0 && e.Kind != events.NotCurrent && !e.Kind.OfDeadlock()
+}
 
 // event returns the start of a grant.
 func (h *Holding) event(key string) Event {
@@ -176,112 +205,4 @@ func (k *key) each(add func(*Event)) {
 			add(&e)
 		}
 	}
-}
-
-// since returns the minutes from a Unix time in µs on.
-func (m minutes) since(at int64) []Minute {
-	first := minuteOf(max(0, at))
-	i := slices.IndexFunc(m, func(m Minute) bool { return m.Minute >= first })
-	if i < 0 {
-		return nil
-	}
-	return slices.Clone(m[i:])
-}
-
-// minutesOf returns the minutes of a key, or of all keys if name is empty, the newest first. A
-// minute without events of the key has zero counts if a node was serving.
-func (s *Store) minutesOf(name string, since int64) []Minute {
-	if name == "" {
-		list := s.all.since(since)
-		slices.Reverse(list)
-		return list
-	}
-	k := s.keys[name]
-	if k == nil {
-		k = &key{since: max(s.began, s.pushed)}
-	}
-	since = max(since, k.since)
-	if len(k.minutes) == keyMinutes {
-		since = max(since, int64(k.minutes[0].Minute)*60e6)
-	}
-	list := s.all.since(since)
-	for i := range list {
-		list[i], _ = k.minutes.find(list[i].Minute)
-	}
-	slices.Reverse(list)
-	return list
-}
-
-// retryPause is the longest pause between a timeout and the next acquire of the same connection
-// that still counts as one wait, in µs.
-const retryPause = 2e6
-
-// lastAttempts removes the attempts of a claim whose wait continued, such as on another connection.
-// Events don't have the claim, but all its attempts count their waits from the same time.
-// The list must be sorted, the newest first.
-func lastAttempts(all []Event) []Event {
-	type waiter struct{ key, client string }
-	later := map[waiter]Event{}
-	return slices.DeleteFunc(all, func(e Event) bool {
-		if e.Attempt == 0 {
-			return false
-		}
-		who := waiter{e.Key, e.Client}
-		l := later[who]
-		apart := l.At - 1000*l.Waited - (e.At - 1000*e.Waited)
-		if (e.Kind == disconnected || e.Kind == cancelled) && e.Attempt < l.Attempt && max(apart, -apart) <= retryPause {
-			return true
-		}
-		if e.Attempt > 1 {
-			later[who] = e
-		}
-		return false
-	})
-}
-
-// The kinds of acquires that left their queues on the client's side.
-const (
-	disconnected events.Kind = "disconnected"
-	cancelled    events.Kind = "cancelled"
-)
-
-// joined combines repeated timeouts of a client into one wait. A client that waits without a limit
-// acquires again every four minutes. The list must be sorted, the newest first.
-func joined(all []Event) []Event {
-	type waiter struct{ key, client, address string }
-	latest := map[waiter]int{} // index of the last wait in result
-	attempts := map[int]int{}
-	result := all[:0]
-	for _, e := range all {
-		who := waiter{e.Key, e.Client, e.Address}
-		i, known := latest[who]
-		if e.Kind == events.Timeout && known {
-			later := &result[i]
-			if pause := later.At - 1000*later.Waited - e.At; pause > -retryPause && pause <= retryPause {
-				later.Waited = (later.At - e.At + 1000*e.Waited) / 1000
-				if later.Behind == nil {
-					later.Behind, later.Cooling = e.Behind, e.Cooling
-				}
-				attempts[i]++
-				continue
-			}
-		}
-		if isWait(e.Kind) {
-			latest[who] = len(result)
-		}
-		result = append(result, e)
-	}
-	for i, n := range attempts {
-		result[i].Text = strconv.Itoa(n+1) + " attempts"
-	}
-	return result
-}
-
-// isWait reports whether this kind of event ends an acquire.
-func isWait(k events.Kind) bool {
-	switch k {
-	case events.Released, events.Expired, events.Forced, events.NotCurrent, events.Action, events.Gate, events.Leader, events.CooldownEnded:
-		return false
-	}
-	return true
 }

@@ -21,8 +21,8 @@ import (
 // maxHistory is the number of events after which history requests no more pages.
 const maxHistory = 2000
 
-// countedSpan is how long the server keeps the counts per minute.
-const countedSpan = 24 * time.Hour
+// datedSpan is the range above which times have their dates.
+const datedSpan = 24 * time.Hour
 
 // timelineSpans are the time ranges that the API supports.
 var timelineSpans = []struct {
@@ -41,7 +41,7 @@ func newHistory(p *program) *cobra.Command {
 		GroupID: groupServer,
 		Long: `Show what happened to a key: who held it and how their work ended, who waited for it and behind whom,
 timeouts, expired leases and forced releases. Without KEY, show everything unusual on the server, such
-as failed runs and waits of a second or more. To find a key, use "locks list --past".
+as outages, deadlocks, failed runs and waits of a second or more. To find a key, use "locks list --past".
 
 The server keeps unusual events for hours, and the last 16 holders of each key. Older grants are only
 counted. With a data directory, the history survives a restart.`,
@@ -89,23 +89,40 @@ func timeline(ctx context.Context, r *remote, query url.Values, since time.Durat
 		} else {
 			all.Events, all.Next = append(all.Events, page.Events...), page.Next
 		}
-		if page.Next == "" || len(all.Events) >= maxHistory {
+		if page.Next == "" || len(all.Events) >= maxHistory || isOlder(page.Events, since.Milliseconds()) {
 			break
 		}
 		query.Set("before", page.Next)
 	}
 	all.From = since.Milliseconds()
+	if isOlder(all.Events, all.From) { // further pages have only older events
+		all.Next = ""
+	}
 	all.Events = slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Ago > all.From })
-	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return millis(m.Ago) > min(since, countedSpan) })
+	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return millis(m.Ago) >= since+time.Minute })
+	first := time.Now().Add(-since).UnixMilli()
+	all.Outages = slices.DeleteFunc(all.Outages, func(o api.Outage) bool { return o.To < first })
+	switch counted := all.Totals; {
+	case counted != nil:
+		all.Totals = api.TotalsOf(all.Minutes, all.From, counted.Since)
+		all.Totals.Program = counted.Program
+	case len(all.Minutes) > 0: // from a server of an earlier release
+		all.Totals = api.TotalsOf(all.Minutes, all.From, all.Minutes[len(all.Minutes)-1].Ago)
+	}
 	return all, nil
+}
+
+// isOlder reports whether the last of the events is more than ago ms old.
+func isOlder(list []api.TimelineEvent, ago int64) bool {
+	return len(list) > 0 && list[len(list)-1].Ago > ago
 }
 
 // timelineText returns the output of history without --json. The newest event comes last, as in a log.
 func timelineText(t *api.Timeline, now time.Time) string {
 	var b strings.Builder
-	layout, total := time.TimeOnly, "in total"
-	if millis(t.From) > countedSpan {
-		layout, total = time.DateTime, "in the last 24 hours"
+	layout := time.TimeOnly
+	if millis(t.From) > datedSpan {
+		layout = time.DateTime
 	}
 	at := func(ago int64) string { return now.Add(-millis(ago)).Format(layout) }
 	if t.CompleteSince < t.From {
@@ -125,10 +142,21 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		}
 		w.Flush()
 	}
-	var sum api.Minute
-	for _, m := range t.Minutes {
-		sum.Granted, sum.Timeout, sum.Busy, sum.Expired = sum.Granted+m.Granted, sum.Timeout+m.Timeout, sum.Busy+m.Busy+m.Rejected, sum.Expired+m.Expired
-		sum.MaxWait = max(sum.MaxWait, m.MaxWait)
+	if t.Totals != nil {
+		fmt.Fprintf(&b, "\nsince %s%s\n", at(t.Totals.Since), totalsText(t))
+	}
+	return b.String()
+}
+
+// totalsText returns the counts of a timeline, as the rest of a line that says what they cover.
+func totalsText(t *api.Timeline) string {
+	sum, text := t.Totals, ""
+	if sum.Program != "" {
+		text = ", for all processes of " + printable(sum.Program)
+	}
+	text += fmt.Sprintf(": %d ended (", sum.Grants)
+	if sum.Succeeded+sum.Failed > 0 {
+		text += fmt.Sprintf("%d succeeded, %d failed, ", sum.Succeeded, sum.Failed)
 	}
 	longest := int64(sum.MaxWait)
 	if sum.MaxWait == math.MaxUint32 { // only the events have longer waits
@@ -136,11 +164,11 @@ func timelineText(t *api.Timeline, now time.Time) string {
 			longest = max(longest, t.Events[i].Waited)
 		}
 	}
-	if len(t.Minutes) > 0 {
-		fmt.Fprintf(&b, "\n%s: %d granted, %d expired, %d timed out, %d rejected; the longest wait took %s\n",
-			total, sum.Granted, sum.Expired, sum.Timeout, sum.Busy, roundedToMillis(longest))
+	text += fmt.Sprintf("%d expired), %d timed out, %d rejected", sum.Expired, sum.Timeout, sum.Rejected)
+	if longest > 0 {
+		text += "; the longest wait took " + roundedToMillis(longest)
 	}
-	return b.String()
+	return text
 }
 
 // details returns the last column of an event: outcome, waiting time, time held and text.
@@ -156,8 +184,17 @@ func details(e *api.TimelineEvent) string {
 		}
 		list = append(list, text)
 	}
-	if e.HeldFor > 0 {
+	switch kind := events.Kind(e.Kind); {
+	case e.HeldFor == 0:
+	case kind.OfNode():
+		list = append(list, "was down for "+roundedToMillis(e.HeldFor))
+	case kind.OfDeadlock() || kind == events.Outage:
+		list = append(list, "lasted "+roundedToMillis(e.HeldFor))
+	default:
 		list = append(list, "held for "+roundedToMillis(e.HeldFor))
+	}
+	if o := e.Outage; o != nil && e.Key != "" {
+		list = append(list, "because of an outage of "+roundedToMillis(o.To-o.From))
 	}
 	if e.Cooldown > 0 {
 		list = append(list, "cooling down for "+roundedToMillis(e.Cooldown))

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"compress/gzip"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -21,12 +23,16 @@ func TestHistoryText(t *testing.T) {
 			{Ago: 3000, Kind: "timeout", Key: "report", Client: "cron", Address: "10.0.0.3:1", Waited: 30_000, Holder: &api.Holder{Address: "10.0.0.2:1"}, Text: "3 attempts"},
 			{Ago: 415_000, Kind: "granted", Key: "report", Client: "web\x1b[2J", Address: "10.0.0.2:1", Waited: 125_000, Holder: nightly},
 			{Ago: 415_000, Kind: "released", Key: "report", Client: "nightly", Address: "10.0.0.1:99", HeldFor: 600_000},
+			{Ago: 480_000, Kind: "expired", Key: "election", Client: "web", HeldFor: 90_000, Outage: &api.Outage{From: 1000, To: 81_000}},
+			{Ago: 490_000, Kind: "node_up", Client: "n1", HeldFor: 90_000},
 			{Ago: 500_000, Kind: "leader", Client: "n2", Text: "new leader: n2"},
+			{Ago: 580_000, Kind: "outage", HeldFor: 80_000, Text: "n1 stopped serving, and n2 took over", Outage: &api.Outage{}},
 		},
-		Minutes: []api.Minute{{Granted: 3, Expired: 1, MaxWait: 125_000}, {Granted: 4, Timeout: 2, Busy: 1}},
+		Minutes: []api.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
 	}
+	all.Totals = api.TotalsOf(all.Minutes, long, long)
 	some := all
-	some.CompleteSince, some.Next, some.Minutes = 600_000, "x", nil
+	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
 	golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&api.Timeline{}, now))
 }
 
@@ -64,4 +70,20 @@ func TestOutcomesAndSharedKeysAsText(t *testing.T) {
 	printKeys(&list, "KEY", holders[1:])
 	golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC))+"---\n"+
 		keyText(&api.KeyDetails{Row: holders[1], Holders: holders})+"---\n"+list.String())
+}
+
+func TestSupportHidesTheKeysOfAPastDeadlock(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		deadlock := api.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
+		f.node("a").answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{deadlock}}
+		r := f.run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
+		zip, err := gzip.NewReader(strings.NewReader(r.stdout))
+		if err != nil {
+			t.Fatal(err, r.stderr)
+		}
+		archive, _ := io.ReadAll(zip)
+		if text := string(archive); !strings.Contains(text, "  deadlock  ") || strings.Contains(text, "payroll") || strings.Contains(text, "ledger") {
+			t.Errorf("got %s", archive)
+		}
+	})
 }

@@ -99,7 +99,7 @@ systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+t
 			key = "3bf8b157c4238eef"
 		}
 		for name, want := range map[string]string{
-			"README.txt": "goroutines.txt", "status.txt": "healthy", "log.txt": `"msg":"serving"`, "keys.json": key, "events.txt": "in total", "traces.json": key,
+			"README.txt": "goroutines.txt", "status.txt": "healthy", "log.txt": `"msg":"serving"`, "keys.json": key, "events.txt": "0 timed out", "traces.json": key,
 			"config-running.txt": tokens, "config-file.txt": config, "connections.json": "client_token", "limits.json": "reject_at",
 			"contention.json": "known_since",
 			"metrics.txt":     "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",

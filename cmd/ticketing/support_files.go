@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -244,6 +245,11 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 	}
 	if err := s.hideKeys(&t); err != nil {
 		return err
+	}
+	for i, e := range t.Events {
+		if s.filter.HashKeys && e.Kind == string(events.Deadlock) { // its text names the keys of the cycle
+			t.Events[i].Text = ""
+		}
 	}
 	_, err = io.WriteString(to, timelineText(&t, time.Now().UTC()))
 	return err

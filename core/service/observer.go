@@ -231,6 +231,7 @@ type RenewEvent struct {
 type LeaseEvent struct {
 	Key string
 	End
-	Slots     uint32 // as in a ReleaseEvent
+	Slots     uint32        // as in a ReleaseEvent
+	Lease     time.Duration // as requested last
 	Namespace *Namespace
 }

@@ -150,7 +150,7 @@ func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
 	if r.observer == nil {
 		return nil
 	}
-	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Namespace: p.rules, End: End{
+	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Lease: g.Lease, Namespace: p.rules, End: End{
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
 		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry,
 	}}

@@ -49,7 +49,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 	w.await("document.querySelector('[data-past=backup] .kind.ok')?.textContent === 'succeeded'")
 	w.review(t, "search")
 	w.click("[data-past=backup] a")
-	w.await("/1 failed2 succeeded.*1 lost/s.test(document.querySelector('.programs')?.textContent)")
+	w.await("/2 succeeded1 failed1 lost/.test(document.querySelector('.totals')?.textContent)")
 	w.await("document.querySelector('.legend').textContent.includes('failed or lost')")
 	w.awaitText("exit code 3")
 	w.review(t, "outcomes")

@@ -22,6 +22,7 @@ var allPages = []consolePage{
 	{"keys", "/keys", "document.querySelectorAll('tr[data-key]').length >= 7"},
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},
+	{"history", "/history", "document.querySelectorAll('.history-list tbody tr').length > 1"},
 	{"live", "/live", "document.querySelectorAll('.event').length > 10"},
 	{"contention", "/contention", "document.querySelectorAll('.ranking').length === 3 && document.querySelector('.waiting i')"},
 	{"admission", "/admission", "document.querySelectorAll('.gauge').length === 3"},

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { cooldowns, entries, gaps, lanes, nearest, programs, rangeOf, ticks } from '../static/js/past.js';
+import { cooldowns, entries, gaps, lanes, nearest, rangeOf, ticks } from '../static/js/past.js';
 import { axisLabels } from '../static/js/format.js';
 import { obstacle, unlimited } from '../static/js/outcome.js';
 
@@ -69,12 +69,6 @@ test('an axis has labels for any range, and dates at midnight, also when the clo
   assert.deepEqual(labels(90e3), ['13:00:30', '13:01:00', '13:01:30']);
   assert.deepEqual(labels(86400e3), ['18:00', '30 Mar', '06:00', '12:00']);
   assert.deepEqual(labels(7 * 86400e3), ['31 Mar', '2 Apr', '4 Apr']);
-});
-
-test('runs of one program are one group', () => {
-  const run = (n, kind, outcome) => event(`${n}`, kind, n, { token: `${n}`, client: `db backup[${n}]`, outcome });
-  assert.deepEqual(programs(entries([run(1, 'released', 'succeeded'), run(2, 'released', 'succeeded'), run(3, 'expired'), run(4, 'skipped')], now)),
-    [{ name: 'db backup', results: { succeeded: { tone: 'ok', n: 2 }, lost: { tone: 'bad', n: 1 } } }]);
 });
 
 test('a waiter of a shared key is told what is in its way', () => {

@@ -123,9 +123,11 @@ var limitSentences = map[string]string{
 	"A configuration with many errors": "config.maxNotes",
 	"The server starts to reject":      "service.RejectPercent, service.AcceptPercent",
 	"The server remembers past locks":  "config.defaultHistory<<20",
-	"| holders of a key | the last":    "history.holdersMax, 10_000", // the second is measured in package history
+	"| holders of a key | the last":    "history.holdersMax, 8_500", // the second is measured in package history
 	"| skipped runs of a job | the":    "history.skipsMax",
 	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
+	"| grants of a program":            "history.clientMinutes",
+	"| outages | those between":        "history.termsMax",
 	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
 	"| less than":                      "kept.spaceReserve",
 }

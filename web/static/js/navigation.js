@@ -9,6 +9,7 @@ import { Cluster } from './pages/cluster.js';
 import { Connections } from './pages/connections.js';
 import { Contention } from './pages/contention.js';
 import { Deploy } from './pages/deploy.js';
+import { History } from './pages/history.js';
 import { JobPage } from './pages/job.js';
 import { Jobs } from './pages/jobs.js';
 import { KeyPage } from './pages/key.js';
@@ -54,7 +55,7 @@ const sections = [
     name: 'History',
     icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
     pages: [
-      // The place of { path: '/history', show: History, tab: 'Events', inOutage: true },
+      { path: '/history', show: History, tab: 'Events', inOutage: true },
       { path: '/live', show: Live, tab: 'Live' },
       { path: '/traces', show: Traces, tab: 'Traces', inOutage: true },
       { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },

@@ -1,6 +1,4 @@
 // The data of a timeline: the history of a key or client, created from events. No side effects.
-import { hostOf, programOf } from './format.js';
-import { resultOf } from './outcome.js';
 import { afterMidnight } from './zone.js';
 
 /**
@@ -25,7 +23,8 @@ export function rangeOf(ago) {
 const ends = ['released', 'expired', 'forced'];
 
 /**
- * Returns one entry for each acquire, the newest first. A grant and its end are one entry.
+ * Returns one entry for each acquire, the newest first. A grant and its end are one entry, which begins at the
+ * time of the grant if that is known: the server has put it after the previous release.
  * @param {PastEvent[]} events
  * @param {number} now when the events were received
  * @param {Entry[]} [held] the grants that have not ended
@@ -49,8 +48,8 @@ export function entries(events, now, held = []) {
     }
     const id = `${e.token} ${e.key}`, known = grants.get(id);
     if (!known) grants.set(id, entry);
-    else if (ended) grants.set(id, { ...entry, waited: known.waited || entry.waited, holder: known.holder ?? entry.holder, note: known.note ?? entry.note });
-    else Object.assign(known, { waited: entry.waited || known.waited, holder: entry.holder ?? known.holder, note: entry.note ?? known.note });
+    else if (ended) grants.set(id, { ...entry, at: known.at, waited: known.waited || entry.waited, holder: known.holder ?? entry.holder, note: known.note ?? entry.note });
+    else Object.assign(known, { at, waited: entry.waited || known.waited, holder: entry.holder ?? known.holder, note: entry.note ?? known.note });
   }
   return [...grants.values(), ...others].sort((a, b) => b.at - a.at);
 }
@@ -132,20 +131,4 @@ export function ticks(from, to, most) {
   // Counts on the wall clock from midnight, so that the times stay round when daylight saving time changes.
   for (let i = 0, at = -Infinity; at <= to; at = afterMidnight(from, seconds * i++)) if (at >= from) list.add(at);
   return /** @type {number[]} */ ([...list]);
-}
-
-/**
- * Groups the ended grants by program, and counts their results. The program with the newest grant is first.
- * @param {Entry[]} list the newest first
- */
-export function programs(list) {
-  /** @type {Map<string, {name: string, results: Record<string, {tone: string, n: number}>}>} */
-  const all = new Map();
-  for (const e of list.filter((e) => e.until)) {
-    const name = programOf(e.client) || hostOf(e.address), result = resultOf(e);
-    const program = all.get(name) ?? { name, results: {} };
-    (program.results[result.name] ??= { tone: result.tone, n: 0 }).n++;
-    all.set(name, program);
-  }
-  return [...all.values()];
 }

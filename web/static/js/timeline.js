@@ -2,10 +2,11 @@
 import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
 import { html, Answer, Badge, Empty, Key, Name, Result, Who, usePoll } from './ui.js';
 import { get, Problem } from './api.js';
-import { count, duration, keyText, moment, whoText } from './format.js';
+import { duration, keyText, moment, whoText } from './format.js';
 import { modeOf, resultOf } from './outcome.js';
-import { entries, longWait, matchDistance, nearest, programs, rangeOf } from './past.js';
+import { entries, longWait, matchDistance, nearest, rangeOf } from './past.js';
 import { href, currentPage, notify, replaceParams } from './state.js';
+import { Totals } from './history/totals.js';
 import { Picture } from './picture.js';
 
 /** @typedef {import('./past.js').Entry} Entry */
@@ -60,21 +61,9 @@ export function Timeline({ of, held = [], idle = 0 }) {
     <${Answer} of=${answer}>${() => html`
       ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">Nothing is known about ${moment(new Date(at), new Date())}.</p>`)}
       ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} lockKey=${of.key} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
-      <${Programs} list=${list}/>
+      ${answer.data.totals && html`<${Totals} of=${answer.data.totals}/>`}
       ${list.length === 0 ? html`<${Empty} title="No events in this time"/>` : html`<${Table} list=${list} chosen=${chosen} keys=${!('key' in of)}/>`}
       <footer>${next ? html`<button type="button" class="small" onClick=${() => load(loaded, next)}>Show older</button>` : coverage(answer.data, now)}</footer>`}</${Answer}></section>`;
-}
-
-/** How many programs the summary of a timeline shows. */
-const programRows = 6;
-
-/** The results of each program, if one of them had several runs. @param {{list: Entry[]}} props */
-function Programs({ list }) {
-  const all = programs(list);
-  if (all.length === list.filter((e) => e.until).length) return null;
-  return html`<dl class="programs">${all.slice(0, programRows).map(({ name, results }) => html`<dt><a href=${href('/client', { name })}><${Name} of=${name}/></a></dt>
-    <dd>${Object.entries(results).sort().map(([result, { tone, n }]) => html`<span class="badge ${tone}">${count(n)} ${result}</span>`)}</dd>`)}
-    ${all.length > programRows && html`<dt class="muted">Other programs</dt><dd>${count(all.length - programRows)}</dd>`}</dl>`;
 }
 
 /** @param {any} d @param {number} now */

@@ -24,12 +24,14 @@ import (
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/incidents"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/web"
 )
 
@@ -177,11 +179,18 @@ func (c *console) build(i *Instance) {
 	c.copyHistory(n, memory)
 }
 
-// copyHistory copies the history of the other nodes until the console stops. A single server only records
-// its own start.
+// copyHistory copies the history of the other nodes until the console stops. It also records outages, the
+// state of the nodes, and deadlocks.
 func (c *console) copyHistory(n *node.Node, memory share.Memory) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopCopying = cancel
+	c.running.Go(func() {
+		incidents.Run(ctx, incidents.Config{
+			State: n.State, Members: n.Members, Deadlocks: n.Service().Deadlocks,
+			Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
+			History:  memory.History, Record: c.events.Add, Logger: c.log,
+		})
+	})
 	c.running.Go(func() {
 		share.Run(ctx, share.Config{
 			Memory: memory, State: n.State, Members: n.Members, Ask: c.forward.Ask, Logger: c.log,

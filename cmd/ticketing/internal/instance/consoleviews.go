@@ -71,14 +71,14 @@ type observers struct {
 
 func (o observers) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 	trace, answered := o.telemetry.Acquire(e)
-	o.events.AcquireDecided(e)
+	o.events.Acquired(e, trace)
 	o.runs.Acquired(e, trace)
 	return answered
 }
 
 func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
 	trace := o.telemetry.Release(e)
-	o.events.ReleaseDecided(e)
+	o.events.Released(e, trace)
 	o.runs.Released(e, trace)
 }
 
@@ -89,7 +89,7 @@ func (o observers) LeaseRenewed(e *service.RenewEvent) {
 
 func (o observers) LeaseEnded(e *service.LeaseEvent) {
 	trace := o.telemetry.Expiry(e)
-	o.events.LeaseEnded(e)
+	o.events.Expired(e, trace)
 	o.runs.Expired(e, trace)
 }
 

@@ -19,7 +19,7 @@ export function ClientPage() {
       ${answer.data?.held.length > 0 && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => html`<div class="grid">
       <section class="card flush span-6"><header><h2>Holds</h2><span class="muted">${some(d.held.length, 'lock')}</span></header><${Held} list=${d.held} at=${answer.at}/></section>
-      <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}${d.refused > 0 && `, ${some(d.refused, 'acquire')} failed in the last 24 hours`}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>
+      <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>
     <div class="grid below"><${Timeline} of=${{ client: name }} idle=${answer.data ? answer.data.events[0]?.ago_ms ?? (answer.data.connections.length ? 0 : Infinity) : 0}/></div>
     ${answer.data && html`<section class="card flush below"><header><h2>Connections</h2><span class="muted">${[some(answer.data.connections.length, 'connection'), answer.data.addresses.length && `from ${answer.data.addresses.join(', ')}`,
       answer.data.tokens.some(Boolean) && `client token ${answer.data.tokens.filter(Boolean).join(', ')}`].filter(Boolean).join(', ')}</span></header>

@@ -1,0 +1,187 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// latestTime is the end of the year 9999, in Unix ms.
+const latestTime = 253402300799999
+
+// Activity is the answer to GET /activity. Its times are Unix times in ms.
+type Activity struct {
+	From          int64                   `json:"from_ms"`
+	To            int64                   `json:"to_ms"`
+	CompleteSince int64                   `json:"complete_since_ms"`
+	Entries       []ActivityEntry         `json:"entries"`
+	Next          string                  `json:"next"`
+	Counts        map[history.Topic]int   `json:"counts"`
+	Buckets       []map[history.Topic]int `json:"buckets"`
+	Outages       []Outage                `json:"outages"`
+	Omitted       int                     `json:"omitted"`
+}
+
+// ActivityEntry is one thing that happened.
+type ActivityEntry struct {
+	Topic   history.Topic `json:"topic"`
+	At      int64         `json:"at_ms"`
+	Event   TimelineEvent `json:"event"`
+	Ongoing bool          `json:"ongoing,omitempty"`
+	Run     bool          `json:"run,omitempty"` // GET /run knows its key and token
+	Action  *PastAction   `json:"action,omitempty"`
+}
+
+// PastAction is what an operator did.
+type PastAction struct {
+	Name    string `json:"name"`
+	Outcome string `json:"outcome"`
+	Reason  string `json:"reason"`
+	User    string `json:"user,omitempty"` // only for the role operator, like the audit log
+	Target  string `json:"target,omitempty"`
+}
+
+// Outage is a time in which no node served, in Unix ms.
+type Outage struct {
+	From    int64  `json:"from_ms"`
+	To      int64  `json:"to_ms"`
+	Ongoing bool   `json:"ongoing"`
+	Text    string `json:"text"`
+}
+
+func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
+	now := time.Now()
+	q, err := activityQuery(r.URL.Query(), now)
+	if err != nil {
+		return err
+	}
+	q.Operators = access.Of(r.Context()).Role >= access.Operator
+	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
+	found := a.Memory.History.Activity(q)
+	f := Activity{
+		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []ActivityEntry{},
+		Counts: found.Counts, Buckets: found.Buckets[:], Outages: outagesOf(q.Outages), Omitted: found.Omitted,
+	}
+	if found.More != 0 {
+		f.Next = strconv.FormatInt(found.More, 10)
+	}
+	for i, form := range timelineOf(found.Events, now) {
+		e := &found.Events[i]
+		entry := ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
+		_, entry.Run = a.Runs.Find(e.Key, e.Token)
+		if e.Kind == events.Action {
+			entry.Action = pastActionOf(e, q.Operators)
+		}
+		f.Entries = append(f.Entries, entry)
+	}
+	answer.JSON(w, f)
+	return nil
+}
+
+func activityQuery(v url.Values, now time.Time) (q history.ActivityQuery, err error) {
+	q.Key, q.Prefix = v.Get("key"), v.Get("prefix")
+	q.Text = cmp.Or(traceIDIn(v.Get("q")), strings.ToLower(strings.TrimSpace(v.Get("q"))))
+	if q.Key != "" && !validKey(q.Key) {
+		return q, badRequest(messageInvalidKey)
+	}
+	if len(q.Prefix) > wire.MaxKey || len(q.Text) > wire.MaxKey {
+		return q, badRequest(fmt.Sprintf("prefix and q must be at most %d bytes", wire.MaxKey))
+	}
+	for name := range strings.FieldsFuncSeq(v.Get("kind"), func(r rune) bool { return r == ',' }) {
+		if !slices.Contains(history.Topics, history.Topic(name)) {
+			return q, badRequest(fmt.Sprintf("unknown kind %s: use some of %v", quoted(name), history.Topics))
+		}
+		q.Topics = append(q.Topics, history.Topic(name))
+	}
+	if q.From, q.To, err = activityRange(v, now); err != nil {
+		return q, err
+	}
+	if q.Before, err = pageCursor(v); err != nil {
+		return q, err
+	}
+	q.Limit, err = limitOf(v.Get("limit"), pageRows, table.MaxRows)
+	return q, err
+}
+
+// activityRange returns the range of the parameters since, from and to, as Unix times in µs.
+func activityRange(v url.Values, now time.Time) (from, to int64, err error) {
+	if !v.Has("from") && !v.Has("to") {
+		span, err := timelineSpan(v)
+		return now.Add(-span).UnixMicro(), now.UnixMicro(), err
+	}
+	from, errFrom := strconv.ParseInt(v.Get("from"), 10, 64)
+	to, errTo := strconv.ParseInt(cmp.Or(v.Get("to"), strconv.FormatInt(now.UnixMilli(), 10)), 10, 64)
+	if errFrom != nil || errTo != nil || from < 0 || to <= from || to > latestTime || v.Has("since") {
+		return 0, 0, badRequest("from and to must be Unix times in ms, with from before to, and without since")
+	}
+	return 1000 * from, 1000 * to, nil
+}
+
+// actionEvent returns the event for the result of an action. pastActionOf reads its text.
+func actionEvent(line *audit.Line) events.Event {
+	var target []string
+	for _, name := range slices.Sorted(maps.Keys(line.Target)) {
+		if name != "key" {
+			target = append(target, name+" "+line.Target[name])
+		}
+	}
+	return events.Event{
+		Kind: events.Action, Key: line.Target["key"], Text: line.Action + ", " + line.Outcome + ": " + line.Reason,
+		Operator: &events.Operator{User: line.User, Target: strings.Join(target, ", ")},
+	}
+}
+
+func pastActionOf(e *history.Event, withOperator bool) *PastAction {
+	name, rest, _ := strings.Cut(e.Text, ", ")
+	outcome, reason, _ := strings.Cut(rest, ": ")
+	f := &PastAction{Name: name, Outcome: outcome, Reason: reason}
+	if withOperator && e.Operator != nil {
+		f.User, f.Target = e.Operator.User, e.Operator.Target
+	}
+	return f
+}
+
+// outagesSince returns the outages since a Unix time in µs. The last one is ongoing if this node knows of none that serves.
+func (a *API) outagesSince(since int64) []history.Outage {
+	list := a.Memory.History.Outages(since)
+	st := a.Node.State()
+	if st.Outage() == nil || st.Leader.ID != "" && st.Leader.ID != st.ID {
+		return list
+	}
+	if o, found := a.Memory.History.OutageUntil(time.Now()); found {
+		list = append(list, o)
+	}
+	return list
+}
+
+// causeOfLoss returns the outage that made a grant expire, or nil.
+func (a *API) causeOfLoss(token uint64) *Outage {
+	if o := a.Memory.History.CauseOfLoss(token); o != nil {
+		return new(outageOf(*o))
+	}
+	return nil
+}
+
+func outageOf(o history.Outage) Outage { return Outage{o.From / 1000, o.To / 1000, o.Ongoing, o.Text} }
+
+func outagesOf(list []history.Outage) []Outage {
+	all := make([]Outage, len(list))
+	for i, o := range list {
+		all[i] = outageOf(o)
+	}
+	return all
+}

@@ -1,0 +1,159 @@
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// eventful lets one thing happen in each minute, and returns when that began.
+func (w *world) eventful() time.Time {
+	began := time.Now()
+	w.api.Memory.History.Served(history.Term{From: began.UnixMicro() - 1, Until: began.UnixMicro()})
+	time.Sleep(time.Minute)
+	w.api.Memory.History.Served(history.Term{From: time.Now().UnixMicro(), Until: time.Now().UnixMicro()})
+	w.failWith("billing/Payroll", "")
+	time.Sleep(time.Minute)
+	c, _ := w.session()
+	w.acquire(c, "web/cart", 0)
+	w.acquire(c, "web/cart", 30*time.Second)
+	time.Sleep(2 * time.Minute) // its lease expires
+	w.act("force-release", `{"key":"web/cart","token":"5","reason":"stuck, again: see chat"}`)
+	time.Sleep(time.Minute)
+	return began
+}
+
+// topics returns the topics of all pages.
+func (w *world) topics(query string) string {
+	var all []string
+	for next := ""; ; {
+		var f Activity
+		w.get("/activity?limit=2&"+query+"&before="+next, &f)
+		for _, e := range f.Entries {
+			all = append(all, string(e.Topic))
+		}
+		if next = f.Next; next == "" {
+			return strings.Join(all, " ")
+		}
+	}
+}
+
+func TestActivityFilters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		began := w.eventful().UnixMilli()
+		seconds := func(from, to int64) string { return fmt.Sprintf("from=%d&to=%d", began+1000*from, began+1000*to) }
+		for query, want := range map[string]string{
+			"":                    "action lost lost wait failure outage",
+			"kind=failure,outage": "failure outage",
+			"key=web/cart":        "action lost lost wait outage",
+			"prefix=billing/":     "failure outage",
+			"q=payROLL":           "failure",
+			"q=chat":              "action",
+			"q=alice":             "action",
+			"q=00-" + testTrace + "-00f067aa0ba902b7-01": "wait failure",
+			seconds(20, 30):   "outage",
+			seconds(125, 130): "wait",
+			seconds(70, 110):  "",
+		} {
+			if got := w.topics(query); got != want {
+				t.Errorf("%s: got %q, want %q", query, got, want)
+			}
+		}
+		for _, query := range []string{"kind=x", "from=x", "to=5", "from=5&to=5", "from=1&to=9999999999999999", "from=1&since=1h", "key=a+b", "limit=0"} {
+			if code := w.as(access.Viewer, http.MethodGet, "/activity?"+query, "").Code; code != http.StatusBadRequest {
+				t.Errorf("%s: status %d", query, code)
+			}
+		}
+
+		var f Activity
+		w.get("/activity?kind=failure", &f)
+		if len(f.Counts) != 5 || !f.Entries[0].Run || f.Buckets[56]["failure"] != 1 || f.Outages[0].To-f.Outages[0].From != 60_000 {
+			t.Errorf("got %+v", f)
+		}
+		var found Search
+		w.get("/search?q="+strings.ToUpper(testTrace), &found)
+		if len(found.Traces) != 2 || found.Traces[0].Key != "billing/Payroll" || !found.Traces[0].Run || found.Traces[1].Key != "web/cart" {
+			t.Errorf("got %+v", found.Traces)
+		}
+
+		d := readDescription(t)
+		for _, path := range []string{"/activity", "/timeline", "/history"} {
+			var got any
+			w.get(path, &got)
+			for _, fault := range d.check(path, d.Paths[path]["get"].Responses["200"].Content["application/json"].Schema, got) {
+				t.Error(fault)
+			}
+		}
+	})
+}
+
+func TestOnlyOperatorsSeeWhoActed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.eventful()
+		var f Activity
+		w.get("/activity?kind=action", &f)
+		if got := *f.Entries[0].Action; got != (PastAction{"force-release", "rejected", "stuck, again: see chat", "alice", "token 5"}) {
+			t.Errorf("got %+v", got)
+		}
+		for path, hidden := range map[string]string{"/activity": "alice", "/timeline": "alice", "/activity?q=alice": "stuck"} {
+			if body := w.as(access.Viewer, http.MethodGet, path, "").Body.String(); strings.Contains(body, hidden) {
+				t.Errorf("a viewer gets %s", body)
+			}
+		}
+	})
+}
+
+func TestActivityShowsTheCurrentOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.eventful()
+		for st, want := range map[node.State]int{follower: 1, fullDisk: 2} {
+			w.node.state = st
+			var f Activity
+			w.get("/activity?local=1&kind=outage", &f)
+			if len(f.Entries) != want || f.Entries[0].Ongoing != (want == 2) {
+				t.Errorf("%+v: got %+v", st, f.Entries)
+			}
+		}
+	})
+}
+
+func TestTotalsAreTrueForWhatTheyCover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		for i := range 200 { // for 20 minutes
+			c, token := w.startRun("k")
+			outcome := uint64(wire.OutcomeSucceeded)
+			if i%20 == 0 {
+				outcome = wire.OutcomeFailed
+			}
+			w.endRun(c, "k", token, wire.Options{Outcome: outcome})
+			time.Sleep(6 * time.Second)
+		}
+		time.Sleep(30 * time.Second)
+		whole := Totals{Since: 1230_000, Grants: 200, Succeeded: 190, Failed: 10}
+		process := whole
+		process.Program = "web"
+		for query, want := range map[string]Totals{
+			"key=k": whole, "client=web": whole, "client=10.0.0.9": whole, "": whole, "client=web[7]": process,
+			"key=k&since=15m": {Since: 930_000, WholeRange: true, Grants: 150, Succeeded: 143, Failed: 7},
+			"client=other":    {Since: 1230_000},
+		} {
+			var f Timeline
+			w.get("/timeline?"+query, &f)
+			if *f.Totals != want {
+				t.Errorf("%s: got %+v, want %+v", query, *f.Totals, want)
+			}
+		}
+	})
+}

@@ -1,0 +1,39 @@
+package api
+
+import "time"
+
+// Totals are the counts of a key, a program or the server, from Since until now.
+type Totals struct {
+	Since      int64  `json:"since_ms"`    // before now
+	WholeRange bool   `json:"whole_range"` // Since is not later than the start of the requested range
+	Program    string `json:"program,omitempty"`
+	Grants     uint64 `json:"grants"` // that have ended
+	Succeeded  uint64 `json:"succeeded"`
+	Failed     uint64 `json:"failed"`
+	Expired    uint64 `json:"expired"`
+	Timeout    uint64 `json:"timeout"`
+	Rejected   uint64 `json:"rejected"`
+	MaxWait    uint32 `json:"max_wait_ms"`
+}
+
+// TotalsOf adds up the minutes of the last span ms. Only the last counted ms are known completely. A minute can't be
+// divided, so the totals begin up to a minute before the range.
+func TotalsOf(list []Minute, span, counted int64) *Totals {
+	t := &Totals{Since: min(span, counted), WholeRange: counted >= span}
+	limit := t.Since
+	for _, m := range list {
+		endedBefore := m.Ago-time.Minute.Milliseconds() >= limit
+		if endedBefore {
+			continue
+		}
+		t.Since = max(t.Since, min(m.Ago, counted))
+		t.Grants += uint64(m.Released) + uint64(m.Expired)
+		t.Succeeded += uint64(m.Succeeded)
+		t.Failed += uint64(m.Failed)
+		t.Expired += uint64(m.Expired)
+		t.Timeout += uint64(m.Timeout)
+		t.Rejected += uint64(m.Busy) + uint64(m.Rejected)
+		t.MaxWait = max(t.MaxWait, m.MaxWait)
+	}
+	return t
+}

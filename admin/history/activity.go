@@ -1,0 +1,167 @@
+package history
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+)
+
+// Buckets is into how many parts an Activity divides its range.
+const Buckets = 60
+
+// Topic is a group of kinds of events.
+type Topic string
+
+// The topics.
+const (
+	TopicOutage    Topic = "outage"
+	TopicNode      Topic = "node"
+	TopicLeader    Topic = "leader"
+	TopicDeadlock  Topic = "deadlock"
+	TopicFailure   Topic = "failure"
+	TopicLost      Topic = "lost"
+	TopicWait      Topic = "wait"
+	TopicRejection Topic = "rejection"
+	TopicAction    Topic = "action"
+	TopicOther     Topic = "other"
+)
+
+// Topics lists all topics.
+var Topics = []Topic{
+	TopicOutage, TopicNode, TopicLeader, TopicDeadlock, TopicFailure, TopicLost, TopicWait, TopicRejection, TopicAction, TopicOther,
+}
+
+// Topic returns the topic of an unusual event.
+func (e *Event) Topic() Topic {
+	switch e.Kind {
+	case events.Outage:
+		return TopicOutage
+	case events.Leader:
+		return TopicLeader
+	case events.Started, events.NodeDown, events.NodeUp, events.NodeRemoved:
+		return TopicNode
+	case events.Deadlock, events.DeadlockEnded:
+		return TopicDeadlock
+	case events.Expired, events.Forced, events.NotCurrent:
+		return TopicLost
+	case events.Granted, events.Timeout, cancelled, disconnected:
+		return TopicWait
+	case events.Busy, events.Rejected, events.Gate:
+		return TopicRejection
+	case events.Action, events.CooldownEnded:
+		return TopicAction
+	}
+	if isFailure(e.Details) {
+		return TopicFailure
+	}
+	return TopicOther
+}
+
+// ActivityQuery selects the unusual events of the whole server. Empty filters select everything.
+type ActivityQuery struct {
+	From, To    int64    // Unix times in µs; To is later
+	Outages     []Outage // those to list, since only the caller knows of an ongoing one
+	Topics      []Topic
+	Key, Prefix string // outages match all keys
+	Text        string // in lower case
+	Operators   bool   // Text may match Event.Operator
+	Before      int64  // as in a Query
+	Limit       int
+}
+
+// Activity is the result of an ActivityQuery.
+type Activity struct {
+	Events  []Event // the newest first
+	More    int64   // as in a Timeline
+	Since   int64
+	Counts  map[Topic]int          // of all pages, whatever the query's topics
+	Buckets [Buckets]map[Topic]int // of all pages
+	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
+}
+
+// Activity returns what happened in a time range. It filters and sorts without the store's lock, because stored events
+// never change.
+func (s *Store) Activity(q ActivityQuery) Activity {
+	log, a := s.activityOf(&q)
+	var all, changes []Event
+	for _, e := range log {
+		if _, lasting := e.subject(); lasting {
+			changes = append(changes, *e)
+		} else if q.matches(e) {
+			all = append(all, *e)
+		}
+	}
+	for _, e := range appendOutages(withLengths(changes, time.Now().UnixMicro()), q.Outages) {
+		if q.matches(&e) {
+			all = append(all, e)
+		}
+	}
+	all = arranged(all)
+
+	a.Counts = map[Topic]int{}
+	for i := range all {
+		a.Counts[all[i].Topic()]++
+	}
+	if len(q.Topics) > 0 {
+		all = slices.DeleteFunc(all, func(e Event) bool { return !slices.Contains(q.Topics, e.Topic()) })
+	}
+	for i := range a.Buckets {
+		a.Buckets[i] = map[Topic]int{}
+	}
+	for i := range all {
+		part := float64(all[i].At-q.From) / float64(q.To-q.From)
+		a.Buckets[int(min(max(0, part*Buckets), Buckets-1))][all[i].Topic()]++
+	}
+	a.Events, a.More = page(all, q.Before, q.Limit)
+	nameOutages(a.Events, s.Outages(0))
+	return a
+}
+
+// activityOf reads what Activity needs under the store's lock.
+func (s *Store) activityOf(q *ActivityQuery) (log []*Event, a Activity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	counts := s.all
+	if q.Key != "" {
+		counts = nil
+		if k := s.keys[q.Key]; k != nil {
+			counts = k.minutes
+		}
+	}
+	for _, m := range counts {
+		if startOf(m.Minute+1) > q.From && startOf(m.Minute) <= q.To {
+			a.Omitted += int(m.Omitted)
+		}
+	}
+	a.Since = max(s.began, s.lost)
+	return slices.Clone(s.log), a
+}
+
+func (q *ActivityQuery) matches(e *Event) bool {
+	first, last := e.At-1000*e.Waited, e.At
+	if e.Begins() || e.Kind == events.Outage {
+		last += 1000 * e.Held
+	}
+	inRange := first <= q.To && last >= q.From
+	ofKey := (q.Key == "" || e.Key == q.Key) && strings.HasPrefix(e.Key, q.Prefix)
+	return inRange && (ofKey || e.Kind == events.Outage) && (q.Text == "" || q.hasText(e))
+}
+
+func (q *ActivityQuery) hasText(e *Event) bool {
+	has := func(texts ...string) bool {
+		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), q.Text) })
+	}
+	d := e.Details.For(e.Kind)
+	switch {
+	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
+	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
+	case e.Behind != nil && has(e.Behind.Client):
+	case e.Operator != nil && q.Operators && has(e.Operator.User, e.Operator.Target):
+	default:
+		return false
+	}
+	return true
+}

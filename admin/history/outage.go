@@ -1,0 +1,181 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+)
+
+const (
+	// termsMax is how many terms are kept.
+	termsMax = 500
+	// shortestOutage is the shortest gap between two terms that counts as an outage, in µs. Terms are less exact.
+	shortestOutage = 1e6
+)
+
+// Term is a time in which one node served without a break.
+//
+// Outages are the gaps between terms. Nobody may be running to record an outage when it begins, and the node that ends it
+// may learn only later who served before. A gap corrects itself when the other terms arrive.
+type Term struct {
+	Node  string `json:"node,omitempty"` // empty on a single server
+	From  int64  `json:"from"`           // Unix time in µs
+	Until int64  `json:"until"`          // when the node was last seen serving
+	Ended bool   `json:"ended,omitempty"`
+	Why   string `json:"why,omitempty"`   // it ended
+	First bool   `json:"first,omitempty"` // of its process
+
+	stamp int64
+}
+
+func (t Term) same(other Term) bool { return t.From == other.From && t.Node == other.Node }
+
+// Outage is a time in which no node served.
+type Outage struct {
+	From, To int64 // Unix times in µs
+	Ongoing  bool
+	Text     string
+}
+
+// Served stores a term, or its latest state.
+func (s *Store) Served(t Term) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tick(time.Now())
+	s.mergeTerm(t)
+}
+
+func (s *Store) mergeTerm(t Term) {
+	t.stamp = s.stamp
+	at, found := slices.BinarySearchFunc(s.terms, t, func(a, b Term) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Node, b.Node))
+	})
+	switch {
+	case !found:
+		s.terms = slices.Insert(s.terms, at, t)
+		s.terms = slices.Delete(s.terms, 0, max(0, len(s.terms)-termsMax))
+	case !s.terms[at].Ended && (t.Ended || t.Until > s.terms[at].Until):
+		s.terms[at] = t
+	}
+}
+
+func (s *Store) termsAfter(stamp int64) (changed []Term) {
+	for _, t := range s.terms {
+		if t.stamp > stamp {
+			changed = append(changed, t)
+		}
+	}
+	return changed
+}
+
+// Outages returns the outages that ended after a Unix time in µs, the oldest first.
+func (s *Store) Outages(since int64) []Outage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.outages(since)
+}
+
+func (s *Store) outages(since int64) (list []Outage) {
+	if len(s.terms) == 0 {
+		return nil
+	}
+	last := s.terms[0]
+	for _, next := range s.terms[1:] {
+		isGap := next.From-last.Until >= shortestOutage
+		if isGap && next.From >= since && !s.earlierReleaseServed(last.Until, next.From) {
+			list = append(list, Outage{From: last.Until, To: next.From, Text: last.end() + next.beginning(last)})
+		}
+		if next.Until > last.Until {
+			last = next
+		}
+	}
+	return list
+}
+
+// OutageUntil returns the outage from the end of the last term until now. Only the node's state can tell whether there
+// is one, because the copy of a term is always a little old.
+func (s *Store) OutageUntil(now time.Time) (_ Outage, found bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.terms) == 0 {
+		return Outage{}, false
+	}
+	last := slices.MaxFunc(s.terms, func(a, b Term) int { return cmp.Compare(a.Until, b.Until) })
+	o := Outage{From: last.Until, To: now.UnixMicro(), Ongoing: true, Text: last.end()}
+	return o, o.To-o.From >= shortestOutage && !s.earlierReleaseServed(o.From, o.To)
+}
+
+// earlierReleaseServed reports whether a release without terms has counted between two Unix times in µs.
+func (s *Store) earlierReleaseServed(from, to int64) bool {
+	return slices.ContainsFunc(s.all, func(m Minute) bool {
+		return m.Writer == 0 && m.Minute >= minuteOf(from) && m.Minute <= minuteOf(to)
+	})
+}
+
+// end begins the text of the outage after a term.
+func (t Term) end() string {
+	who := cmp.Or(t.Node, "the server")
+	if t.Why == "" {
+		return who + " stopped serving without notice"
+	}
+	return who + " stopped serving (" + t.Why + ")"
+}
+
+// beginning completes the text of the outage before a term.
+func (t Term) beginning(last Term) string {
+	switch {
+	case t.Node != last.Node:
+		return ", and " + t.Node + " took over"
+	case t.First:
+		return ", and served again after a restart"
+	}
+	return ", and served again"
+}
+
+// appendOutages appends an event for the beginning of each outage.
+func appendOutages(all []Event, outages []Outage) []Event {
+	for _, o := range outages {
+		all = append(all, Event{
+			At: o.From, Kind: events.Outage, Held: (o.To - o.From) / 1000, Text: o.Text, Outage: &o, Ongoing: o.Ongoing,
+		})
+	}
+	return all
+}
+
+// nameOutages sets the outage of the expired grants that have one as their cause.
+func nameOutages(list []Event, outages []Outage) {
+	for i := range list {
+		for k := range outages {
+			if outages[k].caused(&list[i]) {
+				list[i].Outage = &outages[k]
+			}
+		}
+	}
+}
+
+// caused reports whether an event is the expiry of a grant that the outage kept from being renewed. Holders renew after a
+// third of their lease, so a shorter outage can't be the cause.
+func (o *Outage) caused(e *Event) bool {
+	if e.Kind != events.Expired || e.Lease == 0 {
+		return false
+	}
+	lease := 1000 * e.Lease
+	heldThen := e.At-1000*e.Held <= o.To && e.At >= o.From
+	notRenewedSince := e.At-lease <= o.To+shortestOutage
+	return heldThen && notRenewedSince && o.To-o.From >= lease/3
+}
+
+// CauseOfLoss returns the outage that made the grant with a token expire, or nil.
+func (s *Store) CauseOfLoss(token uint64) *Outage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	at := slices.IndexFunc(s.log, func(e *Event) bool { return e.Kind == events.Expired && e.Token == token })
+	if at < 0 {
+		return nil
+	}
+	expiry := []Event{*s.log[at]}
+	nameOutages(expiry, s.outages(0))
+	return expiry[0].Outage
+}

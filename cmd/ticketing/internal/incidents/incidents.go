@@ -1,0 +1,124 @@
+// Package incidents records in the history what no request reports: when this node serves, which nodes are down, and
+// deadlocks. Start with Run.
+package incidents
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+const (
+	// tick is how often the node's state is read. The ends of an outage are that exact.
+	tick = 250 * time.Millisecond
+	// lookTicks is after how many ticks the members and the waiters are read.
+	lookTicks = 4
+	// frozen is the pause between two ticks after which the process counts as having been stopped.
+	frozen = 5 * time.Second
+)
+
+// Config configures Run.
+type Config struct {
+	State     func() node.State
+	Members   func() []replica.MemberState
+	Deadlocks func() []service.Deadlock
+	Describe  func(service.Deadlock) string
+	History   *history.Store
+	Record    func(events.Event) // adds an event to History, within a second
+	Logger    *slog.Logger
+}
+
+// watcher is the state of Run.
+type watcher struct {
+	Config
+	started time.Time
+
+	term     history.Term // the current or last one
+	serving  time.Time    // when the current term began; zero without one
+	lastTick time.Time
+
+	reported map[string]bool      // the nodes that this node has recorded as down
+	absent   map[uint64]time.Time // since when a recorded deadlock was not found, by its token
+}
+
+// Run records until the context ends.
+func Run(ctx context.Context, c Config) {
+	w := &watcher{Config: c, started: time.Now(), reported: map[string]bool{}}
+	w.Record(events.Event{Kind: events.Started, Holder: lock.Holder{Name: w.State().ID}})
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for n := 1; ; n++ {
+		st, now := w.State(), time.Now()
+		w.followTerm(st, now)
+		if n%lookTicks == 0 {
+			states := w.History.States()
+			w.lookAtNodes(st, states, now)
+			w.lookForDeadlocks(states, now)
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			w.endTerm("it was shut down")
+			return
+		}
+	}
+}
+
+// followTerm begins, extends or ends this node's term.
+func (w *watcher) followTerm(st node.State, now time.Time) {
+	if now.Sub(w.lastTick) >= frozen {
+		w.endTerm("its process did not run")
+	}
+	w.lastTick = now
+	if st.Outage() != nil {
+		w.endTerm(whyNotServing(st))
+		return
+	}
+	if w.serving.IsZero() {
+		w.serving = now
+		w.term = history.Term{Node: st.ID, From: now.UnixMicro(), First: w.term.From == 0}
+	}
+	w.term.Until = now.UnixMicro()
+	w.History.Served(w.term)
+}
+
+func whyNotServing(st node.State) string {
+	if st.Reason == "" {
+		return "it was no longer the leader"
+	}
+	return st.Reason
+}
+
+func (w *watcher) endTerm(why string) {
+	if w.serving.IsZero() {
+		return
+	}
+	w.serving = time.Time{}
+	w.term.Ended, w.term.Why = true, why
+	w.History.Served(w.term)
+}
+
+// servedFor reports whether this node has served for some time.
+func (w *watcher) servedFor(d time.Duration, now time.Time) bool {
+	return !w.serving.IsZero() && now.Sub(w.serving) >= d
+}
+
+// recordChange records the event that follows last, which is zero if there is none. The clocks of nodes differ, but the
+// new event must be the later one, or it would be recorded again and again.
+func (w *watcher) recordChange(e events.Event, last history.Event) {
+	lastAt := time.UnixMicro(last.At)
+	if earliest := lastAt.Add(time.Millisecond); e.At.Before(earliest) {
+		e.At = earliest
+	}
+	if last.Begins() {
+		e.Held = e.At.Sub(lastAt)
+	}
+	w.Record(e)
+}

@@ -1,0 +1,120 @@
+//go:build e2e
+
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// keptSecret is what the job prints. Its command line doesn't contain it.
+const keptSecret = "password=hunter42"
+
+func failWithSecret(t *testing.T, env []string) {
+	t.Helper()
+	cmd := programCommand(env, "run", "backup", "--overdue", "1h", "--keep-output", "--", "sh", "-c", `echo password=hunter$((6*7)) >&2; exit 3`)
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 3 {
+		t.Fatalf("run: %s", out)
+	}
+}
+
+func TestKeptOutputSurvivesAFailoverAndARestart(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 3, 0)
+	check := func(when string) {
+		t.Helper()
+		eventually(t, "the output "+when, func() bool { return strings.Contains(c.operate(c.leader(), "jobs", "backup").stdout, keptSecret) })
+	}
+	failWithSecret(t, c.env())
+	check("on the first leader")
+	first := c.leader()
+	others := c.others(first)
+	for _, n := range others {
+		eventually(t, "the copy of "+n.id, func() bool {
+			data, _ := os.ReadFile(filepath.Join(n.dir, ".runs"))
+			return bytes.Contains(unzipped(data), []byte(`"output"`))
+		})
+	}
+	c.kill(first)
+	check("after a failover")
+	for _, n := range others {
+		c.stop(n)
+	}
+	for _, n := range others {
+		c.start(n)
+	}
+	check("after a restart")
+}
+
+func TestKeptOutputIsNowhereElse(t *testing.T) {
+	var toPosts io.Writer
+	posts := readLines(t, &toPosts)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		toPosts.Write(append(body, '\n'))
+	}))
+	defer receiver.Close()
+	t.Setenv("OTEL_TRACES_EXPORTER", "console")
+	dir := t.TempDir()
+	s, env := consoleServer(t, "--data-dir", dir, "--log-level", "debug", "--trace-sample-ratio", "1",
+		"--webhook-url-file", writeFile(t, "url", receiver.URL))
+
+	watch := programCommand(env, "watch", "--json")
+	stream := readLines(t, &watch.Stdout)
+	if err := watch.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer watch.Wait()
+	defer watch.Process.Kill()
+	eventually(t, "the stream of events", func() bool {
+		ticketing(t, env, "release", "probe", acquireToken(t, env, "probe"))
+		return strings.Contains(stream.String(), "probe")
+	})
+
+	failWithSecret(t, env)
+	s.out.await("error.type=failed")
+	eventually(t, "the notification, the event and the output", func() bool {
+		return strings.Contains(posts.String(), "exit code 3") && strings.Contains(stream.String(), `"failed"`) &&
+			strings.Contains(ticketing(t, env, "jobs", "backup").stdout, keptSecret)
+	})
+	config := writeFile(t, "ticketing.toml", "data_dir = \""+dir+"\"\nadmin.listen = \""+s.adminAddr()+"\"\n")
+	places := unpacked(t, strings.NewReader(ticketing(t, nil, "support", "--config", config, "--output", "-").stdout))
+	if !strings.Contains(places["events.txt"], "exit code 3") {
+		t.Errorf("the support archive lacks the run: %s", places["events.txt"])
+	}
+	places["notifications"], places["events"], places["traces"], places["log"] = posts.String(), stream.String(), s.out.String(), s.log.String()
+	s.signal(syscall.SIGTERM)
+	s.wait()
+	filepath.WalkDir(dir, func(name string, _ fs.DirEntry, _ error) error { // with the raft log, the history and the audit log
+		if data, err := os.ReadFile(name); err == nil && filepath.Base(name) != ".runs" {
+			places[name] = string(data) + string(unzipped(data))
+		}
+		return nil
+	})
+	encoded := base64.StdEncoding.EncodeToString([]byte(keptSecret[:12]))
+	for place, text := range places {
+		if strings.Contains(text, keptSecret) || strings.Contains(text, encoded) {
+			t.Errorf("the output is in %s", place)
+		}
+	}
+}
+
+// unzipped returns as much of a file as gzip can read.
+func unzipped(file []byte) []byte {
+	r, err := gzip.NewReader(bytes.NewReader(file))
+	if err != nil {
+		return nil
+	}
+	data, _ := io.ReadAll(r)
+	return data
+}

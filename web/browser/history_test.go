@@ -1,0 +1,105 @@
+package browser
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+const failedTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
+
+// deadlockUntil lets two clients wait for each other until a condition is true.
+func deadlockUntil(t *testing.T, s *server, enough func() bool) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var holding, ended sync.WaitGroup
+	holding.Add(2)
+	for name, keys := range map[string][]string{"billing": {"orders", "stock"}, "warehouse": {"stock", "orders"}} {
+		b := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames[name]})
+		ended.Go(func() {
+			b.Hold(ctx, keys[:1], client.HoldOptions{}, func(ctx context.Context, _ []*client.Ticket) error {
+				holding.Done()
+				holding.Wait()
+				b.Hold(ctx, keys[1:], client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil })
+				return nil
+			})
+		})
+	}
+	defer ended.Wait()
+	defer cancel()
+	eventually(t, "the deadlock", enough)
+}
+
+func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	has := func(query string) func() bool {
+		return func() bool {
+			var f struct{ Entries []any }
+			return s.get(tokens["viewer"], "/activity?"+query, &f) == nil && len(f.Entries) > 0
+		}
+	}
+	fail := func(key string) {
+		cmd := exec.Command(program, "run", "--addr", s.client, key, "--overdue", "26h", "--", "sh", "-c", "exit 3")
+		cmd.Env = append(cmd.Environ(), "TRACEPARENT=00-"+failedTrace+"-00f067aa0ba902b7-01")
+		cmd.Run()
+	}
+	fail("billing/<b>payroll")
+	deadlockUntil(t, s, has("kind=deadlock"))
+	elected := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]})
+	var during time.Time
+	elected.Hold(t.Context(), []string{"election"}, client.HoldOptions{Lease: 5 * time.Second}, func(ctx context.Context, _ []*client.Ticket) error {
+		s.signal(syscall.SIGTERM)
+		<-s.ended
+		<-ctx.Done() // the lock is lost
+		during = time.Now()
+		return nil
+	})
+	elected.Close()
+	s.restart()
+	eventually(t, "the lost lock", has("kind=lost"))
+	credential := filepath.Join(t.TempDir(), "credential")
+	save(t, credential, []byte(tokens["admin"]))
+	reset := exec.Command(program, "jobs", "reset", "billing/<b>payroll", "--reason", "the table exists now",
+		"--admin", "http://"+s.admin, "--credential-file", credential)
+	if out, err := reset.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.click(`.rail a[href="#/history"]`)
+	w.awaitText("Clients waited for each other")
+	box := eval[[]float64](w, "((r) => [r.right, r.y + r.height / 2])(document.querySelector('.scrub-area').getBoundingClientRect())")
+	w.do(chromedp.MouseClickXY(box[0]-1, box[1]))
+	w.await("location.hash.includes('at=') && document.querySelector('.history-moment .story')")
+	w.awaitText("No locks were granted for")
+
+	w.to(fmt.Sprintf("/history?at=%d&from=%d&to=%d", during.UnixMilli(), during.UnixMilli()-60_000, time.Now().UnixMilli()))
+	w.await("document.querySelector('.history-moment .story')?.textContent.startsWith('No locks were granted')")
+	for _, text := range []string{"served again after a restart", "It could not renew in the outage of", "<b>payroll", "the table exists now"} {
+		w.awaitText(text)
+	}
+	w.review(t, "history-at")
+
+	const rows = "document.querySelectorAll('.history-list tbody tr').length"
+	w.click("[data-topic=failure]")
+	w.await(rows + " === 1 && document.querySelector('.history-list a[href^=\"#/run?\"]')")
+	w.button("Follow")
+	fail("billing/invoices")
+	w.await(rows + " === 2")
+	w.click("[data-topic=failure]")
+	w.fill(`input[type="search"]`, failedTrace)
+	w.await(rows + " === 2")
+	w.awaitText("Open the spans of this trace")
+	w.to("/history?q=nothing+has+this")
+	w.button("Clear the filters")
+	w.await(rows + " > 5")
+}
