@@ -74,7 +74,7 @@ impl Server {
     }
 
     /// Takes a lock from all its holders, as an operator can, and the next waiter gets it. The holders notice at
-    /// once: their [`Lock`](crate::Lock) expires, and `hold` drops its work and fails with `Lost`.
+    /// once: their [`Lock`] expires, and `hold` drops its work and fails with `Lost`.
     ///
     /// # Panics
     ///
