@@ -20,7 +20,7 @@ const (
 
 // Answer is a receiver's response. Its body can contain secrets, so it is never logged.
 type Answer struct {
-	Status int // 0 if there was no response
+	Status int // 0 without a response
 	Body   string
 }
 
