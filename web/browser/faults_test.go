@@ -34,6 +34,13 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	}
 	// The new leader performs actions.
 	forceRelease(w, "held-through", "the test is over")
+
+	// The charts show the election as an outage, not as missing data.
+	w.await("document.querySelector('.over .down') && document.querySelector('.legend').textContent.includes('outage')")
+	w.to("/")
+	w.await(`/began at .* and lasted \d/.test(document.querySelector('.outages')?.innerText)`)
+	w.do(evaluate("document.querySelector('.outages').scrollIntoView({block: 'center'})"))
+	save(t, filepath.Join(artefacts, "overview-outage.png"), w.screenshot())
 }
 
 // After a failover, each node's console shows the earlier entries of the audit log, and which

@@ -164,7 +164,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	w.inspect("jobs", axe)
 	if *update {
 		w.setTheme(theme{width: 1440, height: 780})
-		save(t, filepath.Join("..", "..", "docs", "images", "console-jobs.png"), w.screenshot())
+		w.savePicture("jobs")
 	}
 	w.button("1 overdue")
 	w.await("document.querySelectorAll('[data-job]').length === 1")

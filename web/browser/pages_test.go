@@ -3,7 +3,6 @@ package browser
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -37,7 +36,7 @@ var allPages = []consolePage{
 // with the content security policy and has no serious accessibility problems.
 func TestAllPagesInAllThemes(t *testing.T) {
 	c := startCluster(t)
-	if *update { // for the picture of the overview
+	if *update { // for the pictures
 		leads, _ := c.leader()
 		restoreJobs(t, leads, c.tokens["admin"], exampleJobs[1:])
 	}
@@ -74,23 +73,8 @@ func TestAllPagesInAllThemes(t *testing.T) {
 		})
 	}
 	w.t = t
-	if !*update {
-		return
-	}
-	// The height includes the legends of the charts.
-	w.setTheme(theme{width: 1440, height: 964})
-	for name, path := range map[string]string{"overview": "/", "key": "/key?key=monthly-report", "deploy": "/deploy"} { // now that the charts have data
-		w.to("/none")
-		w.to(path)
-		if name == "key" {
-			const wait = "[...document.querySelectorAll('.entries tbody tr')].slice(2).find((r) => r.textContent.includes(' for '))?.querySelector('a')"
-			w.await(wait)
-			w.do(evaluate(wait + ".click()"))
-			w.await("document.querySelector('.why')")
-		} else {
-			w.await(allPages[slices.IndexFunc(allPages, func(p consolePage) bool { return p.name == name })].shows)
-		}
-		save(t, filepath.Join("..", "..", "docs", "images", "console-"+name+".png"), w.screenshot())
+	if *update { // now that the charts have data
+		savePictures(w, c)
 	}
 }
 
@@ -135,7 +119,9 @@ func (b *tab) cut(t testing.TB, th theme) {
 		t.Errorf("%s: cut off: %s", th.name, text)
 	}
 	if th.width < 500 {
-		for _, text := range eval[[]string](b, `[...document.querySelectorAll('main button:not(th button)')].filter((e) => e.offsetHeight > 0 && e.offsetHeight < 40).map((e) => e.textContent)`) {
+		for _, text := range eval[[]string](b, `[...document.querySelectorAll('main button:not(th button)')]
+			.map((e) => e.closest('.ranking tr') ?? e) // there, the whole row is the button's target
+			.filter((e) => e.offsetHeight > 0 && e.offsetHeight < 40).map((e) => e.textContent)`) {
 			t.Errorf("%s: too small for a touch screen: %s", th.name, text)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,47 +18,51 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 )
 
-// chat receives the server's notifications, and shows their link on a page of its own.
-type chat struct {
+// pager receives the server's notifications like an Alertmanager, which gets them without a chat's delay.
+// It shows the first link to a run on a page of its own.
+type pager struct {
 	t     *testing.T
 	url   string
-	texts output
+	links output
 }
 
-// startWithChat starts a server that posts to a chat.
-func startWithChat(t *testing.T, args ...string) (*server, credentials, *chat) {
+// startWithPager starts a server that notifies a pager.
+func startWithPager(t *testing.T, args ...string) (*server, credentials, *pager) {
 	t.Helper()
-	c := &chat{t: t}
-	receiver := httptest.NewServer(c)
+	p := &pager{t: t}
+	receiver := httptest.NewServer(p)
 	t.Cleanup(receiver.Close)
-	c.url = receiver.URL
-	file := filepath.Join(t.TempDir(), "url")
-	save(t, file, []byte(c.url))
-	s, tokens := startSingle(t, append(args, "--data-dir", t.TempDir(), "--webhook-url-file", file)...)
-	return s, tokens, c
+	p.url = receiver.URL
+	urlFile, config := filepath.Join(t.TempDir(), "url"), filepath.Join(t.TempDir(), "ticketing.toml")
+	save(t, urlFile, []byte(p.url))
+	save(t, config, fmt.Appendf(nil, "[[webhook.receiver]]\nname = 'pager'\nformat = 'alertmanager'\nurl_file = %q", urlFile))
+	s, tokens := startSingle(t, append(args, "--data-dir", t.TempDir(), "--config", config)...)
+	return s, tokens, p
 }
 
-func (c *chat) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p *pager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
-		fmt.Fprintf(w, `<!doctype html><a href="%s">Open</a>`, html.EscapeString(c.findLink()))
+		fmt.Fprintf(w, `<!doctype html><a href="%s">Open</a>`, html.EscapeString(p.findLink()))
 		return
 	}
-	var message struct{ Text string }
-	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
-		c.t.Errorf("notification: %v", err)
+	var alerts []struct{ GeneratorURL string }
+	if err := json.NewDecoder(r.Body).Decode(&alerts); err != nil {
+		p.t.Errorf("notification: %v", err)
 	}
-	io.WriteString(&c.texts, message.Text+"\n")
+	for _, alert := range alerts {
+		fmt.Fprintln(&p.links, alert.GeneratorURL)
+	}
 }
 
-var runLink = regexp.MustCompile(`http://[^\s|>]+#/run\?[^\s|>]+`)
+var runLink = regexp.MustCompile(`.*#/run\?.*`)
 
-func (c *chat) findLink() string { return html.UnescapeString(runLink.FindString(c.texts.String())) }
+func (p *pager) findLink() string { return runLink.FindString(p.links.String()) }
 
 // link waits for the first link to a run.
-func (c *chat) link() string {
-	c.t.Helper()
-	eventually(c.t, "a notification links to a run", func() bool { return c.findLink() != "" })
-	return c.findLink()
+func (p *pager) link() string {
+	p.t.Helper()
+	eventually(p.t, "a notification links to a run", func() bool { return p.findLink() != "" })
+	return p.findLink()
 }
 
 // job is a process of "ticketing run".
@@ -124,7 +127,7 @@ func fact(name string) string {
 
 // On a phone without a session, the link of a notification leads through the sign-in to the reason of the failure.
 func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
-	s, tokens, chat := startWithChat(t, "--admin-log-url", "https://logs.example/search?q={key}")
+	s, tokens, pager := startWithPager(t, "--admin-log-url", "https://logs.example/search?q={key}")
 	const reason = `relation "<b>ledger</b>" does not exist`
 	script := fmt.Sprintf(`seq -f 'imported row %%g' 500; printf '\033[31mERROR:\033[0m %%s\n' '%s'; exit 3`, reason)
 	s.runJob(script, "billing/pay&roll", "--overdue", "26h", "--keep-output").awaitEnd(t)
@@ -132,7 +135,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	w := openTab(t)
 	w.expects("/api/v1/session")
 	w.setTheme(themes[2])
-	w.open(chat.link())
+	w.open(pager.link())
 	signIn := func(role string) {
 		w.fill(`input[name="token"]`, tokens[role])
 		w.click(`button[type="submit"]`)
@@ -140,7 +143,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	}
 	signIn("viewer")
 	w.awaitText("you need the role operator")
-	w.awaitText("1 job needs attention")
+	w.await("document.querySelector('.strip .job-alerts')?.innerText === '1 job'")
 	if eval[bool](w, "/ledger|Pause…/.test(document.body.innerText)") {
 		t.Error("a viewer sees the output or an action")
 	}
@@ -163,23 +166,25 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	w.click(".job-runs tbody a")
 	w.click(`.run-facts a[href$="` + exampleTrace + `"]`)
 	w.await("document.querySelector('.waterfall')")
+	w.to("/keys?q=" + exampleTrace)
+	w.click(".found-trace a[href^='#/run']")
+	w.awaitOnFirstScreen(reason)
 }
 
 // From the link of a notification, one dialog stops a hung job and keeps the next machine from starting it.
 func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
-	s, tokens, chat := startWithChat(t)
+	s, tokens, pager := startWithPager(t)
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	flags := []string{"backup", "--once-per", "24h", "--warn-after", "1s", "--lease", "200s"}
 	hung := s.runJob("trap 'echo cleaned up; exit 1' TERM; sleep 600 & wait", flags...)
-	chat.link()
+	pager.link()
 	next := s.runJob("echo second copy", flags...)
 
-	// The chat is another site, so the first request has no cookie.
-	w.open(strings.Replace(chat.url, "127.0.0.1", "localhost", 1))
+	// The pager is another site, so the first request has no cookie.
+	w.open(strings.Replace(pager.url, "127.0.0.1", "localhost", 1))
 	w.do(evaluate("document.querySelector('a').click()"))
 	eventually(t, "the page says that the run is slow", func() bool { return strings.Contains(w.text(), "longer than its limit of 1 s") })
-	w.inspect("run-slow", "")
 	w.button("Stop…")
 	w.fill(`dialog input[name="reason"]`, "the NAS hangs")
 	w.inspect("stop-dialog", loadAxe(t))
@@ -230,5 +235,4 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	w.await(fact("Client") + " === 'web-1 legacy'")
 	w.button("Stop…")
 	w.awaitText("This holder can't be asked to stop")
-	w.inspect("cannot-stop", "")
 }

@@ -39,12 +39,15 @@ export function summary(series, unit) {
 }
 
 /**
- * @param {{label: string, unit: string, series: Series[], step: number, newest: number, points: number, leaders: {ago_ms: number, id: string}[]}} props
+ * @param {{label: string, unit: string, series: Series[], step: number, newest: number, points: number, leaders: {ago_ms: number, id: string}[],
+ *   outages: Api.Outage[]}} props
  *   newest: time of the last point, by Date.now(); leaders: changes of leadership
  */
-export function Chart({ label, unit, series, step, newest, points, leaders }) {
+export function Chart({ label, unit, series, step, newest, points, leaders, outages }) {
   const marks = useRef(/** @type {{at: number, text: string}[]} */ ([]));
   marks.current = leaders.map((l) => ({ at: (Date.now() - l.ago_ms) / 1000, text: l.id || 'no leader' }));
+  const bands = useRef(outages);
+  bands.current = outages;
   const host = useRef(/** @type {HTMLDivElement | null} */ (null));
   const plot = useRef(/** @type {any} */ (null));
   useEffect(() => {
@@ -52,7 +55,7 @@ export function Chart({ label, unit, series, step, newest, points, leaders }) {
     if (!element) return;
     const draw = () => {
       plot.current?.destroy();
-      plot.current = new window.uPlot({ ...options(element, series, unit, label), hooks: { draw: [(/** @type {any} */ u) => mark(u, marks.current)] } }, data(series, unit, step, newest, points), element);
+      plot.current = new window.uPlot({ ...options(element, series, unit, label), hooks: { draw: [(/** @type {any} */ u) => { shade(u, bands.current); mark(u, marks.current); }] } }, data(series, unit, step, newest, points), element);
     };
     draw();
     const sized = new ResizeObserver(() => plot.current?.setSize({ width: element.clientWidth, height }));
@@ -132,6 +135,27 @@ function options(element, series, unit, label) {
     ],
     title: undefined, id: `plot-${label.replaceAll(/\W/g, '-')}`,
   };
+}
+
+/** Draws outages as bands, so that they don't look like missing data. @param {any} u @param {Api.Outage[]} outages */
+function shade(u, outages) {
+  const { ctx, bbox } = u, dots = window.devicePixelRatio;
+  const style = getComputedStyle(document.documentElement);
+  ctx.save();
+  ctx.fillStyle = style.getPropertyValue('--bad').trim();
+  ctx.font = `600 ${11 * dots}px ${style.getPropertyValue('--sans').trim()}`;
+  ctx.textAlign = 'center';
+  ctx.textBaseline = 'middle';
+  for (const { from_ms, to_ms } of outages) {
+    const left = Math.max(bbox.left, u.valToPos(from_ms / 1000, 'x', true));
+    const width = Math.min(bbox.left + bbox.width, u.valToPos(to_ms / 1000, 'x', true)) - left;
+    if (width < 0) continue;
+    ctx.globalAlpha = 0.2;
+    ctx.fillRect(left, bbox.top, Math.max(width, 3 * dots), bbox.height);
+    ctx.globalAlpha = 1;
+    if (ctx.measureText('outage').width < width) ctx.fillText('outage', left + width / 2, bbox.top + bbox.height / 2);
+  }
+  ctx.restore();
 }
 
 /** Marks changes of leadership. @param {any} u @param {{at: number, text: string}[]} marks */

@@ -29,8 +29,10 @@ function serverState() {
 function JobAlerts() {
   const jobs = overview.value?.data.health.jobs;
   if (!jobs || stale.value) return null;
-  const text = jobs.alerting === 1 ? '1 job needs attention' : `${count(jobs.alerting)} jobs need attention`;
-  return html`<a class="job-alerts" href="#/jobs" title=${jobs.message}><${Badge} kind="bad">${text}</${Badge}></a>`;
+  const [subject, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need'];
+  return html`<a class="job-alerts" href="#/jobs" title=${jobs.message}>
+    <${Badge} kind="bad"><span>${subject}<span class="wide"> ${verb} attention</span></span></${Badge}>
+  </a>`;
 }
 
 /** @param {{of: Api.Node}} props */

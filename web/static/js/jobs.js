@@ -75,6 +75,12 @@ export function reason(job) {
   return job.text === job.state ? '' : keyText(job.text.replace(`${words(job.state)}: `, ''));
 }
 
+/** Is like reason, for pages that have a note about the pause. @param {Api.Job} job */
+export function headline(job) {
+  if (job.state !== 'paused') return reason(job);
+  return currentRun(job) ? 'its current run goes on, and new ones are skipped' : 'its runs are skipped';
+}
+
 /** Returns the run that has not ended, if there is one. @param {Api.Job} job */
 export function currentRun(job) {
   return job.last_run?.outcome === 'running' ? job.last_run : undefined;

@@ -1,6 +1,5 @@
 // The output that a run has sent with its failure.
 import { html } from './ui.js';
-import { bytes } from './format.js';
 import { outputParts } from './output-text.js';
 import { answered, useApi } from './parts/data.js';
 import { hasRole, session } from './state.js';
@@ -29,12 +28,12 @@ export function Output({ of: { key, run, has_output: hasOutput } }) {
 
 /** @param {{query: {key: string, token: string}}} props */
 function OutputText({ query }) {
-  return answered(useApi('/run/output', query, 0), ({ output, bytes: length }) => {
+  return answered(useApi('/run/output', query, 0), ({ output, bytes }) => {
     const parts = outputParts(output).map(({ text, escape }) =>
       escape ? html`<span class="escape">${text}</span>` : text,
     );
     return html`<figure class="output">
-      <figcaption>Output${length >= maxOutput && html`<span class="muted">, the last ${bytes(length)}</span>`}</figcaption>
+      <figcaption>Output${bytes >= maxOutput && html`<span class="muted">, the last ${maxOutput / 1024} KiB</span>`}</figcaption>
       <div tabindex="0" role="region" aria-label="Output"><pre>${parts}</pre></div>
     </figure>`;
   });

@@ -18,7 +18,14 @@ export function Found({ q, match }) {
     return () => clearTimeout(timer);
   }, [wanted]);
   const { data } = usePoll(path, 10000);
-  return html`<${Clients} q=${q} past=${data?.programs ?? []}/>${data?.matched > 0 && html`<${PastKeys} of=${data}/>`}`;
+  return html`<${FoundTraces} list=${data?.traces ?? []}/><${Clients} q=${q} past=${data?.programs ?? []}/>${data?.matched > 0 && html`<${PastKeys} of=${data}/>`}`;
+}
+
+/** What is known of the trace whose ID was typed. @param {{list: NonNullable<Api.Search['traces']>}} props */
+function FoundTraces({ list }) {
+  return list.map(({ id, key, token = '', run, in_memory }) => html`<p class="clients found-trace"><span class="muted">In this trace:</span><${Key} of=${key} whole/>
+    ${run && html`<a class="badge" href=${href('/run', { key, token })}>its run</a>`}
+    ${in_memory && html`<a class="badge" href=${href('/traces', { id })}>its spans</a>`}</p>`);
 }
 
 /** Programs whose names match, because many users look for a job instead of a key. @param {{q: string, past: {name: string}[]}} props */

@@ -74,7 +74,7 @@ function CannotStop({ of: { key, client, job }, onClose }) {
         <li>Or force a release on the page of <${Key} of=${key} whole />. Two copies can then run at once.</li>
       </ul>
     </div>
-    <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
+    <div class="buttons"><button type="button" class="primary" autofocus onClick=${onClose}>Close</button></div>
   </${Dialog}>`;
 }
 

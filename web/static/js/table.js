@@ -4,7 +4,7 @@
  * A row from the server.
  * @typedef {{key: string, held: boolean, token: string, owner: string, client: string, address: string,
  *   held_for_ms: number, lease_ms: number, expires_in_ms: number, renewals: number, waiters: number, oldest_wait_ms: number,
- *   in_progress: boolean, cooldown_ms?: number, cooldown_token?: string, holders?: number, slots?: number, note?: string}} Row
+ *   in_progress: boolean, cooldown_ms?: number, cooldown_token?: string, holders?: number, slots?: number, note?: string, paused?: boolean}} Row
  *
  * A row with absolute times on the server's clock. The deadline is the end of its lease or cooldown.
  * @typedef {Row & {granted: number, deadline: number, waiting: number}} Timed

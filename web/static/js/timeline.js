@@ -22,6 +22,11 @@ export function whyLink(key, at) {
   return href('/key', { key, at: String(Math.round(at)) });
 }
 
+/** @param {number} at by Date.now() @param {string} key */
+function historyLink(at, key) {
+  return href('/history', { key, at: String(Math.round(at)) });
+}
+
 /**
  * @param {{of: {key: string} | {client: string}, held?: Entry[], idle?: number}} props
  * held: the grants that have not ended; idle: ms since the last grant, which the default range includes
@@ -59,7 +64,8 @@ export function Timeline({ of, held = [], idle = 0 }) {
       ${pages.length > 0 && html`<button type="button" class="small" onClick=${() => setPages([])}>Back to now</button>`}
       ${'key' in of && html`<a class="more" href=${`#/traces?${new URLSearchParams(of)}`}>Traces of this key</a>`}</header>
     <${Answer} of=${answer}>${() => html`
-      ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">Nothing is known about ${moment(new Date(at), new Date())}.</p>`)}
+      ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">No entry is listed at ${moment(new Date(at), new Date())}: short waits are kept only for the last 16 holders.${' '}
+        <a href=${historyLink(at, 'key' in of ? of.key : '')}>Show this time in History</a></p>`)}
       ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} lockKey=${of.key} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
       ${answer.data.totals && html`<${Totals} of=${answer.data.totals}/>`}
       ${list.length === 0 ? html`<${Empty} title="No events in this time"/>` : html`<${Table} list=${list} chosen=${chosen} keys=${!('key' in of)}/>`}
@@ -94,7 +100,7 @@ export function Why({ of: e, children }) {
   const { name, code, means, tone } = resultOf(e);
   const ending = e.released_by ? `another client released it: ${whoText(e.released_by)}` : endings[e.kind];
   return html`<div class="why" role="status"><p>
-      ${granted ? (e.waited >= longWait ? html`${who} waited ${waited} because ${by}.` : html`${who} got the lock without a long wait.`)
+      ${granted ? (e.waited >= longWait || (e.waited > 0 && e.holder) ? html`${who} waited ${waited} because ${by}.` : html`${who} got the lock without a long wait.`)
       : failures[e.kind] && e.waited > 0 ? html`${who} ${failures[e.kind]} ${waited}${e.text && ` (${keyText(e.text)})`}, while ${by}.`
       : e.kind === 'cooldown_ended' ? 'An operator ended the cooldown.'
       : html`${who}: ${e.kind.replace('_', ' ')}${e.text && `, ${keyText(e.text)}`}.`}</p>
@@ -114,7 +120,7 @@ function Table({ list, chosen, keys }) {
   return html`<div class="scroll entries" ref=${box} tabindex="0"><table><thead><tr><th scope="col">Time</th><th scope="col">${keys ? 'Key' : 'Client'}</th><th scope="col" class="wider">Waited</th><th scope="col" class="num wide">Held for</th><th scope="col">Result</th></tr></thead>
     <tbody>${list.map((e) => html`<tr class="row" key=${e.id} aria-current=${e === chosen ? 'true' : undefined}>
       <td class="mono">${e.key ? html`<a href=${whyLink(e.key, e.at)} title="Why did it wait?">${moment(new Date(e.at), new Date())}</a>` : moment(new Date(e.at), new Date())}</td>
-      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : e.kind === 'action' || e.kind === 'cooldown_ended' ? html`<span class="muted">an operator</span>` : html`<${Who} of=${e} brief/>`}${e.note && html`<div class="muted detail"><${Name} of=${e.note}/></div>`}
+      ${e.key ? html`<td class="of-key">${keys ? html`<${Key} of=${e.key}/>` : e.kind === 'action' || e.kind === 'cooldown_ended' ? html`<a href=${historyLink(e.at, e.key)}>an operator: who and why</a>` : html`<${Who} of=${e} brief/>`}${e.note && html`<div class="muted detail"><${Name} of=${e.note}/></div>`}
         ${e.released_by && html`<div class="releaser detail"><span class="late">released by</span> <${Who} of=${e.released_by} brief=${e.released_by.client !== e.client}/></div>`}<div class="narrow early">${waited(e)}</div></td><td class="waited wider">${waited(e)}</td>
         <td class="num wide">${e.kind === 'held' ? html`<span class="muted">until now</span>` : e.until ? duration(e.until - e.at) : '–'}</td>` : html`<td class="prose">${e.kind === 'leader' && 'New leader: '}${keyText(e.text)}</td><td class="wider"></td><td class="wide"></td>`}
       <td>${e.kind === 'held' ? html`<${Badge} kind="accent">holds it</${Badge}>` : html`<${Result} of=${e}/>`}${e.slots && html` <span class="muted detail">${modeOf(e.slots)}</span>`}${e.cooldown && html`<div class="muted cooled">cooldown <span>${duration(e.cooldown)}</span></div>`}</td></tr>`)}</tbody></table></div>`;
@@ -122,6 +128,7 @@ function Table({ list, chosen, keys }) {
 
 /** @param {Entry} e */
 function waited(e) {
-  if (e.waited < longWait) return html`<span class="muted">${e.waited ? duration(e.waited) : '–'}</span>`;
-  return html`<b>${duration(e.waited)}</b>${e.holder && html` <span class="muted">for</span> ${e.holder.cooling ? 'the cooldown' : html`<${Who} of=${e.holder} brief/>`}`}`;
+  if (!e.waited) return html`<span class="muted">–</span>`;
+  const time = e.waited < longWait ? html`<span class="muted">${duration(e.waited)}</span>` : html`<b>${duration(e.waited)}</b>`;
+  return html`${time}${e.holder && html` <span class="muted">for</span> ${e.holder.cooling ? 'the cooldown' : html`<${Who} of=${e.holder} brief/>`}`}`;
 }

@@ -71,7 +71,7 @@ export function Lease({ of }) {
 export function KeyState({ of }) {
   if (of.holders) return html`<${Badge}>${of.slots === unlimited ? `shared by ${count(of.holders)}` : `${count(of.holders)} of ${count(of.slots ?? 1)} slots`}</${Badge}>`;
   if (of.held) return html`<${Who} of=${of} brief/>`;
-  return html`<${Badge}>${of.cooldown_ms ? 'cooling down' : of.in_progress ? 'granting' : 'free'}</${Badge}>`;
+  return html`<${Badge}>${of.paused ? 'job paused' : of.cooldown_ms ? 'cooling down' : of.in_progress ? 'granting' : 'free'}</${Badge}>`;
 }
 
 /** The result of an acquire or a grant. The normal cases have no highlight. @param {{of: Parameters<typeof resultOf>[0]}} props */

@@ -3,7 +3,7 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Title, Who } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
-import { JobState, ago, at, currentRun, inWords, reason, schedule, setting, until } from '../jobs.js';
+import { JobState, ago, at, currentRun, headline, inWords, schedule, setting, until } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -42,7 +42,7 @@ function Summary({ of: job }) {
   const steps = job.advice?.split('\n').map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
   return html`<section class="card verdict">
-    <p class="job-states job-verdict"><${JobState} of=${job.state} />${job.state !== 'paused' && reason(job)}</p>
+    <p class="job-states job-verdict"><${JobState} of=${job.state} />${headline(job)}</p>
     <${PauseNote} of=${job.pause} />
     <${StopNote} of=${job.stop} pending />
     ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}
@@ -155,7 +155,10 @@ function alertFacts(job) {
   ];
 }
 
-/** Reset and Forget. The server rejects both during a run. @param {{of: Api.Job, onChanged: () => void}} props */
+/**
+ * Reset and Forget. The server rejects both during a run, and Forget during a pause.
+ * @param {{of: Api.Job, onChanged: () => void}} props
+ */
 function RecordActions({ of: job, onChanged }) {
   const [dialog, setDialog] = useState(/** @type {object | null} */ (null));
   const name = html`<${Key} of=${job.key} whole link=${false} />`;
@@ -180,10 +183,11 @@ function RecordActions({ of: job, onChanged }) {
   };
   const canReset = Boolean(job.period_ms || job.schedule) || job.state === 'impossible';
   const running = currentRun(job) !== undefined;
+  const obstacle = running || job.pause !== undefined;
   return html`<div class="record-actions">
     ${canReset && html`<button type="button" class="small" disabled=${running} onClick=${() => setDialog(reset)}>Reset…</button>`}
-    <button type="button" class="small danger" disabled=${running} onClick=${() => setDialog(forget)}>Forget…</button>
-    ${running && html`<small class="muted">Not during a run</small>`}
+    <button type="button" class="small danger" disabled=${obstacle} onClick=${() => setDialog(forget)}>Forget…</button>
+    ${obstacle && html`<small class="muted">Not during ${running ? 'a run' : 'a pause'}</small>`}
     ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}
   </div>`;
 }

@@ -76,7 +76,7 @@ export function Keys() {
 
   return html`<${Title} title="Keys" question="Keys that are held, cooling down or waited for"/>
     <div class="toolbar" role="search">
-      <input type="search" aria-label="Search keys and clients" placeholder="Search keys and clients   /" value=${v.q} maxlength="128" spellcheck=${false}
+      <input type="search" aria-label="Search keys, clients and trace IDs" placeholder="Key, client or trace ID   /" value=${v.q} maxlength="128" spellcheck=${false}
         onInput=${(/** @type {InputEvent} */ e) => change({ q: /** @type {HTMLInputElement} */ (e.target).value })}/>
       <select class="wide" aria-label="Match" value=${v.match} onChange=${(/** @type {Event} */ e) => change({ match: /** @type {HTMLSelectElement} */ (e.target).value })}>
         <option value="substring">contains</option><option value="prefix">starts with</option><option value="glob">pattern (* and ?)</option></select>

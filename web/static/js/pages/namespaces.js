@@ -2,6 +2,7 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Answer, Badge, Key, Who, usePoll } from '../ui.js';
 import { count, duration, fine, keyText } from '../format.js';
+import { Time } from '../parts/time.js';
 import { ReleaseAll } from '../release.js';
 import { feed, hasRole, href } from '../state.js';
 
@@ -30,7 +31,7 @@ export function Namespaces() {
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   const onRelease = hasRole('admin') ? select : undefined;
   return html`<${Title} title="Namespaces" question="Who uses this server, and how much of their quotas"/>
-    <${Answer} of=${spaces}>${(/** @type {{namespaces: Namespace[]}} */ d) => html`<${Quotas} list=${d.namespaces}/><${Denials} list=${d.namespaces}/>`}</${Answer}>
+    <${Answer} of=${spaces}>${(/** @type {Api.NamespaceList} */ d) => html`<${Quotas} list=${d.namespaces} since=${d.totals_since}/><${Denials} list=${d.namespaces}/>`}</${Answer}>
     ${spaces.data && html`<${Answer} of=${usage}>${(/** @type {{locks: Summary, waiters: Summary}} */ d) => html`<div class="grid below">
       <${Largest} what="Locks" by="client" of=${d.locks} onRelease=${onRelease}/><${Largest} what="Locks" by="prefix" of=${d.locks} onRelease=${onRelease}/>
       <${Largest} what="Waiters" by="client" of=${d.waiters}/><${Largest} what="Waiters" by="prefix" of=${d.waiters}/></div>`}</${Answer}>`}
@@ -42,14 +43,15 @@ function Prefix({ of }) {
   return of ? html`<a href=${href('/keys', { q: of, match: 'prefix' })}><${Key} of=${of} link=${false}/></a>` : 'Other keys';
 }
 
-/** Nearly full namespaces come first. The others keep their places. @param {{list: Namespace[]}} props */
-function Quotas({ list }) {
+/** Nearly full namespaces come first. The others keep their places. @param {{list: Namespace[], since?: string}} props */
+function Quotas({ list, since }) {
   if (list.length === 0) {
     return html`<section class="card"><header><h2>No namespaces</h2></header><p class="muted">Every client can use every key, and fill the server.
       To give a team its own prefix and quotas, add <code>[[namespace]]</code> to the configuration and reload it.</p></section>`;
   }
   const rank = (/** @type {Namespace} */ n) => (fullness(n) >= 1 ? 0 : fullness(n) >= nearlyFull ? 1 : n.prefix ? 2 : 3);
-  return html`<section class="card flush"><header><h2>Quotas</h2><span class="muted">totals and times since this server started</span></header>
+  return html`<section class="card flush"><header><h2>Quotas</h2><span class="muted">totals and times since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}</span>
+      <a class="more" href="#/contention">Waiting by namespace</a></header>
     <div class="scroll quotas" tabindex="0"><table><thead><tr><th scope="col">Namespace</th><th scope="col">Locks</th><th scope="col">Waiters</th>
       ${['Granted', 'Mean wait', 'Mean hold', 'Over quota', 'Busy', 'Denied'].map((name) => html`<th scope="col" class="num wider">${name}</th>`)}</tr></thead>
     <tbody>${[...list].sort((a, b) => rank(a) - rank(b)).map((n) => html`<${Row} key=${n.prefix} of=${n}/>`)}</tbody></table></div></section>`;
@@ -90,7 +92,7 @@ function Denials({ list }) {
 /** @param {{what: string, by: 'client' | 'prefix', of: Summary, onRelease?: (s: Selection) => void}} props */
 function Largest({ what, by, of, onRelease }) {
   const clients = by === 'client', list = clients ? of.clients : of.prefixes;
-  return html`<section class="card flush span-6 largest"><header><h2>${what} by ${by}</h2><span class="muted">${list.length ? `${count(of.total)} in total` : 'none'}</span></header>
+  return html`<section class="card flush span-6 largest"><header><h2>${what} by ${by}</h2><span class="muted">${list.length ? `${count(of.total)} now` : 'none'}</span></header>
     ${list.length > 0 && html`<table aria-label="${what} by ${by}"><tbody>${list.map((p) => html`<tr class="row" key=${p.name}>
       <td class="of-key">${clients ? html`<${Who} of=${{ client: p.name }}/>` : html`<${Prefix} of=${p.name}/>`}</td>
       <td class="wider"><${Bar} part=${p.count / of.total}/></td><td class="num">${count(p.count)}</td>

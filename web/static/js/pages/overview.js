@@ -9,6 +9,7 @@ import { JobsCard } from '../jobs.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { presets } from '../parts/range.js';
 import { table } from '../parts/table.js';
+import { Time } from '../parts/time.js';
 import { feed, href, outage, overview } from '../state.js';
 import { timed } from '../table.js';
 import { MemberTable, Upgrade } from './cluster.js';
@@ -68,7 +69,7 @@ function Figures({
       ${longest ? html`<${Key} of=${longest.key} />` : 'none'}
     </${Figure}>
     <${Figure} name="Grants per second" value=${rate(rates.granted)} metric="ticketing_acquires_total">
-      over 10 s; ${rate(rates.timeout)} timed out, ${rate(rates.busy)} busy
+      in the last 10 s${rates.timeout + rates.busy > 0 && `; ${rate(rates.timeout)} timed out, ${rate(rates.busy)} busy`}
     </${Figure}>`;
 }
 
@@ -85,13 +86,13 @@ function Limits({ of }) {
 }
 
 /** @param {{of: Served, at: number}} props at: when the response arrived */
-function Waiting({ of: { contended }, at }) {
+function Waiting({ of: { contended, standbys = [] }, at }) {
   const holder = (/** @type {Api.Row} */ row) => html`<${KeyState} of=${row} />`;
   const rows = table({
     label: 'Keys with waiters',
     rows: contended.slice(0, listRows).map((row) => timed(row, at - feed.offset)),
     rowKey: (row) => row.key,
-    empty: html`<${Empty} title="No waiters"><p>No client is waiting for a lock.</p></${Empty}>`,
+    empty: html`<${Empty} title="No queues"><p>No work is waiting for a lock.</p></${Empty}>`,
     columns: [
       {
         name: 'Key',
@@ -111,7 +112,14 @@ function Waiting({ of: { contended }, at }) {
       <a class="more" href=${href('/keys', { contended: '1', sort: 'waiters', order: 'desc' })}>Show all</a>
     </header>
     ${rows}
+    ${standbys.length > 0 && html`<${Standbys} of=${standbys} />`}
   </section>`;
+}
+
+/** A standby of an election or a job waits by design, so its key is only named. @param {{of: Api.Row[]}} props */
+function Standbys({ of }) {
+  const links = of.map((row) => html`<${Key} of=${row.key} whole />`);
+  return html`<footer class="standbys"><span class="muted">Keys with standbys:</span>${links}</footer>`;
 }
 
 function Charts() {
@@ -124,7 +132,8 @@ function Charts() {
   );
   /** @param {Api.History} history */
   const charts = (history) => {
-    const common = { step: history.step_ms, newest, points: history.points, leaders: history.leaders };
+    const outages = history.outages ?? [];
+    const common = { step: history.step_ms, newest, points: history.points, leaders: history.leaders, outages };
     return chartsOf(history.series).map(
       (chart) => html`<div class="span-6"><${Chart} key=${span} ...${chart} ...${common} /></div>`,
     );
@@ -134,7 +143,19 @@ function Charts() {
       <div class="segment" role="group" aria-label="Time range">${buttons}</div>
       <span class="count">Click or drag on a chart to see what happened then.</span>
     </div>
-    ${answered(polled, (history) => html`<div class="grid">${charts(history)}</div>`)}`;
+    ${answered(polled, (history) => html`<${Outages} of=${history.outages} /><div class="grid">${charts(history)}</div>`)}`;
+}
+
+/** Says what the red bands in the charts are. @param {{of?: Api.Outage[]}} props */
+function Outages({ of = [] }) {
+  const last = of.at(-1);
+  if (!last) return null;
+  const length = duration(last.to_ms - last.from_ms);
+  const link = href('/history', { at: String(last.from_ms) });
+  return html`<p class="outages">
+    <i></i>${of.length > 1 ? `${of.length} outages. The last one` : 'An outage'} began at <${Time} at=${last.from_ms} /> and${' '}
+    ${last.ongoing ? 'has lasted' : 'lasted'} ${length}. <a href=${link}>Show it in History</a>
+  </p>`;
 }
 
 /**

@@ -1,7 +1,7 @@
 // The page of one run: how it ended and why. Notifications link to it.
 import { html, Badge, Key, Name, Title, Who } from '../ui.js';
 import { duration, keyText } from '../format.js';
-import { JobState, currentRun, reason, setting, words } from '../jobs.js';
+import { JobState, currentRun, headline, setting, words } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -55,6 +55,7 @@ function Verdict({ of: details, job }) {
   const state = slow ? 'slow' : run.outcome;
 
   let text = runText(run).replace(`${words(run.outcome)}: `, '');
+  if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an operator';
   if (running) text = `running for ${duration(run.duration_ms)}`;
   if (slow) text += `, longer than its limit of ${setting(job.warn_after_ms ?? 0)}`;
   return html`<section class="card verdict">
@@ -62,16 +63,25 @@ function Verdict({ of: details, job }) {
       <${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${text !== words(state) && text}
     </p>
     <${StopNote} of=${run.stopped} pending=${running} />
+    ${details.outage && html`<${OutageNote} of=${details.outage} />`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
+}
+
+/** @param {{of: Api.Outage}} props */
+function OutageNote({ of: { from_ms: from, to_ms: to } }) {
+  return html`<p class="order">
+    It could not renew its lease during <a href=${href('/history', { at: String(from) })}>an outage of ${duration(to - from)}</a>,
+    ${' '}which began at <${Time} at=${from} />.
+  </p>`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job}} props */
 function JobNow({ of: job }) {
   return html`<section class="card verdict job-now">
     <header><h2>The job now</h2><a class="more" href=${href('/job', { key: job.key })}>Show all its runs</a></header>
-    <p class="job-states"><${JobState} of=${job.state} />${job.state !== 'paused' && reason(job)}</p>
+    <p class="job-states"><${JobState} of=${job.state} />${headline(job)}</p>
     <${PauseNote} of=${job.pause} />
   </section>`;
 }

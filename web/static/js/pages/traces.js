@@ -32,9 +32,11 @@ function List() {
   const answer = usePoll(path, 3000);
   /** @param {Record<string, string>} change */
   const change = (change) => replaceParams('/traces', { ...v, ...change });
+  /** @param {string} text */
+  const search = (text) => (/^[0-9a-f]{32}$/i.test(text) ? location.assign(href('/traces', { id: text.toLowerCase() })) : change({ key: text }));
   return html`<${Title} title="Traces" question="Where acquires spend their time"/>
     <div class="toolbar">
-      <input type="search" aria-label="Filter by key" placeholder="Filter by exact key" value=${v.key} maxlength="128" spellcheck=${false} onChange=${(/** @type {Event} */ e) => change({ key: /** @type {HTMLInputElement} */ (e.target).value })}/>
+      <input type="search" aria-label="Filter by key, or open a trace" placeholder="Exact key, or trace ID" value=${v.key} maxlength="128" spellcheck=${false} onChange=${(/** @type {Event} */ e) => search(/** @type {HTMLInputElement} */ (e.target).value.trim())}/>
       <select aria-label="Outcome" value=${v.outcome} onChange=${(/** @type {Event} */ e) => change({ outcome: /** @type {HTMLSelectElement} */ (e.target).value })}><option value="">All outcomes</option>${outcomes.map((o) => html`<option value=${o}>${o}</option>`)}</select>
       <div class="segment" role="group" aria-label="Order"><button type="button" aria-pressed=${v.slowest ? 'false' : 'true'} onClick=${() => change({ slowest: '' })}>Recent</button>
         <button type="button" aria-pressed=${v.slowest ? 'true' : 'false'} onClick=${() => change({ slowest: '1', outcome: v.outcome || 'granted' })}>Slowest since start</button></div></div>
