@@ -100,18 +100,23 @@ func (p *profiler) account(key, namespace string) *contention.Account {
 	return a
 }
 
+// readHolders includes grants that have expired but are still in the table, because their ends will follow.
 func (p *profiler) readHolders(key string, a *contention.Account) {
-	if p.table.summarizer == nil {
-		return
-	}
-	p.table.summarizer.Read(func(m *lock.Machine) {
-		for g := range m.Holders(key) {
-			a.Hold(p.clock.now, g.Token, contention.ProgramOf(g.Holder))
-			if g.Renewals > 0 && g.Slots <= 1 {
-				a.Renew(p.clock.now, g.Token)
+	g, taken := p.table.proposer.Current(key, -never)
+	switch {
+	case !taken, g.Cooling:
+	case g.Slots > 1:
+		p.table.read(func(m *lock.Machine) {
+			for g := range m.Holders(key) {
+				a.Hold(p.clock.now, g.Token, p.ledger.ProgramOf(g.Holder))
 			}
+		})
+	default:
+		a.Hold(p.clock.now, g.Token, p.ledger.ProgramOf(g.Holder))
+		if g.Renewals > 0 {
+			a.Renew(p.clock.now, g.Token)
 		}
-	})
+	}
 }
 
 // explainVacancy finds out why the waiters of a key without holders don't have it.

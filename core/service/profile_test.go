@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/contention"
@@ -228,4 +229,24 @@ func TestAViewedKeyIsMeasuredWithoutWaiters(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestTheProfileAllocatesNothingForAPair(t *testing.T) {
+	allocations := func(profile bool, pair func(*profileBench)) float64 {
+		p := &profileBench{Service: newService(local.New(1), Config{Limits: DefaultLimits(), Profile: profile})}
+		p.sessions = []*Session{p.Open(&p.sink, holder)}
+		p.inTurn(0, "hot")
+		return testing.AllocsPerRun(1000, func() { pair(p) })
+	}
+	for _, key := range []string{"hot", "cold"} {
+		uncontended := func(p *profileBench) {
+			p.acquire(0, key)
+			p.releaseLast(key)
+		}
+		for _, pair := range []func(*profileBench){uncontended, func(p *profileBench) { p.inTurn(0, key) }} {
+			if with, without := allocations(true, pair), allocations(false, pair); with != without {
+				t.Errorf("%s: got %v allocations with the profile, and %v without", key, with, without)
+			}
+		}
+	}
 }

@@ -249,8 +249,12 @@ func (a *Account) countWait(lane int, waited time.Duration, how Ending) {
 	if how == TimedOut {
 		owed.timeouts++
 	}
-	if a.meter != nil {
-		a.meter.waited(waited, how)
+	if a.meter == nil {
+		return
+	}
+	a.ledger.observe(&a.meter.waits, waited)
+	if how == TimedOut {
+		a.meter.timeouts++
 	}
 }
 
@@ -330,7 +334,7 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 		d.holds++
 	}
 	if a.meter != nil {
-		a.meter.holds.observe(held.Microseconds())
+		a.ledger.observe(&a.meter.holds, held)
 	}
 }
 

@@ -20,7 +20,8 @@ func (a *Account) drain(each func(Labels, Counts)) {
 func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Counts)) {
 	emit := func(waiter Program, standby bool, c Counts) {
 		if labels.Pattern == "" {
-			labels.Pattern = Pattern(a.key, a.namespace)
+			labels.Pattern = patternOf(a.key, a.namespace, a.ledger.lastPattern)
+			a.ledger.lastPattern = labels.Pattern
 		}
 		labels.Cause, labels.Holder, labels.Waiter, labels.Standby = d.cause, d.program.name(), waiter.name(), standby
 		each(*labels, c)

@@ -14,6 +14,8 @@ const (
 	roundRows = 512
 	// maxSpares limits the unused records of one type.
 	maxSpares = 256
+	// maxPrograms limits the clients that ProgramOf remembers.
+	maxPrograms = 1024
 	// ReturnTime is how long after the start of a term a waiter can return to it.
 	ReturnTime = 30 * time.Second
 	// maxReturns limits the returning waiters of a term.
@@ -30,7 +32,8 @@ type Ledger struct {
 	accounts map[string]*Account
 	list     []*Account
 	measured []*Account
-	closed   table // the charges of closed accounts
+	samples  []sample // for their meters
+	closed   table    // the charges of closed accounts
 
 	serving   bool
 	term      time.Duration // its start
@@ -40,6 +43,9 @@ type Ledger struct {
 
 	returns  []Return
 	returned map[lock.Claim]struct{}
+
+	programs    map[lock.Holder]Program // see ProgramOf
+	lastPattern string                  // saves an allocation for each further key with the same one
 
 	extraDebtors  int
 	spareAccounts spares[Account]
@@ -80,6 +86,18 @@ func (l *Ledger) Open(now time.Duration, key, namespace string) *Account {
 	return a
 }
 
+// ProgramOf is like the function, but remembers the clients since the last collection.
+func (l *Ledger) ProgramOf(h lock.Holder) Program {
+	p, known := l.programs[h]
+	if !known {
+		p = ProgramOf(h)
+	}
+	if !known && len(l.programs) < maxPrograms {
+		l.programs[h] = p
+	}
+	return p
+}
+
 // Each calls f for each account, which f must not close.
 func (l *Ledger) Each(f func(key string, a *Account)) {
 	for _, a := range l.list {
@@ -115,6 +133,7 @@ func (l *Ledger) recycleDebtor(d *debtor) {
 // Begin starts a term.
 func (l *Ledger) Begin(now time.Duration) {
 	l.accounts, l.closed = make(map[string]*Account), table{}
+	l.programs = make(map[lock.Holder]Program)
 	l.serving, l.term, l.collected = true, now, now
 }
 
@@ -228,6 +247,7 @@ func (l *Ledger) complete(now time.Duration, b *Batch) {
 		b.Rows = append(b.Rows, Row{labels, c})
 	}
 	clear(l.closed)
+	clear(l.programs)
 	b.Returns, l.returns = l.returns, nil
 	if now >= l.term+ReturnTime {
 		l.returned = nil

@@ -13,6 +13,8 @@ const (
 	KeySpan = time.Hour
 	// cooling is the part of its heat that a meter loses with each collection: half of it in about 20 s.
 	cooling = 64
+	// maxSamples is how many durations are added to histograms together.
+	maxSamples = 1024
 	// viewedHeat protects the meter of a key for some minutes after a view.
 	viewedHeat = time.Hour
 )
@@ -35,15 +37,31 @@ func (m *meter) pass(passed time.Duration, holders, waiters int) {
 	m.wait += passed * time.Duration(waiters)
 }
 
-func (m *meter) waited(d time.Duration, how Ending) {
-	m.waits.observe(d.Microseconds())
-	if how == TimedOut {
-		m.timeouts++
+// sample is a duration that is not yet in its histogram.
+type sample struct {
+	in *Histogram
+	d  time.Duration
+}
+
+// observe adds a duration to a histogram later. One at a time, each would miss the processor's cache, which
+// was half of the ledger's cost.
+func (l *Ledger) observe(h *Histogram, d time.Duration) {
+	l.samples = append(l.samples, sample{h, d})
+	if len(l.samples) == maxSamples {
+		l.flushSamples()
 	}
+}
+
+func (l *Ledger) flushSamples() {
+	for _, s := range l.samples {
+		s.in.observe(s.d.Microseconds())
+	}
+	l.samples = l.samples[:0]
 }
 
 // readMeter returns the use of the key since the last call.
 func (a *Account) readMeter() KeyUse {
+	a.ledger.flushSamples()
 	m := a.meter
 	use := KeyUse{
 		Key: a.key, Namespace: a.namespace, Grants: m.grants, Timeouts: m.timeouts, Waits: m.waits, Holds: m.holds,

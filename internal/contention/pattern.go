@@ -17,7 +17,10 @@ const (
 )
 
 // Pattern replaces the numbers, UUIDs and hex IDs in a key by "*". It keeps the prefix of the key's namespace.
-func Pattern(key, namespace string) string {
+func Pattern(key, namespace string) string { return patternOf(key, namespace, key) }
+
+// patternOf is like Pattern, and allocates nothing if the result is likely.
+func patternOf(key, namespace, likely string) string {
 	var buffer [128]byte
 	rest, _ := strings.CutPrefix(key, namespace)
 	pattern := append(buffer[:0], key[:len(key)-len(rest)]...)
@@ -29,7 +32,10 @@ func Pattern(key, namespace string) string {
 			pattern, rest, startsWord = append(pattern, rest[0]), rest[1:], !isWordByte(rest[0])
 		}
 	}
-	if string(pattern) == key {
+	switch string(pattern) {
+	case likely:
+		return likely
+	case key:
 		return key
 	}
 	return string(pattern)
