@@ -59,27 +59,28 @@ type debt struct {
 // its perHolder. Time without a holder is charged to the vacancy at once. So a waiter or holder that comes or goes
 // takes one pass over the lanes, however many waiters and holders there are.
 type Account struct {
-	ledger         *Ledger
-	index          int // in ledger.list
-	key, namespace string
-	at             time.Duration // the lanes are charged until then
-
+	// The fields that each change uses come first, so that they share few lines of the processor's cache.
+	at       time.Duration // the lanes are charged until then
 	lanes    []lane
 	waiting  int
-	lastWait time.Duration // when the last wait ended; 0 before the first
-
-	debtors  []*debtor
-	byID     map[debtorID]*debtor // those after the first freeDebtors
 	holders  int
-	vacancy  Cause   // applies while there are no holders
-	released *debtor // of the grant, cooldown or pause that ended last, or nil
+	lastWait time.Duration // when the last wait ended; 0 before the first
+	vacancy  Cause         // applies while there are no holders
+	measured bool          // meter runs
+	ledger   *Ledger
 
 	// The debtor of each grant. The map is only needed for a key with several holders.
 	firstToken uint64
 	first      *debtor
 	others     map[uint64]*debtor
 
-	meter *meter // nil unless the key is measured
+	released *debtor // of the grant, cooldown or pause that ended last, or nil
+	debtors  []*debtor
+	meter    meter
+
+	byID           map[debtorID]*debtor // the debtors after the first freeDebtors
+	index          int                  // in ledger.list
+	key, namespace string
 }
 
 // Place is a waiter's place in an Account. The zero Place belongs to an acquire that hasn't waited.
@@ -101,7 +102,7 @@ func (a *Account) advance(now time.Duration) {
 		return
 	}
 	a.at = now
-	if a.meter != nil {
+	if a.measured {
 		a.meter.pass(passed, a.holders, a.waiting)
 	}
 	switch {
@@ -231,7 +232,7 @@ func (p Place) Leave(now, waited time.Duration, how Ending) *Account {
 	if how != Continues {
 		a.countWait(p.lane, waited, how)
 	}
-	if a.waiting == 0 && a.meter == nil {
+	if a.waiting == 0 && !a.measured {
 		a.ledger.close(a)
 		return nil
 	}
@@ -249,7 +250,7 @@ func (a *Account) countWait(lane int, waited time.Duration, how Ending) {
 	if how == TimedOut {
 		owed.timeouts++
 	}
-	if a.meter == nil {
+	if !a.measured {
 		return
 	}
 	a.ledger.observe(&a.meter.waits, waited)
@@ -275,7 +276,7 @@ func (a *Account) current() *debtor {
 // Grant adds a holder, unless the account knows its token.
 func (a *Account) Grant(now time.Duration, token uint64, program Program) {
 	added := a.Hold(now, token, program)
-	if added && a.meter != nil {
+	if added && a.measured {
 		a.meter.grants++
 	}
 }
@@ -333,7 +334,7 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 		d.hold += held
 		d.holds++
 	}
-	if a.meter != nil {
+	if a.measured {
 		a.ledger.observe(&a.meter.holds, held)
 	}
 }

@@ -234,7 +234,7 @@ func (l *Ledger) Collect(now time.Duration) (b *Batch, more bool) {
 func (l *Ledger) collectAccount(now time.Duration, a *Account, b *Batch) {
 	a.advance(now)
 	a.drain(func(labels Labels, c Counts) { b.Rows = append(b.Rows, Row{labels, c}) })
-	if a.meter == nil {
+	if !a.measured {
 		l.startMeter(a)
 	} else {
 		b.Keys = append(b.Keys, a.readMeter())

@@ -21,13 +21,13 @@ const (
 
 // meter measures the use of a key, also while nobody waits.
 type meter struct {
-	heat   time.Duration // recent waiting; the coldest meters give way to other keys
-	wanted time.Duration // when the key last had a waiter or a viewer
-
 	// Since the last collection.
 	measured, busy, held, wait time.Duration
 	grants, timeouts           int64
 	waits, holds               Histogram
+
+	heat   time.Duration // recent waiting; the coldest meters give way to other keys
+	wanted time.Duration // when the key last had a waiter or a viewer
 }
 
 func (m *meter) pass(passed time.Duration, holders, waiters int) {
@@ -62,7 +62,7 @@ func (l *Ledger) flushSamples() {
 // readMeter returns the use of the key since the last call.
 func (a *Account) readMeter() KeyUse {
 	a.ledger.flushSamples()
-	m := a.meter
+	m := &a.meter
 	use := KeyUse{
 		Key: a.key, Namespace: a.namespace, Grants: m.grants, Timeouts: m.timeouts, Waits: m.waits, Holds: m.holds,
 		Measured: microseconds(m.measured), Busy: microseconds(m.busy), Held: microseconds(m.held), Wait: microseconds(m.wait),
@@ -76,14 +76,15 @@ func (a *Account) readMeter() KeyUse {
 
 // startMeter measures a key if there is room.
 func (l *Ledger) startMeter(a *Account) {
-	if a.meter == nil && len(l.measured) < maxMeters {
-		a.meter = &meter{wanted: a.at}
+	if !a.measured && len(l.measured) < maxMeters {
+		a.measured, a.meter = true, meter{wanted: a.at}
 		l.measured = append(l.measured, a)
 	}
 }
 
 // stopMeters leaves the keep hottest meters. It closes the other accounts, unless they have waiters.
 func (l *Ledger) stopMeters(now time.Duration, keep int) {
+	l.flushSamples() // a closed account is used again
 	slices.SortFunc(l.measured, func(a, b *Account) int { return cmp.Compare(b.meter.heat, a.meter.heat) })
 	all := l.measured
 	l.measured = all[:0]
@@ -92,7 +93,7 @@ func (l *Ledger) stopMeters(now time.Duration, keep int) {
 			l.measured = append(l.measured, a)
 			continue
 		}
-		a.meter = nil
+		a.measured = false
 		if a.waiting == 0 {
 			l.close(a)
 		}
@@ -103,7 +104,7 @@ func (l *Ledger) stopMeters(now time.Duration, keep int) {
 // Measure measures the key of an account for a viewer, even if nobody waits for it.
 func (a *Account) Measure(now time.Duration) {
 	a.advance(now)
-	if a.meter == nil {
+	if !a.measured {
 		a.ledger.stopMeters(now, maxMeters-1)
 		a.ledger.startMeter(a)
 	}
