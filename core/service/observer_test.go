@@ -91,7 +91,8 @@ func TestObserverEvents(t *testing.T) {
 		}; !slices.Equal(rec.releases, want) {
 			t.Errorf("releases: got %+v, want %+v", rec.releases, want)
 		}
-		if want := []LeaseEvent{{Key: "a", End: End{Token: 2, Owner: 3, Holder: holder, Expired: true, At: at(15), Held: 10 * time.Second}}}; !slices.Equal(rec.ended, want) {
+		expired := End{Token: 2, Owner: 3, Holder: holder, Expired: true, At: at(15), Held: 10 * time.Second}
+		if want := []LeaseEvent{{Key: "a", End: expired, Lease: 10 * time.Second}}; !slices.Equal(rec.ended, want) {
 			t.Errorf("expired leases: got %+v, want %+v", rec.ended, want)
 		}
 		if rec.answered[4] != 1 { // called at once, because this acquire gets no answer
