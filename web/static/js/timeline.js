@@ -67,15 +67,15 @@ export function Timeline({ of, held = [], idle = 0 }) {
       ${at > 0 && (chosen ? html`<${Why} of=${chosen}/>` : html`<p class="why muted">No entry is listed at ${moment(new Date(at), new Date())}: short waits are kept only for the last 16 holders.${' '}
         <a href=${historyLink(at, 'key' in of ? of.key : '')}>Show this time in History</a></p>`)}
       ${'key' in of && html`<${Picture} list=${list} of=${answer.data} now=${now} lockKey=${of.key} chosen=${chosen} onChoose=${(/** @type {Entry} */ e) => replaceParams(path, { ...view, at: String(Math.round(e.at)) })}/>`}
-      ${answer.data.totals && html`<${Totals} of=${answer.data.totals}/>`}
+      ${answer.data.totals && html`<${Totals} of=${answer.data.totals} now=${Date.now() - (performance.now() - answer.at)}/>`}
       ${list.length === 0 ? html`<${Empty} title="No events in this time"/>` : html`<${Table} list=${list} chosen=${chosen} keys=${!('key' in of)}/>`}
       <footer>${next ? html`<button type="button" class="small" onClick=${() => load(loaded, next)}>Show older</button>` : coverage(answer.data, now)}</footer>`}</${Answer}></section>`;
 }
 
 /** @param {any} d @param {number} now */
 function coverage(d, now) {
-  return html`<span class="muted">${d.complete_since_ms >= d.from_ms ? 'Waits of a second or more, failures, and the last 16 holders of each key. Other grants are only counted.'
-    : `Events from before ${moment(new Date(now - d.complete_since_ms), new Date())} may be missing.`}</span>`;
+  const missing = d.complete_since_ms < d.from_ms && ` Events from before ${moment(new Date(now - d.complete_since_ms), new Date())} may be missing.`;
+  return html`<span class="muted">Waits of a second or more, failures, and the last 16 holders of each key. Other grants are only counted.${missing}</span>`;
 }
 
 /** @type {Record<string, string>} */

@@ -9,7 +9,7 @@ import { topics } from './words.js';
 const tones = ['bad', 'accent', 'warn'];
 
 /** How many times the axis names at most. */
-const mostTicks = 6;
+const mostTicks = 5;
 
 /** Adds up the counts of a bucket, or only those of one colour. @param {Record<string, number>} bucket @param {string} [tone] */
 function sum(bucket, tone) {

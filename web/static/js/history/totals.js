@@ -3,8 +3,8 @@ import { html, Name } from '../ui.js';
 import { count, duration } from '../format.js';
 import { Time } from '../parts/time.js';
 
-/** @param {{of: Api.Totals}} props */
-export function Totals({ of: totals }) {
+/** @param {{of: Api.Totals, now: number}} props now: when they were received */
+export function Totals({ of: totals, now }) {
   const unreported = totals.grants - totals.succeeded - totals.failed - totals.expired;
   /** @type {[number, string, string][]} */
   const counts = [
@@ -24,6 +24,6 @@ export function Totals({ of: totals }) {
   const covered = totals.whole_range ? '' : ` (only the last ${duration(totals.since_ms)} are counted)`;
   return html`<p class="totals">
     ${badges}
-    <span class="muted">since <${Time} at=${Date.now() - totals.since_ms} />${covered}${program}</span>
+    <span class="muted">since <${Time} at=${now - totals.since_ms} />${covered}${program}</span>
   </p>`;
 }
