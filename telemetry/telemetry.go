@@ -158,13 +158,13 @@ func (t *Telemetry) Acquire(e *service.AcquireEvent) (traceID string, answered f
 // Release is like Acquire, for a release. It returns only the trace of a run that failed.
 func (t *Telemetry) Release(e *service.ReleaseEvent) (traceID string) {
 	t.metrics.Release(e)
-	return trace.Text(t.tracer.Release(e))
+	return trace.Text(t.tracer.Released(e))
 }
 
 // Expiry is like Release, for an expired lease.
 func (t *Telemetry) Expiry(e *service.LeaseEvent) (traceID string) {
 	t.metrics.LeaseEnded(e)
-	return trace.Text(t.tracer.LeaseEnded(e))
+	return trace.Text(t.tracer.Expired(e))
 }
 
 // Server returns the observer for core/server.

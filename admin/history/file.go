@@ -20,12 +20,13 @@ const (
 )
 
 // File keeps a Store in a data directory.
-type File = kept.File
+type File struct{ *kept.File }
 
 // Open starts to load the history in a directory into s, and then to save its changes. The caller must have
 // locked the directory, and must call Close.
 func Open(s *Store, dir string, log *slog.Logger) *File {
-	return kept.Open(&saver{store: s}, kept.Spec{Name: "history", Format: fileFormat, Limit: s.limit}, dir, log)
+	spec := kept.Spec{Name: "history", Format: fileFormat, Limit: s.limit}
+	return &File{kept.Open(&saver{store: s}, spec, dir, log)}
 }
 
 // saver is the kept.Content of a Store.

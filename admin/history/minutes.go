@@ -124,6 +124,9 @@ func (m minutes) find(r row) (_ Minute, found bool) {
 func (m *minutes) at(r row, most int) *Minute {
 	list := *m
 	i := len(list)
+	if i > 0 && list[i-1].row() == r { // most events
+		return &list[i-1]
+	}
 	for i > 0 && list[i-1].row().compare(r) > 0 {
 		i--
 	}

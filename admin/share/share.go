@@ -39,8 +39,8 @@ const (
 type Memory struct {
 	History *history.Store
 	Charts  *charts.Charts
-	Tables  map[string]kept.Table // by name
-	Totals  Totals                // may be nil
+	Tables  *ByName[kept.Table]
+	Totals  Totals // may be nil
 }
 
 // Totals are counts that a follower inherits from its leader, to continue them if it becomes the leader.
@@ -56,7 +56,7 @@ type Cursor struct {
 	history.Cursor
 	Points int64 `json:"points"`
 	// Tables names the tables to send. A node of an earlier release asks for none.
-	Tables map[string]int64 `json:"tables,omitempty"`
+	Tables *ByName[int64] `json:"tables,omitempty"`
 }
 
 // Part is a part of a node's Memory.
@@ -69,7 +69,7 @@ type Part struct {
 
 // Part returns the changes after a cursor, the oldest first.
 func (m Memory) Part(after Cursor) Part {
-	p := Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables)}
+	p := Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables.all())}
 	if m.Totals != nil {
 		p.Totals = m.Totals.Export()
 	}
@@ -189,25 +189,25 @@ func (c *copier) copy(ctx context.Context, from replica.Member) (more bool, err 
 		c.Totals.Inherit(p.Totals)
 	}
 	tables, more := c.mergeTables(p.Tables)
-	c.at = Cursor{p.History.Next, p.Charts.Next, tables}
+	c.at = Cursor{p.History.Next, p.Charts.Next, &tables}
 	return more || p.History.More, nil
 }
 
 // back returns the cursor for continuing from another node.
 func (c Cursor) back() Cursor {
 	by := overlap.Microseconds()
-	tables := map[string]int64{}
-	for name, stamp := range c.Tables {
+	tables := ByName[int64]{}
+	for name, stamp := range c.Tables.all() {
 		tables[name] = max(0, stamp-by)
 	}
-	return Cursor{history.Cursor{Events: max(0, c.Events-by), Keys: max(0, c.Keys-by)}, max(0, c.Points-by), tables}
+	return Cursor{history.Cursor{Events: max(0, c.Events-by), Keys: max(0, c.Keys-by)}, max(0, c.Points-by), &tables}
 }
 
 // cursorAt returns the cursor after everything up to a Unix time in µs.
 func (m Memory) cursorAt(at int64) Cursor {
-	tables := map[string]int64{}
-	for name := range m.Tables {
+	tables := ByName[int64]{}
+	for name := range m.Tables.all() {
 		tables[name] = at
 	}
-	return Cursor{history.Cursor{Events: at, Keys: at}, at, tables}
+	return Cursor{history.Cursor{Events: at, Keys: at}, at, &tables}
 }

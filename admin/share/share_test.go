@@ -74,7 +74,7 @@ func (n *nodes) start(id string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	store := history.New(8 << 20)
 	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: n.leads(id), Held: 1} })
-	started := &one{Memory{History: store, Charts: lines, Tables: map[string]kept.Table{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
+	started := &one{Memory{History: store, Charts: lines, Tables: &ByName[kept.Table]{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
 	n.mu.Lock()
 	n.up[id] = started
 	n.mu.Unlock()
@@ -195,7 +195,7 @@ func TestTablesSurviveElections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const outputs = 200 // more than fit into one part
 		n := newNodes(t, "a", "b", "c")
-		store := func(id string) *runs.Store { return n.node(id).Tables["runs"].(*runs.Store) }
+		store := func(id string) *runs.Store { return n.node(id).Tables.all()["runs"].(*runs.Store) }
 		output := strings.Repeat("\xff", 4096)
 		for i := range outputs {
 			store("a").Released(&service.ReleaseEvent{Key: fmt.Sprint(i), Current: true, End: service.End{Token: 7, Job: true}, Output: output}, "")

@@ -5,6 +5,17 @@ import (
 	"maps"
 )
 
+// ByName has a value for each table. Memory and Cursor point to it, so that they stay comparable.
+type ByName[V any] map[string]V
+
+// all returns the map, which is empty if b is nil.
+func (b *ByName[V]) all() ByName[V] {
+	if b == nil {
+		return nil
+	}
+	return *b
+}
+
 // TablePart has the changes of one of Memory.Tables.
 type TablePart struct {
 	Next int64           `json:"next"`
@@ -15,7 +26,7 @@ type TablePart struct {
 // tableParts returns the changes of the tables that a cursor names. It leaves out tables without changes.
 func (m Memory) tableParts(after map[string]int64) map[string]TablePart {
 	parts := map[string]TablePart{}
-	for name, table := range m.Tables {
+	for name, table := range m.Tables.all() {
 		stamp, wanted := after[name]
 		if !wanted {
 			continue
@@ -33,9 +44,9 @@ func (m Memory) tableParts(after map[string]int64) map[string]TablePart {
 
 // mergeTables adds the changes of another node's tables, and returns the cursor after them. It skips rows that a table
 // can't read, because asking for them again would stop all copying.
-func (c *copier) mergeTables(parts map[string]TablePart) (next map[string]int64, more bool) {
-	next = maps.Clone(c.at.Tables)
-	for name, table := range c.Tables {
+func (c *copier) mergeTables(parts map[string]TablePart) (next ByName[int64], more bool) {
+	next = maps.Clone(c.at.Tables.all())
+	for name, table := range c.Tables.all() {
 		part, changed := parts[name]
 		if !changed {
 			continue

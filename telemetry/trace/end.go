@@ -24,17 +24,23 @@ var runErrors = map[lock.Ending]string{
 	lock.Revoked:     "an operator released the lock of the run",
 }
 
-// Release records the end of a released grant, if its acquire was recorded or its caller asks for it. If the grant was
+// Release is Released without its result.
+func (t *Tracer) Release(e *service.ReleaseEvent) { t.Released(e) }
+
+// LeaseEnded is Expired without its result.
+func (t *Tracer) LeaseEnded(e *service.LeaseEvent) { t.Expired(e) }
+
+// Released records the end of a released grant, if its acquire was recorded or its caller asks for it. If the grant was
 // a run of a job that did not succeed, it records that too, and returns its trace ID.
-func (t *Tracer) Release(e *service.ReleaseEvent) (failedRun trace.TraceID) {
+func (t *Tracer) Released(e *service.ReleaseEvent) (failedRun trace.TraceID) {
 	if t == nil || !e.Current || t.unwanted(&e.End, &e.Trace) {
 		return failedRun
 	}
 	return t.grantEnded(request{key: e.Key, namespace: e.Namespace, end: e.End, report: e.Report, state: e.TraceState}, &e.Trace)
 }
 
-// LeaseEnded is like Release, for an expired grant.
-func (t *Tracer) LeaseEnded(e *service.LeaseEvent) (failedRun trace.TraceID) {
+// Expired is like Released, for an expired grant.
+func (t *Tracer) Expired(e *service.LeaseEvent) (failedRun trace.TraceID) {
 	var noCaller wire.Trace
 	if t == nil || t.unwanted(&e.End, &noCaller) {
 		return failedRun

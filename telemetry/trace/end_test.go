@@ -44,9 +44,9 @@ func TestEachRunThatDidNotSucceedIsAnError(t *testing.T) {
 		c.change(e)
 		list := record(t, Config{}, func(tracer *Tracer) {
 			if e.Expired {
-				id = Text(tracer.LeaseEnded(&service.LeaseEvent{Key: e.Key, End: e.End}))
+				id = Text(tracer.Expired(&service.LeaseEvent{Key: e.Key, End: e.End}))
 			} else {
-				id = Text(tracer.Release(e))
+				id = Text(tracer.Released(e))
 			}
 		})
 		if c.want == "" {

@@ -265,7 +265,6 @@ func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 	return answered
 }
 func (o observer) ReleaseDecided(e *service.ReleaseEvent) { o.Release(e) }
-func (o observer) LeaseEnded(e *service.LeaseEvent)       { o.Tracer.LeaseEnded(e) }
 func (observer) LeaseRenewed(*service.RenewEvent)         {}
 func (observer) GateChanged(service.Gate, bool)           {}
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
@@ -24,17 +25,17 @@ func (i *Instance) tables() []keptTable {
 	}
 }
 
-func (i *Instance) tablesByName() map[string]kept.Table {
-	all := map[string]kept.Table{}
+func (i *Instance) tablesByName() *share.ByName[kept.Table] {
+	all := share.ByName[kept.Table]{}
 	for _, t := range i.tables() {
 		all[t.Name] = t.Table
 	}
-	return all
+	return &all
 }
 
 // openFiles starts to load and save the history and the tables in the data directory.
 func (i *Instance) openFiles(dir string) {
-	i.files = append(i.files, history.Open(i.history, dir, i.Logger))
+	i.files = append(i.files, history.Open(i.history, dir, i.Logger).File)
 	for _, t := range i.tables() {
 		i.files = append(i.files, kept.OpenTable(t.Table, t.Spec, dir, i.Logger))
 	}
