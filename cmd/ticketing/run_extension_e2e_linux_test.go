@@ -142,7 +142,8 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 			io.Copy(out, io.TeeReader(in, &sent))
 		}
 	})
-	r := programResult(t, []string{"TRACEPARENT=" + traceparent, "TRACESTATE=vendor=a"}, "run", "k", "--addr", l.Addr().String(), "--keep-output", "--", "printenv", "TRACEPARENT")
+	env := []string{"TRACEPARENT=" + traceparent, "TRACESTATE=vendor=a"}
+	r := programResult(t, env, "run", "k", "--addr", l.Addr().String(), "--keep-output", "--", "printenv", "TRACEPARENT")
 	if r != (result{stdout: traceparent + "\n"}) {
 		t.Fatal(r)
 	}

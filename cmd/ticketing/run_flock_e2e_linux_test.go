@@ -151,7 +151,8 @@ var comparisons = []comparison{
 
 	{name: "middle of a pipeline", line: `seq 100000 | $LOCK gzip | gunzip | tail -1`, flock: "exit=0 out=100000"},
 	{name: "reader exits early", line: `set -o pipefail; $LOCK yes | head -1`, flock: "exit=141 out=y"},
-	{name: "reader is gone before the first write", line: `set -o pipefail; $LOCK sh -c 'await go; sleep 0.5; echo a' | { exec <&-; : >go; }`, flock: "exit=141"},
+	{name: "reader is gone before the first write", flock: "exit=141",
+		line: `set -o pipefail; $LOCK sh -c 'await go; sleep 0.5; echo a' | { exec <&-; : >go; }`},
 	{name: "slow reader", line: `$LOCK seq 50000 | { sleep 0.5; tail -1; }`, flock: "exit=0 out=50000"},
 	{name: "both streams in one file", line: `$LOCK sh -c 'for i in $(seq 500); do echo a; echo b >&2; done' 2>&1 | uniq | wc -l`, flock: "exit=0 out=1000"},
 	{name: "appended file", line: `echo a >f; $LOCK echo b >>f; echo c >>f`, flock: "exit=0 f=a|b|c"},

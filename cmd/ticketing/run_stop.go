@@ -23,7 +23,8 @@ func (r *runner) watchForStop(work context.Context) (requested <-chan struct{}, 
 			advice{means: fmt.Sprintf("The command gets TERM now, and KILL after %s. The lock stays held until it has ended.", r.flags.killAfter)})
 	})
 	return stop, func() {
-		if started := !cancel(); started {
+		prevented := cancel()
+		if !prevented {
 			<-printed
 		}
 	}

@@ -54,7 +54,7 @@ func (r *runner) skipPaused(pause client.PausedError) error {
 		pause.By, r.key, until, pause.Reason, display.ShellWord(r.key))
 	fmt.Fprintf(r.p.stderr, "ticketing run: %s\n", printable(line))
 
-	// Somebody who repeats a run by hand expects it to happen.
+	// --again is started by hand, so its skip must not look like a success.
 	isRoutine := r.flags.periodic() && !r.flags.again || r.flags.skipsIfHeld()
 	if isRoutine {
 		return nil
