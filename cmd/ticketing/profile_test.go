@@ -13,13 +13,14 @@ import (
 
 func exampleProfile() *api.Contention {
 	checkout := api.Blame{Namespace: "stock/", Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}
+	leader := api.Blame{Pattern: "leader", Cause: "holder", Holder: "a"}
 	c := &api.Contention{
 		Waiting: api.Waiting{Wait: 10_000, Waits: 26, Timeouts: 1}, Standbys: api.Waiting{Wait: 60_000},
 		Top: &api.TopCause{Blame: checkout, Share: 0.71, MeanHold: 480},
 		Rows: []api.ContentionRow{
 			{Blame: checkout, Hold: 4800, Holds: 10},
 			{Blame: checkout, Waiter: "web-1 shop\x1b[2J", Waiting: api.Waiting{Wait: 7100, Waits: 20, Timeouts: 1}},
-			{Blame: api.Blame{Pattern: "leader", Cause: "holder", Holder: "a"}, Waiter: "b", Standby: true, Waiting: api.Waiting{Wait: 60_000}},
+			{Blame: leader, Waiter: "b", Standby: true, Waiting: api.Waiting{Wait: 60_000}},
 		},
 	}
 	for i, wait := range []float64{1400, 600, 500, 200, 199.5, 0.5} {

@@ -113,7 +113,8 @@ func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
 		if withHold && g.Holds > 0 {
 			hold = formatMillis(g.Hold / float64(g.Holds))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%s\t  %s%s\n", formatMillis(g.Wait), percent(g.Wait/total), g.Waits, g.Timeouts, hold, prefix, g.name)
+		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%s\t  %s%s\n",
+			formatMillis(g.Wait), percent(g.Wait/total), g.Waits, g.Timeouts, hold, prefix, g.name)
 	}
 	rows := slices.DeleteFunc(slices.Clone(c.Rows), func(r api.ContentionRow) bool { return r.Standby != standbys })
 	for _, pattern := range largestGroups(rows, patternName, shownPatterns) {
@@ -134,7 +135,8 @@ func topSentence(top *api.TopCause) string {
 	}
 	share, keys := percent(top.Share), printable(cmp.Or(top.Pattern, "many different keys"))
 	if top.Cause != "holder" {
-		return fmt.Sprintf("%s caused %s of all waiting, for %s.", cmp.Or(otherCauses[top.Cause].subject, printable(top.Cause)), share, keys)
+		subject := cmp.Or(otherCauses[top.Cause].subject, printable(top.Cause))
+		return fmt.Sprintf("%s caused %s of all waiting, for %s.", subject, share, keys)
 	}
 	who := printable(cmp.Or(top.Holder, "Many different programs"))
 	if host, command, found := strings.Cut(top.Holder, " "); found {

@@ -35,7 +35,8 @@ func (s *Service) checkProfile() (err error) {
 			s.table.read(func(m *lock.Machine) { _, inTable = m.Version(key) })
 		}
 		if holders != inTable || waiters != waiting[key] || !s.role.serves() {
-			err = fmt.Errorf("the account of %q has %d holders and %d waiters, want %d and %d", key, holders, waiters, inTable, waiting[key])
+			err = fmt.Errorf("the account of %q has %d holders and %d waiters, want %d and %d",
+				key, holders, waiters, inTable, waiting[key])
 		}
 	})
 	return err

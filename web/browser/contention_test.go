@@ -52,7 +52,8 @@ func shopRows(age time.Duration) []contention.Row {
 	standby.Standby = true
 	return []contention.Row{
 		held, cooldown, standby, charge("stock/*", "api-0 checkout", "web-1 shop", 50*time.Second),
-		charge("stock/*", "api-0 checkout", "web-2 shop", 21*time.Second), charge("stock/*", "api-1 <b>restock", "web-3 shop", 15*time.Second),
+		charge("stock/*", "api-0 checkout", "web-2 shop", 21*time.Second),
+		charge("stock/*", "api-1 <b>restock", "web-3 shop", 15*time.Second),
 		charge("order-*", "api-2 billing", "web-1 shop", 9*time.Second), charge("", "", "", time.Second),
 	}
 }
@@ -111,7 +112,8 @@ func BenchmarkContentionPage(b *testing.B) {
 	past := &pastWaiting{rows: func(age time.Duration) (rows []contention.Row) {
 		for i := range 400 {
 			n := i*7919 + int(age/time.Minute)*31
-			pattern, holder, waiter := fmt.Sprintf("team-%c/*", 'a'+n%26), fmt.Sprint("api-", n%41, " checkout"), fmt.Sprint("web-", n%43, " shop")
+			pattern := fmt.Sprintf("team-%c/*", 'a'+n%26)
+			holder, waiter := fmt.Sprint("api-", n%41, " checkout"), fmt.Sprint("web-", n%43, " shop")
 			rows = append(rows, charge(pattern, holder, waiter, time.Duration(n%1000)*time.Millisecond))
 		}
 		return rows
