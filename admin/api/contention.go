@@ -125,7 +125,7 @@ func contentionOf(r *contention.Report) Contention {
 	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
 	if top := r.Top(); top.Wait > 0 {
 		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
-		c.Top.MeanHold = fromMicroseconds(top.Hold / max(1, top.Holds))
+		c.Top.MeanHold = meanHold(top.Counts, waiting.Waits)
 	}
 	for _, row := range r.Rows {
 		c.Rows = append(c.Rows, ContentionRow{
@@ -140,6 +140,17 @@ func contentionOf(r *contention.Report) Contention {
 		c.Keys = append(c.Keys, keyUseOf(k))
 	}
 	return c
+}
+
+// meanHold returns the mean of a holder's ended grants in ms. It returns 0 if they are too short to explain the waiting,
+// even with all waiters in the queue. A grant that still lasts has then caused most of it.
+func meanHold(c contention.Counts, waits int64) float64 {
+	const stillWaiting = 16 // a guess, because only ended waits are counted
+	explained := float64(c.Hold) * float64(waits+stillWaiting)
+	if c.Holds == 0 || explained < float64(c.Wait) {
+		return 0
+	}
+	return fromMicroseconds(c.Hold / c.Holds)
 }
 
 func blameOf(l contention.Labels) Blame {

@@ -55,6 +55,24 @@ func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
 	})
 }
 
+func TestAShortHoldDoesNotExplainOneThatStillLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, _ := w.session()
+		for range 3 {
+			w.acquire(c, "k", time.Minute)
+		}
+		time.Sleep(5 * time.Millisecond)
+		w.service.Release(c, "k", 100)
+		time.Sleep(900 * time.Millisecond)
+		var got Contention
+		w.get("/contention", &got)
+		if got.Top == nil || got.Top.MeanHold != 0 {
+			t.Errorf("got %+v, want no mean hold", got.Top)
+		}
+	})
+}
+
 func TestContentionRejectsBadRanges(t *testing.T) {
 	w := newWorld(t)
 	for _, query := range []string{

@@ -1035,7 +1035,7 @@ components:
         cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
         holder: {type: string, description: "its program; empty for other holders, and for other causes"}
         share: {type: number, description: "of all waiting, from 0 to 1"}
-        mean_hold_ms: {type: number, description: "absent if none of its grants has ended"}
+        mean_hold_ms: {type: number, description: "of its ended grants; absent if they are too short to explain the waiting"}
     KeyUse:
       description: "the use of a key while the server measured it"
       type: object
