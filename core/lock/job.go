@@ -260,8 +260,8 @@ func (j *Job) Adopted(s *Schedule) *Job {
 	return next
 }
 
-// run returns the run with this token, if it has ended. j may be nil.
-func (j *Job) run(token uint64) (Run, bool) {
+// EndedRun returns the run with this token, if it has ended. j may be nil.
+func (j *Job) EndedRun(token uint64) (Run, bool) {
 	if j != nil {
 		for _, r := range append([]Run{j.LastSuccess, j.LastFailure}, j.Runs...) {
 			if r.Token == token {

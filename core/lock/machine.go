@@ -237,7 +237,7 @@ func (m *Machine) release(c *Command) Result {
 
 // repeated reports whether the report or the cooldown of a release is already in effect.
 func (m *Machine) repeated(c *Command) bool {
-	if run, known := m.Job(c.Key).run(c.Token); known && (c.Kind == KindFinish || c.Kind == KindInterrupt) {
+	if run, known := m.Job(c.Key).EndedRun(c.Token); known && (c.Kind == KindFinish || c.Kind == KindInterrupt) {
 		return run.Report == c.Report
 	}
 	g := m.grants[c.Key]

@@ -209,6 +209,17 @@ type ReleaseEvent struct {
 	Namespace  *Namespace  // nil if the key is in none
 }
 
+// RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first
+// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents.
+type RepeatObserver interface{ ReleaseRepeated(*RepeatEvent) }
+
+// RepeatEvent is a release with output that was sent again.
+type RepeatEvent struct {
+	Key    string
+	Run    lock.Run // from the job's record; if that doesn't have it, only Token and Report are set
+	Output string
+}
+
 // RenewEvent is the end of one renewal. Renewals of token 0 are not reported.
 type RenewEvent struct {
 	Key     string

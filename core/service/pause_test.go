@@ -2,6 +2,7 @@ package service
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -261,6 +262,24 @@ func TestAStopReachesRenewalsWatchesAndEvents(t *testing.T) {
 		}
 		if e := rec.acquires[1]; !e.Job || e.TraceState != "vendor=1" {
 			t.Errorf("got %+v", e)
+		}
+	})
+}
+
+func TestARepeatedReleaseBringsItsOutputButEndsNoSecondRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec recorder
+		w := newWorld(t, DefaultLimits(), &rec)
+		c := w.open()
+		c.send(1, "k", stoppableRun)
+		for _, output := range []string{"disk full", "disk full", ""} {
+			w.s.ReleaseWith(c.session, 2, "k", 1, &wire.Fields{Options: wire.Options{Outcome: wire.OutcomeFailed, Output: output}})
+			c.Flush()
+		}
+		c.wantBrief("A1 R2 R2 R2")
+		want := []RepeatEvent{{Key: "k", Run: w.s.Job("k").LastFailure, Output: "disk full"}}
+		if len(rec.releases) != 1 || !slices.Equal(rec.repeats, want) {
+			t.Errorf("got %d releases and %+v", len(rec.releases), rec.repeats)
 		}
 	})
 }

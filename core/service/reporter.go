@@ -14,6 +14,7 @@ import (
 type reporter struct {
 	observer Observer       // may be nil
 	denials  DenialObserver // the observer, or nil
+	repeats  RepeatObserver // the observer, or nil
 	table    *table
 	clock    *clock
 	entry    EntryInfo // the last entry that was settled
@@ -26,6 +27,7 @@ type reporter struct {
 func newReporter(o Observer, t *table, c *clock) reporter {
 	r := reporter{observer: o, table: t, clock: c}
 	r.denials, _ = o.(DenialObserver)
+	r.repeats, _ = o.(RepeatObserver)
 	return r
 }
 
@@ -129,6 +131,19 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	}
 	r.observer.ReleaseDecided(e)
 	return &e.End
+}
+
+// repeat reports the output of a release that had already taken effect.
+func (r *reporter) repeat(request *tokenRequest) {
+	hasOutput := request.ext != nil && request.ext.output != ""
+	if r.repeats == nil || !hasOutput {
+		return
+	}
+	run, recorded := r.table.job(request.key).EndedRun(request.token)
+	if !recorded {
+		run = lock.Run{Token: request.token, Report: request.ext.report}
+	}
+	r.repeats.ReleaseRepeated(&RepeatEvent{Key: request.key, Run: run, Output: request.ext.output})
 }
 
 // renewal reports the end of a renewal.

@@ -145,6 +145,8 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		if request.ext != nil && request.ext.report.Ending.Success() {
 			s.skipDone(request.key)
 		}
+	case lock.Cooling:
+		s.events.repeat(request)
 	case lock.Refused:
 		outcome = Failed
 	case lock.CooldownEnded:

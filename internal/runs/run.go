@@ -83,6 +83,20 @@ func (s *Store) Released(e *service.ReleaseEvent, trace string) {
 	}
 }
 
+// Repeated keeps the output of a release that was sent again. The leader that carried it out may have died before
+// another node had copied anything about the run.
+func (s *Store) Repeated(e *service.RepeatEvent) {
+	r := Run{Key: e.Key, Token: e.Run.Token, Client: e.Run.Holder, Code: e.Run.Code, Output: []byte(e.Output)}
+	r.Ending, r.Job = cmp.Or(e.Run.Ending, lock.Finished), e.Run.End != 0
+	if r.Job {
+		r.Start, r.End = e.Run.Start.Milliseconds(), e.Run.End.Milliseconds()
+	} else {
+		r.End = time.Now().UnixMilli()
+		r.Start = r.End
+	}
+	s.add(&r)
+}
+
 // Expired records the end of a job's run whose lease expired.
 func (s *Store) Expired(e *service.LeaseEvent, trace string) {
 	if e.Job {
@@ -99,8 +113,8 @@ func (s *Store) ended(key string, e *service.End, report lock.Report, output, tr
 	})
 }
 
-// addLateOutput keeps the output of a release that found its grant ended. The lock was lost, or the release was sent
-// again after a failover.
+// addLateOutput keeps the output of a release that found its grant ended. The lock was lost, or the release of a
+// lock without a record was sent again.
 func (s *Store) addLateOutput(key string, token uint64, output []byte) {
 	known, found := s.Find(key, token)
 	if found && !known.Ending.Success() {

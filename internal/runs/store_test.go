@@ -137,6 +137,26 @@ func TestLostRunKeepsItsLateOutput(t *testing.T) {
 const format1 = `[{"key":"k","token":7,"job":true,"client":"c","address":"h:1","start":5,"waited":0,"trace":"aa",
 "end":9,"ending":2,"code":3,"output":"aGk="}]`
 
+func TestRepeatedReleaseKeepsItsOutputWhateverTheNewLeaderKnew(t *testing.T) {
+	recorded := lock.Run{Report: lock.Report{Ending: lock.Failed, Code: 3}, Token: 1, Holder: "db-1 backup", Start: time.Second, End: time.Minute}
+	for _, knowsStart := range []bool{false, true} {
+		s := New(limit)
+		if knowsStart {
+			start(s, "k", 1)
+		}
+		s.Repeated(&service.RepeatEvent{Key: "k", Run: recorded, Output: "disk full"})
+		stamp := s.Stamp()
+		s.Repeated(&service.RepeatEvent{Key: "k", Run: recorded, Output: "other"})
+
+		r, _ := s.Find("k", 1)
+		got := r.Record()
+		sameRun := r.Job && got.Report == recorded.Report && got.End == recorded.End && got.Holder == recorded.Holder
+		if !sameRun || string(r.Output) != "disk full" || s.Stamp() != stamp {
+			t.Errorf("start known: %v: got %+v", knowsStart, r)
+		}
+	}
+}
+
 func TestFormat1(t *testing.T) {
 	s := New(limit)
 	err := s.Merge([]byte(format1))

@@ -82,6 +82,10 @@ func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
 	o.runs.Released(e, trace)
 }
 
+var _ service.RepeatObserver = observers{}
+
+func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.runs.Repeated(e) }
+
 func (o observers) LeaseRenewed(e *service.RenewEvent) {
 	o.events.LeaseRenewed(e)
 	o.telemetry.Service().LeaseRenewed(e)
