@@ -235,6 +235,7 @@ components:
         tick: {$ref: "#/components/schemas/Tick"}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         warning: {$ref: "#/components/schemas/Warning"}
+        ignored: {type: string, description: "Names the options that the feature level is too low for. Log it."}
         stop: {$ref: "#/components/schemas/Stop"}
         by: {type: string, description: "With stop: the operator."}
         reason: {type: string, description: "With stop: the operator's reason."}

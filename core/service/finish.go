@@ -153,6 +153,7 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 		a.Attempt = w.attempt
 		if w.stateless() {
 			a.Ext = &wire.Fields{Waited: s.flight.entry.Elapsed - w.options.arrivedAt}
+			a.Ext.Level = uint64(s.table.summary.Level) // no session has announced it
 		}
 		a.Ext = withStop(a.Ext, v.stop)
 	case TimedOut:

@@ -173,6 +173,7 @@ type grant struct {
 	Valid     int64  `json:"valid_ms"`
 	Exclusive bool   `json:"exclusive"`
 	Durable   bool   `json:"durable"`
+	Ignored   string `json:"ignored,omitempty"`
 	jobInfo
 	stopInfo
 }
@@ -205,7 +206,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 	case service.Granted:
 		waited := c.Delay + a.Ext.Waited
 		valid := waited - waited/driftShare + r.Lease
-		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)}
+		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, ignoredOptions(r, a.Ext), jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)}
 	case service.Renewed:
 		return renewal{r.Lease.Milliseconds(), stopInfoOf(a.Ext)}
 	case service.Released:
