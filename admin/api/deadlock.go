@@ -65,11 +65,20 @@ func describeCycle(cycle service.Deadlock) Deadlock {
 		steps = append(steps, fmt.Sprintf("the cycle continues with %d more", more))
 	}
 	d := Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: name(cycle[0])}
-	args := display.ShellWord(d.Key) + " --token " + d.Token
-	if strings.HasPrefix(d.Key, "-") {
-		args = "--token " + d.Token + " -- " + display.ShellWord(d.Key)
-	}
 	d.Message = "deadlock: " + strings.Join(steps, ", while ")
-	d.Hint = "To end it, stop " + d.Client + ", then release its lock: ticketing locks release " + args
+	release := d.Client + ", then release its lock: ticketing locks release " + grantArguments(cycle[0])
+	d.Hint = "To end it, stop " + release
+	if at := slices.IndexFunc(cycle, func(s service.Step) bool { return s.Stoppable }); at >= 0 {
+		stop := "ticketing locks stop " + grantArguments(cycle[at])
+		d.Hint = "To end it, ask " + name(cycle[at]) + " to stop (" + stop + "). If that fails, end the process of " + release
+	}
 	return d
+}
+
+// grantArguments names the grant of a step on a command line.
+func grantArguments(s service.Step) string {
+	if strings.HasPrefix(s.Holds, "-") {
+		return "--token " + decimal(s.Token) + " -- " + display.ShellWord(s.Holds)
+	}
+	return display.ShellWord(s.Holds) + " --token " + decimal(s.Token)
 }

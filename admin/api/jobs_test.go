@@ -70,6 +70,18 @@ func TestJobsAreListedResetAndForgotten(t *testing.T) {
 	}
 }
 
+func TestADeadlockOffersToStopAHolderThatCanBeAsked(t *testing.T) {
+	d := DeadlockOf(service.Deadlock{
+		{Holder: lock.Holder{Name: "old"}, Holds: "a", Token: 2, WaitsFor: "b"},
+		{Holder: lock.Holder{Name: "new"}, Holds: "b", Token: 1, WaitsFor: "a", Stoppable: true},
+	})
+	const want = "To end it, ask new to stop (ticketing locks stop b --token 1). " +
+		"If that fails, end the process of old, then release its lock: ticketing locks release a --token 2"
+	if d.Hint != want || !strings.Contains(d.WithoutKeys.Hint, "locks stop '(removed)' --token 1") {
+		t.Errorf("got %q, and without keys %q", d.Hint, d.WithoutKeys.Hint)
+	}
+}
+
 func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.ID = "n2" // so no other member has a problem

@@ -108,7 +108,8 @@ func (a *API) interventionProblem(body *action, err error) error {
 	case errors.Is(err, service.ErrNotPaused):
 		return rejected(err.Error(), "Its pause may have ended by itself.")
 	case errors.Is(err, service.ErrNotStoppable):
-		return rejected(err.Error()+": it is older than 0.3.0, or it can't cancel its work", a.manualStopHint(body))
+		const causes = ": its program doesn't allow that, it is older than 0.3.0, or it got the lock before the upgrade was finalized"
+		return rejected(err.Error()+causes, a.manualStopHint(body))
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
 		return rejected("only a job can be paused, and this key is not a job", "Stop it without a pause.")
 	case errors.Is(err, service.ErrNotCurrent):

@@ -23,6 +23,8 @@ type Step struct {
 	Token    uint64 // of Holds
 	WaitsFor string
 	Waited   time.Duration
+
+	Stoppable bool // the holder of Holds acts on a stop
 }
 
 // edge is a step, and the grant that it waits for.
@@ -30,6 +32,7 @@ type edge struct {
 	Step
 	to      uint64
 	blocker lock.Holder
+	canStop bool // the blocker is stoppable
 }
 
 // Deadlocks finds cycles among the waiters that have named the grants that they hold. It reads all waiters.
@@ -77,7 +80,8 @@ func (s *Service) waitEdges() map[uint64][]edge {
 		for _, token := range w.options.holding.List() {
 			if pair := [2]uint64{token, g.Token}; !seen[pair] {
 				seen[pair] = true
-				edges[token] = append(edges[token], edge{Step{Token: token, WaitsFor: g.Key, Waited: s.clock.now - w.waitStart}, g.Token, g.Holder})
+				step := Step{Token: token, WaitsFor: g.Key, Waited: s.clock.now - w.waitStart}
+				edges[token] = append(edges[token], edge{step, g.Token, g.Holder, g.Stoppable})
 			}
 		}
 	}
@@ -89,7 +93,7 @@ func deadlockOf(cycle []edge) Deadlock {
 	d, previous := make(Deadlock, len(cycle)), cycle[len(cycle)-1]
 	for i, e := range cycle {
 		d[i] = e.Step
-		d[i].Holds, d[i].Holder = previous.WaitsFor, previous.blocker
+		d[i].Holds, d[i].Holder, d[i].Stoppable = previous.WaitsFor, previous.blocker, previous.canStop
 		previous = e
 	}
 	return slices.Concat(d[newest:], d[:newest])

@@ -14,7 +14,7 @@ func TestOnlyACycleOfDeclaredGrantsIsADeadlock(t *testing.T) {
 		w := newWorld(t, DefaultLimits(), nil)
 		c := w.open()
 		for i, key := range []string{"a", "b", "c"} {
-			c.send(uint64(i+1), key, tryOnce)
+			c.send(uint64(i+1), key, wire.Fields{Options: wire.Options{Stoppable: key == "a"}})
 		}
 		holding := func(token uint64) wire.Fields {
 			return wire.Fields{Wait: time.Hour, Options: wire.Options{Holding: wire.Tokens("").With(99).With(token)}}
@@ -30,7 +30,7 @@ func TestOnlyACycleOfDeclaredGrantsIsADeadlock(t *testing.T) {
 		c.send(6, "a", waitADay) // another task on the same connection
 		want()
 		c.send(7, "a", holding(3))
-		want(Deadlock{{holder, "c", 3, "a", 0}, {holder, "a", 1, "b", 0}, {holder, "b", 2, "c", 0}})
+		want(Deadlock{{holder, "c", 3, "a", 0, false}, {holder, "a", 1, "b", 0, true}, {holder, "b", 2, "c", 0, false}})
 		c.release("c", 3)
 		want()
 	})

@@ -66,7 +66,7 @@ function CannotStop({ of: { key, client, job }, onClose }) {
     <div class="says">
       <p><b><${Name} of=${client} whole /></b> did not offer to stop when it acquired the lock.</p>
       <p class="muted">
-        Its client is older than 0.3.0, or can't cancel this work, or the server's upgrade was not finalized then.
+        Its client is older than 0.3.0, or its program doesn't allow that, or the server's upgrade was not finalized then.
       </p>
       <ul>
         ${job && html`<li>Pause the job first, so that no other machine takes over.</li>`}
