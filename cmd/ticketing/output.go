@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,9 +18,21 @@ func jsonFlag(cmd *cobra.Command, to *bool) {
 
 // printJSON prints a value as JSON on one line.
 func printJSON(w io.Writer, v any) error {
-	enc := json.NewEncoder(w)
+	var line bytes.Buffer
+	enc := json.NewEncoder(&line)
 	enc.SetEscapeHTML(false)
-	return printed(enc.Encode(v))
+	err := enc.Encode(v)
+	if err == nil {
+		_, err = w.Write(rawControls.ReplaceAllFunc(line.Bytes(), jsonEscape))
+	}
+	return printed(err)
+}
+
+// rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B.
+var rawControls = regexp.MustCompile(`[\x{7f}-\x{9f}]`)
+
+func jsonEscape(character []byte) []byte {
+	return fmt.Appendf(nil, `\u%04x`, bytes.Runes(character)[0])
 }
 
 // printText prints a line of text.

@@ -16,6 +16,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -60,11 +61,13 @@ func NewEndpoint(name, url string, dial func(context.Context) (net.Conn, error))
 
 // Client is a client for the admin API (admin/api) of a server or a cluster.
 type Client struct {
-	Servers []Endpoint // tried in this order
+	Servers []Endpoint // tried in this order, until one turns out to be unreachable
 	Header  http.Header
 	Changes bool          // the last request was a change
 	Once    bool          // don't retry while there is no leader
 	Timeout time.Duration // of Get; 0 means RequestTimeout
+
+	unreachable sync.Map // has the names of the servers that the last attempt could not connect to
 }
 
 // Request is a request to the admin API.
@@ -142,8 +145,9 @@ func (c *Client) Ask(ctx context.Context, q *Request, read func(io.Reader) error
 	for begun := time.Now(); ; {
 		var unreachable []error
 		var last error
-		for _, s := range c.Servers {
+		for _, s := range c.reachableFirst() {
 			err := c.try(ctx, s, q, read)
+			c.noteResult(s, err)
 			switch {
 			case err == nil || !canRetry(err) || ctx.Err() != nil:
 				return err
@@ -166,6 +170,28 @@ func (c *Client) Ask(ctx context.Context, q *Request, read func(io.Reader) error
 		case <-ctx.Done():
 			return last
 		}
+	}
+}
+
+// reachableFirst returns the servers in the order of the next attempt. A frozen node costs seconds, which a command
+// with several requests should pay only once.
+func (c *Client) reachableFirst() []Endpoint {
+	var first, last []Endpoint
+	for _, s := range c.Servers {
+		if _, failed := c.unreachable.Load(s.Name); failed {
+			last = append(last, s)
+		} else {
+			first = append(first, s)
+		}
+	}
+	return append(first, last...)
+}
+
+func (c *Client) noteResult(s Endpoint, err error) {
+	if errors.Is(err, ErrUnreachable) {
+		c.unreachable.Store(s.Name, true)
+	} else {
+		c.unreachable.Delete(s.Name)
 	}
 }
 
