@@ -43,7 +43,7 @@ def test_a_stop_reaches_a_thread_and_the_lock_is_renewed_until_it_ends(proxy, lo
 def test_a_stop_cancels_a_task_and_waits_for_its_clean_up(locks, admin, key, suspend):
     holders = []
 
-    @locks.hold(key, job=True, lease=250, keep_output=True)
+    @locks.hold(key, job=True, lease=250, keep_output=True, stoppable=True)
     async def job():
         admin("actions/stop", key=key, token=str(tl.current_lock().token), reason="it hangs")
         suspend(RENEWAL)
@@ -76,6 +76,57 @@ def test_a_holder_that_is_not_stoppable_cannot_be_asked(locks, admin, key):
         assert not admin(f"key?key={key}")["holders"][0].get("stoppable")
     with locks.hold(key):
         assert admin(f"key?key={key}")["holders"][0]["stoppable"]
+
+
+def test_a_task_cannot_be_asked_by_default_because_its_thread_would_outlive_the_lock(locks, admin, key):
+    def is_stoppable():
+        return admin(f"key?key={key}")["holders"][0].get("stoppable", False)
+
+    async def job():
+        return await asyncio.to_thread(is_stoppable)
+
+    async def block():
+        async with locks.hold(key):
+            return await job()
+
+    hold = locks.hold(key)
+    assert not asyncio.run(block())
+    assert not asyncio.run(hold(job)())
+    assert hold(is_stoppable)()
+    assert asyncio.run(locks.hold(key, stoppable=True)(job)())
+
+
+def test_a_stop_ends_the_wait_for_an_inner_lock_but_not_the_clean_up(fake_locks):
+    fake_locks.occupy("b")
+    cleaned_up = []
+    with pytest.raises(tl.Stopped) as caught, UNUSED.hold("a", job=True, stoppable=True):
+        threading.Timer(0.1, fake_locks.stop, ["a"]).start()
+        try:
+            with UNUSED.hold("b", wait=TIMEOUT):
+                pytest.fail("the block ran")
+        finally:
+            with UNUSED.hold("c"):
+                cleaned_up.append(True)
+    assert caught.value.key == "a" and cleaned_up
+    assert fake_locks.outcomes("a") == ["interrupted"]
+
+
+def test_by_default_a_stop_breaks_no_inner_hold_off(fake_locks):
+    with UNUSED.hold("a", job=True):
+        fake_locks.stop("a")
+        with UNUSED.hold("b"):
+            pass
+    assert fake_locks.outcomes("a") == ["succeeded"]
+
+
+def test_options_that_the_server_ignores_are_logged(proxy, key, caplog):
+    def below_level_7(send):
+        status, body = send()
+        return status, json.dumps(json.loads(body) | {"ignored": "warn_after has no effect"}).encode()
+
+    proxy.once["acquire"] = below_level_7
+    with proxy.locks.hold(key, warn_after=60):
+        assert caplog.messages == [f"lock {key!r}: warn_after has no effect"]
 
 
 def test_a_paused_job_is_skipped_at_once_and_its_period_stays_open(locks, admin, key, caplog):
@@ -206,7 +257,7 @@ def test_the_stop_of_an_outer_hold_interrupts_an_inner_job(fake_locks):
 
 def test_a_stop_reaches_an_async_generator(fake_locks):
     async def batches():
-        async with UNUSED.hold("a"):
+        async with UNUSED.hold("a", stoppable=True):
             while True:
                 yield
 

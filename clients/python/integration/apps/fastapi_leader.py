@@ -12,7 +12,7 @@ locks = Locks()
 
 @asynccontextmanager
 async def lifespan(app):
-    async with locks.hold("scheduler", stoppable=False) as lock:
+    async with locks.hold("scheduler") as lock:
         lock.on_lost(lambda: signal.raise_signal(signal.SIGTERM))
         yield
 

@@ -106,7 +106,7 @@ class Locks:
         warn_after: Duration = 0,
         alert_after: int = 1,
         keep_output: bool = False,
-        stoppable: bool = True,
+        stoppable: bool | None = None,
     ) -> Hold:
         """Hold a key during a `with` or `async with` block, or during each call of a decorated function.
 
@@ -132,7 +132,9 @@ class Locks:
             keep_output: Send the last 4 KiB of the block's traceback to the page of the run.
             cooldown: Keep the key unavailable for this long after a success.
             minimum: Keep the key unavailable for this long after the grant, whatever happens.
-            stoppable: Operators may ask the work to stop. Pass False for a thread that never checks its lock.
+            stoppable: True lets an operator's stop cancel an async block, and end a wait for an inner lock. The block
+                must then wait for the threads and processes that it has started. By default, a stop only reaches a
+                thread that checks its lock, and an async block can't be asked. False refuses all stops.
         """
         keys = key if callable(key) else checked_keys(key)
         period, cooldown = period_length(once_per), seconds("cooldown", cooldown, 0, 7 * DAY)
@@ -145,13 +147,13 @@ class Locks:
         if sharing and fields:
             raise ValueError("job, the options that imply it, and minimum need an exclusive lock")
         fields |= sharing | note_fields(note)
-        if stoppable:
+        if stoppable or stoppable is None:
             fields["stoppable"] = True
         if "zone" in fields:
             fields["skip_paused"] = True
 
         wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output)
+        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
         if not callable(keys):
             options.check_keys(keys)
         return Hold(functools.partial(self._new_tenure, options), keys)

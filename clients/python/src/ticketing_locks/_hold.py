@@ -100,6 +100,7 @@ class Hold:
         if not self._used.acquire(blocking=False):
             raise RuntimeError("this hold was already used: call hold() for each block")
         self._tenure = self._new_tenure(self._keys)
+        self._tenure.outer_leases = _nesting.stoppable_leases()
         return self._tenure
 
     def _report(self, error: BaseException | None) -> None:

@@ -7,6 +7,7 @@ from contextvars import ContextVar, Token
 
 from ._errors import Nested
 from ._input import variable
+from ._lease import Lease
 from ._lock import Lock
 from ._tenure import Tenure
 
@@ -23,6 +24,11 @@ _on_loop: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, weakref.WeakSet[T
 
 def _enclosing() -> list[Tenure]:
     return [tenure for tenure in _entered.get() if not tenure.lease.ended]
+
+
+def stoppable_leases() -> list[Lease]:
+    """Return the enclosing leases whose stop ends a wait. Work that knows of its stop may need locks to clean up."""
+    return [outer.lease for outer in _enclosing() if outer.options.stop_breaks_off and not outer.lease.stop_seen]
 
 
 def current_lock() -> Lock:

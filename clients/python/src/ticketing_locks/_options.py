@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timezone
 from typing import Any
 
@@ -23,6 +23,17 @@ class Options:
     period: float  # the nominal length of once_per, or infinity
     fields: dict[str, Any]  # more fields of the acquire
     keep_output: bool
+    stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
+
+    def for_task(self) -> "Options":
+        """Return the options for an async block, which a stop cancels.
+
+        A cancelled `await` returns while its thread or process still works, and the release would follow. So the
+        block can be asked to stop only if the program allows that.
+        """
+        if self.stop_breaks_off:
+            return self
+        return replace(self, fields={name: value for name, value in self.fields.items() if name != "stoppable"})
 
     @property
     def is_job(self) -> bool:

@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 
 from ._claim import TRY_TIMEOUT, Caller, Claim
 from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
-from ._lease import stop_error
+from ._lease import Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._options import Options
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
@@ -34,6 +34,7 @@ class Tenure:
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
         self.left_context = False  # only work that outlives the block still has this hold in its context
+        self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
         self._name, self._trace = name, trace
         self._deadline = now() + (options.wait or TRY_TIMEOUT) + LATE_ANSWER
         self._claims: list[Claim] = []
@@ -51,6 +52,7 @@ class Tenure:
         return self.lock
 
     async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
+        self.options = self.options.for_task()
         for condition in self._steps(holding, ancestors):
             await self.lease.wait_async(condition, self._deadline - now())
         assert self.lock
@@ -67,8 +69,7 @@ class Tenure:
                 self._claims.append(claim)
                 claim.start()
                 yield self._decided
-                if self.lease.stop:  # of an earlier key, or of a grant whose first answer was lost
-                    raise stop_error(self.lease.stop)
+                self._check_stops()
                 if self._ended or self.lease.over():
                     break
                 if not claim.grant:
@@ -88,7 +89,16 @@ class Tenure:
 
     def _decided(self) -> bool:
         claim = self._claims[-1]
-        return bool(claim.grant or claim.error or self._ended or self.lease.must_stop())
+        outer_is_stopped = any(outer.stop for outer in self.outer_leases)
+        return bool(claim.grant or claim.error or self._ended or self.lease.must_stop() or outer_is_stopped)
+
+    def _check_stops(self) -> None:
+        if self.lease.stop:  # of an earlier key, or of a grant whose first answer was lost
+            raise stop_error(self.lease.stop)
+        for outer in self.outer_leases:
+            if outer.stop:
+                outer.see_stop()
+                raise stop_error(outer.stop)
 
     def _accept(self, grants: dict[str, Grant], started_at: datetime) -> None:
         self._check_period(grants[self.keys[0]], started_at)
