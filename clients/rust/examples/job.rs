@@ -19,7 +19,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .trace_state_fn(|| env::var("TRACESTATE").ok())
         .connect()?;
     // Dropping the future would not end the thread of the work, so a stop must wait for it.
-    let hold = broker.hold([key]).lease(Duration::from_secs(60)).drop_after(Duration::MAX);
+    let hold = broker.hold([key]).lease(Duration::from_secs(60)).stoppable(Duration::MAX);
     let result = match env::args().nth(2) {
         Some(seconds) => hold.try_once().run_with_cooldown(Duration::from_secs(seconds.parse()?), work).await,
         None => hold.run(work).await,

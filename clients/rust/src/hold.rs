@@ -124,11 +124,11 @@ impl Hold {
         self
     }
 
-    /// Lets the work continue for this time after an operator has asked it to stop, while the locks stay held. It
-    /// learns of that from [`Lock::stopped`], and should clean up and wait for its tasks and threads. The default is
-    /// zero: its future is dropped at once. `Duration::MAX` never drops it.
-    pub fn drop_after(mut self, time: Duration) -> Self {
-        self.drop_after = time;
+    /// Lets operators ask the work to stop. It learns of that from [`Lock::stopped`], and continues under the locks
+    /// for up to `drop_after`. Then its future is dropped, and the locks are released. Its tasks and threads would
+    /// overlap with the next holder, so work that has some must wait for them, with `Duration::MAX`.
+    pub fn stoppable(mut self, drop_after: Duration) -> Self {
+        (self.terms.stoppable, self.drop_after) = (true, drop_after);
         self
     }
 
@@ -149,8 +149,7 @@ impl Hold {
     /// **If a lock can't be renewed, the future of `work` is dropped before the lease can end.** Tasks
     /// and threads that it started go on: stop them when [`Lock::expired`] returns.
     ///
-    /// It is also dropped when an operator asks the holder to stop, by the next renewal at the latest. The locks are
-    /// then released. If the work has tasks or threads, use [`drop_after`](Self::drop_after) to wait for them.
+    /// Operators can ask the work to stop only if the hold is [`stoppable`](Self::stoppable).
     ///
     /// # Errors
     ///

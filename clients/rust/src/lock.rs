@@ -139,12 +139,12 @@ impl Lock {
         self.ending(Duration::ZERO).await;
     }
 
-    /// An operator's request to stop the work, once it has arrived. Only the locks of a hold can get one.
+    /// An operator's request to stop the work, once it has arrived. Only the locks of a stoppable hold can get one.
     pub fn stop_request(&self) -> Option<&Stop> {
         self.0.stop.get()
     }
 
-    /// Waits until an operator asks the work to stop. See [`Hold::drop_after`](crate::Hold::drop_after).
+    /// Waits until an operator asks the work to stop. See [`Hold::stoppable`](crate::Hold::stoppable).
     ///
     /// # Cancellation safety
     ///

@@ -451,7 +451,7 @@ impl State {
         let token = Token::new(reply.token).expect("the decoder rejects token 0");
         let late = call.withdrawn || Instant::now() > call.deadline;
         let claim = call.claim.clone().filter(|_| call.is_claimed());
-        let stoppable = claim.is_some() && self.server.level >= PAUSE_LEVEL;
+        let stoppable = claim.as_ref().is_some_and(|claim| claim.terms.stoppable) && self.server.level >= PAUSE_LEVEL;
         let stop = reply.extended.as_ref().and_then(Stop::from_reply);
         let (key, trace) = (call.key.clone(), call.trace.clone());
         Grant { key, token, lease_end, durable: self.durable, late, trace, claim, stoppable, stop }

@@ -44,6 +44,7 @@ pub(crate) struct Terms {
     pub warn_after: Duration,
     pub alert_after: u32,
     pub keeps_output: bool,
+    pub stoppable: bool,
     /// Shared by the copies of these terms.
     pub answer: Arc<Mutex<JobAnswer>>,
 }
@@ -147,7 +148,7 @@ impl Terms {
         (acquire.slots, acquire.note) = (self.slots.unwrap_or(0).into(), &self.note);
         (acquire.job, acquire.no_overdue) = (self.is_run().into(), self.no_overdue.into());
         (acquire.warn_after, acquire.alert_after) = (millis(self.warn_after), self.alert_after.into());
-        (acquire.stoppable, acquire.skip_paused) = (1, self.period.is_some().into());
+        (acquire.stoppable, acquire.skip_paused) = (self.stoppable.into(), self.period.is_some().into());
         if let Some(period) = &self.period {
             period.attach(acquire);
         }

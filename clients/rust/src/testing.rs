@@ -92,11 +92,11 @@ impl Server {
     ///
     /// # Panics
     ///
-    /// Panics if no `hold` has the lock.
+    /// Panics if no [`stoppable`](crate::Hold::stoppable) hold has the lock.
     #[track_caller]
     pub fn stop(&self, key: &str, reason: &str) {
         let tokens = self.table.borrow().stoppable_tokens(key);
-        assert!(!tokens.is_empty(), "stop {key:?}: no hold has the lock");
+        assert!(!tokens.is_empty(), "stop {key:?}: no stoppable hold has the lock");
         self.for_each_lock(&tokens, |lock| lock.ask_to_stop(Stop { by: OPERATOR.into(), reason: reason.into() }));
     }
 

@@ -22,7 +22,7 @@ async fn ask_to_stop(peer: &mut Peer, asked: &Asked) {
 #[tokio::test(start_paused = true)]
 async fn a_renewal_with_a_stop_drops_the_work_and_reports_an_interruption() {
     let (broker, _node, mut peer) = open_at(7).await;
-    let hold = tokio::spawn(broker.hold(["k"]).run(|_| pending::<()>()));
+    let hold = tokio::spawn(broker.hold(["k"]).stoppable(secs(0)).run(|_| pending::<()>()));
     assert_eq!(peer.answer('A', "k", b'A').await.fields().stoppable, 1);
     let renewal = peer.next('K', "k").await;
     let asked_at = Instant::now();
@@ -35,9 +35,16 @@ async fn a_renewal_with_a_stop_drops_the_work_and_reports_an_interruption() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_hold_cannot_be_asked_by_default_because_its_tasks_would_outlive_the_lock() {
+    let (broker, _node, mut peer) = open_at(7).await;
+    let _hold = tokio::spawn(broker.hold(["k"]).run(|_| pending::<()>()));
+    assert_eq!(peer.answer('A', "k", b'A').await.fields().stoppable, 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn work_does_not_start_under_a_grant_that_is_already_stopped() {
     let (broker, _node, mut peer) = open_at(7).await;
-    let hold = tokio::spawn(broker.hold(["k"]).run(async |_| unreachable!("the work has started")));
+    let hold = tokio::spawn(broker.hold(["k"]).stoppable(secs(0)).run(async |_| unreachable!("the work has started")));
     let acquire = peer.next('A', "k").await;
     ask_to_stop(&mut peer, &acquire).await;
     peer.answer('R', "k", b'R').await;
@@ -52,7 +59,7 @@ async fn all_locks_are_held_until_stopped_work_has_returned_or_is_dropped() {
             assert_eq!(locks[1].stopped().await.reason, "it hangs");
             sleep(secs(600)).await;
         };
-        let hold = tokio::spawn(broker.hold(["a", "k"]).drop_after(drop_after).run(work));
+        let hold = tokio::spawn(broker.hold(["a", "k"]).stoppable(drop_after).run(work));
         settle().await;
         let began = Instant::now();
         server.stop("k", "it hangs");
@@ -67,7 +74,7 @@ async fn all_locks_are_held_until_stopped_work_has_returned_or_is_dropped() {
 async fn a_stop_ends_the_wait_for_further_keys() {
     let (broker, server) = testing::start();
     let _other = broker.acquire("k", secs(0), secs(250), secs(0)).await.unwrap();
-    let hold = start(broker.hold(["a", "k"]));
+    let hold = start(broker.hold(["a", "k"]).stoppable(secs(0)));
     settle().await;
     server.stop("a", "it hangs");
     assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Stopped);
