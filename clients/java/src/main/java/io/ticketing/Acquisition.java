@@ -130,6 +130,7 @@ final class Acquisition {
             claims.add(claim);
             Answer answer = decide(claim, hold);
             answer.text("warning").ifPresent(text -> warn("job \"" + key + "\": " + text));
+            answer.text("ignored").ifPresent(text -> warn("job \"" + key + "\": " + text));
             switch (answer.code()) {
                 case Answer.OK -> {
                     checkInTime(key, "the grant came too late", null);

@@ -39,8 +39,7 @@ public final class LockRequest {
     private Instant startBy;
     private Consumer<Duration> onCooldown = left -> { };
     private Consumer<Pause> onPause = pause -> { };
-    /** Null leaves it to the call. */
-    private Boolean stoppable;
+    private boolean stoppable;
     private boolean keepsOutput;
     private Duration oncePer;
     private ZoneId zone;
@@ -159,8 +158,11 @@ public final class LockRequest {
     }
 
     /**
-     * Says whether operators may ask the work to stop. By default they may with {@link #run} and {@link #call}, which
-     * interrupt it. With {@link #hold}, allow it only if the work checks its lock or has an action for its end.
+     * Says whether operators may ask the work to stop. By default they may not.
+     *
+     * <p>{@link #run} and {@link #call} then interrupt the work, and release the lock when it has ended. An interrupt
+     * ends a wait for a future or a child process, but not their work. So allow it only if the work waits for what it
+     * has started, also after an interrupt. With {@link #hold}, it must check its lock or have an action for its end.
      */
     public LockRequest stoppable(boolean allowed) {
         stoppable = allowed;
@@ -251,7 +253,7 @@ public final class LockRequest {
      * @throws TicketingException if a retry can't help, for example after a denial
      */
     public Lock hold() throws InterruptedException {
-        return acquire(Deadline.FOREVER, false).orElseThrow();
+        return acquire(Deadline.FOREVER).orElseThrow();
     }
 
     /** Like {@link #tryHold(Duration)}, but gives up at once if the lock is held. */
@@ -266,7 +268,11 @@ public final class LockRequest {
      * @throws TicketingException for every other failure, such as a denial or an unreachable server
      */
     public Optional<Lock> tryHold(Duration wait) throws InterruptedException {
-        return acquireOrSkip(wait, false);
+        try {
+            return acquire(Durations.checkNotNegative(named("wait"), wait));
+        } catch (AlreadyDoneException | PausedException e) {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -275,17 +281,28 @@ public final class LockRequest {
      *
      * <p>If the lock ends early, the thread is interrupted, and the call throws a {@link TicketingException} with the
      * code {@code lost} instead of the effect of that interrupt. Any other exception of the work is thrown as it is,
-     * with the loss as a suppressed exception. An operator's stop does the same with the code {@code stopped}, but the
-     * lock stays held until the work has ended.
+     * with the loss as a suppressed exception. If the request is {@link #stoppable}, an operator's stop does the same
+     * with the code {@code stopped}, but the lock stays held until the work has ended.
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);
-        return Runner.call(acquire(Deadline.FOREVER, true).orElseThrow(), work);
+        return Runner.call(hold(), work);
     }
 
-    /** Like {@link #call}, without a result. Returns false if the job is done or {@link #onPause paused}. */
+    /**
+     * Like {@link #call}, without a result. Returns false only if the job has already succeeded in this period.
+     *
+     * @throws PausedException if the job has a period or a schedule, and is paused
+     */
     public <E extends Exception> boolean run(Task<E> task) throws E, InterruptedException {
-        return tryRun(Deadline.FOREVER, task);
+        Objects.requireNonNull(task);
+        Lock lock;
+        try {
+            lock = hold();
+        } catch (AlreadyDoneException e) {
+            return false;
+        }
+        return runUnder(lock, task);
     }
 
     /** Like {@link #run}, but returns false at once if the lock is held. */
@@ -293,34 +310,30 @@ public final class LockRequest {
         return tryRun(Duration.ZERO, task);
     }
 
-    /** Like {@link #run}, but returns false if the key stays locked for this time. */
+    /** Like {@link #run}, but also returns false if the key stays locked for this time, or the job is paused. */
     public <E extends Exception> boolean tryRun(Duration wait, Task<E> task) throws E, InterruptedException {
         Objects.requireNonNull(task);
-        Optional<Lock> granted = acquireOrSkip(wait, true);
+        Optional<Lock> granted = tryHold(wait);
         if (granted.isEmpty()) {
             return false;
         }
-        return Runner.<Boolean, E>call(granted.get(), lock -> {
+        return runUnder(granted.get(), task);
+    }
+
+    private static <E extends Exception> boolean runUnder(Lock granted, Task<E> task) throws E, InterruptedException {
+        return Runner.call(granted, lock -> {
             task.run(lock);
             return true;
         });
     }
 
-    private Optional<Lock> acquireOrSkip(Duration wait, boolean interruptsWork) throws InterruptedException {
-        try {
-            return acquire(Durations.checkNotNegative(named("wait"), wait), interruptsWork);
-        } catch (AlreadyDoneException | PausedException e) {
-            return Optional.empty();
-        }
-    }
-
-    private Optional<Lock> acquire(Duration wait, boolean interruptsWork) throws InterruptedException {
+    private Optional<Lock> acquire(Duration wait) throws InterruptedException {
         JsonObject fields = options.deepCopy();
         Period period = choosePeriod(fields);
         if (period != null) {
             fields.addProperty("skip_paused", true);
         }
-        if (Objects.requireNonNullElse(stoppable, interruptsWork)) {
+        if (stoppable) {
             fields.addProperty("stoppable", true);
         }
 

@@ -57,6 +57,10 @@ class StopTest {
         lock.extend(ofHours(1));
     }
 
+    private LockRequest stoppable(Locks client) {
+        return client.request(key).stoppable(true);
+    }
+
     private JsonObject job() {
         return Server.admin("job?key=" + key);
     }
@@ -74,7 +78,7 @@ class StopTest {
 
     @Test
     void stopInterruptsTheWorkAndTheLockIsRenewedUntilItEnds() {
-        TicketingException stopped = fails("stopped", () -> locks.request(key).cooldown(ofHours(1)).run(lock -> {
+        TicketingException stopped = fails("stopped", () -> stoppable(locks).cooldown(ofHours(1)).run(lock -> {
             try {
                 stopAndRenew(lock);
                 Thread.sleep(Server.TIMEOUT.toMillis());
@@ -96,11 +100,17 @@ class StopTest {
     }
 
     @Test
-    void holdIsStoppableOnlyOnRequest() throws Exception {
+    void workIsStoppableOnlyOnRequest() throws Exception {
         Lock plain = locks.hold(key);
         assertThat(isStoppable()).isFalse();
         plain.close();
-        locks.request(key).stoppable(false).run(lock -> assertThat(isStoppable()).isFalse());
+        // An interrupt would end a wait for a future or a process, and their work would outlive the lock.
+        locks.request(key).run(lock -> assertThat(isStoppable()).isFalse());
+        boolean callIsStoppable = locks.request(key).call(lock -> isStoppable());
+        assertThat(callIsStoppable).isFalse();
+        Runnable job = () -> assertThat(isStoppable()).isFalse();
+        new TicketingLockProvider(locks).withStoppable("another job").executor()
+                .executeWithLock(job, new LockConfiguration(Instant.now(), key, ofHours(1), ZERO));
 
         Lock leader = locks.request(key).stoppable(true).cooldown(ofHours(1)).hold();
         assertThat(isStoppable()).isTrue();
@@ -119,7 +129,7 @@ class StopTest {
             askToStop(JsonParser.parseString(body).getAsJsonObject().get("token").getAsString());
             exchange.close();
         });
-        fails("stopped", () -> locks.request(key).run(lock -> fail("the work ran")));
+        fails("stopped", () -> stoppable(locks).run(lock -> fail("the work ran")));
         Server.await(() -> Server.holders(key).isEmpty());
     }
 
@@ -135,10 +145,11 @@ class StopTest {
 
         Pause pause = assertThrows(PausedException.class, daily::hold).pause();
         assertThat(pause.until()).isAfter(Instant.now().plus(ofHours(1)));
-        assertThat(daily.run(lock -> fail("the job ran"))).isFalse();
+        assertThrows(PausedException.class, () -> daily.run(lock -> fail("the job ran"))); // false would mean done
+        assertThat(daily.tryRun(lock -> fail("the job ran"))).isFalse();
         assertThat(locks.request(key).tryHold()).isEmpty();
-        assertThat(pauses).hasSize(2).containsOnly(new Pause("ana", "migration", pause.until()));
-        assertThat(Checks.logged(key)).hasSize(3)
+        assertThat(pauses).hasSize(3).containsOnly(new Pause("ana", "migration", pause.until()));
+        assertThat(Checks.logged(key)).hasSize(4)
                 .allSatisfy(line -> assertThat(line).contains("skipped", "ana", "migration", pause.until().toString()));
 
         Server.act("resume-job", key, "\"reason\": \"done\"");
@@ -190,8 +201,21 @@ class StopTest {
     }
 
     @Test
+    void optionsThatTheServerIgnoresAreLogged() throws Exception {
+        Endpoint belowLevel7 = (operation, json, trace) -> {
+            Deadline sent = Deadline.now();
+            var response = Server.post(operation, json);
+            JsonObject body = JsonParser.parseString(response.body()).getAsJsonObject();
+            body.addProperty("ignored", "warn_after has no effect");
+            return Answer.parse(operation, response.statusCode(), body.toString(), sent);
+        };
+        Locks.builder().build(List.of(belowLevel7)).request(key).warnAfter(ofHours(1)).run(Lock::check);
+        assertThat(Checks.logged(key)).singleElement().asString().contains("warn_after has no effect");
+    }
+
+    @Test
     void shedLockJobIsStoppedAndPaused() throws Throwable {
-        LockingTaskExecutor executor = new TicketingLockProvider(locks).withOutput()
+        LockingTaskExecutor executor = new TicketingLockProvider(locks).withOutput().withStoppable(key)
                 .withWarnAfter(key, ofMinutes(5)).withAlertAfter(key, 2).executor();
         var configuration = new LockConfiguration(Instant.now(), key, ofHours(1), ZERO);
         LockingTaskExecutor.Task hanging = () -> {
@@ -220,7 +244,7 @@ class StopTest {
     @Test
     void stoppedCallKeepsItsLockUntilItsFutureIsComplete() {
         AtomicBoolean heldAtTheEnd = new AtomicBoolean();
-        fails("stopped", () -> fake.locks().request(key).call(lock -> CompletableFuture.runAsync(() -> {
+        fails("stopped", () -> stoppable(fake.locks()).call(lock -> CompletableFuture.runAsync(() -> {
             fake.stop(key, "a test");
             LockSupport.parkNanos(ofSeconds(1).dividedBy(4).toNanos());
             heldAtTheEnd.set(fake.isHeld(key));
@@ -231,7 +255,7 @@ class StopTest {
     @Test
     void stopRunsTheActionsForALossButALaterLossIsReportedAsOne() {
         AtomicBoolean childKilled = new AtomicBoolean();
-        fails("lost", () -> fake.locks().request(key).run(lock -> {
+        fails("lost", () -> stoppable(fake.locks()).run(lock -> {
             lock.onLost(() -> childKilled.set(true));
             fake.stop(key, "a test");
             assertThat(childKilled).isTrue();
@@ -241,7 +265,7 @@ class StopTest {
 
     @Test
     void fakeStopsPausesAndKeepsOutputs() throws Exception {
-        LockRequest daily = fake.locks().request(key).oncePer(ofDays(1)).keepOutput();
+        LockRequest daily = stoppable(fake.locks()).oncePer(ofDays(1)).keepOutput();
         fails("stopped", () -> daily.run(lock -> {
             fake.stop(key, "a test");
             lock.check();

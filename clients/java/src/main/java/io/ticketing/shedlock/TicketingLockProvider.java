@@ -24,7 +24,7 @@ import net.javacrumbs.shedlock.support.LockException;
  *
  * <p>A run is skipped only if a server answers that the lock is held. Other failures are a {@link LockException}.
  * If a lock is lost before {@code lockAtMostFor}, the thread that acquired it is interrupted. So it is if an operator
- * stops the job, which then keeps its lock until it has ended.
+ * stops a {@link #withStoppable stoppable} job, which then keeps its lock until it has ended.
  *
  * <p>Most jobs ignore an interrupt. So each run first acquires a second key, its guard, with {@code lockAtMostFor} as
  * the minimum, and cancels it when the job has ended. If the holder is cut off or dies, the guard keeps the other
@@ -102,6 +102,14 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     /** Returns a provider whose job alerts only after this many failures in a row. */
     public TicketingLockProvider withAlertAfter(String name, int failures) {
         return withOption(name, request -> request.alertAfter(failures));
+    }
+
+    /**
+     * Returns a provider that lets operators stop this job, with an interrupt. The job must wait for the threads and
+     * processes that it has started, also after an interrupt. Otherwise they overlap with its next run.
+     */
+    public TicketingLockProvider withStoppable(String name) {
+        return withOption(name, request -> request.stoppable(true));
     }
 
     /** Returns a provider that sends the exception of each failed job to the page of its run. */
@@ -191,7 +199,6 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
         String name = configuration.getName();
         LockRequest request = request(name, configuration.getLockAtMostFor());
         request.minimum(configuration.getLockAtLeastFor());
-        request.stoppable(true); // Run interrupts the job
         options.accept(name, request);
         if (keepsOutput && isJob.test(name)) {
             request.keepOutput();
