@@ -16,7 +16,6 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -67,7 +66,7 @@ type Client struct {
 	Once    bool          // don't retry while there is no leader
 	Timeout time.Duration // of Get; 0 means RequestTimeout
 
-	unreachable sync.Map // has the names of the servers that the last attempt could not connect to
+	unreachable []string // names of the servers whose last attempt got no connection; copies of the Client share it
 }
 
 // Request is a request to the admin API.
@@ -178,7 +177,7 @@ func (c *Client) Ask(ctx context.Context, q *Request, read func(io.Reader) error
 func (c *Client) reachableFirst() []Endpoint {
 	var first, last []Endpoint
 	for _, s := range c.Servers {
-		if _, failed := c.unreachable.Load(s.Name); failed {
+		if slices.Contains(c.unreachable, s.Name) {
 			last = append(last, s)
 		} else {
 			first = append(first, s)
@@ -188,11 +187,11 @@ func (c *Client) reachableFirst() []Endpoint {
 }
 
 func (c *Client) noteResult(s Endpoint, err error) {
+	names := slices.DeleteFunc(slices.Clone(c.unreachable), func(name string) bool { return name == s.Name })
 	if errors.Is(err, ErrUnreachable) {
-		c.unreachable.Store(s.Name, true)
-	} else {
-		c.unreachable.Delete(s.Name)
+		names = append(names, s.Name)
 	}
+	c.unreachable = names
 }
 
 // try sends a request to one server.
