@@ -1,7 +1,6 @@
 package coretest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -246,8 +245,19 @@ func (c *Cluster) durable(index uint64, data []byte) error {
 }
 
 // agrees returns an error unless a node serves, and all nodes are ready and have its state.
-func (c *Cluster) agrees() error {
-	var first *replica.Checkpoint
+func (c *Cluster) agrees() error { return c.agreesWithin(0) }
+
+// keepsUp is agrees for a cluster with working clients. A follower learns of a commit with the next entry, or after a
+// pause that the clients may never leave. So it can be one entry behind all the time.
+func (c *Cluster) keepsUp() error { return c.agreesWithin(1) }
+
+// agreesWithin lets a node be up to lag entries behind the leader, if it has them in its log.
+func (c *Cluster) agreesWithin(lag uint64) error {
+	run, err := c.servingRun()
+	if err != nil {
+		return err
+	}
+	want := *run.replica.Status().State
 	for _, n := range c.existing() {
 		r := n.Replica()
 		if r == nil {
@@ -257,12 +267,14 @@ func (c *Cluster) agrees() error {
 		if st.Diverged { // checkAlarms decides whether it may
 			continue
 		}
-		if first = cmp.Or(first, st.State); !st.Ready || st.Tail != replica.TailIntact || *st.State != *first {
-			return fmt.Errorf("%s is not ready with the state %v of the others: %v, %+v", n.Name, *first, *st.State, st)
+		if !st.Ready || st.Tail != replica.TailIntact {
+			return fmt.Errorf("%s is not ready: %+v", n.Name, st)
 		}
-	}
-	if c.Leader() == nil {
-		return errors.New("no node serves")
+		got := *st.State
+		aboutToApply := got.Index < want.Index && got.Index+lag >= want.Index && st.Last >= want.Index
+		if got != want && !aboutToApply {
+			return fmt.Errorf("%s has the state %v, but the leader %v: %+v", n.Name, got, want, st)
+		}
 	}
 	return nil
 }

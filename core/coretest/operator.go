@@ -139,10 +139,10 @@ func (o *operator) recover() error {
 	for o.random.IntN(3) == 0 {
 		run(survivors[o.random.IntN(len(survivors)):]...)
 	}
-	if await(settleTime, o.c.agrees) != nil { // a node may ask for the command on the others
+	if await(settleTime, o.c.keepsUp) != nil { // a node may ask for the command on the others
 		run(survivors...)
 	}
-	err = errors.Join(err, o.repeat("finish the recovery", o.c.agrees))
+	err = errors.Join(err, o.repeat("finish the recovery", o.c.keepsUp))
 	for err == nil && len(o.c.existing()) < 3 {
 		err = o.grow()
 	}

@@ -116,10 +116,13 @@ func (s Simulation) Run() (r Result) {
 	})
 	r.Faults, r.Err = s.disturb(c, random)
 	if r.Err == nil {
-		r.Err = await(healTimeout, c.agrees)
+		r.Err = await(healTimeout, c.keepsUp)
 	}
 	stop()
 	clients.Wait()
+	if r.Err == nil {
+		r.Err = await(settleTime, c.agrees)
+	}
 	if r.Err == nil {
 		r.Err = s.checkRecovery(c)
 	}
