@@ -1,6 +1,7 @@
 import { useEffect } from '../../vendor/hooks.mjs';
 import { html, Title, Answer, Badge, Key, Empty, usePoll } from '../ui.js';
 import { duration, fine } from '../format.js';
+import { Time } from '../parts/time.js';
 import { back, feed, currentPage, replaceParams, href } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Why, whyLink } from '../timeline.js';
@@ -43,9 +44,9 @@ function List() {
     <${Answer} of=${answer}>${(/** @type {any} */ d) => (!d.tracing ? html`<div class="card"><${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p></${Empty}></div>`
       : d.traces.length === 0 && (v.key || v.outcome) ? html`<div class="card"><${Empty} title="No matching trace"><p>The leader keeps only its newest traces, in memory. Your trace collector has the older ones.</p></${Empty}></div>`
       : d.traces.length === 0 ? html`<div class="card"><${Empty} title="No traces yet"><p>Acquires slower than trace.slow_threshold are traced, and a sample of the others. To record a slow one, run this command in two terminals:</p><code class="command">./ticketing run nightly-report -- sleep 3</code></${Empty}></div>`
-      : html`<div class="card flush"><div class="scroll" tabindex="0"><table><thead><tr><th scope="col">Trace</th><th scope="col">Key</th><th scope="col">Outcome</th><th scope="col" class="num">Duration</th><th scope="col" class="num wide">Age</th><th scope="col" class="wider" title="Why the trace was recorded">Reason</th></tr></thead>
-        <tbody>${acquires(d.traces).map((/** @type {any} */ t) => html`<tr class="row" key=${t.id + t.span}><td class="mono"><a href=${href('/traces', { id: t.id, span: t.span ?? '' })}>${t.id.slice(0, 8)}</a></td><td class="of-key"><${Key} of=${t.key}/></td>
-          <td>${t.outcome === 'granted' ? t.outcome : t.outcome ? html`<${Badge} kind=${kinds[t.outcome] ?? ''}>${t.outcome}</${Badge}>` : html`<span class="muted">grant ended</span>`}</td><td class="num">${duration(t.duration_ms)}</td><td class="num wide">${duration(t.ago_ms)}</td><td class="wider muted">${reasons[t.sampling_reason] ?? t.sampling_reason}</td></tr>`)}</tbody></table></div></div>`)}</${Answer}>`;
+      : html`<div class="card flush"><div class="scroll" tabindex="0"><table><thead><tr><th scope="col">Time</th><th scope="col">Key</th><th scope="col">Outcome</th><th scope="col" class="num">Duration</th><th scope="col" class="wider" title="Why the trace was recorded">Reason</th></tr></thead>
+        <tbody>${acquires(d.traces).map((/** @type {any} */ t) => html`<tr class="row" key=${t.id + t.span}><td class="mono"><a href=${href('/traces', { id: t.id, span: t.span ?? '' })}><${Time} at=${Date.now() - (performance.now() - answer.at) - t.ago_ms}/></a></td><td class="of-key"><${Key} of=${t.key}/></td>
+          <td>${t.outcome === 'granted' ? t.outcome : t.outcome ? html`<${Badge} kind=${kinds[t.outcome] ?? ''}>${t.outcome}</${Badge}>` : html`<span class="muted">grant ended</span>`}</td><td class="num">${duration(t.duration_ms)}</td><td class="wider muted">${reasons[t.sampling_reason] ?? t.sampling_reason}</td></tr>`)}</tbody></table></div></div>`)}</${Answer}>`;
 }
 
 /** @param {{id: string}} props */
