@@ -40,7 +40,7 @@ func lastFailureOutput(ctx context.Context, r *remote, j *jobs.Job) (output *api
 	case output != nil:
 		text = outputText(output)
 	case j.State == jobs.Failing:
-		text = "No output of the last failure was kept. To keep it, add --keep-output to the run command.\n"
+		text = "No output of the last failure was kept. It needs run --keep-output, and a leader that dies just then can lose it.\n"
 	}
 	if run.LogURL != "" {
 		text += "Log of the last failure: " + printable(run.LogURL) + "\n"

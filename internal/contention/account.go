@@ -65,7 +65,7 @@ type Account struct {
 	waiting  int
 	holders  int
 	lastWait time.Duration // when the last wait ended; 0 before the first
-	vacancy  Cause         // applies while there are no holders
+	vacancy  Cause         // applies while the key is not held
 	measured bool          // meter runs
 	ledger   *Ledger
 

@@ -30,7 +30,7 @@ func (o *outage) add(l Labels, began int64) {
 	}
 }
 
-// inElection returns the labels of the same waiter while there is no leader.
+// inElection returns the labels of the same waiter during an election.
 func (l Labels) inElection() Labels {
 	l.Cause, l.Holder = Election, ""
 	return l

@@ -14,7 +14,7 @@ const (
 	Held     Cause = iota // a client held the key
 	Cooldown              // the key cooled down
 	Pause                 // an operator had paused the job
-	Election              // there was no leader, or the new one let the waiters return
+	Election              // the cluster lacked a leader, or the new one let the waiters return
 	HandOver              // the key was free, and the next grant was being committed
 	causes
 )

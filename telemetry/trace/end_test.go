@@ -20,7 +20,7 @@ func failedRun(token uint64) *service.ReleaseEvent {
 	}
 }
 
-// The ratio is 0 and there is no caller, so only the failure can be the reason for a span.
+// Sampling is off and the call has no trace, so only the failure can cause a span.
 func TestEachRunThatDidNotSucceedIsAnError(t *testing.T) {
 	reported := func(ending lock.Ending, code uint32) func(*service.ReleaseEvent) {
 		return func(e *service.ReleaseEvent) { e.Report = lock.Report{Ending: ending, Code: code} }
