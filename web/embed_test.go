@@ -77,7 +77,7 @@ func TestImportedFilesExist(t *testing.T) {
 		if err != nil || e.IsDir() || path.Ext(name) != ".js" && path.Ext(name) != ".mjs" {
 			return err
 		}
-		for _, m := range regexp.MustCompile(`(?:^|[\s;}])(?:from|import)\s*["']([^"']+)["']`).FindAllStringSubmatch(string(read(t, name)), -1) {
+		for _, m := range regexp.MustCompile(`(?:^|[\s;}])(?:from|import)\s*["']([^"'\s>]+)["']`).FindAllStringSubmatch(string(read(t, name)), -1) {
 			if _, err := fs.Stat(Files(), path.Join(path.Dir(name), m[1])); err != nil || !strings.HasPrefix(m[1], ".") {
 				t.Errorf("%s: invalid import %s", name, m[1])
 			}

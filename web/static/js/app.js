@@ -46,7 +46,8 @@ function ThemeButton() {
 
 function Help({ onClose = () => {} }) {
   const keys = [['/', 'Search'], ['j  k', 'Next and previous row'], ['Enter', 'Open the selected row'],
-    ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'], ['p', 'Pause live events'], ['Esc', 'Go back, or close'], ['?', 'Show this help']];
+    ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'],
+    ['p', 'Pause live events'], ['Esc', 'Go back, or close'], ['?', 'Show this help']];
   return html`<${Dialog} title="Keyboard shortcuts" onClose=${onClose}><dl class="facts">${keys.map(([k, says]) => html`<dt>${k.split('  ').map((one) => html`<kbd>${one}</kbd> `)}</dt><dd>${says}</dd>`)}</dl>
     <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div></${Dialog}>`;
 }
