@@ -53,6 +53,13 @@ type debt struct {
 	waits, timeouts int32
 }
 
+// holding is a current grant.
+type holding struct {
+	debtor *debtor
+	// since is when the account has added it. The grant itself began one commit earlier, while its holder still waited.
+	since time.Duration
+}
+
 // Account charges the waiting on one key to its causes.
 //
 // Invariant: the shares of all debtors add up to the number of holders, and each share owes each lane the growth of
@@ -69,10 +76,10 @@ type Account struct {
 	measured bool          // meter runs
 	ledger   *Ledger
 
-	// The debtor of each grant. The map is only needed for a key with several holders.
+	// The current grants. The map is only needed for a key with several holders.
 	firstToken uint64
-	first      *debtor
-	others     map[uint64]*debtor
+	first      holding
+	others     map[uint64]holding
 
 	released *debtor // of the grant, cooldown or pause that ended last, or nil
 	debtors  []*debtor
@@ -264,11 +271,11 @@ func (a *Account) current() *debtor {
 	switch {
 	case a.holders == 0:
 		return a.debtor(debtorID{cause: a.vacancy})
-	case a.first != nil:
-		return a.first
+	case a.first.debtor != nil:
+		return a.first.debtor
 	}
-	for _, d := range a.others {
-		return d
+	for _, h := range a.others {
+		return h.debtor
 	}
 	panic("contention: an account has lost a holder")
 }
@@ -283,44 +290,46 @@ func (a *Account) Grant(now time.Duration, token uint64, program Program) {
 
 // Hold is like Grant, for a grant that was made earlier.
 func (a *Account) Hold(now time.Duration, token uint64, program Program) (added bool) {
-	if token == a.firstToken || a.others[token] != nil {
+	if token == a.firstToken || a.others[token].debtor != nil {
 		return false
 	}
 	a.advance(now)
 	d := a.debtor(debtorID{program: program})
 	a.settle(d, 1)
 	a.holders++
+	h := holding{d, now}
 	switch {
-	case a.first == nil:
-		a.firstToken, a.first = token, d
+	case a.first.debtor == nil:
+		a.firstToken, a.first = token, h
 	case a.others == nil:
-		a.others = map[uint64]*debtor{token: d}
+		a.others = map[uint64]holding{token: h}
 	default:
-		a.others[token] = d
+		a.others[token] = h
 	}
 	return true
 }
 
 // Renew notes that an exclusive grant has been renewed.
 func (a *Account) Renew(now time.Duration, token uint64) {
-	if token != a.firstToken || a.first.renewed {
+	if token != a.firstToken || a.first.debtor.renewed {
 		return
 	}
 	a.advance(now)
-	a.settle(a.first, -1)
-	a.first = a.debtor(debtorID{program: a.first.program, renewed: true})
-	a.settle(a.first, 1)
+	a.settle(a.first.debtor, -1)
+	a.first.debtor = a.debtor(debtorID{program: a.first.debtor.program, renewed: true})
+	a.settle(a.first.debtor, 1)
 }
 
 // End removes a holder, if the account knows its token. A key without holders is handed over, until Vacate says more.
 func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
-	d := a.first
+	h := a.first
 	if token == a.firstToken {
-		a.firstToken, a.first = 0, nil
+		a.firstToken, a.first = 0, holding{}
 	} else {
-		d = a.others[token]
+		h = a.others[token]
 		delete(a.others, token)
 	}
+	d := h.debtor
 	if d == nil {
 		return
 	}
@@ -329,7 +338,7 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	a.holders--
 	a.released, a.vacancy = d, HandOver
 
-	waitedFor := a.waiting > 0 || a.lastWait != 0 && a.lastWait > now-held
+	waitedFor := a.waiting > 0 || a.lastWait > h.since
 	if waitedFor {
 		d.hold += held
 		d.holds++
@@ -346,7 +355,7 @@ func (a *Account) Vacate(now time.Duration, why Cause) {
 		for _, d := range a.debtors {
 			a.settle(d, -d.shares)
 		}
-		a.holders, a.firstToken, a.first, a.others = 0, 0, nil, nil
+		a.holders, a.firstToken, a.first, a.others = 0, 0, holding{}, nil
 	}
 	a.vacancy = why
 	if why != HandOver {

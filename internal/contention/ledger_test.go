@@ -240,3 +240,23 @@ func TestPercentilesAreWithinABin(t *testing.T) {
 		}
 	}
 }
+
+// A grant begins one commit before its holder's wait ends. That wait was not for this grant.
+func TestAHoldCountsOnlyIfAnotherClientWaitedForIt(t *testing.T) {
+	const commit = 5 * time.Millisecond
+	l := startLedger()
+	a := l.Open(time.Second, "stock", "")
+	a.Measure(time.Second)
+	a.Hold(time.Second, 1, program("checkout"))
+	place := a.Wait(time.Second, "", program("shop"), Limited)
+	a.End(6*time.Second, 1, 6*time.Second)
+	place.Leave(6*time.Second+commit, 5*time.Second, Granted)
+	a.Grant(6*time.Second+commit, 2, program("shop"))
+	a.End(7*time.Second, 2, time.Second)
+
+	rows := table{}
+	collectInto(rows, l, 8*time.Second)
+	if got := rows.total(); got.Holds != 1 || got.Hold != microseconds(6*time.Second) {
+		t.Errorf("got %+v, want only the hold of checkout", got)
+	}
+}
