@@ -111,7 +111,8 @@ func (a *API) jobOf(key string) *lock.Job {
 func noJob(key string) error {
 	return &answer.Problem{
 		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
-		Hint: "A key becomes a job when it runs with --schedule, --once-per, --cooldown or --overdue. To list all jobs: ticketing jobs",
+		Hint: "A key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after. " +
+			"To list all jobs: ticketing jobs",
 	}
 }
 

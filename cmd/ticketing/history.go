@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net/url"
@@ -61,7 +62,7 @@ counted. With a data directory, the history survives a restart.`,
 			}
 		}
 		if !query.Has("since") {
-			return usageFault(cmd, fmt.Errorf("invalid --since %s: use a duration up to 30d", since))
+			return usageFault(cmd, errors.New("invalid --since: it must be longer than 0 and at most 30d"))
 		}
 		if client != "" {
 			query.Set("client", client)

@@ -22,7 +22,7 @@ func newJobs(p *program) *cobra.Command {
 		Short:   "Show whether jobs ran, where, and whether they succeeded",
 		GroupID: groupServer,
 		Long: `List the jobs, those in a bad state first. A job is a key that runs with --schedule, --once-per,
---cooldown or --overdue. HOST and DURATION are those of its last run.
+--cooldown, --overdue, --warn-after or --alert-after. HOST and DURATION are those of its last run.
 
 With KEY, show the job's schedule, its recent runs, why a period had no success, and how a bad
 state ends. With the role operator, also show what "run --keep-output" has kept of its last failure.

@@ -69,7 +69,7 @@ func jobCountsText(counts jobs.Counts) string {
 // jobListText returns the output of jobs without KEY.
 func jobListText(list *jobs.List) string {
 	if list.Total == 0 {
-		return "no jobs: a key becomes a job when it runs with --schedule, --once-per, --cooldown or --overdue"
+		return "no jobs: a key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after"
 	}
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

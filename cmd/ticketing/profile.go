@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"time"
@@ -37,7 +38,7 @@ widened to whole minutes or hours. --json and --pprof have all rows, and the tex
 	textVar(fs, &file, "pprof", "FILE", "also write the profile to FILE, for go tool pprof")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
 		if since <= 0 || since > contention.HourSpan {
-			return usageFault(cmd, fmt.Errorf("invalid --since %s: use a duration up to 30d", since))
+			return usageFault(cmd, errors.New("invalid --since: it must be longer than 0 and at most 30d"))
 		}
 		var all api.Contention
 		if err := c.Get(ctx, "/contention", url.Values{"since": {since.String()}}, &all); err != nil {

@@ -60,6 +60,10 @@ func (p *program) execute(ctx context.Context, args []string) int {
 			f.todo = fmt.Sprintf("Did you mean %q?", "ticketing "+similar[0])
 		}
 	}
+	meant := meantCommand(args)
+	if f.exit == exitUsage && meant != "" {
+		f.todo = fmt.Sprintf("Did you mean %q?", "ticketing "+meant)
+	}
 	tokenRejected := outcomeOf(f.err).err == client.ErrAuthFailed && f.exit != runLost
 	inJobWithoutToken := p.getenv("TICKETING_FENCE") != "" && p.getenv(tokenEnv) == "" && p.getenv("TICKETING_TOKEN_FILE") == ""
 	if tokenRejected && inJobWithoutToken {
@@ -67,6 +71,24 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	}
 	f.print(p.stderr, name)
 	return f.exit
+}
+
+// misplacedCommands are the likely guesses for the commands that stop and pause a job, which are in different groups.
+var misplacedCommands = map[string]string{
+	"stop": "locks stop", "jobs stop": "locks stop",
+	"pause": "jobs pause", "locks pause": "jobs pause",
+	"resume": "jobs resume", "locks resume": "jobs resume",
+}
+
+// meantCommand returns the right command for a line that begins with one of misplacedCommands, or else "".
+func meantCommand(args []string) string {
+	for guess, meant := range misplacedCommands {
+		words := strings.Fields(guess)
+		if slices.Equal(words, args[:min(len(words), len(args))]) {
+			return meant
+		}
+	}
+	return ""
 }
 
 // lookupEnv is like os.LookupEnv. If a variable is set twice, the last value counts.

@@ -15,6 +15,9 @@ func TestUsageErrors(t *testing.T) {
 		args string
 	}{
 		{"unknown-command", "aquire"},
+		{"stop-without-group", "stop backup"},
+		{"stop-in-wrong-group", "jobs stop backup"},
+		{"pause-in-wrong-group", "locks pause backup --for 2h"},
 		{"unknown-flag", "acquire k --lese 3s"},
 		{"acquire-without-key", "acquire"},
 		{"acquire-bad-duration", "acquire k --wait 5"},
