@@ -141,9 +141,6 @@ by now, nothing is released and the exit code is 7.`,
 			return fields{"key": args[0], "token": token}, nil
 		},
 		done: `released "{key}", token {token}`,
-		caveat: func(context.Context, *call) string {
-			return "\nThe old holder may still be working. Next time, \"ticketing locks stop\" can end its work first."
-		},
 	})
 }
 
