@@ -95,6 +95,11 @@ function ending({ outcome, exit_code: code, signal }) {
   return outcome === 'interrupted' ? 'was interrupted' : 'failed';
 }
 
+/** Puts the length of a pause into words. The target has it as a field of the API. @param {string} target */
+function targetText(target) {
+  return target.replace(/^(?:for|pause)_ms (\d+)(?=,|$)/, (_, ms) => `pause of ${duration(Number(ms))}`);
+}
+
 /** @param {NonNullable<Api.ActivityEntry['action']>} action @returns {[string, string]} */
 function describeAction({ name, outcome, reason, user, target }) {
   const who = user ? keyText(user) : 'An operator';
@@ -103,7 +108,7 @@ function describeAction({ name, outcome, reason, user, target }) {
     rejected: `${who} tried ${name}, which was rejected`,
     unknown: `${who} tried ${name}, with an unknown result`,
   };
-  const detail = [reason && `“${keyText(reason)}”`, target && keyText(target)].filter(Boolean).join(' · ');
+  const detail = [reason && `“${keyText(reason)}”`, target && keyText(targetText(target))].filter(Boolean).join(' · ');
   return [sentences[outcome], detail];
 }
 

@@ -53,6 +53,7 @@ function Row({ of: j, ticks }) {
 /** @param {{total: number}} props */
 function NoJobs({ total }) {
   if (total > 0) return html`<${Empty} title="No job matches"><a href="#/jobs">Show all jobs</a></${Empty}>`;
-  return html`<${Empty} title="No jobs yet"><p>A key becomes a job when it runs with --schedule, --once-per, --cooldown or --overdue:</p>
+  return html`<${Empty} title="No jobs yet">
+    <p>A key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after:</p>
     <code class="command">ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh</code></${Empty}>`;
 }
