@@ -105,6 +105,10 @@ func TestOnlyOperatorsSeeWhoActed(t *testing.T) {
 		if got := *f.Entries[0].Action; got != (PastAction{"force-release", "rejected", "stuck, again: see chat", "alice", "token 5"}) {
 			t.Errorf("got %+v", got)
 		}
+		body := w.as(access.Operator, http.MethodGet, "/timeline", "").Body.String()
+		if !strings.Contains(body, `"operator":{"user":"alice","target":"token 5"}`) {
+			t.Errorf("an operator gets %s", body)
+		}
 		for path, hidden := range map[string]string{"/activity": "alice", "/timeline": "alice", "/activity?q=alice": "stuck"} {
 			if body := w.as(access.Viewer, http.MethodGet, path, "").Body.String(); strings.Contains(body, hidden) {
 				t.Errorf("a viewer gets %s", body)

@@ -882,6 +882,12 @@ components:
         note: {type: string}
         trace_id: {type: string, description: "of an unusual event whose trace was recorded"}
         outage: {$ref: "#/components/schemas/Outage", description: "with the kind outage: itself. With expired: the outage that kept the holder from renewing"}
+        operator:
+          description: "who carried out an action, and on what beside the key. Only in /timeline, and only for the role operator"
+          type: object
+          additionalProperties: false
+          required: [user]
+          properties: {user: {type: string}, target: {type: string}}
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
         kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended or outage"}

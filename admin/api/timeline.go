@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -34,6 +35,8 @@ type TimelineEvent struct {
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
 	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
 	Outage        *Outage `json:"outage,omitempty"` // the outage itself, or the one that made a holder lose its lock
+	// Operator is set for an action in GET /timeline, and only for the role operator, like the audit log.
+	Operator *events.Operator `json:"operator,omitempty"`
 	events.Details
 }
 
@@ -122,6 +125,11 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	t := a.Memory.History.Timeline(q)
 	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
+	if access.Of(r.Context()).Role >= access.Operator {
+		for i := range t.Events {
+			f.Events[i].Operator = t.Events[i].Operator
+		}
+	}
 	if t.More != 0 {
 		f.Next = strconv.FormatInt(t.More, 10)
 	}

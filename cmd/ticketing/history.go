@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"math"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -200,10 +202,30 @@ func details(e *api.TimelineEvent) string {
 	if e.Cooldown > 0 {
 		list = append(list, "cooling down for "+roundedToMillis(e.Cooldown))
 	}
+	if e.Operator != nil {
+		list = append(list, operatorFacts(e.Operator)...)
+	}
 	if e.Text != "" {
 		list = append(list, e.Text)
 	}
 	return strings.Join(list, ", ")
+}
+
+// pauseField matches the length of a pause at the start of an action's target.
+var pauseField = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:,|$)`)
+
+// operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.
+func operatorFacts(o *events.Operator) []string {
+	list := []string{"by " + cmp.Or(o.User, "an operator")}
+	match := pauseField.FindStringSubmatch(o.Target)
+	if match == nil {
+		return list
+	}
+	ms, err := strconv.ParseInt(match[1], 10, 64)
+	if err == nil && ms > 0 {
+		list = append(list, "with a pause of "+roundedToMillis(ms))
+	}
+	return list
 }
 
 // grantFacts describes the details of a grant or an acquire. The texts are not escaped.

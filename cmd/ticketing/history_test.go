@@ -87,3 +87,17 @@ func TestSupportHidesTheKeysOfAPastDeadlock(t *testing.T) {
 		}
 	})
 }
+
+func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
+	for target, want := range map[string]string{
+		"token 5":                  "by alice, stop, done: stuck",
+		"pause_ms 0, token 5":      "by alice, stop, done: stuck",
+		"pause_ms 120000, token 5": "by alice, with a pause of 2m0s, stop, done: stuck",
+		"for_ms 120000":            "by alice, with a pause of 2m0s, stop, done: stuck",
+	} {
+		e := api.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
+		if got := details(&e); got != want {
+			t.Errorf("%s: got %q, want %q", target, got, want)
+		}
+	}
+}

@@ -247,6 +247,7 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 		return err
 	}
 	for i, e := range t.Events {
+		t.Events[i].Operator = nil                                  // the archive goes to other people
 		if s.filter.HashKeys && e.Kind == string(events.Deadlock) { // its text names the keys of the cycle
 			t.Events[i].Text = ""
 		}
