@@ -161,3 +161,13 @@ func TestTotalsAreTrueForWhatTheyCover(t *testing.T) {
 		}
 	})
 }
+
+func TestANewServerHasLostNoHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var f Timeline
+		newWorld(t).get("/timeline", &f)
+		if !f.NothingLost {
+			t.Errorf("got %+v", f)
+		}
+	})
+}

@@ -1077,6 +1077,7 @@ components:
       properties:
         from_ms: {type: integer, description: "start of the time range, in ms before now"}
         complete_since_ms: {type: integer, description: "in ms before now: from then on, everything unusual is known"}
+        nothing_lost: {type: boolean, description: "complete_since_ms is when recording began: no unusual event was dropped since"}
         events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
         minutes: {type: array, description: "newest first, only on the first page, and not for a key together with a client. Those of a client are those of its program. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
         next: {type: string, description: "cursor of the next page; empty on the last one"}

@@ -65,6 +65,7 @@ type Minute struct {
 type Timeline struct {
 	From          int64           `json:"from_ms"`
 	CompleteSince int64           `json:"complete_since_ms"`
+	NothingLost   bool            `json:"nothing_lost,omitempty"` // CompleteSince is when recording began
 	Events        []TimelineEvent `json:"events"`
 	Minutes       []Minute        `json:"minutes"`
 	Next          string          `json:"next"`
@@ -125,6 +126,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	t := a.Memory.History.Timeline(q)
 	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
+	f.NothingLost = t.Since == t.Began
 	if access.Of(r.Context()).Role >= access.Operator {
 		for i := range t.Events {
 			f.Events[i].Operator = t.Events[i].Operator

@@ -31,6 +31,7 @@ type Timeline struct {
 	Counted int64    // Unix time in µs from which on Minutes count everything
 	Outages []Outage // the oldest first
 	Since   int64    // Unix time in µs from which on all unusual events are known
+	Began   int64    // Unix time in µs at which recording began; Since is later if events were dropped
 	More    int64    // Query.Before for the next page; 0 if this is the last one
 }
 
@@ -87,7 +88,7 @@ func rank(k events.Kind) int {
 func (s *Store) find(q *Query) (t Timeline, all []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.Since = max(s.began, s.lost)
+	t.Began, t.Since = s.began, max(s.began, s.lost)
 	type grant struct {
 		kind  events.Kind
 		token uint64

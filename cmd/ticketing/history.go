@@ -128,8 +128,12 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		layout = time.DateTime
 	}
 	at := func(ago int64) string { return now.Add(-millis(ago)).Format(layout) }
-	if t.CompleteSince < t.From {
-		fmt.Fprintf(&b, "The history before %s is incomplete or lost.\n", at(t.CompleteSince))
+	switch {
+	case t.CompleteSince >= t.From:
+	case t.NothingLost:
+		fmt.Fprintf(&b, "The server has recorded its history since %s.\n", at(t.CompleteSince))
+	default:
+		fmt.Fprintf(&b, "Events from before %s may be missing.\n", at(t.CompleteSince))
 	}
 	if t.Next != "" {
 		fmt.Fprintf(&b, "Only the last %d events are shown. For fewer, use KEY, --client or a shorter --since.\n", len(t.Events))

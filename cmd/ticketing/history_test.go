@@ -101,3 +101,11 @@ func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
 		}
 	}
 }
+
+func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
+	young := api.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
+	got := timelineText(&young, time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC))
+	if got != "The server has recorded its history since 12:00:00.\nno events\n" {
+		t.Errorf("got %q", got)
+	}
+}
