@@ -75,6 +75,8 @@ type event struct {
 	Since   time.Time `json:"since"`
 	Cluster string    `json:"cluster"`
 	Prefix  string    `json:"prefix,omitempty"`
+
+	greeting bool // the first report of health; not stored
 }
 
 // key returns the label of the event's job, or "".

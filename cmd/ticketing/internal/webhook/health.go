@@ -61,7 +61,7 @@ func (f *finder) ofHealth(d differences) {
 	if len(lines) == 1 {
 		p = closes
 	}
-	f.reportHealth(s, p, event{State: h.State, Text: strings.Join(lines, "\n")})
+	f.reportHealth(s, p, event{State: h.State, Text: strings.Join(lines, "\n"), greeting: isFirst})
 	f.Health, f.HealthState = identity, h.State
 	delete(d, s)
 }

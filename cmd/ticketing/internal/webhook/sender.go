@@ -183,7 +183,10 @@ func (s *sender) sealIfDue(j *journal) {
 		if now.Before(due) {
 			return
 		}
-		s.nextAt = now.Add(max(0, s.nextAt.Sub(now)) + chatInterval)
+		onlyGreeting := len(box.Waiting) == 1 && box.Waiting[0].greeting
+		if !onlyGreeting { // the first alert must not wait because of it
+			s.nextAt = now.Add(max(0, s.nextAt.Sub(now)) + chatInterval)
+		}
 	}
 
 	var counts jobs.Counts

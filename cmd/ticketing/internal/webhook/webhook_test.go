@@ -185,6 +185,16 @@ func TestAChatGetsEachOfManyEventsByNameOrInACount(t *testing.T) {
 	})
 }
 
+func TestTheFirstMessageDoesNotDelayTheFirstAlert(t *testing.T) {
+	inWorld(t, []config.Target{receiver("other", config.FormatSlack)}, func(w *world) {
+		w.settings.Receivers = []config.Target{receiver("chat", config.FormatSlack)}
+		w.reload()
+		w.want(5*time.Second, "reports from now on")
+		w.run("a", lock.Failed)
+		w.want(3*time.Second, "failed")
+	})
+}
+
 func TestChangesOfHealthNeitherWaitNorFlood(t *testing.T) {
 	withChat(t, func(w *world) {
 		w.run("a", lock.Failed)
