@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -48,6 +49,9 @@ func lastFailureOutput(ctx context.Context, r *remote, j *jobs.Job) (output *api
 	return output, text
 }
 
+// colourSequence matches an escape sequence that sets a colour or a style. GCC and grep follow each with "erase to the end of the line".
+var colourSequence = regexp.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
+
 // outputText marks each line of a job's output, so that none can pass for a line of this command.
 func outputText(o *api.RunOutput) string {
 	var b strings.Builder
@@ -57,6 +61,7 @@ func outputText(o *api.RunOutput) string {
 		b.WriteString("Output of the last failure:\n")
 	}
 	for line := range strings.Lines(o.Output) {
+		line = colourSequence.ReplaceAllString(line, "")
 		line = strings.TrimRight(line, "\r\n")
 		line = strings.ReplaceAll(line, "\t", "    ")
 		b.WriteString("  | " + printable(line) + "\n")

@@ -121,3 +121,17 @@ func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
 		})
 	}
 }
+
+func TestAZoneIsShownByItsName(t *testing.T) {
+	for zone, want := range map[string]string{
+		"Etc/UTC +00:00/+00:00":       "UTC",
+		"Europe/Berlin +01:00/+02:00": "Europe/Berlin",
+		"-03:00/-03:00":               "UTC-03:00",
+		"+01:00/+02:00":               "UTC+01:00 in January and UTC+02:00 in July",
+		"":                            "the zone of its next run",
+	} {
+		if got := zoneText(zone); got != want {
+			t.Errorf("%q: got %q, want %q", zone, got, want)
+		}
+	}
+}

@@ -140,6 +140,24 @@ func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location) {
 	}
 }
 
+// zoneText returns the name of a period's zone, without the offsets that follow it. A zone without a name has only those.
+func zoneText(zone string) string {
+	name, _, _ := strings.Cut(zone, " ")
+	switch {
+	case name == "":
+		return "the zone of its next run"
+	case name == "Etc/UTC":
+		return "UTC"
+	case name[0] == '+' || name[0] == '-':
+		january, july, _ := strings.Cut(name, "/")
+		if january == july {
+			return "UTC" + january
+		}
+		return "UTC" + january + " in January and UTC" + july + " in July"
+	}
+	return name
+}
+
 // jobDetailsText returns the output of jobs with KEY. output is the text of lastFailureOutput.
 func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	at := func(t time.Time) string {
@@ -173,7 +191,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 		fmt.Fprintf(t, "in conflict with\t%s, last used by %s\n", scheduleText(s), printable(s.Client))
 	}
 	if j.Period > 0 {
-		fmt.Fprintf(t, "once per\t%s, in %s\n", jobs.Brief(millis(j.Period)), printable(cmp.Or(j.Zone, "the zone of its next run")))
+		fmt.Fprintf(t, "once per\t%s, in %s\n", jobs.Brief(millis(j.Period)), printable(zoneText(j.Zone)))
 	}
 	onlyUntilNextTick := j.Schedule != nil && j.DoneUntil.Equal(j.Schedule.NextTick)
 	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick {

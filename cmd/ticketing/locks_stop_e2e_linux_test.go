@@ -39,7 +39,7 @@ func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	}
 
 	wantPrinted(t, programResult(t, env, job(`printf '\033[31mno such table\n' >&2; exit 3`)...), 3)
-	awaitJob(`| \x1b[31mno such table`)
+	awaitJob(`| no such table`)
 	wantPrinted(t, programResult(t, env, "run", "report", "--", "true"), exitOK)
 	awaitJob("it lacked the job's flags")
 	wantPrinted(t, operate("status"), exitOK, "healthy: locks are granted, but 1 job needs attention (1 failing)")

@@ -62,3 +62,11 @@ func TestKeptOutputStaysText(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestKeptOutputLosesOnlyItsColours(t *testing.T) {
+	got := outputText(&api.RunOutput{Output: "\x1b[1;31m\x1b[Kerror\x1b[m [0m \x1b[2J \x1b\x1b[0m[2J"})
+	want := "Output of the last failure:\n  | error [0m \\x1b[2J \\x1b[2J\n"
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
