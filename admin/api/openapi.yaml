@@ -743,7 +743,7 @@ components:
       required: [open, limit, pending]
       properties: {open: {type: integer}, limit: {type: integer}, pending: {type: integer}}
     Waits:
-      description: "percentiles of the time until a grant in the last minute, in ms; null without grants"
+      description: "upper limits for percentiles of the time until a grant in the last minute, in ms; null without grants"
       type: object
       additionalProperties: false
       required: [p50, p99]

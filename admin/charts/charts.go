@@ -47,7 +47,7 @@ type Rates struct {
 	Unknown  float64 `json:"unknown"`
 }
 
-// Waits are quantiles of the time that acquires waited, in ms. They are nil if there were no
+// Waits are upper limits for quantiles of the time that acquires waited, in ms. They are nil if there were no
 // acquires.
 type Waits struct {
 	P50 *float64 `json:"p50"`

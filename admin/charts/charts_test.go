@@ -36,7 +36,7 @@ func TestSpansHaveTheirResolution(t *testing.T) {
 			if *s.Granted[i] != 10 || *s.Released[i] != 5 || *s.Expired[i] != 0 || *s.Waiters[i] != 3 || *s.Held[i] != 5 || *s.Connections[i] != 7 {
 				t.Errorf("point %d: got %v granted, %v released", i, *s.Granted[i], *s.Released[i])
 			}
-			if p := *s.P50[i]; p < 500 || p > 600 {
+			if p := *s.P50[i]; p != 1000 {
 				t.Errorf("median wait: got %v ms", p)
 			}
 		}
@@ -158,9 +158,10 @@ func TestQuantiles(t *testing.T) {
 		want     float64 // ms; -1 for none
 	}{
 		{[]uint64{0, 0, 0, 0}, []uint64{0, 0, 0, 0}, 0.5, -1},
-		{[]uint64{0, 0, 0, 0}, []uint64{10, 10, 10, 10}, 0.5, 50},
-		{[]uint64{0, 0, 0, 0}, []uint64{0, 10, 10, 10}, 0.5, 150},
-		{[]uint64{10, 10, 10, 10}, []uint64{10, 10, 20, 20}, 0.5, 600},
+		{[]uint64{0, 0, 0, 0}, []uint64{10, 10, 10, 10}, 0.5, 100},
+		{[]uint64{0, 0, 0, 0}, []uint64{0, 10, 10, 10}, 0.5, 200},
+		{[]uint64{10, 10, 10, 10}, []uint64{10, 10, 20, 20}, 0.5, 1000},
+		{[]uint64{0, 0, 0, 0}, []uint64{98, 100, 100, 100}, 0.99, 200},
 		{[]uint64{0, 0, 0, 0}, []uint64{0, 0, 0, 4}, 0.99, 1000}, // above the last bound
 		{nil, []uint64{0, 0, 0, 4}, 0.5, -1},
 	} {

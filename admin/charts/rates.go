@@ -24,8 +24,8 @@ func waits(from, to *timed) Waits {
 	return Waits{P50: quantile(0.5, from, to), P99: quantile(0.99, from, to)}
 }
 
-// quantile estimates a quantile of the waits between two samples, in ms. It interpolates within a
-// bucket. It returns nil if there were no waits.
+// quantile returns an upper limit for a quantile of the waits between two samples, in ms: the bound of its
+// bucket. Show it as "up to". It returns nil if there were no waits.
 func quantile(part float64, from, to *timed) *float64 {
 	n := len(to.Waits)
 	if n == 0 || len(from.Waits) != n || len(to.Bounds) != n-1 {
@@ -37,16 +37,12 @@ func quantile(part float64, from, to *timed) *float64 {
 		return nil
 	}
 	rank := part * all
-	low, below := 0.0, 0.0
-	for i, high := range to.Bounds {
-		if c := count(i); c >= rank {
-			ms := 1000 * (low + (high-low)*(rank-below)/(c-below))
-			return &ms
-		} else {
-			below = c
+	ms := 0.0
+	for i, bound := range to.Bounds { // above the last bound, the value is unknown
+		ms = 1000 * bound
+		if count(i) >= rank {
+			break
 		}
-		low = high
 	}
-	ms := 1000 * low // above the last bound, the value is unknown
 	return &ms
 }

@@ -242,7 +242,7 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
 		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)
 	if o.Waits.P50 != nil && o.Waits.P99 != nil {
-		fmt.Fprintf(t, "wait time\tp50 %s, p99 %s (last minute)\n", formatWait(*o.Waits.P50), formatWait(*o.Waits.P99))
+		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", formatWait(*o.Waits.P50), formatWait(*o.Waits.P99))
 	}
 }
 

@@ -74,7 +74,7 @@ export function Chart({ label, unit, series, step, newest, points, leaders, outa
   }, [label, utc.value]);
   useEffect(() => { plot.current?.setData(data(series, unit, step, newest, points)); }, [newest]);
   return html`<figure class="card" style=${{ margin: 0 }}>
-    <header><h2 id=${`chart-${label}`}>${label}</h2><span class="muted" title=${`Metric: ${[...new Set(series.map((s) => s.metric))].join(', ')}`}>${unit === 'ms' ? 'p50 and p99' : unit}</span></header>
+    <header><h2 id=${`chart-${label}`}>${label}</h2><span class="muted" title=${`Metric: ${[...new Set(series.map((s) => s.metric))].join(', ')}`}>${unit === 'ms' ? 'upper limits of p50 and p99' : unit}</span></header>
     <${Scrub} class="plot" label=${label} timeAt=${(/** @type {number} */ part) => newest - (1 - part) * (shownPoints(series, points) - 1) * step}>
       <div class="chart" ref=${host} role="img" aria-label=${`${label}. ${summary(series, unit)}`}></div></${Scrub}>
   </figure>`;

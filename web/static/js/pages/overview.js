@@ -169,8 +169,8 @@ function chartsOf(values) {
     { label: 'busy', values: values.busy, metric: 'ticketing_acquires_total', colour: '--bad' },
   ];
   const waits = [
-    { label: 'p99', values: values.wait_p99_ms, metric: 'ticketing_acquire_wait_seconds' },
-    { label: 'p50', values: values.wait_p50_ms, metric: 'ticketing_acquire_wait_seconds' },
+    { label: 'p99 up to', values: values.wait_p99_ms, metric: 'ticketing_acquire_wait_seconds' },
+    { label: 'p50 up to', values: values.wait_p50_ms, metric: 'ticketing_acquire_wait_seconds' },
   ];
   const ends = [
     { label: 'released', values: values.released, metric: 'ticketing_releases_total' },
