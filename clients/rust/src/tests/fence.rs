@@ -13,7 +13,20 @@ use sqlx::{Executor, Pool, pool::PoolOptions};
 fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
     let end = Moment::now().after(secs(30));
     let (key, token) = ("rust-42".into(), Token::new(token).unwrap());
-    Ticket::new(broker.clone(), Grant { key, token, lease_end: end, durable, late: false, trace: None, claim: None })
+    Ticket::new(
+        broker.clone(),
+        Grant {
+            key,
+            token,
+            lease_end: end,
+            durable,
+            late: false,
+            trace: None,
+            claim: None,
+            stoppable: false,
+            stop: None,
+        },
+    )
 }
 
 async fn check<DB: Dialect>(pool: Pool<DB>) {
@@ -22,7 +35,8 @@ async fn check<DB: Dialect>(pool: Pool<DB>) {
     fence.migrate().await.unwrap();
     fence.migrate().await.unwrap();
 
-    let shared = Lock::new("rust-42".into(), Token::new(10).unwrap(), true, false, Moment::now().after(secs(30)), None);
+    let shared =
+        Lock::new("rust-42".into(), Token::new(10).unwrap(), true, false, false, Moment::now().after(secs(30)), None);
     assert!(matches!(fence.begin_once(&shared).await, Err(FenceError::NotExclusive)));
     assert!(matches!(fence.begin_one_of_many(&shared).await, Err(FenceError::NotExclusive)));
 
@@ -50,7 +64,7 @@ where
     for<'c> &'c mut DB::Connection: Executor<'c>,
 {
     let end = Moment::now().after(secs(30));
-    let lock = |token| Lock::new("rust-own".into(), Token::new(token).unwrap(), true, true, end, None);
+    let lock = |token| Lock::new("rust-own".into(), Token::new(token).unwrap(), true, true, false, end, None);
     let fence = Fence::new(pool.clone());
     let once = async |token| {
         let mut tx = pool.begin().await?;
