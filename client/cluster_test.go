@@ -131,7 +131,13 @@ func (c *cluster) expose(prefix string) func(*Config) {
 func (h *holdCall) wantWorking(want bool) {
 	h.l.Helper()
 	synctest.Wait()
-	if got := h.locks != nil; got != want {
+	got := false
+	select {
+	case <-h.started:
+		got = true
+	default:
+	}
+	if got != want {
 		h.l.Fatalf("work started: got %v, want %v; error: %v", got, want, h.err)
 	}
 }
