@@ -10,9 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pipeSize is the capacity of a capturing pipe, and the most that one write passes on. With the default of
-// 64 KiB, a fast command and run would wake each other four times as often.
-const pipeSize = 256 << 10
+const (
+	// pipeSize is the capacity of a capturing pipe. With the default of 64 KiB, a fast command and run would wake
+	// each other four times as often.
+	pipeSize = 256 << 10
+	// copySize is the most that one write passes on. With 256 KiB, writing to a file took half as long again.
+	copySize = 64 << 10
+)
 
 // errSlowReader means that run has dropped output, because it had to end.
 var errSlowReader = errors.New("its reader did not take it in time")
@@ -116,9 +120,12 @@ func (c *capture) closeInputs() {
 
 // copy passes on what the job writes to s, and returns when it has passed on all of it.
 func (c *capture) copy(s *stream) {
-	buffer := make([]byte, pipeSize)
-	to := int(s.to.Fd())
+	buffer := make([]byte, copySize)
+	to, splices := int(s.to.Fd()), canSplice(s.to)
 	for !c.jobEnded.Load() {
+		if splices {
+			c.splice(s, to)
+		}
 		n, err := c.read(s, buffer)
 		switch {
 		case n > 0:
@@ -134,6 +141,28 @@ func (c *capture) copy(s *stream) {
 	// A daemon may never stop writing, so only what the pipe has now belongs to the job.
 	if err := writeAll(to, c.readPending(s)); err != nil {
 		c.abandon(s, err)
+	}
+}
+
+// canSplice reports whether f is a pipe or the null device. A splice to a file doesn't lock its offset, so it could
+// overwrite what another process writes there.
+func canSplice(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil {
+		return false
+	}
+	return info.Mode()&os.ModeNamedPipe != 0 || descriptorName(os.Getpid(), int(f.Fd())) == os.DevNull
+}
+
+// splice passes on the start of a burst without a copy, and without waiting. It leaves enough in the pipe to fill
+// the tail, so the tail needs none of the bytes that it skips.
+func (c *capture) splice(s *stream, to int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	pending, _ := unix.IoctlGetInt(s.from, unix.TIOCINQ) // 0 if the pipe is closed
+	if pending > c.tail.limit {
+		// After an error, the bytes are still in the pipe, and the next write reports it.
+		_, _ = unix.Splice(s.from, nil, to, nil, pending-c.tail.limit, unix.SPLICE_F_NONBLOCK)
 	}
 }
 
