@@ -20,12 +20,21 @@ import (
 // drag moves the pressed mouse along the top of the first chart, between two parts of its width.
 func (b *tab) drag(from, to float64) {
 	b.t.Helper()
-	b.await("document.querySelector('.scrub-area')")
-	box := eval[struct{ X, Y, Width float64 }](b, `(() => {
-		const area = document.querySelector('.scrub-area');
-		area.scrollIntoView({block: 'center'});
-		return area.getBoundingClientRect().toJSON();
-	})()`)
+	type rectangle struct{ X, Y, Width float64 }
+	measure := func() rectangle {
+		return eval[rectangle](b, `(() => {
+			const area = document.querySelector('.scrub-area');
+			area?.scrollIntoView({block: 'center'});
+			return area?.getBoundingClientRect().toJSON() ?? {};
+		})()`)
+	}
+	var box rectangle
+	eventually(b.t, "the chart stays in its place", func() bool {
+		before := measure()
+		time.Sleep(300 * time.Millisecond)
+		box = measure()
+		return box.Width > 0 && box == before
+	})
 	mouse := func(kind input.MouseType, part float64) chromedp.Action {
 		return input.DispatchMouseEvent(kind, box.X+part*box.Width, box.Y+2).WithButton(input.Left).WithClickCount(1)
 	}
@@ -123,8 +132,13 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		if query := w.awaitHistory(); !timeOf(query, "at").Equal(runs[0].Start) {
 			t.Errorf("keyboard: got %v, want the start of the first run", query)
 		}
-		for _, path := range []string{"/", "/key?key=etl"} {
+		// The parts of a page load one by one, and move the chart until the last is there.
+		for path, loaded := range map[string]string{
+			"/":            "document.querySelector('.plot')",
+			"/key?key=etl": "document.querySelector('.key-use') && document.querySelector('.lanes') && document.body.innerText.includes('Show job')",
+		} {
 			w.to(path)
+			w.await(loaded)
 			w.drag(0.5, 0.999)
 			query := w.awaitHistory()
 			if from, to := timeOf(query, "from"), timeOf(query, "to"); !from.Before(to) || time.Since(to).Abs() > timeout {
