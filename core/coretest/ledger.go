@@ -82,6 +82,7 @@ type Ledger struct {
 	cools           map[string]bool          // keys whose last grant had a minimum or a cooldown
 	succeeded       map[string]time.Duration // the latest doneUntil of a success, by key
 	pauses          map[string]jobPause
+	overdue         wallReading // of the last lock.KindOverdue
 	quota           int
 	outcomes        map[position]*lock.Outcome
 	mayLose, forked bool // see loss.go
@@ -331,6 +332,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		l.checkRun(index, c, true)
 	case lock.Granted:
 		l.checkRun(index, c, false)
+		l.endLatePause(index, c.Key)
 		if l.paused(c.Key) {
 			l.violation("entry %d grants %s with token %d during a pause", index, c.Key, r.Token)
 		}
@@ -352,7 +354,7 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		l.checkStop(index, t, &r)
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
 	case lock.Done:
-		l.notePauses(c)
+		l.notePauses(index, c)
 		if c.Kind == lock.KindStop && t == nil {
 			l.violation("entry %d stops %s, token %d, which is not current", index, c.Key, c.Token)
 		} else if c.Kind == lock.KindStop {

@@ -73,7 +73,7 @@ func (c *Cluster) intervene(ctx context.Context, random *rand.Rand) {
 type jobPause struct{ deadline, until time.Duration }
 
 // notePauses follows the pauses through a command that has succeeded. It doesn't use the job records, which are under test.
-func (l *Ledger) notePauses(c *lock.Command) {
+func (l *Ledger) notePauses(index uint64, c *lock.Command) {
 	next := jobPause{l.machine.Now() + c.Cooldown, c.Wall + c.Cooldown}
 	switch c.Kind {
 	case lock.KindPause:
@@ -85,11 +85,26 @@ func (l *Ledger) notePauses(c *lock.Command) {
 	case lock.KindResume:
 		delete(l.pauses, c.Key)
 	case lock.KindOverdue:
+		l.overdue = wallReading{index, c.Wall}
 		for key, p := range l.pauses {
 			if p.until <= c.Wall {
 				delete(l.pauses, key)
 			}
 		}
+	}
+}
+
+// wallReading is the leader's wall clock as an entry states it.
+type wallReading struct {
+	index uint64
+	wall  time.Duration
+}
+
+// endLatePause ends a pause that is over by the wall clock of this entry. A pause can wait for its commit until its
+// end has passed, for example behind a disk that hangs. The entry that has it can then grant the key.
+func (l *Ledger) endLatePause(index uint64, key string) {
+	if l.overdue.index == index && l.pauses[key].until <= l.overdue.wall {
+		delete(l.pauses, key)
 	}
 }
 
