@@ -30,8 +30,7 @@ func (b *tab) drag(from, to float64) {
 	}
 	var box rectangle
 	eventually(b.t, "the chart stays in its place", func() bool {
-		before := measure()
-		time.Sleep(300 * time.Millisecond)
+		before := box
 		box = measure()
 		return box.Width > 0 && box == before
 	})
