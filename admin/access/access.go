@@ -34,6 +34,7 @@ type Config struct {
 type User struct {
 	Name    string
 	Role    Role
+	Manages Manages
 	Address string // IP address of the client
 	Via     string // how the user was authenticated: one of the constants below
 	Node    string // the node that forwarded the request; "" if it arrived directly
@@ -117,7 +118,7 @@ func (a *Access) SetCredentials(list []Credential) {
 // changed.
 func (a *Access) hold(before []*holder, c Credential) *holder {
 	for _, h := range before {
-		if h.Name == c.Name && h.Role == c.Role && h.Hash == c.Hash && h.Expires.Equal(c.Expires) {
+		if h.Name == c.Name && h.Role == c.Role && h.Manages == c.Manages && h.Hash == c.Hash && h.Expires.Equal(c.Expires) {
 			return h
 		}
 	}
@@ -180,11 +181,11 @@ func (a *Access) authenticate(r *http.Request) (p proof, blocked bool) {
 		if h == nil {
 			return proof{user: User{Address: address}}, a.limiter.failed(address)
 		}
-		return proof{user: User{Name: h.Name, Role: h.Role, Address: address, Via: ViaBearer}, ended: h.ended}, false
+		return proof{user: User{Name: h.Name, Role: h.Role, Manages: h.Manages, Address: address, Via: ViaBearer}, ended: h.ended}, false
 	}
 	if s := a.sessionOf(r); s != nil {
 		return proof{
-			user:  User{Name: s.by.Name, Role: s.by.Role, Address: address, Via: ViaSession},
+			user:  User{Name: s.by.Name, Role: s.by.Role, Manages: s.by.Manages, Address: address, Via: ViaSession},
 			ended: s.ended, session: s,
 		}, false
 	}

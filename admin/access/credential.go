@@ -36,6 +36,7 @@ const (
 type Credential struct {
 	Name    string
 	Role    Role
+	Manages Manages
 	Hash    [sha256.Size]byte // of the token
 	Expires time.Time         // zero if it never expires
 }
@@ -74,6 +75,7 @@ type fileForm struct {
 type credentialForm struct {
 	Name    string     `toml:"name"`
 	Role    string     `toml:"role"`
+	Manages []string   `toml:"manages,omitempty"`
 	Hash    string     `toml:"hash"`
 	Expires *time.Time `toml:"expires,omitempty"`
 }
@@ -110,7 +112,7 @@ func Parse(data []byte) ([]Credential, error) {
 		return nil, err
 	}
 	if len(unknown) > 0 {
-		return nil, fmt.Errorf("line %d: unknown key; valid keys are name, role, hash and expires", unknown[0].Line)
+		return nil, fmt.Errorf("line %d: unknown key; valid keys are name, role, manages, hash and expires", unknown[0].Line)
 	}
 	if n := len(file.Credentials); n > maxCredentials {
 		return nil, fmt.Errorf("too many credentials: %d, the limit is %d", n, maxCredentials)
@@ -139,7 +141,11 @@ func (f credentialForm) credential() (Credential, error) {
 	if !ok {
 		return Credential{}, fmt.Errorf("unknown role %q: must be metrics, viewer, operator or admin", f.Role)
 	}
-	c := Credential{Name: f.Name, Role: role}
+	manages, err := ManagesFor(role, f.Manages)
+	if err != nil {
+		return Credential{}, fmt.Errorf("manages: %w", err)
+	}
+	c := Credential{Name: f.Name, Role: role, Manages: manages}
 	text, ok := strings.CutPrefix(f.Hash, hashPrefix)
 	hash, err := hex.DecodeString(text)
 	if !ok || err != nil || len(hash) != len(c.Hash) {
@@ -157,6 +163,7 @@ func Format(list []Credential) ([]byte, error) {
 	var file fileForm
 	for _, c := range list {
 		form := credentialForm{Name: c.Name, Role: c.Role.String(), Hash: hashPrefix + hex.EncodeToString(c.Hash[:])}
+		form.Manages = c.Manages.Prefixes()
 		if !c.Expires.IsZero() {
 			expires := c.Expires.UTC().Truncate(time.Second)
 			form.Expires = &expires

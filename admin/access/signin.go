@@ -37,16 +37,17 @@ func (a *Access) Routes(mux *http.ServeMux) {
 
 // sessionForm is a session as the API shows it.
 type sessionForm struct {
-	User      string `json:"user"`
-	Role      string `json:"role"`
-	Via       string `json:"via"`
-	ExpiresIn int64  `json:"expires_in_ms"` // when the session ends at the latest; 0 without a session
+	User      string  `json:"user"`
+	Role      string  `json:"role"`
+	Manages   Manages `json:"manages,omitzero"`
+	Via       string  `json:"via"`
+	ExpiresIn int64   `json:"expires_in_ms"` // when the session ends at the latest; 0 without a session
 }
 
 func (a *Access) show(w http.ResponseWriter, r *http.Request) {
 	Require(Metrics, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p, _ := r.Context().Value(proofKey{}).(proof)
-		form := sessionForm{User: p.user.Name, Role: p.user.Role.String(), Via: p.user.Via}
+		form := sessionForm{User: p.user.Name, Role: p.user.Role.String(), Manages: p.user.Manages, Via: p.user.Via}
 		if p.session != nil {
 			form.ExpiresIn = time.Until(p.session.began.Add(sessionTime)).Milliseconds()
 		}
@@ -93,7 +94,9 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	a.log.Info("signed in to the console", "user", h.Name, "role", h.Role.String(), "remote", address)
-	answer.JSON(w, sessionForm{User: h.Name, Role: h.Role.String(), Via: ViaSession, ExpiresIn: sessionTime.Milliseconds()})
+	answer.JSON(w, sessionForm{
+		User: h.Name, Role: h.Role.String(), Manages: h.Manages, Via: ViaSession, ExpiresIn: sessionTime.Milliseconds(),
+	})
 }
 
 func (a *Access) signOut(w http.ResponseWriter, r *http.Request) {

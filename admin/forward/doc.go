@@ -3,7 +3,7 @@
 // for requests from outside, and Forwarder.Serve for those of other nodes.
 //
 // The node that receives a request authenticates the user and checks Origin and Host. It forwards
-// neither credentials nor cookies, but the user's name, role and address as Ticketing-* headers.
+// neither credentials nor cookies, but the user's name, role, namespaces and address as Ticketing-* headers.
 // The leader trusts them, because the stream comes from a node with a certificate of the cluster
 // CA. Headers with these names from outside are dropped.
 //

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -43,6 +44,7 @@ const (
 type User struct {
 	Name    string
 	Role    string // "" or RoleNone if the user is not authenticated
+	Manages access.Manages
 	Address string // IP address of the client
 	Node    string // the node that forwarded the request; "" if it arrived directly
 	Via     string // ViaCertificate or ViaSocket, if Serve authenticated the user; else ""

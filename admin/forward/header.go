@@ -1,10 +1,13 @@
 package forward
 
 import (
+	"encoding/base64"
 	"errors"
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/access"
 )
 
 // The headers of forwarded requests and of answers.
@@ -16,7 +19,11 @@ const (
 	nodeHeader    = headerPrefix + "Node"    // in requests the forwarding node, in answers the answering one
 )
 
-// maxWord is the limit for each of these values in bytes.
+// managesHeader has the namespaces that the user manages, if any. It only adds rights, so a node that doesn't know
+// it grants too few. Base64 bounds its length better than escapes, which can triple it.
+const managesHeader = headerPrefix + "Manages"
+
+// maxWord is the limit for the user's name, role, address and node in bytes.
 const maxWord = 512
 
 // forwarded are the headers that are forwarded from the original request. Credentials, cookies and
@@ -39,6 +46,10 @@ func forwardHeaders(h http.Header, who User) http.Header {
 	out.Set(roleHeader, url.QueryEscape(who.Role))
 	out.Set(addressHeader, url.QueryEscape(who.Address))
 	out.Set(nodeHeader, url.QueryEscape(who.Node))
+	if !who.Manages.IsZero() {
+		list := strings.Join(who.Manages.Prefixes(), " ") + " "
+		out.Set(managesHeader, base64.StdEncoding.EncodeToString([]byte(list)))
+	}
 	return out
 }
 
@@ -60,7 +71,25 @@ func readWho(h http.Header) (who User, err error) {
 	if who.Name == "" || who.Role == "" || who.Role == RoleNone || who.Node == "" {
 		return User{}, errNoUser
 	}
+	who.Manages, err = readManages(h)
+	if err != nil {
+		return User{}, errNoUser
+	}
 	return who, nil
+}
+
+// readManages reads managesHeader. A space follows each prefix, because a prefix may be empty.
+func readManages(h http.Header) (access.Manages, error) {
+	values := h[managesHeader]
+	if len(values) == 0 {
+		return access.Manages{}, nil
+	}
+	data, err := base64.StdEncoding.DecodeString(values[0])
+	list, complete := strings.CutSuffix(string(data), " ")
+	if err != nil || !complete || len(values) > 1 {
+		return access.Manages{}, errNoUser
+	}
+	return access.NewManages(strings.Split(list, " ")...)
 }
 
 // strip removes all Ticketing-* headers from a request.
