@@ -77,15 +77,15 @@ export function List({ entries }) {
     rows: entries,
     rowKey: ({ event }) => event.id,
     columns: [
-      { name: 'Time', from: 'tablet', cell: (entry) => html`<${Time} at=${entry.at_ms} />` },
-      { name: 'Event', from: 'tablet', cell: (entry) => html`<${Heading} of=${entry} />` },
-      { name: 'Key', kind: 'name', from: 'tablet', cell: keyOf },
+      { name: 'Time', from: 'desktop', cell: (entry) => html`<${Time} at=${entry.at_ms} />` },
+      { name: 'Event', from: 'desktop', cell: (entry) => html`<${Heading} of=${entry} />` },
+      { name: 'Key', kind: 'name', from: 'desktop', cell: keyOf },
       {
         name: 'What happened',
         kind: 'prose',
         cell: (entry) => html`<${Byline} of=${entry} /><${Story} of=${entry} />`,
       },
-      { name: 'Details', from: 'tablet', cell: (entry) => html`<${More} of=${entry} />` },
+      { name: 'Details', from: 'desktop', cell: (entry) => html`<${More} of=${entry} />` },
     ],
   });
 }
