@@ -12,6 +12,7 @@ var decoders = []string{"json.Unmarshal", "json.NewDecoder", "toml.Unmarshal", "
 // ownLimits lists the files and directories that may call decoders, with the reason.
 var ownLimits = map[string]string{
 	"internal/bounded":                          "it has the limits",
+	"internal/clientfile":                       "the client library must not link the TOML library; a file has 1 MiB and flat fields",
 	"internal/jsonbody":                         "it only looks for a syntax error, and builds no value",
 	"internal/legacy/fields.go":                 "it reads what this process has just encoded",
 	"cmd/ticketing/internal/job/guard_linux.go": "it reads a pipe from its own parent",
