@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // BaseURL returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.
@@ -17,7 +18,7 @@ func BaseURL(addr string, conf *tls.Config) string {
 		return "http://" + addr
 	}
 	host, port, _ := net.SplitHostPort(addr)
-	leaf := conf.Certificates[0].Leaf
+	leaf := certs.Served(conf)
 	candidates := []string{host, "localhost"}
 	if !loopback.Is(addr) {
 		candidates = append([]string{host}, leaf.DNSNames...)

@@ -97,7 +97,7 @@ type Config struct {
 	Audit       *audit.Log               // nil if it is not configured; actions are then rejected
 	Settings    func() []Setting
 	Ready       func() error
-	Expiring    func() time.Time // when the next certificate expires, if it is due for renewal; else zero
+	Expiring    func() time.Time // for a Node without facts: the end of a certificate that is due, or zero; may be nil
 	Version     string
 	// Ask sends a GET request to another node and decodes its answer. It is only called in a
 	// cluster.

@@ -32,6 +32,8 @@ type Health struct {
 type Notice struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint"`
+	// Kind is set for notices that programs tell from the others, such as KindCertificateEnding.
+	Kind string `json:"kind,omitempty"`
 	// WithoutKeys is the same notice for a reader who must not see the names of keys. Each notice that
 	// names a key or a prefix must have it: a support archive relies on that.
 	WithoutKeys *Notice `json:"without_keys,omitempty"`
@@ -61,10 +63,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
 	a.addLimits(&h, s.Limits)
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
-	if at := a.Expiring(); !at.IsZero() {
-		h.add(StateDegraded, "Renew the certificates of all nodes. With a generated bundle: ticketing generate renew",
-			"a certificate expires at %s: connections fail from then on", at.UTC().Format(time.RFC3339))
-	}
+	a.addCertificates(&h)
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
 	return h

@@ -1237,7 +1237,11 @@ components:
       type: object
       additionalProperties: false
       required: [message, hint]
-      properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}}
+      properties:
+        message: {type: string}
+        hint: {type: string}
+        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired"}
+        without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"
       type: object

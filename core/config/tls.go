@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -66,18 +67,18 @@ func (c *checker) serverTLS(section, certFile, keyFile string) *tls.Config {
 	if !certOK || !keyOK {
 		return nil
 	}
-	cert, err := tls.X509KeyPair(input.CleanPEM(certPEM), input.CleanPEM(keyPEM))
+	pair, err := certs.ParsePair(input.CleanPEM(certPEM), input.CleanPEM(keyPEM))
 	if err != nil {
 		c.fault(certKey, "invalid certificate %q or private key %q: %v", certFile, keyFile, err)
 		return nil
 	}
 	// This is not a fault: clients may skip the check, and a reload can load a new certificate.
-	from, to := cert.Leaf.NotBefore, cert.Leaf.NotAfter
-	if now := time.Now(); now.Before(from) || now.After(to) {
+	from, to := pair.Start(), pair.End()
+	if now := certs.Now(); now.Before(from) || now.After(to) {
 		c.warn(certKey, "certificate %q is only valid from %s to %s, so TLS connections will fail; renew it, or check the clock of this machine",
 			certFile, from.Format(time.DateOnly), to.Format(time.DateOnly))
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{cert}}
+	return pair.ServerConfig()
 }
 
 func (c *checker) readCA(key, file string) *x509.CertPool {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 // memListener accepts in-memory connections.
@@ -45,6 +47,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
 			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", Survivor: &replica.Survivor{},
 			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
+			Facts: &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}
 		v := reflect.ValueOf(said)
 		for i := range v.NumField() {

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 var (
@@ -63,10 +64,18 @@ type State struct {
 	ReloadFailed bool
 	// Reason is why the node is out of service. It is empty if it serves, or follows a leader.
 	Reason string
+	// Facts are those of the last SetFacts, or nil.
+	Facts *facts.Facts
 }
 
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
+	st := n.state()
+	st.Facts = n.facts.Load()
+	return st
+}
+
+func (n *Node) state() State {
 	serving, failed := !n.Draining(), n.reloadFailed.Load()
 	if n.cluster == nil {
 		return State{Role: Single, Serving: serving, ReloadFailed: failed}
@@ -94,6 +103,7 @@ func (n *Node) Members() []replica.MemberState {
 	for i := range members {
 		if members[i].ID == n.cluster.replica.Self().ID {
 			members[i].Namespaces = n.namespaceDigest()
+			members[i].Facts = n.facts.Load()
 		}
 	}
 	return members

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 const (
@@ -45,6 +46,7 @@ type cluster struct {
 
 	namespaces   func() string // returns the digest of the rules in force
 	reloadFailed func() bool
+	facts        func() *facts.Facts
 }
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
@@ -113,6 +115,7 @@ func replicaOptions(cfg config.Config, c *cluster, log *slog.Logger, fail func(e
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
 	st.Namespaces, st.ReloadFailed = c.namespaces(), c.reloadFailed()
+	st.Facts = c.facts()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
 	}

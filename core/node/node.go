@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 // Without these, the service would run without claims, jobs and namespaces.
@@ -66,6 +67,7 @@ type Node struct {
 
 	reloading    sync.Mutex
 	reloadFailed atomic.Bool
+	facts        atomic.Pointer[facts.Facts]
 	namespaces   atomic.Value // see namespaceDigest
 
 	mu       sync.Mutex
@@ -143,6 +145,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 	}
 	limits.Keys = wire.MaxKeysCluster
 	n.cluster, c.namespaces, c.reloadFailed = c, n.namespaceDigest, n.reloadFailed.Load
+	c.facts = n.facts.Load
 	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Clustered: true})
 	return nil
 }
@@ -274,6 +277,9 @@ var errNotListening = errors.New("the client port is not open yet")
 // SetReloadFailed records whether the last reload has failed, for State and the other members. Most
 // failures occur before Reload, when the files are read.
 func (n *Node) SetReloadFailed(failed bool) { n.reloadFailed.Store(failed) }
+
+// SetFacts publishes what the node tells about its files, in State and to the other members.
+func (n *Node) SetFacts(f *facts.Facts) { n.facts.Store(f) }
 
 // Reload applies new client tokens, namespaces, certificates and the log level. It closes only the
 // sessions whose client token was removed. Other changed settings need a restart, so it

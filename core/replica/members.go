@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 // changeTimeout limits how long raft may take to accept a membership change.
@@ -30,8 +31,9 @@ type MemberState struct {
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
 
-	Namespaces   string // from its last status
-	ReloadFailed bool   // from its last status
+	Namespaces   string       // from its last status
+	ReloadFailed bool         // from its last status
+	Facts        *facts.Facts // from its last status; nil if it has sent none
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -82,6 +84,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	}
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
 	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
+	st.Facts = s.status.Facts
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 // Role is the role of a node in its cluster.
@@ -65,6 +66,8 @@ type Status struct {
 	LongTail      bool        `json:"long_tail,omitempty"`     // more than one write may be lost
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
 	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
+
+	Facts *facts.Facts `json:"facts,omitempty"` // set by core/node
 }
 
 // Status returns the node's status. It doesn't contact other nodes.

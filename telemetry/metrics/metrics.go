@@ -87,7 +87,7 @@ type Tracing struct {
 
 // Certificate is a configured certificate.
 type Certificate struct {
-	Use                 string // "client_listener", "cluster" or "admin"
+	Use                 string // "client_listener", "cluster" or "admin"; with the suffix "_ca" for a CA
 	NotBefore, NotAfter time.Time
 }
 

@@ -32,6 +32,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/web"
 )
 
@@ -135,7 +136,7 @@ func (c *console) build(i *Instance) {
 		Contention: i.profile.Profile, Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
 		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
-		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready, Expiring: i.expiring,
+		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
@@ -308,7 +309,7 @@ func consoleHosts(cfg *config.Config, conf *tls.Config) []string {
 		hosts = append(hosts, host)
 	}
 	if conf != nil {
-		hosts = append(hosts, conf.Certificates[0].Leaf.DNSNames...)
+		hosts = append(hosts, certs.Served(conf).DNSNames...)
 	}
 	return hosts
 }

@@ -56,17 +56,16 @@ func (e EnvironmentError) Unwrap() error { return e.error }
 // Instance is a running server.
 type Instance struct {
 	Config
-	node         *node.Node
-	telemetry    *telemetry.Telemetry
-	history      *history.Store
-	runs         *runs.Store
-	profile      profiler
-	files        []*kept.File // of the history and the tables; none without a data directory
-	events       *events.Recorder
-	console      *console
-	notifier     notifier
-	config       atomic.Pointer[config.Config]
-	certificates atomic.Pointer[[]metrics.Certificate]
+	node      *node.Node
+	telemetry *telemetry.Telemetry
+	history   *history.Store
+	runs      *runs.Store
+	profile   profiler
+	files     []*kept.File // of the history and the tables; none without a data directory
+	events    *events.Recorder
+	console   *console
+	notifier  notifier
+	config    atomic.Pointer[config.Config]
 }
 
 // Start starts a server. It fails with an EnvironmentError, or as node.Start does.
@@ -79,11 +78,12 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	}
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
-	i.loaded(c.Node)
+	i.config.Store(&c.Node)
 	if i.node, err = node.Start(ctx, c.Node, i.observe(node.Options{Logger: c.Logger, Level: c.Level})); err != nil {
 		i.stopWatching(ctx)
 		return nil, err
 	}
+	i.publishFacts(&c.Node)
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.openFiles(dir)
@@ -107,7 +107,7 @@ func (i *Instance) watch(ctx context.Context) error {
 		Namespaces:   n.Service().Namespaces,
 		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },
-		Certificates: func() []metrics.Certificate { return *i.certificates.Load() },
+		Certificates: i.certificateMetrics,
 	}
 	if i.Node.Clustered() || i.Node.Durable() {
 		sources.Replica = n.ReplicaStats
@@ -120,11 +120,6 @@ func (i *Instance) watch(ctx context.Context) error {
 	i.console = c
 	printLink(i.Stdout, link)
 	return i.startWebhook()
-}
-
-// expiring returns when the first certificate that needs renewal expires, or zero.
-func (i *Instance) expiring() time.Time {
-	return telemetry.Expiring(*i.certificates.Load(), time.Now())
 }
 
 // Served receives the error that ends the server, if one does.
@@ -164,19 +159,13 @@ func (i *Instance) Reload(cfg config.Config) error {
 		return err
 	}
 	i.configureWebhook(&cfg, targets)
-	i.loaded(cfg)
+	i.config.Store(&cfg)
+	i.publishFacts(&cfg)
 	return nil
 }
 
 // SetReloadFailed records the result of a reload for the health.
 func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed) }
-
-// loaded stores a configuration that took effect, and its certificates.
-func (i *Instance) loaded(cfg config.Config) {
-	list := telemetry.Certificates(cfg)
-	i.certificates.Store(&list)
-	i.config.Store(&cfg)
-}
 
 // Close stops the server. The context limits how long that takes.
 func (i *Instance) Close(ctx context.Context) error {

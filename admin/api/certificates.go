@@ -1,0 +1,128 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/certs"
+)
+
+// The values of Notice.Kind for certificates and CAs.
+const (
+	KindCertificateEnding  = "certificate_ending" // a warning at first, and a problem in the last days
+	KindCertificateExpired = "certificate_expired"
+)
+
+// AllowsRestart reports whether the next node may be restarted: the servers are healthy, apart from problems that a
+// restart neither causes nor makes worse. An expired certificate does forbid it, because the node could not rejoin.
+func (h *Health) AllowsRestart() bool {
+	harmless := len(h.Deadlocks)
+	for _, p := range h.Problems {
+		if p.isEndingCertificate() {
+			harmless++
+		}
+	}
+	return h.State != StateUnavailable && harmless == len(h.Problems)
+}
+
+func (n Notice) isEndingCertificate() bool {
+	fromRelease := strings.HasPrefix(n.Message, "a certificate expires at ") // 0.2.0 sends no kind
+	return n.Kind == KindCertificateEnding || fromRelease
+}
+
+// ending is a group of nodes whose certificates, or whose CAs, are at the same stage.
+type ending struct {
+	stage certs.Stage
+	ca    bool
+	nodes []string
+	first time.Time
+}
+
+// addCertificates reports the certificates and CAs of all nodes that end soon, or have ended.
+func (a *API) addCertificates(h *Health) {
+	for _, e := range endings(a.certificateFacts(), certs.Now()) {
+		if e.stage == certs.Ending {
+			h.Warnings = append(h.Warnings, e.notice())
+		} else {
+			h.addNotice(StateDegraded, e.notice())
+		}
+	}
+}
+
+// certificateFacts returns the terms of certificates by node.
+func (a *API) certificateFacts() map[string][]certs.Term {
+	terms := map[string][]certs.Term{}
+	for _, node := range a.knownFacts() {
+		terms[node.id] = node.Certificates
+	}
+	if a.Expiring == nil {
+		return terms
+	}
+	if end := a.Expiring(); !end.IsZero() {
+		own := a.Node.State().ID
+		terms[own] = append(slices.Clone(terms[own]), certs.Term{NotAfter: end})
+	}
+	return terms
+}
+
+// endings groups the terms that need attention. The worst come first, and a CA before the certificates that it signed.
+func endings(terms map[string][]certs.Term, now time.Time) (list []ending) {
+	for _, stage := range []certs.Stage{certs.Expired, certs.Urgent, certs.Ending} {
+		for _, ca := range []bool{true, false} {
+			e := ending{stage: stage, ca: ca}
+			for id, ofNode := range terms {
+				e.include(id, ofNode, now)
+			}
+			if e.nodes != nil {
+				slices.Sort(e.nodes)
+				list = append(list, e)
+			}
+		}
+	}
+	return list
+}
+
+// include adds a node to the group if one of its terms belongs there.
+func (e *ending) include(id string, terms []certs.Term, now time.Time) {
+	for _, term := range terms {
+		if term.IsCA() != e.ca || term.Stage(now) != e.stage {
+			continue
+		}
+		if e.nodes == nil || term.NotAfter.Before(e.first) {
+			e.first = term.NotAfter
+		}
+		if !slices.Contains(e.nodes, id) {
+			e.nodes = append(e.nodes, id)
+		}
+	}
+}
+
+// notice describes the group. The text has no countdown, so that the webhook posts it only once for each stage.
+func (e *ending) notice() Notice {
+	what, hint := "a certificate", certs.Renew
+	if e.ca {
+		what, hint = "a CA", certs.ReplaceCA
+	}
+	switch {
+	case len(e.nodes) > 1:
+		what += " of nodes " + strings.Join(e.nodes, ", ")
+	case e.nodes[0] != "":
+		what += " of node " + e.nodes[0]
+	default:
+		what += " of the server"
+	}
+	at := e.first.UTC().Format(time.RFC3339)
+	switch e.stage {
+	case certs.Expired:
+		return Notice{
+			Kind:    KindCertificateExpired,
+			Message: fmt.Sprintf("%s expired at %s: new connections fail", what, at),
+			Hint:    "Don't restart any node: open connections still work. " + hint,
+		}
+	case certs.Urgent:
+		return Notice{Kind: KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s: connections fail from then on", what, at), Hint: hint}
+	}
+	return Notice{Kind: KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s", what, at), Hint: hint}
+}

@@ -1,0 +1,12 @@
+// Package facts has what a node tells the other nodes about its own files, so that each of them can report the health
+// of all.
+package facts
+
+import "github.com/ticketing-io/ticketing/internal/certs"
+
+// Facts travel as JSON in the status that nodes request from each other. Nodes ignore fields that they don't know, and
+// releases before 0.3.0 send no facts at all. A value is never changed after it was published.
+type Facts struct {
+	// Certificates are those in effect, and their CAs.
+	Certificates []certs.Term `json:"certificates,omitempty"`
+}
