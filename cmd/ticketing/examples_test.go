@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,21 +77,11 @@ func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
 		t.Fatalf("faults of the sample: %q, want %q", faults, want)
 	}
 	checked := 0
-	for _, pattern := range []string{"../../*.md", "../../docs/*.md", "../../dashboards/*.md"} {
-		files, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, call := range examples(string(text)) {
-				checked++
-				if fault := faultOf(call); fault != "" {
-					t.Errorf("%s: %s: ticketing %s", file, fault, call)
-				}
+	for source, text := range manual(t) {
+		for _, call := range examples(text) {
+			checked++
+			if fault := faultOf(call); fault != "" {
+				t.Errorf("%s: %s: ticketing %s", source, fault, call)
 			}
 		}
 	}

@@ -34,8 +34,8 @@ const (
 	runNotStarted  = job.ExitNotStarted
 )
 
-// exitCode is an exit code with its description in the help. Tests check that docs/COMMANDS.md has
-// the same text.
+// exitCode is an exit code with its description in the help. The tables in docs/COMMANDS.md are
+// generated from it.
 type exitCode struct {
 	code string
 	text string
@@ -72,6 +72,13 @@ var adminExitCodes = []exitCode{
 	{"7", "rejected: the server does not allow the change, for the reason printed; nothing was changed"},
 	{"8", "status: locks are granted, but something needs attention. locks stop: the work may continue"},
 	{"128+n", "interrupted by signal n; nothing was changed"},
+}
+
+var supportExitCodes = []exitCode{
+	{"0", "the archive was written, even if something is missing"},
+	{"1", "the archive could not be written"},
+	{"2", "usage error: the command line is invalid; nothing was done"},
+	{"128+n", "interrupted by signal n; no archive was written"},
 }
 
 func exitCodeLines(codes []exitCode) string {

@@ -21,8 +21,12 @@ func newReload(p *program) *cobra.Command {
 		Short:   "Make the server on this machine reload its tokens and certificates",
 		GroupID: groupServer,
 		Long: `Check the configuration, and send SIGHUP to the server on this machine or in this container. The
-server reloads client tokens, namespaces, admin credentials, certificates and the log level, and logs
-the result. Run it on Linux, as the server's user or as root.
+server logs the result. Run it on Linux, as the server's user or as root.
+
+The server applies sections in double brackets, such as [[namespace]], and these settings with the
+files that they name. Other settings need a restart.
+
+` + wrappedList("  ", reloadedSettings()) + `
 
 In Docker, use it instead of "docker kill -s HUP", after which a container doesn't start at the next boot.`,
 		Example: "  ticketing reload",
@@ -77,4 +81,14 @@ func signalReload(ctx context.Context, port string) error {
 	}
 	defer c.Close()
 	return hangUpPeer(c.(*net.UnixConn))
+}
+
+// reloadedSettings returns the names of the settings that a running server applies on SIGHUP.
+func reloadedSettings() (names []string) {
+	for _, k := range config.Keys() {
+		if k.Reload {
+			names = append(names, k.Name)
+		}
+	}
+	return names
 }

@@ -149,90 +149,10 @@ token that is greater than all earlier ones.`,
 		newRun(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
 		newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newUpgrade(p), newAdmin(p), newAudit(p),
 	)
-	admin := adminCommands(root)
-	root.AddCommand(exitCodesTopic(admin), environmentTopic(admin))
+	root.AddCommand(exitCodesTopic(root), environmentTopic(root))
 	acceptOldNames(p, root)
 	return root
 }
-
-// adminMark is the annotation of the commands that manage a server or a cluster.
-const adminMark = "admin"
-
-// markAsAdmin lists cmd among the commands that have adminExitCodes and read adminEnv.
-func markAsAdmin(cmd *cobra.Command) {
-	if cmd.Annotations == nil {
-		cmd.Annotations = map[string]string{}
-	}
-	cmd.Annotations[adminMark] = "true"
-}
-
-// adminCommands returns the names of the marked commands below parent. A group that has no other commands
-// stands for all of them.
-func adminCommands(parent *cobra.Command) (names []string) {
-	for _, cmd := range parent.Commands() {
-		switch {
-		case cmd.Hidden:
-		case isAllAdmin(cmd):
-			names = append(names, cmd.Name())
-		default:
-			for _, name := range adminCommands(cmd) {
-				names = append(names, cmd.Name()+" "+name)
-			}
-		}
-	}
-	return names
-}
-
-func isAllAdmin(cmd *cobra.Command) bool {
-	if !cmd.HasSubCommands() {
-		return cmd.Annotations[adminMark] != ""
-	}
-	return !slices.ContainsFunc(cmd.Commands(), func(sub *cobra.Command) bool { return !isAllAdmin(sub) })
-}
-
-// namesPerLine keeps a list of commands within the width of the help.
-const namesPerLine = 7
-
-func listOfCommands(names []string) string {
-	var lines []string
-	for line := range slices.Chunk(names, namesPerLine) {
-		lines = append(lines, strings.Join(line, ", "))
-	}
-	return strings.Join(lines, ",\n")
-}
-
-// exitCodesTopic returns the help topic "ticketing help exit-codes".
-func exitCodesTopic(admin []string) *cobra.Command {
-	return &cobra.Command{
-		Use:   "exit-codes",
-		Short: "Exit codes of all commands",
-		Long: listOfCommands(admin) + ":\n\n" + exitCodeLines(adminExitCodes) +
-			"\nrun:\n\n" + exitCodeLines(runExitCodes) +
-			"\nAll other commands:\n\n" + exitCodeLines(exitCodes),
-	}
-}
-
-// environmentTopic returns the help topic "ticketing help environment".
-func environmentTopic(admin []string) *cobra.Command {
-	var b strings.Builder
-	b.WriteString("Flags override these variables.\n\nrun, holder, acquire, renew, release and bench:\n\n")
-	for _, v := range clientEnv {
-		fmt.Fprintf(&b, "  %-22s  %s\n", v.name, v.text)
-	}
-	b.WriteString("\nSet by run for its command:\n\n")
-	for _, v := range jobEnv {
-		fmt.Fprintf(&b, "  %-22s  %s\n", v.name, v.text)
-	}
-	b.WriteString("\n" + listOfCommands(append(slices.Clip(admin), "support")) + ":\n\n")
-	for _, v := range adminEnv {
-		fmt.Fprintf(&b, "  %-31s  %s\n", v.name, v.text)
-	}
-	b.WriteString("\nserve has a variable for each setting: see \"ticketing serve --help\".\n")
-	return &cobra.Command{Use: "environment", Short: "Environment variables", Long: b.String()}
-}
-
-// envVar is an environment variable with its description.
-type envVar struct{ name, text string }
 
 // exactArgs requires one argument for each name.
 func exactArgs(names ...string) cobra.PositionalArgs {

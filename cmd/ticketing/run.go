@@ -26,9 +26,9 @@ import (
 var jobEnv = []envVar{
 	{"TICKETING_KEY", "key of the lock"},
 	{"TICKETING_FENCE", "fencing token, a decimal number"},
-	{"TICKETING_DEADLINE", "with --timeout: time at which run stops the command, RFC 3339 in UTC"},
+	{"TICKETING_DEADLINE", "with --timeout: time at which run stops the command, RFC 3339 in UTC with milliseconds"},
 	{"TICKETING_TICK", "with --schedule: tick that the run counts for, RFC 3339 in the schedule's zone"},
-	{holdingEnv, "tokens of this run and the enclosing ones, for deadlock detection"},
+	{holdingEnv, "tokens of this run and the enclosing ones, comma-separated, for deadlock detection"},
 }
 
 const holdingEnv = "TICKETING_HOLDING"

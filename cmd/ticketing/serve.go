@@ -61,7 +61,7 @@ send traces to a collector, set OTEL_EXPORTER_OTLP_ENDPOINT.
 Signals:
 
   TERM, INT   shut down gracefully within 10s; a second signal stops the server immediately
-  HUP         reload client tokens, namespaces, admin credentials, certificates and the log level`,
+  HUP         reload tokens, certificates and the other settings in "ticketing help reload"`,
 		Example: `  ticketing serve
   ticketing serve --data-dir /var/lib/ticketing
   ticketing serve --listen :5225 --client-tokens-file tokens

@@ -39,12 +39,7 @@ If something is missing, the command prints why and writes the rest. With --admi
 another machine. The log is then included only if the server's user can read it.
 
 Exit codes:
-  0      the archive was written, even if something is missing
-  1      the archive could not be written
-  2      usage error: the command line is invalid; nothing was done
-  128+n  interrupted by signal n; no archive was written
-
-` + remoteHelp,
+` + exitCodeLines(supportExitCodes) + "\n" + remoteHelp,
 		Example: `  sudo ticketing support
   ssh a.example.com sudo ticketing support --output - > a.tar.gz
   ticketing support --admin https://a.example.com:5280 --credential-file admin-token --ca ca.pem`,
