@@ -50,6 +50,8 @@ type action struct {
 	ForMs   json.Number `json:"for_ms"`
 
 	released string // the number of locks, once the action has released them
+
+	added, revoked string // credentials, once a bundle is validated
 }
 
 // target returns the fields that say what the action changes, for the audit log.
@@ -59,7 +61,7 @@ func (a *action) target() map[string]string {
 		"key": a.Key, "token": a.Token, "waiter": a.Waiter, "connection": a.Connection,
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
-		"pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
+		"pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(), "added": a.added, "revoked": a.revoked,
 	} {
 		if value != "" {
 			t[name] = value

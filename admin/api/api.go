@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"crypto/rand"
+	"crypto/x509"
 	_ "embed"
 	"encoding/json"
 	"io"
@@ -124,7 +125,11 @@ type Config struct {
 	Notified func(receiver string, after int64) json.RawMessage
 	// Appliance is nil on other machines.
 	Appliance Appliance
-	Logger    *slog.Logger
+	// Bundles applies bundles. If it is nil, they are rejected.
+	Bundles Bundles
+	// Operator returns the certificate chain of a request from an operator, or nil. Bundles needs it.
+	Operator func(context.Context) []*x509.Certificate
+	Logger   *slog.Logger
 }
 
 // API handles the requests below /api/v1. Call Stop to end its streams.
@@ -241,6 +246,9 @@ func (a *API) routes() []route {
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLog),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
 		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),
+		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing),
+		act("apply-bundle", a.applyBundle).with(needsNothing),
+		act("restart-node", a.restartNode).with(needsNothing),
 		only(access.Admin, get("/backups", a.backups)).with(needsNothing),
 		act("download-backup", a.downloadBackup).with(needsNothing),
 		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),

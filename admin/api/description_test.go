@@ -236,11 +236,14 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 		if !ok || !isJSON {
 			continue
 		}
-		body := map[string]string{}
+		body := map[string]any{}
 		for field := range fields {
 			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "pause_ms": "1", "for_ms": "1", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
 			if body[field] == "" {
 				body[field] = "n9"
+			}
+			if other, ok := map[string]any{"files": map[string][]byte{"tokens": {1}}, "dry_run": true}[field]; ok {
+				body[field] = other
 			}
 		}
 		data, err := json.Marshal(body)

@@ -626,6 +626,42 @@ paths:
       responses:
         "200": {description: "stored and applied", content: {application/json: {schema: {$ref: "#/components/schemas/Configured"}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /bundle:
+    get:
+      summary: "The revision of the bundle that this node uses"
+      x-role: operator
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/apply-bundle:
+    post:
+      summary: "Validate and apply this node's files from a bundle, without a restart"
+      description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply."
+      x-role: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [files, reason]
+              properties:
+                files: {type: object, additionalProperties: {type: string}, description: "the files of nodes/ID by their paths, in base64"}
+                dry_run: {type: boolean, description: "only validate"}
+                reason: {type: string, minLength: 1, maxLength: 500}
+      responses:
+        "200": {description: "what changes", content: {application/json: {schema: {$ref: "#/components/schemas/BundlePlan"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/restart-node:
+    post:
+      summary: "Drain this node and start it again with its current settings"
+      description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply. It is rejected if the cluster would lose its majority."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      responses:
+        "200": {description: "the restart begins", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /backups:
     get:
       summary: "List the daily backups of this appliance, newest first"
@@ -680,6 +716,56 @@ components:
         done: {type: boolean}
         changed: {type: array, items: {type: string}, description: "files of the node"}
         need_restart: {type: array, items: {type: string}, description: "settings that are stored, but not in effect yet"}
+    Bundle:
+      type: object
+      additionalProperties: false
+      required: [node, allowed, source, need_restart, start]
+      properties:
+        node: {type: string, description: "empty on a single server"}
+        allowed: {type: boolean, description: "cluster.allow_apply"}
+        revision:
+          type: object
+          description: "missing if no bundle has installed the node's files"
+          additionalProperties: false
+          required: [format, cluster, number, id, ancestors]
+          properties:
+            format: {type: integer}
+            cluster: {type: string}
+            number: {type: integer}
+            id: {type: string}
+            ancestors: {type: array, items: {type: string}}
+        source: {type: string, enum: [installed, received]}
+        need_restart: {type: array, items: {type: string}, description: "settings that wait for a restart"}
+        returned: {type: string, description: "why the node has returned to its previous settings"}
+        unconfirmed: {type: string, description: "why the node may accept credentials that were revoked"}
+        start: {type: string, description: "different after each restart"}
+    BundlePlan:
+      type: object
+      additionalProperties: false
+      required: [done, files, settings, added, revoked, changed, kept, need_restart, need_install]
+      properties:
+        done: {type: boolean, description: "false after a dry run"}
+        files: {type: array, items: {type: string}, description: "files that change"}
+        settings:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, from, to]
+            properties: {key: {type: string}, from: {type: string}, to: {type: string}}
+        added: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that are new"}
+        revoked: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that stop working"}
+        changed: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that get other rights"}
+        kept: {type: array, items: {type: string}, description: "changes that were made on the machine, and stay in effect"}
+        need_restart: {type: array, items: {type: string}, description: "settings that take effect only after a restart"}
+        need_install: {type: array, items: {type: string}, description: "changed files that only install.sh can replace"}
+    BundleCredential:
+      type: object
+      additionalProperties: false
+      required: [kind, name]
+      properties:
+        kind: {type: string, enum: [client token, admin credential, CA]}
+        name: {type: string}
     Backups:
       type: object
       additionalProperties: false

@@ -20,6 +20,7 @@ var trueInAnOutage = []string{
 	"/node", "/overview", "/cluster", "/history", "/memory", "/notified", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
 	"/actions/close-connection", "/actions/drain", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
+	"/bundle", "/actions/apply-bundle", "/actions/restart-node",
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.

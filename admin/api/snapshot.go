@@ -43,10 +43,14 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 		ctx := context.WithoutCancel(r.Context()) // the node ends a restore that makes no progress
 		return t.ReportWhile(func() error { return a.Node.RestoreSnapshot(ctx, body, waive) })
 	})
-	if err == nil {
-		answer.JSON(t, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
+	if err != nil {
+		return err
 	}
-	return err
+	if a.Bundles != nil {
+		a.Bundles.Restored()
+	}
+	answer.JSON(t, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
+	return nil
 }
 
 // Restored is the answer to a restore.

@@ -3,6 +3,8 @@ package forward
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,6 +38,20 @@ func isForwarded(ctx context.Context) bool {
 
 // peerConn is a connection whose peer is authenticated.
 type peerConn interface{ Peer() link.Identity }
+
+// Operator returns the certificate chain of the operator who sent a request to Serve. It returns nil for
+// every other sender, and in a cluster without TLS, where anybody can claim to be an operator.
+func Operator(ctx context.Context) []*x509.Certificate {
+	c, ok := ctx.Value(peerKey{}).(*link.Conn)
+	if !ok || !c.Peer().Operator {
+		return nil
+	}
+	secured, ok := c.Conn.(*tls.Conn)
+	if !ok {
+		return nil
+	}
+	return secured.ConnectionState().PeerCertificates
+}
 
 // Serve handles requests on connections that need no credential: streams of nodes and operators
 // (core/link), and local sockets. If a node forwards a request of a user, local answers it. All

@@ -32,6 +32,8 @@ func kindOf(r *http.Request) kind {
 		return localKind // generated secrets stay on this node, and /audit asks the other nodes itself
 	case "actions/install-update", "actions/configure-appliance", "backups", "actions/download-backup":
 		return localKind // they are about this machine
+	case "bundle", "actions/apply-bundle", "actions/restart-node":
+		return localKind // each node has its own files, and must see the operator's certificate itself
 	case "actions/snapshot", "actions/restore-snapshot":
 		return snapshot
 	case "feed", "events":
@@ -51,7 +53,11 @@ func (k kind) maxBody() int64 {
 	return maxBody
 }
 
-// uploads reports whether a request brings a file to an appliance. Its handler limits the size.
+// uploads reports whether a request brings files to this node. Its handler limits the size.
 func uploads(r *http.Request) bool {
-	return r.URL.Path == prefix+"actions/install-update" || r.URL.Path == prefix+"actions/configure-appliance"
+	switch r.URL.Path {
+	case prefix + "actions/install-update", prefix + "actions/configure-appliance", prefix + "actions/apply-bundle":
+		return true
+	}
+	return false
 }

@@ -108,6 +108,7 @@ type Cluster struct {
 	LeaderLease       time.Duration `toml:"leader_lease_timeout" value:"DURATION" help:"time without contact with a majority after which the leader steps down, 25ms to cluster.heartbeat_timeout"`
 	SnapshotInterval  time.Duration `toml:"snapshot_interval" value:"DURATION" help:"how often a node checks whether a snapshot is due, 1s to 10m"`
 	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a snapshot is due, 64 to 100000; large entries make one due earlier; a restart replays the entries since the last snapshot"`
+	AllowApply        bool          `toml:"allow_apply" reload:"true" help:"accept new tokens, certificates and settings from ticketing apply, which needs an operator's certificate"`
 }
 
 // Trace configures the tracing of acquires.

@@ -84,6 +84,7 @@ func TestKeys(t *testing.T) {
 		cluster.leader_lease_timeout TICKETING_CLUSTER_LEADER_LEASE_TIMEOUT cluster-leader-lease-timeout
 		cluster.snapshot_interval TICKETING_CLUSTER_SNAPSHOT_INTERVAL cluster-snapshot-interval
 		cluster.snapshot_threshold TICKETING_CLUSTER_SNAPSHOT_THRESHOLD cluster-snapshot-threshold
+		cluster.allow_apply TICKETING_CLUSTER_ALLOW_APPLY cluster-allow-apply
 		trace.sample_ratio TICKETING_TRACE_SAMPLE_RATIO trace-sample-ratio
 		trace.slow_threshold TICKETING_TRACE_SLOW_THRESHOLD trace-slow-threshold
 		trace.hash_keys TICKETING_TRACE_HASH_KEYS trace-hash-keys
@@ -142,6 +143,7 @@ var samples = map[string]struct{ text, toml string }{
 	"cluster.election_timeout":     {"2s", `"2s"`},
 	"cluster.leader_lease_timeout": {"600ms", `"600ms"`},
 	"cluster.snapshot_interval":    {"1m0s", `"1m"`},
+	"cluster.allow_apply":          {"true", "true"},
 	"cluster.snapshot_threshold":   {"1000", "1000"},
 
 	"trace.sample_ratio":   {"0.5", "0.5"},
@@ -322,7 +324,7 @@ func TestNeedRestart(t *testing.T) {
 	}) {
 		t.Errorf("applied on SIGHUP, but reported: %v", got)
 	}
-	if want := len(Keys()) - 18; len(got) != want {
+	if want := len(Keys()) - 19; len(got) != want {
 		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}

@@ -1,0 +1,232 @@
+package api
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// MaxBundleRequest is the size of the largest BundleRequest in bytes. It has room for an appliance.iso.
+const MaxBundleRequest = 4 << 20
+
+// The values of Bundle.Source.
+const (
+	BundleInstalled = "installed" // the files beside the configuration file
+	BundleReceived  = "received"  // the files of an apply, in the data directory
+)
+
+// The values of BundleCredential.Kind.
+const (
+	ClientCredential = "client token"
+	AdminCredential  = "admin credential"
+	CACredential     = "CA" // it stands for all certificates that the CA has signed
+)
+
+// Bundles is the side of a node that takes its files from a bundle. Its errors are *answer.Problem.
+type Bundles interface {
+	// Status describes the configuration in effect.
+	Status() Bundle
+	// Apply validates the files of a request from an operator with this certificate chain. Unless it is a
+	// dry run, it stores them and puts them into effect.
+	Apply(ctx context.Context, request BundleRequest, operator []*x509.Certificate) (BundlePlan, error)
+	// Restart makes the node drain and start again. It returns at once.
+	Restart() error
+	// Restored reports that a backup was restored on this node.
+	Restored()
+}
+
+// Bundle describes the configuration that a node uses.
+type Bundle struct {
+	Node     string             `json:"node"`               // empty on a single server
+	Allowed  bool               `json:"allowed"`            // cluster.allow_apply
+	Revision *revision.Revision `json:"revision,omitempty"` // nil for files that no bundle has installed
+	Source   string             `json:"source"`
+	// NeedRestart are the settings that differ from those with which the node has started.
+	NeedRestart []string `json:"need_restart"`
+	// Returned says why the node could not start with the settings of Revision, and uses its previous ones.
+	Returned string `json:"returned,omitempty"`
+	// Unconfirmed says why the node may accept credentials that an apply has revoked.
+	Unconfirmed string `json:"unconfirmed,omitempty"`
+	// Start is different after each restart.
+	Start string `json:"start"`
+}
+
+// BundleRequest is the body of apply-bundle.
+type BundleRequest struct {
+	Files  map[string][]byte `json:"files"` // by their paths in the bundle's directory nodes/ID
+	DryRun bool              `json:"dry_run"`
+	Reason string            `json:"reason"`
+}
+
+// BundlePlan says what a BundleRequest changes on a node. It contains no secret.
+type BundlePlan struct {
+	Done     bool            `json:"done"`  // false after a dry run
+	Files    []string        `json:"files"` // that change
+	Settings []SettingChange `json:"settings"`
+	// Added and Revoked compare secrets: a new secret for a name is in both, and a new name for a secret in neither.
+	Added   []BundleCredential `json:"added"`
+	Revoked []BundleCredential `json:"revoked"`
+	Changed []BundleCredential `json:"changed"` // the secret stays, with other rights
+	// Kept are the changes that were made on the machine, and stay in effect.
+	Kept []string `json:"kept"`
+	// NeedRestart are the settings that take effect only after a restart.
+	NeedRestart []string `json:"need_restart"`
+	// NeedInstall are the files that differ from the installed ones, and that only install.sh can replace.
+	NeedInstall []string `json:"need_install"`
+}
+
+// SettingChange is a setting with its old and its new value. A missing value is empty.
+type SettingChange struct {
+	Key  string `json:"key"`
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// BundleCredential names something that gives access to a node.
+type BundleCredential struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+}
+
+// String returns the kind and the name.
+func (c BundleCredential) String() string { return c.Kind + " " + c.Name }
+
+func (a *API) bundle(w http.ResponseWriter, _ *http.Request) error {
+	status := Bundle{Source: BundleInstalled, NeedRestart: []string{}}
+	if a.Bundles != nil {
+		status = a.Bundles.Status()
+	}
+	status.Start = a.run
+	answer.JSON(w, status)
+	return nil
+}
+
+// operatorOf returns the certificate chain of the operator who sent a request, or an error for any other sender.
+func (a *API) operatorOf(r *http.Request) ([]*x509.Certificate, error) {
+	var chain []*x509.Certificate
+	if a.Bundles != nil {
+		chain = a.Operator(r.Context())
+	}
+	if len(chain) == 0 {
+		return nil, &answer.Problem{
+			Status: http.StatusForbidden, Code: answer.Forbidden,
+			Message: "this action needs an operator's certificate: a node's certificate, a token, a session or the local socket is not enough",
+			Hint:    "Nothing was changed. Run ticketing apply with the bundle, which has the certificates of its admins.",
+		}
+	}
+	return chain, nil
+}
+
+// applyBundle gives this node the files of a bundle. The audit log has each attempt except a dry run, also
+// one without an operator's certificate.
+func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
+	request, err := readBundleRequest(w, r)
+	if err != nil {
+		return err
+	}
+	of := &action{Reason: request.Reason}
+	sent, err := revision.Parse(request.Files[revision.File])
+	if err == nil {
+		of.ID = "revision " + sent.String()
+	}
+
+	var plan BundlePlan
+	apply := func(ctx context.Context) error {
+		operator, err := a.operatorOf(r)
+		if err != nil {
+			return err
+		}
+		plan, err = a.Bundles.Apply(ctx, request, operator)
+		of.added, of.revoked = listOf(plan.Added), listOf(plan.Revoked)
+		return err
+	}
+	if request.DryRun {
+		err = apply(r.Context())
+	} else {
+		err = a.perform(r, "apply-bundle", of, apply)
+	}
+	if err == nil {
+		answer.JSON(w, plan)
+	}
+	return err
+}
+
+func readBundleRequest(w http.ResponseWriter, r *http.Request) (request BundleRequest, err error) {
+	if err := allowTime(w, ConfigureTime); err != nil {
+		return request, err
+	}
+	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBundleRequest))
+	if _, big := errors.AsType[*http.MaxBytesError](err); big {
+		return request, tooLarge("configuration", MaxBundleRequest)
+	}
+	if err != nil {
+		return request, badRequest("cannot read the request body")
+	}
+	if err := bounded.Settings.StrictJSON(data, &request); err != nil {
+		return request, badBody(data, err, "request body must be a JSON object with files in base64, dry_run and reason")
+	}
+	return request, checkReason(request.Reason)
+}
+
+// maxListed limits a list of credentials in the audit log, in bytes.
+const maxListed = 1000
+
+// listOf returns credentials as one text. If they are too many, it ends with the number of the others.
+func listOf(credentials []BundleCredential) string {
+	var names []string
+	size := 0
+	for i, c := range credentials {
+		size += len(c.String())
+		if size > maxListed {
+			names = append(names, fmt.Sprintf("and %d more", len(credentials)-i))
+			break
+		}
+		names = append(names, c.String())
+	}
+	return strings.Join(names, ", ")
+}
+
+// restartNode makes this node start again, so that it uses the settings that wait for that.
+func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r)
+	if err != nil {
+		return err
+	}
+	return a.do(w, r, "restart-node", body, func(context.Context) error {
+		if _, err := a.operatorOf(r); err != nil {
+			return err
+		}
+		if err := checkSpare(a.Node.State().ID, a.members()); err != nil {
+			return err
+		}
+		return a.Bundles.Restart()
+	})
+}
+
+// checkSpare returns an error if the cluster has a majority only with this node. A cluster of one voter
+// restarts like a single server.
+func checkSpare(self string, members []Member) error {
+	healthy, voters := healthyVoters(members)
+	others := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.ID == self })
+	healthyOthers, _ := healthyVoters(others)
+	quorum := voters/2 + 1
+
+	needed := voters > 1 && healthy >= quorum && healthyOthers < quorum
+	if !needed {
+		return nil
+	}
+	return &answer.Problem{
+		Status: http.StatusConflict, Code: answer.Rejected,
+		Message: fmt.Sprintf("the cluster needs node %s for its majority: %d of %d voters are healthy", self, healthy, voters),
+		Hint:    "The node was not restarted. Make the other voters healthy, or add one.",
+	}
+}
