@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -25,11 +26,14 @@ type machines struct {
 	bridge string
 }
 
+// networks counts the networks, so that those of parallel tests have different names.
+var networks atomic.Int32
+
 // newMachines creates an empty network. It skips the test if the system doesn't support network namespaces.
 func newMachines(t *testing.T) *machines {
 	t.Helper()
 	need.Tool(t, "ip")
-	m := &machines{t: t, dir: t.TempDir(), prefix: fmt.Sprintf("tk%d", os.Getpid()%100000)}
+	m := &machines{t: t, dir: t.TempDir(), prefix: fmt.Sprintf("tk%d-%d-", os.Getpid(), networks.Add(1))}
 	m.bridge = m.prefix + "br"
 	if out, err := exec.Command("ip", "netns", "add", m.bridge).CombinedOutput(); err != nil {
 		t.Skipf("needs network namespaces: %v %s", err, out)

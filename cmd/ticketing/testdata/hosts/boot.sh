@@ -1,0 +1,30 @@
+#!/bin/bash
+# boot.sh NAME TOOLS STATE is the first process of a simulated host, in new mount and UTS namespaces.
+# It gives the host its own system directories, prints "ready", and runs until its input ends.
+set -euo pipefail
+name=$1 tools=$2 state=$3
+
+# The copied mounts would keep the disks of other tests in use.
+findmnt --raw --noheadings --output SOURCE,TARGET |
+  awk -v below="${TMPDIR:-/tmp}/" '$1 ~ "^/dev/loop" && index($2, below) == 1 { print $2 }' |
+  xargs --no-run-if-empty umount --lazy || true
+
+mount -t tmpfs none "$state"
+mkdir "$state/upper" "$state/scratch"
+mount -t overlay -o "lowerdir=/etc,upperdir=$state/upper,workdir=$state/scratch" none /etc
+rm -rf /etc/ticketing /etc/ticketing-client /etc/systemd/system/ticketing* /etc/cron.d /etc/crontab /etc/resolv.conf
+for dir in /run /dev/shm /usr/local /var/lib /var/log /var/spool; do
+  mount -t tmpfs -o mode=755 none "$dir"
+done
+if [ $$ = 1 ]; then
+  mount -t proc none /proc
+fi
+mkdir -p /usr/local/bin /usr/local/sbin /etc/cron.d /etc/pam.d /var/spool/cron /run/user
+mkdir -m 1730 /var/spool/cron/crontabs
+printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
+cp "$tools"/* /usr/local/sbin/
+printf %s "$name" >/proc/sys/kernel/hostname
+
+echo ready
+cat >/dev/null # meanwhile, this shell reaps orphans
+exit
