@@ -88,7 +88,8 @@ type Broker struct {
 // chain is a list of finished calls, linked by call.next.
 type chain struct{ head, tail *call }
 
-// Connect returns a broker for the given addresses, with the default configuration.
+// Connect returns a broker for the given addresses, with the default configuration. Without
+// addresses, it uses the client file in TICKETING_CLIENT_FILE.
 func Connect(addrs ...string) (*Broker, error) { return New(Config{Addrs: addrs}) }
 
 // New returns a broker. It does not wait for a connection. Until Close, the broker

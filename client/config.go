@@ -16,12 +16,18 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
-// Config configures a Broker. Only Addrs is required. The zero value of every other
+// Config configures a Broker. Set ClientFile or Addrs. The zero value of every other
 // field is its default.
 type Config struct {
+	// ClientFile is the path of a client.json, which has the addresses, the CA and the token. It
+	// excludes Addrs, the token fields and TLS. Without Addrs, the default is TICKETING_CLIENT_FILE.
+	// The broker takes new credentials from a replaced file, as it does from TokenFile.
+	ClientFile string
+
 	// Addrs are the server addresses as host:port. The default port is 5225. One address
 	// leads to a single server or to any nodes of one cluster. Two or more lead to one cluster.
 	// With servers up to 0.1.0, spell them exactly as in the servers' configuration.
@@ -82,6 +88,10 @@ type Config struct {
 	//
 	// Deprecated: The broker cancels an acquire at its deadline, and keeps the session.
 	ReplyGrace *time.Duration
+
+	file    *clientFile     // nil without a client file
+	content clientfile.File // set by current, like stale
+	stale   error
 }
 
 // Defaults and limits of a Config.
@@ -100,6 +110,9 @@ func (cfg Config) withDefaults() (Config, error) {
 	fault := func(format string, args ...any) {
 		faults = append(faults, fmt.Errorf("%w: "+format, append([]any{ErrConfig}, args...)...))
 	}
+	if err := cfg.useClientFile(); err != nil {
+		return cfg, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
 	addrs := make([]string, 0, len(cfg.Addrs))
 	for _, addr := range cfg.Addrs {
 		full, err := parseAddress(addr)
@@ -113,7 +126,7 @@ func (cfg Config) withDefaults() (Config, error) {
 		}
 	}
 	if len(cfg.Addrs) == 0 {
-		fault("no address")
+		fault("no address: set Addrs, ClientFile or %s", clientfile.Env)
 	}
 	if len(cfg.Addrs) > maxNodes {
 		fault("too many addresses: %d; the maximum is %d", len(cfg.Addrs), maxNodes)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Timeouts and sizes of a connection.
@@ -54,6 +53,11 @@ const (
 
 // open opens a session, up to and including the digest (docs/PROTOCOL.md, section 1).
 func (b *Broker) open(sl *slot) (*session, error) {
+	cfg := b.cfg.current()
+	if err := cfg.checkReach(sl.node.addr); err != nil {
+		return nil, err
+	}
+
 	ctx, cancel := context.WithTimeout(b.ctx, wire.HandshakeTimeout)
 	defer cancel()
 	raw, err := b.dial(ctx, sl.node)
@@ -68,7 +72,7 @@ func (b *Broker) open(sl *slot) (*session, error) {
 		return nil, err
 	}
 	// From now on, the end of the session or of the broker closes raw.
-	if err := s.handshake(); err != nil {
+	if err := s.handshake(cfg); err != nil {
 		b.mu.Lock()
 		b.end(s, err, b.clock.mono())
 		b.unlock()
@@ -80,8 +84,7 @@ func (b *Broker) open(sl *slot) (*session, error) {
 
 // handshake negotiates TLS if it is configured, and answers the server's challenge. It stores
 // data that arrived with the challenge in s.rest.
-func (s *session) handshake() error {
-	cfg := &s.b.cfg
+func (s *session) handshake(cfg *Config) error {
 	if cfg.TLS.Mode != TLSOff {
 		tlsConfig, err := cfg.TLS.config(s.node.addr)
 		if err != nil {
@@ -91,7 +94,7 @@ func (s *session) handshake() error {
 			return err
 		}
 	}
-	nonce, err := s.readChallenge()
+	nonce, err := s.readChallenge(cfg.TLS.Mode)
 	if err != nil {
 		return err
 	}
@@ -102,10 +105,7 @@ func (s *session) handshake() error {
 	if cfg.reloadsCredentials() {
 		s.credentials = cfg.credentialsHash(token) // set before s is ready, because others read it then
 	}
-	s.tokenHint = input.TokenHint(string(token))
-	if len(token) == 0 && cfg.TokenFile != "" {
-		s.tokenHint = "its file is empty, or is a pipe that can be read only once"
-	}
+	s.tokenHint = cfg.tokenHint(token)
 	digest := wire.Digest(token, nonce)
 	if _, err := s.conn.Write(append(digest[:], '\n')); err != nil {
 		return fmt.Errorf("handshake: %w", err)
@@ -139,9 +139,9 @@ func (s *session) startTLS(cfg *tls.Config) error {
 	return nil
 }
 
-func (s *session) readChallenge() (wire.Nonce, error) {
+func (s *session) readChallenge(mode TLSMode) (wire.Nonce, error) {
 	awaited := awaitingChallenge
-	if s.b.cfg.TLS.Mode != TLSOff {
+	if mode != TLSOff {
 		awaited = awaitingInTLS
 	}
 	s.setAwaited(awaited)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"time"
 
@@ -25,6 +26,7 @@ func (cfg *Config) credentialsHash(token []byte) credentialsHash {
 		h.Write(sum[:])
 	}
 	add(token)
+	add([]byte(cfg.TLS.certPEM))
 	for _, name := range []string{cfg.TLS.CAFile, cfg.TLS.CertFile, cfg.TLS.KeyFile} {
 		if name == "" {
 			continue
@@ -43,7 +45,8 @@ func (cfg *Config) credentialsHash(token []byte) credentialsHash {
 
 // reloadsCredentials reports whether the credentials can change while the broker runs.
 func (cfg *Config) reloadsCredentials() bool {
-	return cfg.TokenFile != "" || cfg.TokenFunc != nil || cfg.TLS.CAFile != "" || cfg.TLS.CAFunc != nil || cfg.TLS.CertFile != ""
+	hasFile := cmp.Or(cfg.ClientFile, cfg.TokenFile, cfg.TLS.CAFile, cfg.TLS.CertFile) != ""
+	return hasFile || cfg.TokenFunc != nil || cfg.TLS.CAFunc != nil
 }
 
 // refreshCredentials is the goroutine that replaces sessions after the token or a certificate
@@ -57,11 +60,12 @@ func (b *Broker) refreshCredentials() {
 		case <-b.ctx.Done():
 			return
 		}
-		token, err := b.cfg.token()
+		cfg := b.cfg.current()
+		token, err := cfg.token()
 		if err != nil {
 			continue // keep the sessions, because a new dial would fail
 		}
-		is := b.cfg.credentialsHash(token)
+		is := cfg.credentialsHash(token)
 		b.mu.Lock()
 		b.credentials = is
 		b.replaceOutdated()

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -42,6 +43,12 @@ type TLS struct {
 	// ServerName is the name that the server's certificate must contain. The default is
 	// the host of the server's address.
 	ServerName string
+
+	certPEM, keyPEM string // from a client file, instead of CertFile and KeyFile
+}
+
+func (t *TLS) isSet() bool {
+	return t.Mode != TLSOff || t.CAFunc != nil || cmp.Or(t.CAFile, t.CertFile, t.KeyFile, t.ServerName) != ""
 }
 
 // check returns all errors in t. It also reads the files.
@@ -121,10 +128,16 @@ func (t *TLS) authorities() (*x509.CertPool, error) {
 }
 
 func (t *TLS) certificates() ([]tls.Certificate, error) {
-	if t.CertFile == "" {
+	var cert tls.Certificate
+	var err error
+	switch {
+	case t.certPEM != "":
+		cert, err = tls.X509KeyPair(input.CleanPEM([]byte(t.certPEM)), input.CleanPEM([]byte(t.keyPEM)))
+	case t.CertFile != "":
+		cert, err = input.ReadKeyPair(t.CertFile, t.KeyFile)
+	default:
 		return nil, nil
 	}
-	cert, err := input.ReadKeyPair(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS: load client certificate: %w", err)
 	}

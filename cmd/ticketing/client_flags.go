@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -26,6 +28,7 @@ const tokenEnv = "TICKETING_TOKEN"
 
 // clientEnv are the environment variables of the commands that acquire, renew or release locks.
 var clientEnv = []envVar{
+	{clientfile.Env, "client.json with addresses, CA and token; excludes the variables below"},
 	{"TICKETING_ADDR", "server addresses as HOST:PORT, comma-separated"},
 	{"TICKETING_TOKEN_FILE", "file that contains the client token"},
 	{tokenEnv, "client token; ignored if a file is set"},
@@ -36,6 +39,7 @@ var clientEnv = []envVar{
 
 // clientFlags are the connection flags of run, holder, acquire, renew, release and bench.
 type clientFlags struct {
+	file       string
 	addrs      []string
 	token      string
 	tokenFile  string
@@ -47,6 +51,7 @@ type clientFlags struct {
 
 func (f *clientFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
+	textVar(fs, &f.file, "client-file", "FILE", "client.json with the addresses, the CA and the token (or "+clientfile.Env+")")
 	fs.Var(listFlag{&f.addrs, "HOST:PORT"}, "addr", "server address; repeat it for each node of a cluster (default "+defaultAddr+", or TICKETING_ADDR)")
 	textVar(fs, &f.tokenFile, "token-file", "FILE", "file that contains the client token (or TICKETING_TOKEN_FILE, TICKETING_TOKEN)")
 	textVar(fs, &f.token, "token", "TOKEN", "client token; visible to every user of this machine")
@@ -75,7 +80,66 @@ func (f *clientFlags) connect(p *program, change ...func(*client.Config)) (*clie
 	return client.New(cfg)
 }
 
+// config chooses between a client file and the separate settings. It never mixes them, so that a file's token
+// goes only to the file's servers (docs/CLIENT.md, "The client file").
 func (f *clientFlags) config(p *program) (client.Config, error) {
+	inherited := input.Path(p.getenv(clientfile.Env))
+	switch {
+	case f.file != "":
+		return client.Config{ClientFile: f.file}, excludes("--client-file", f.separateFlag())
+	case inherited == "":
+		return f.separateConfig(p)
+	case len(f.addrs) > 0:
+		fmt.Fprintf(p.stderr, "warning: --addr is set, so the addresses, CA and token in %s are not used\n", clientfile.Env)
+		return f.separateConfig(p)
+	}
+	return client.Config{ClientFile: inherited}, excludes(clientfile.Env, cmp.Or(f.separateFlag(), separateVariable(p)))
+}
+
+// excludes returns the error for another setting beside a client file, or nil if there is none.
+func excludes(file, other string) error {
+	if other == "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s and %s cannot be used together: the client file has the addresses, the CA and the token; "+
+		"remove one of the two", client.ErrConfig, file, other)
+}
+
+// separateFlag returns a flag that is set and that a client file replaces, or "".
+func (f *clientFlags) separateFlag() string {
+	switch {
+	case len(f.addrs) > 0:
+		return "--addr"
+	case f.token != "":
+		return "--token"
+	case f.tokenFile != "":
+		return "--token-file"
+	case f.tls:
+		return "--tls"
+	case f.ca != "":
+		return "--ca"
+	case f.cert != "":
+		return "--cert"
+	case f.key != "":
+		return "--key"
+	case f.skipVerify:
+		return "--insecure-skip-verify"
+	}
+	return ""
+}
+
+// separateVariable is like separateFlag, for the environment. The variables of the libraries count too, so that a
+// job and its programs don't use different servers.
+func separateVariable(p *program) string {
+	for _, v := range append(slices.Clip(clientEnv), envVar{name: "TICKETING_URL"}) {
+		if v.name != clientfile.Env && input.Trim(p.getenv(v.name)) != "" {
+			return v.name
+		}
+	}
+	return ""
+}
+
+func (f *clientFlags) separateConfig(p *program) (client.Config, error) {
 	cfg := client.Config{Addrs: splitList(strings.Join(f.addrs, ","))}
 	if len(cfg.Addrs) == 0 {
 		cfg.Addrs = splitList(p.getenv("TICKETING_ADDR"))

@@ -30,6 +30,7 @@ func clientConfig(t *testing.T, env []string, args ...string) client.Config {
 
 func TestClientConfig(t *testing.T) {
 	token, tokenFile := "TICKETING_TOKEN=from-env", "TICKETING_TOKEN_FILE=/env/token"
+	file := "TICKETING_CLIENT_FILE=/env/client.json"
 	local := []string{"127.0.0.1:5225"}
 	for _, c := range []struct {
 		name string
@@ -45,6 +46,10 @@ func TestClientConfig(t *testing.T) {
 		{"token file overrides token", []string{token, tokenFile}, "", client.Config{Addrs: local, TokenFile: "/env/token"}},
 		{"token flag overrides environment", []string{token, tokenFile}, "--token mine", client.Config{Addrs: local, Token: "mine"}},
 		{"token file flag overrides environment", []string{token, tokenFile}, "--token-file f", client.Config{Addrs: local, TokenFile: "f"}},
+		{"client file from the environment", []string{file}, "", client.Config{ClientFile: "/env/client.json"}},
+		{"empty variables beside it", []string{file, "TICKETING_ADDR=", "TICKETING_CA= "}, "", client.Config{ClientFile: "/env/client.json"}},
+		{"client file flag overrides all variables", []string{file, token, "TICKETING_ADDR=a:1"}, "--client-file f", client.Config{ClientFile: "f"}},
+		{"other addresses get nothing from the client file", []string{file}, "--addr c:3", client.Config{Addrs: []string{"c:3"}}},
 		{"tls", nil, "--tls", client.Config{Addrs: local, TLS: client.TLS{Mode: client.TLSSystem}}},
 		{"ca enables tls", nil, "--ca f", client.Config{Addrs: local, TLS: client.TLS{Mode: client.TLSCA, CAFile: "f"}}},
 		{"ca from the environment", []string{"TICKETING_CA=e"}, "", client.Config{Addrs: local, TLS: client.TLS{Mode: client.TLSCA, CAFile: "e"}}},
@@ -58,6 +63,27 @@ func TestClientConfig(t *testing.T) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
+	}
+}
+
+func TestClientFileExcludesOtherSettings(t *testing.T) {
+	t.Parallel()
+	const file = "TICKETING_CLIENT_FILE=missing.json"
+	refused := func(env []string, args, first, second string) {
+		t.Helper()
+		r := ticketing(t, env, strings.Fields("acquire k "+args)...)
+		if r.code == exitOK || !strings.Contains(r.stderr, first+" and "+second+" cannot") || strings.Contains(r.String(), "s3cret") {
+			t.Errorf("%q %s: %v", env, args, r)
+		}
+	}
+	for _, flag := range []string{"--token s3cret", "--token-file f", "--tls", "--ca f", "--cert f", "--key f", "--insecure-skip-verify"} {
+		name := strings.Fields(flag)[0]
+		refused(nil, "--client-file missing.json "+flag, "--client-file", name)
+		refused([]string{file}, flag, "TICKETING_CLIENT_FILE", name)
+	}
+	refused(nil, "--client-file missing.json --addr 127.0.0.1:1", "--client-file", "--addr")
+	for _, name := range []string{"ADDR", "URL", "TOKEN", "TOKEN_FILE", "CA", "CLIENT_CERT", "CLIENT_KEY"} {
+		refused([]string{file, envPrefix + name + "=s3cret"}, "", "TICKETING_CLIENT_FILE", envPrefix+name)
 	}
 }
 

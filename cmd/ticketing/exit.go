@@ -208,7 +208,8 @@ var outcomes = []outcome{
 }
 
 // tokenTodo is the advice for a rejected client token.
-const tokenTodo = "Set the server's token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN: the token alone, without its name."
+const tokenTodo = "Use a current client.json. Or set the server's token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN: " +
+	"the token alone, without its name."
 
 // jobTokenTodo replaces tokenTodo inside a job that has no client token.
 const jobTokenTodo = "ticketing run does not pass TICKETING_TOKEN on to its command. Put the server's token in a file, and set TICKETING_TOKEN_FILE or --token-file."

@@ -65,7 +65,8 @@ func (p *program) execute(ctx context.Context, args []string) int {
 		f.todo = fmt.Sprintf("Did you mean %q?", "ticketing "+meant)
 	}
 	tokenRejected := outcomeOf(f.err).err == client.ErrAuthFailed && f.exit != runLost
-	inJobWithoutToken := p.getenv("TICKETING_FENCE") != "" && p.getenv(tokenEnv) == "" && p.getenv("TICKETING_TOKEN_FILE") == ""
+	inheritsToken := p.getenv(tokenEnv) != "" || p.getenv("TICKETING_TOKEN_FILE") != "" || p.getenv("TICKETING_CLIENT_FILE") != ""
+	inJobWithoutToken := p.getenv("TICKETING_FENCE") != "" && !inheritsToken
 	if tokenRejected && inJobWithoutToken {
 		f.todo = jobTokenTodo
 	}

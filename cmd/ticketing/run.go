@@ -96,7 +96,8 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
   TICKETING_TICK      with --schedule: the tick that the run counts for (RFC 3339)
   TICKETING_HOLDING   tokens of this run and the enclosing ones, for deadlock detection
 
-run does not pass TICKETING_TOKEN on. If COMMAND uses locks itself, use TICKETING_TOKEN_FILE.
+run passes on neither its flags nor TICKETING_TOKEN. If COMMAND uses locks itself, use
+TICKETING_CLIENT_FILE or TICKETING_TOKEN_FILE.
 
 When COMMAND exits, its children get --kill-after to finish under the lock. Then run stops
 them and prints their names. --wait-children waits without limit. Daemons, which have their own

@@ -16,7 +16,7 @@ var constantPackages = []string{
 	"admin", "admin/access", "admin/api", "admin/audit", "admin/feed", "admin/forward", "admin/history", "admin/table",
 	"client", "cmd/ticketing", "cmd/ticketing/internal/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
-	"core/node", "cmd/ticketing/internal/systemd", "internal/kept",
+	"core/node", "cmd/ticketing/internal/systemd", "internal/kept", "internal/clientfile",
 	"cmd/ticketing/internal/webhook",
 }
 

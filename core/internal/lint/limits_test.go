@@ -82,6 +82,7 @@ var limitRows = map[string]string{
 	"the server's configuration, its tokens file, and each PEM file of a server or of --node": "config.maxFile == link.maxFile",
 
 	"a file with one client token or admin credential": "input.MaxToken",
+	"client.json": "clientfile.MaxSize",
 	"any other PEM file of a command or library":       "input.MaxPEM",
 	"the server's admin credentials":                   "access.maxFile",
 	"cluster.toml":                                     "deploy.MaxSpec, api.maxSpec",

@@ -1,0 +1,154 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+)
+
+// These tests cover client.json without TLS. TestClientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
+
+func writeClientFile(t testing.TB, path, token string, addrs ...string) {
+	t.Helper()
+	if err := os.WriteFile(path, clientfile.File{Addresses: addrs, Token: token}.Encode(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// withClientFile returns the path of a new file for testAddr, and the option that uses it.
+func withClientFile(t testing.TB, token string) (path string, change func(*Config)) {
+	path = filepath.Join(t.TempDir(), clientfile.Name)
+	writeClientFile(t, path, token, testAddr)
+	return path, func(c *Config) { c.Addrs, c.ClientFile = nil, path }
+}
+
+func waitBriefly(b *Broker) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	return b.WaitReady(ctx)
+}
+
+func TestClientFileVariableCountsOnlyWithoutAddresses(t *testing.T) {
+	path, _ := withClientFile(t, "s3cret")
+	t.Setenv(clientfile.Env, path)
+	cfg, err := Config{}.withDefaults()
+	if err != nil || cfg.Addrs[0] != testAddr || cfg.current().Token != "s3cret" {
+		t.Errorf("without addresses: %v, %v", cfg.Addrs, err)
+	}
+	cfg, err = Config{Addrs: []string{"other:1"}}.withDefaults()
+	if err != nil || cfg.current().Token != "" {
+		t.Errorf("other addresses got the file's token: %v", err)
+	}
+
+	for _, mixed := range []Config{
+		{ClientFile: path, Addrs: []string{testAddr}}, {Token: "t"}, {TokenFile: path},
+		{TLS: TLS{Mode: TLSInsecureSkipVerify}}, {TLS: TLS{ServerName: "other"}},
+	} {
+		_, err := mixed.withDefaults()
+		wantText(t, err, "cannot be combined")
+	}
+}
+
+func TestUnusableClientFileFailsAtOnce(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), clientfile.Name)
+	_, err := New(Config{ClientFile: path})
+	if !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("missing file: %v", err)
+	}
+	for fields, want := range map[string]string{
+		`"urls":["https://a:1"]`:                                        `no "addresses"`,
+		`"addresses":["a:1","a:s3cret"]`:                                `entry 2 of "addresses"`,
+		`"addresses":["a:1"],"ca":"s3cret"`:                             "no PEM certificate",
+		`"addresses":["a:1"],"tls":true,"cert":"s3cret","key":"s3cret"`: "load client certificate",
+	} {
+		if err := os.WriteFile(path, []byte(`{"format":1,`+fields+`}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := New(Config{ClientFile: path})
+		wantText(t, err, path, want)
+		if !errors.Is(err, ErrConfig) || strings.Contains(fmt.Sprint(err), "s3cret") {
+			t.Errorf("%s: %v", fields, err)
+		}
+	}
+}
+
+func TestReplacedClientFileRotatesTheToken(t *testing.T) {
+	inLab(t, func(l *lab) {
+		path, change := withClientFile(t, "old")
+		n := l.node(testAddr)
+		l.broker(change)
+		old := n.sessionWithToken("old", singleReady)
+
+		writeClientFile(t, path, "new", testAddr)
+		l.sleep(refreshInterval)
+		fresh := n.sessionWithToken("new", singleReady)
+		old.wantClosed(true)
+
+		if err := os.Truncate(path, 10); err != nil {
+			t.Fatal(err)
+		}
+		fresh.c.Close()
+		n.sessionWithToken("new", singleReady)
+	})
+}
+
+func TestTokenOfAnotherClusterNeverGoesToTheOldAddresses(t *testing.T) {
+	inLab(t, func(l *lab) {
+		path, change := withClientFile(t, "old")
+		n, other := l.node(testAddr), l.node("other:1")
+		b := l.broker(change)
+		p := n.sessionWithToken("old", singleReady)
+
+		writeClientFile(t, path, "new", "other:1")
+		p.c.Close()
+		l.sleep(2 * refreshInterval)
+		wantText(t, waitBriefly(b), "not in the client file")
+		if n.dialCount() != 1 || other.dialCount() != 0 {
+			t.Errorf("dials: %d and %d", n.dialCount(), other.dialCount())
+		}
+	})
+}
+
+func TestLeaderOutsideAPlainClientFileGetsNoTokenUntilItIsListed(t *testing.T) {
+	inLab(t, func(l *lab) {
+		path, change := withClientFile(t, "s3cret")
+		n, leader := l.node(testAddr), l.node("new:1")
+		b := l.broker(change)
+		n.sessionWithToken("s3cret", leaderIs("new:1"))
+		wantText(t, waitBriefly(b), "new:1: not in the client file")
+		if leader.dialCount() != 0 {
+			t.Error("the leader was dialed")
+		}
+
+		writeClientFile(t, path, "s3cret", testAddr, "new:1")
+		leader.sessionWithToken("s3cret", leaderIs("new:1"))
+		if err := waitBriefly(b); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestOnlyTheFilesOwnCAVouchesForOtherNodes(t *testing.T) {
+	t.Parallel()
+	for i, c := range []struct {
+		file clientfile.File
+		want bool
+	}{
+		{clientfile.File{}, true},
+		{clientfile.File{Token: "t", CA: "ca"}, true},
+		{clientfile.File{Token: "t", TLS: true}, false},
+		{clientfile.File{Key: "k", TLS: true}, false},
+	} {
+		if got := mayReach(c.file, "new:1"); got != c.want {
+			t.Errorf("case %d: got %v", i, got)
+		}
+	}
+}
