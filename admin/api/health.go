@@ -66,6 +66,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	a.addCertificates(&h)
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
+	h.Warnings = append(h.Warnings, behindWarnings(a.knownFacts())...)
 	return h
 }
 

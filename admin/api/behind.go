@@ -1,0 +1,47 @@
+package api
+
+import (
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.
+const KindBehind = "behind"
+
+// behindWarnings returns a warning for each node that lacks the newest revision among the nodes. They are not
+// problems, because nodes differ during every installation, and scripts that restart nodes wait for health.
+func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
+	var newest revision.Revision
+	var newestNode string
+	for _, n := range nodes {
+		if n.Revision != nil && n.Revision.Number > newest.Number {
+			newest, newestNode = *n.Revision, n.id
+		}
+	}
+	if newest.IsZero() {
+		return nil
+	}
+
+	for _, n := range nodes {
+		var has revision.Revision
+		if n.Revision != nil {
+			has = *n.Revision
+		}
+		if has.ID == newest.ID {
+			continue
+		}
+
+		w := Notice{
+			Kind:    KindBehind,
+			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
+			Hint:    "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE",
+		}
+		if has.Number == newest.Number {
+			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s", newestNode, n.id, newest, has)
+			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it."
+		}
+		warnings = append(warnings, w)
+	}
+	return warnings
+}
