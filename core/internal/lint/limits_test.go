@@ -128,7 +128,7 @@ var limitSentences = map[string]string{
 	"| skipped runs of a job | the":    "history.skipsMax",
 	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
 	"| grants of a program":            "history.clientMinutes",
-	"| outages | those between":        "history.termsMax",
+	"| outages | the gaps between":     "history.termsMax",
 	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
 	"| less than":                      "kept.spaceReserve",
 }

@@ -1,0 +1,123 @@
+package lint
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// documents returns the Markdown files outside of testdata, by their paths.
+func documents(t *testing.T) map[string]string {
+	texts := map[string]string{}
+	for _, f := range tree(t) {
+		if strings.HasSuffix(f.path, ".md") && !f.in("testdata") {
+			texts[f.path] = string(f.text)
+		}
+	}
+	return texts
+}
+
+// measuredPages have all measured figures. They may name the commit that they measured.
+var measuredPages = []string{"docs/performance.md", "docs/guarantees.md"}
+
+// commitHashes returns the words that look like short commit hashes: 7 or 8 hexadecimal digits, with a letter and a digit.
+func commitHashes(text string) []string {
+	words := regexp.MustCompile("(?:^|[\\s`*(])([0-9a-f]{7,8})\\b").FindAllStringSubmatch(text, -1)
+	var hashes []string
+	for _, word := range words {
+		mixed := strings.ContainsAny(word[1], "abcdef") && strings.ContainsAny(word[1], "0123456789")
+		if mixed && word[1] != "ed25519" {
+			hashes = append(hashes, word[1])
+		}
+	}
+	return hashes
+}
+
+// Releases are called by their versions. Only the table of formats names their commits, each once.
+func TestDocumentsNameNoCommits(t *testing.T) {
+	t.Parallel()
+	sample := "since `35354a9`, not 1048576, defaced, ed25519 or api_9031919a.rs"
+	if got := commitHashes(sample); !slices.Equal(got, []string{"35354a9"}) {
+		t.Fatalf("hashes of the sample: %q", got)
+	}
+	for name, text := range documents(t) {
+		hashes := commitHashes(text)
+		slices.Sort(hashes)
+		eachOnce := len(slices.Compact(slices.Clone(hashes))) == len(hashes)
+		allowed := slices.Contains(measuredPages, name) || name == "docs/compatibility.md" && eachOnce
+		if len(hashes) > 0 && !allowed {
+			t.Errorf("%s names the commits %v: write the version instead", name, hashes)
+		}
+	}
+}
+
+// measurement matches a number with a unit that only measurements have. A time such as "0.6 s" can also be a limit.
+var measurement = regexp.MustCompile(`\d (?:(?:pairs|locks)(?:/s| per second)|ns\b|% of a core|times (?:as fast|faster|slower))|\d\.\d+ (?:µs|times|×)`)
+
+// A figure that stands on two pages is soon outdated on one.
+func TestMeasuredFiguresHaveOnePlace(t *testing.T) {
+	t.Parallel()
+	if got := measurement.FindAllString("9,282 pairs/s, 1.5 times as long, 7.4 µs; a gap of 100 µs", -1); len(got) != 3 {
+		t.Fatalf("figures of the sample: %q, want 3", got)
+	}
+	for name, text := range documents(t) {
+		if slices.Contains(measuredPages, name) || name == "README.md" {
+			continue
+		}
+		for line := range strings.Lines(text) {
+			if measurement.MatchString(line) {
+				t.Errorf("%s: move this figure to docs/performance.md: %s", name, line)
+			}
+		}
+	}
+}
+
+func TestReadmeFitsTwoScreensAndListsEachPage(t *testing.T) {
+	t.Parallel()
+	const maxLines, maxWords = 80, 850
+	texts := documents(t)
+	readme := texts["README.md"]
+	lines, words := strings.Count(readme, "\n"), len(strings.Fields(strings.ReplaceAll(readme, "|", "")))
+	if lines > maxLines || words > maxWords {
+		t.Errorf("README.md has %d lines and %d words, want at most %d and %d", lines, words, maxLines, maxWords)
+	}
+	for name := range texts {
+		isPage := path.Dir(name) == "docs" && name != "docs/README.md"
+		if isPage && !strings.Contains(readme, "]("+name+")") {
+			t.Errorf("the index in README.md lacks %s", name)
+		}
+	}
+}
+
+// Each row of the table in CONTRIBUTING.md begins with paths, in which later ones omit the directory: "internal/period, jobs".
+func TestContributingListsEachPackage(t *testing.T) {
+	t.Parallel()
+	var listed []string
+	for line := range strings.Lines(markup.ReplaceAllString(documents(t)["CONTRIBUTING.md"], "$1")) {
+		row, isRow := strings.CutPrefix(line, "| ")
+		if !isRow {
+			continue
+		}
+		cell, _, _ := strings.Cut(row, " |")
+		names := strings.Split(cell, ", ")
+		for _, name := range names {
+			listed = append(listed, name, path.Join(path.Dir(names[0]), name))
+		}
+	}
+	for _, parent := range []string{"cmd", "core", "core/internal", "internal", "internal/test"} {
+		entries, err := os.ReadDir(filepath.Join(root, parent))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			name := path.Join(parent, entry.Name())
+			if entry.IsDir() && name != "core/internal" && !slices.Contains(listed, name) {
+				t.Errorf("CONTRIBUTING.md: add %s to the table under \"Where things are\"", name)
+			}
+		}
+	}
+}
