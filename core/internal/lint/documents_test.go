@@ -121,3 +121,36 @@ func TestContributingListsEachPackage(t *testing.T) {
 		}
 	}
 }
+
+// People search troubleshooting.md for the message that they see. Its tables quote messages in their first column.
+func TestTroubleshootingQuotesRealMessages(t *testing.T) {
+	t.Parallel()
+	var source strings.Builder
+	for _, f := range goTree(t) {
+		if !f.isTest() {
+			source.Write(f.text)
+		}
+	}
+	// These come from the system or from Go's library.
+	source.WriteString("connection refused, no space left, address already in use, permission denied, " +
+		"certificate signed by unknown authority, certificate is valid for, doesn't contain any IP SANs")
+
+	quoted := regexp.MustCompile("`([^`]+)`")
+	checked := 0
+	for line := range strings.Lines(documents(t)["docs/troubleshooting.md"]) {
+		if !strings.HasPrefix(line, "| `") {
+			continue
+		}
+		for _, quote := range quoted.FindAllStringSubmatch(strings.Split(line, "|")[1], -1) {
+			checked++
+			for part := range strings.SplitSeq(quote[1], "…") {
+				if !strings.Contains(source.String(), strings.Trim(part, " ,")) {
+					t.Errorf("docs/troubleshooting.md quotes %q, which no code prints", quote[1])
+				}
+			}
+		}
+	}
+	if checked < 30 {
+		t.Errorf("found only %d messages, want at least 30", checked)
+	}
+}
