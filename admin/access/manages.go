@@ -67,6 +67,17 @@ func (m Manages) Prefixes() []string {
 // Has reports whether the set contains the namespace with exactly this prefix.
 func (m Manages) Has(prefix string) bool { return slices.Contains(m.Prefixes(), prefix) }
 
+// Unknown returns the entries that are not among the prefixes of these namespaces. They give no rights.
+func (m Manages) Unknown(namespaces []string) Manages {
+	var unknown Manages
+	for _, prefix := range m.Prefixes() {
+		if !slices.Contains(namespaces, prefix) {
+			unknown.lines += prefix + "\n"
+		}
+	}
+	return unknown
+}
+
 // String returns the quoted prefixes, for messages.
 func (m Manages) String() string {
 	var quoted []string

@@ -49,7 +49,9 @@ type action struct {
 	PauseMs json.Number `json:"pause_ms"`
 	ForMs   json.Number `json:"for_ms"`
 
+	manyKeys bool   // the action selects its keys, by Prefix and Client
 	released string // the number of locks, once the action has released them
+	excluded string // the number of selected locks outside the user's namespaces, if any
 
 	added, revoked string // credentials, once a bundle is validated
 }
@@ -61,7 +63,8 @@ func (a *action) target() map[string]string {
 		"key": a.Key, "token": a.Token, "waiter": a.Waiter, "connection": a.Connection,
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
-		"pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(), "added": a.added, "revoked": a.revoked,
+		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
+		"added": a.added, "revoked": a.revoked,
 	} {
 		if value != "" {
 			t[name] = value
@@ -137,6 +140,8 @@ func (a *API) do(w http.ResponseWriter, r *http.Request, name string, body *acti
 	return nil
 }
 
+// perform is do without the answer. A user below the role admin may only act in managed namespaces. Other attempts
+// are rejected, and audited like any rejected action.
 func (a *API) perform(r *http.Request, name string, body *action, act func(ctx context.Context) error) error {
 	user := access.Of(r.Context())
 	line := audit.Line{
@@ -154,7 +159,10 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 	// The action continues even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTime)
 	defer cancel()
-	err := act(ctx)
+	err := a.permitOf(r, access.Admin).checkAction(body)
+	if err == nil {
+		err = act(ctx)
+	}
 	line.Outcome, line.Target = audit.Done, body.target()
 	if err != nil {
 		p := problemOf(err)

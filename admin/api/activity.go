@@ -69,6 +69,10 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	q.Within, err = a.listedKeys(r)
+	if err != nil {
+		return err
+	}
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
 	found := a.Memory.History.Activity(q)

@@ -166,6 +166,7 @@ type route struct {
 	parameters   []string    // of the query, in addition to local
 	handle       handler
 	need         need
+	teams        bool // see forTeams
 }
 
 // with returns the route with a lower need.
@@ -182,14 +183,14 @@ var description []byte
 // routes returns all endpoints.
 func (a *API) routes() []route {
 	get := func(path string, h handler, parameters ...string) route {
-		return route{http.MethodGet, path, access.Viewer, parameters, h, needsLocks}
+		return route{http.MethodGet, path, access.Viewer, parameters, h, needsLocks, false}
 	}
 	only := func(role access.Role, r route) route {
 		r.role = role
 		return r
 	}
 	post := func(path string, h handler, parameters ...string) route {
-		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks}
+		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks, false}
 	}
 	act := func(name string, h handler) route {
 		return post("/actions/"+name, h)
@@ -198,15 +199,15 @@ func (a *API) routes() []route {
 		get("/node", a.node).with(needsNothing),
 		get("/overview", a.overview).with(needsNothing),
 		get("/history", a.history, "span").with(needsNothing),
-		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after"),
+		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after", "mine"),
 		get("/key", a.key, "key", "skip_holders", "after_holder"),
 		get("/search", a.search, "q", "match", "limit"),
-		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after").with(needsCopy),
+		get("/jobs", a.jobs, "q", "state", "sort", "limit", "after", "mine").with(needsCopy),
 		get("/job", a.job, "key").with(needsCopy),
 		get("/run", a.runDetails, "key", "token").with(needsCopy),
-		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory),
+		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),
 		get("/timeline", a.timeline, "key", "client", "since", "before").with(needsHistory),
-		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "before", "limit").with(needsHistory),
+		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "before", "limit", "mine").with(needsHistory),
 		get("/client", a.client, "name"),
 		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
 		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing),
@@ -225,14 +226,14 @@ func (a *API) routes() []route {
 		only(access.Operator, get("/config", a.config)).with(needsNothing),
 		get("/openapi.yaml", a.describe).with(needsNothing),
 		get("/feed", a.feed).with(needsStream),
-		act("force-release", a.forceRelease),
-		act("release-all", a.releaseAll),
-		act("end-cooldown", a.endCooldown),
-		act("reset-job", a.resetJob),
-		act("forget-job", a.forgetJob),
-		act("stop", a.stopGrant),
-		act("pause-job", a.pauseJob),
-		act("resume-job", a.resumeJob),
+		act("force-release", a.forceRelease).forTeams(),
+		act("release-all", a.releaseAll).forTeams(),
+		act("end-cooldown", a.endCooldown).forTeams(),
+		act("reset-job", a.resetJob).forTeams(),
+		act("forget-job", a.forgetJob).forTeams(),
+		act("stop", a.stopGrant).forTeams(),
+		act("pause-job", a.pauseJob).forTeams(),
+		act("resume-job", a.resumeJob).forTeams(),
 		act("drop-waiter", a.dropWaiter),
 		act("close-connection", a.closeConnection).with(needsNothing),
 		act("drain", a.drain).with(needsNothing),
@@ -259,7 +260,7 @@ func (a *API) routes() []route {
 // Routes registers all endpoints. Other paths below /api/v1 are answered with "not found".
 func (a *API) Routes(mux *http.ServeMux) {
 	for _, r := range a.routes() {
-		mux.Handle(r.method+" "+prefix+r.path, access.Require(r.role, a.wrap(r)))
+		mux.Handle(r.method+" "+prefix+r.path, r.guard(a.wrap(r)))
 	}
 	mux.Handle(prefix+"/", access.Require(access.Viewer, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer.Refuse(w, &answer.Problem{

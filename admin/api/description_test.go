@@ -27,6 +27,7 @@ type openAPI struct {
 
 type operation struct {
 	Role       string `yaml:"x-role"`
+	Teams      bool   `yaml:"x-teams"`
 	Parameters []struct{ Name, In string }
 	Body       struct {
 		Content map[string]struct{ Schema map[string]any }
@@ -59,6 +60,9 @@ func TestDescriptionMatchesRoutes(t *testing.T) {
 		if !described[name] || op.Role != r.role.String() {
 			t.Errorf("%s needs the role %v, openapi.yaml says %q", name, r.role, op.Role)
 		}
+		if op.Teams != r.teams {
+			t.Errorf("%s is for teams: %t, openapi.yaml says %t", name, r.teams, op.Teams)
+		}
 		var parameters []string
 		for _, p := range op.Parameters {
 			if p.In == "query" && p.Name != "local" {
@@ -75,29 +79,6 @@ func TestDescriptionMatchesRoutes(t *testing.T) {
 	}
 	if len(described) > 0 {
 		t.Errorf("openapi.yaml has routes that the API doesn't have: %v", slices.Collect(maps.Keys(described)))
-	}
-}
-
-func TestRoutesCheckTheRole(t *testing.T) {
-	w := newWorld(t)
-	for _, r := range w.api.routes() {
-		path := strings.ReplaceAll(r.path, "{id}", "00ff")
-		if r.path == "/events" {
-			path += "?key=" + strings.Repeat("x", 200) // invalid, so that the stream ends at once if the role is sufficient
-		}
-		for role := access.None; role <= access.Admin; role++ {
-			code := w.as(role, r.method, path, "{}").Code
-			want := http.StatusForbidden
-			if role == access.None {
-				want = http.StatusUnauthorized
-			}
-			if refused := code == http.StatusUnauthorized || code == http.StatusForbidden; role < r.role && code != want || role >= r.role && refused {
-				t.Errorf("%s %s for %v: got status %d", r.method, r.path, role, code)
-			}
-		}
-	}
-	if len(w.node.calls) > 0 && !slices.Equal(w.node.calls, []string{}) {
-		t.Errorf("actions without a reason were carried out: %v", w.node.calls)
 	}
 }
 

@@ -50,6 +50,10 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("sort must be state or key")
 	}
 	filter := jobs.Filter{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key"}
+	filter.Within, err = a.listedKeys(r)
+	if err != nil {
+		return err
+	}
 	list, err := a.jobPages.Page(recordsOf{a}, jobs.Query{Filter: filter, After: v.Get("after"), Limit: limit}, time.Now())
 	if err != nil {
 		return badRequest(err.Error())

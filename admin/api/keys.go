@@ -29,6 +29,10 @@ func (a *API) keys(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	q.Within, err = a.listedKeys(r)
+	if err != nil {
+		return err
+	}
 	p, err := a.Table.Page(q, r.URL.Query().Get("after"), limit)
 	if err != nil {
 		return badRequest(err.Error())

@@ -18,6 +18,7 @@ info:
     milliseconds. Errors have a `code` for programs, and a `message` and a `hint` for people.
 
     **Roles.** `x-role` is the lowest role that may send the request: none, metrics, viewer, operator or admin.
+    With `x-teams`, a user who manages namespaces may send it too, for their keys.
 servers: [{url: /api/v1}]
 security: [{bearer: []}, {session: []}]
 paths:
@@ -70,6 +71,7 @@ paths:
         - {name: order, in: query, required: false, schema: {type: string, enum: [asc, desc], default: asc}, description: "sort direction"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
         - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -100,6 +102,7 @@ paths:
         - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: those that need attention come first. Use key to read all pages, because a state can change meanwhile"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
         - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page. Rows are always current; the counts, and which jobs match, can be 30 s old"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -135,6 +138,7 @@ paths:
     get:
       summary: "Get the output that a run sent with its release; 404 if none is kept"
       x-role: operator
+      x-teams: true
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
         - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
@@ -193,6 +197,7 @@ paths:
         - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
         - {name: before, in: query, required: false, schema: {type: string}, description: "the next field of the previous page"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "entries of a page"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages, and entries without a key"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -446,6 +451,7 @@ paths:
       summary: "Release a key by force"
       description: "The request names the fencing token of the grant to end. If the key has another token by now or is cooling down, nothing is released and the error is 409 stale_token."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -453,8 +459,9 @@ paths:
   /actions/release-all:
     post:
       summary: "Release all locks of a client or a prefix"
-      description: "Send the parameters and the up_to_token of GET /release-preview. Later grants stay, so the request is safe to repeat."
+      description: "Send the parameters and the up_to_token of GET /release-preview. Later grants stay, so the request is safe to repeat. Below the role admin, it releases only keys in the user's namespaces."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, up_to_token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, prefix: {type: string}, client: {type: string}, cooldowns: {type: string, enum: ["0", "1"]}, up_to_token: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedAll"}}}}
@@ -464,6 +471,7 @@ paths:
       summary: "End the cooldown of a key"
       description: "It never releases a held lock. If the key is not cooling down, or token is given and is not its cooldown_token, the error is 409 stale_token."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -473,6 +481,7 @@ paths:
       summary: "Let a job run again in its period, or in another time zone"
       description: "The error is 404 for an unknown job, and 409 while it runs."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -482,6 +491,7 @@ paths:
       summary: "Remove the record of a job"
       description: "The error is 404 for an unknown job, and 409 while it runs or is paused."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -491,6 +501,7 @@ paths:
       summary: "Ask the holder of a grant to stop its work"
       description: "The lock stays held until the work has ended. The holder sees the user and the reason. The error is 409 stale_token if the grant has ended, and 409 rejected if its client can't be asked, or below feature level 7. Nothing is paused then."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}, pause_ms: {type: [integer, string], description: "also pause the job for at least this time, up to 30 days"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -500,6 +511,7 @@ paths:
       summary: "Skip the runs of a job for a time"
       description: "It replaces a current pause, and ends no run. Skipped clients see the user and the reason. The error is 404 for an unknown job, and 409 below feature level 7."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, for_ms: {type: [integer, string], description: "up to 30 days"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -509,6 +521,7 @@ paths:
       summary: "End the pause of a job"
       description: "The error is 404 for an unknown job, and 409 if it is not paused."
       x-role: admin
+      x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -798,7 +811,7 @@ components:
       type: object
       additionalProperties: false
       required: [user, role, via, expires_in_ms]
-      properties: {user: {type: string}, role: {type: string}, via: {type: string}, expires_in_ms: {type: integer}}
+      properties: {user: {type: string}, role: {type: string}, manages: {type: array, description: "the prefixes of the namespaces that the user manages", items: {type: string}}, via: {type: string}, expires_in_ms: {type: integer}}
     Node:
       type: object
       patternProperties: {"^(why)$": {deprecated: true}}
@@ -843,9 +856,21 @@ components:
       type: object
       patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
-      description: "A node that is out of service sends only the required fields. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
+      description: "A node that is out of service sends only the required fields and team. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+    Team:
+      description: "Only for a user with manages. The jobs and keys are those of the managed namespaces"
+      type: object
+      additionalProperties: false
+      required: [manages, others]
+      properties:
+        manages: {type: array, description: "the managed namespaces that exist", items: {type: string}}
+        others: {type: array, description: "all other namespaces", items: {type: string}}
+        jobs: {$ref: "#/components/schemas/JobCounts"}
+        alerts: {$ref: "#/components/schemas/JobAlerts"}
+        contended: {type: array, items: {$ref: "#/components/schemas/Row"}}
+        standbys: {type: array, items: {$ref: "#/components/schemas/Row"}}
     NamespaceList:
       type: object
       additionalProperties: false
@@ -929,6 +954,7 @@ components:
         cooling: {type: integer}
         renewed: {type: integer, description: "grants whose holders are probably still working"}
         up_to_token: {type: string, description: "the highest selected fencing token"}
+        excluded: {type: integer, description: "matching locks that stay, because the user doesn't manage their namespaces"}
     ReleasedAll:
       type: object
       additionalProperties: false
@@ -936,6 +962,7 @@ components:
       properties:
         released: {type: integer}
         remaining: {type: integer, description: "above 0 if the time was up: repeat the request"}
+        excluded: {type: integer, description: "matching locks that stay, because the user doesn't manage their namespaces"}
     Row:
       type: object
       patternProperties: {"^(under_way)$": {deprecated: true}}
@@ -1346,21 +1373,22 @@ components:
           description: "failed reloads, and a failed post to the webhook. They don't change the state"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
-        jobs:
-          description: "present while jobs raise alerts. They don't change state"
-          type: object
-          additionalProperties: false
-          required: [alerting, states, message]
-          properties:
-            alerting: {type: integer}
-            states: {type: object, additionalProperties: {type: integer}, description: "the number of these jobs by state"}
-            message: {type: string, description: "for people, such as: 3 jobs need attention (2 failing, 1 slow)"}
+        jobs: {$ref: "#/components/schemas/JobAlerts"}
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
           items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
     JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "the first that applies. Those up to slow are bad, except paused. People see finished as result unknown"}
     JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
+    JobAlerts:
+      description: "present while jobs raise alerts. They don't change state"
+      type: object
+      additionalProperties: false
+      required: [alerting, states, message]
+      properties:
+        alerting: {type: integer}
+        states: {type: object, additionalProperties: {type: integer}, description: "the number of these jobs by state"}
+        message: {type: string, description: "for people, such as: 3 jobs need attention (2 failing, 1 slow)"}
     Jobs:
       type: object
       additionalProperties: false

@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // How many rows an answer contains.
@@ -118,6 +120,7 @@ type Overview struct {
 	Namespaces   []Namespace    `json:"namespaces,omitempty"` // the fullest
 	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
 	Jobs         jobs.Counts    `json:"jobs,omitempty"`
+	Team         *Team          `json:"team,omitempty"`
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -131,15 +134,20 @@ func (o Overview) MarshalJSON() ([]byte, error) {
 		Health      Health         `json:"health"`
 		Members     []Member       `json:"members"`
 		Connections connectionsNow `json:"connections"`
-	}{o.Node, o.Health, o.Members, o.Connections})
+		Team        *Team          `json:"team,omitempty"`
+	}{o.Node, o.Health, o.Members, o.Connections, o.Team})
 }
 
-func (a *API) overview(w http.ResponseWriter, _ *http.Request) error {
+func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	members := a.members()
 	f := Overview{Stats: a.Stats(), Members: members, Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	var err error
+	f.Team, err = a.teamOf(access.Of(r.Context()), f.Node.Outage != "")
+	if err != nil {
+		return err
+	}
 	if f.Node.Outage == "" { // else the table would copy the empty view, and keep it for a moment after the outage
-		var err error
-		f.Contended, f.Standbys, err = a.contendedKeys()
+		f.Contended, f.Standbys, err = a.contendedKeys(scope.Scope{})
 		if err != nil {
 			return err
 		}

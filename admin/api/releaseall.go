@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
@@ -31,22 +32,25 @@ type ReleasePreview struct {
 	Renewed int `json:"renewed"` // grants whose holders are probably still working
 	// UpToToken is the highest selected token. Tokens only rise, so it excludes all later grants.
 	UpToToken string `json:"up_to_token"`
+	Excluded  int    `json:"excluded,omitempty"` // matching locks outside the user's namespaces
 }
 
 // ReleasedAll is the answer to POST /actions/release-all.
 type ReleasedAll struct {
 	Released  int `json:"released"`
-	Remaining int `json:"remaining"` // when the time was up; the same request continues
+	Remaining int `json:"remaining"`          // when the time was up; the same request continues
+	Excluded  int `json:"excluded,omitempty"` // matching locks outside the user's namespaces
 }
 
 // selection selects the locks that match both a prefix and a client. One may be empty.
 type selection struct {
 	prefix, client string
-	cooldowns      bool // also cooling keys, which match no client
+	cooldowns      bool    // also cooling keys, which match no client
+	permit         *permit // nil selects the keys of all namespaces
 }
 
 func parseSelection(prefix, client, cooldowns string) (selection, error) {
-	s := selection{prefix, client, cooldowns == "1"}
+	s := selection{prefix: prefix, client: client, cooldowns: cooldowns == "1"}
 	switch {
 	case prefix == "" && client == "":
 		return s, badRequest("prefix or client must be set")
@@ -58,8 +62,8 @@ func parseSelection(prefix, client, cooldowns string) (selection, error) {
 	return s, nil
 }
 
-// eachSelected calls each for every selected grant and cooldown.
-func (a *API) eachSelected(s selection, each func(*service.Key)) {
+// eachSelected calls each for every selected grant and cooldown. It returns how many more the permit has excluded.
+func (a *API) eachSelected(s selection, each func(*service.Key)) (excluded int) {
 	withToken := map[lock.Holder]bool{} // grants don't contain the name of the client token
 	for _, c := range a.Connections.OpenConnections() {
 		withToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
@@ -67,11 +71,18 @@ func (a *API) eachSelected(s selection, each func(*service.Key)) {
 	a.scan(s.prefix, func(_ *service.Key, locks []service.Key) {
 		for i := range locks {
 			k := &locks[i]
-			if (k.Held || s.cooldowns) && (s.client == "" || isClient(k.Holder, s.client) || withToken[k.Holder]) {
+			ofClient := s.client == "" || isClient(k.Holder, s.client) || withToken[k.Holder]
+			matches := ofClient && (k.Held || s.cooldowns)
+			switch {
+			case !matches:
+			case s.permit != nil && !s.permit.allows(k.Key):
+				excluded++
+			default:
 				each(k)
 			}
 		}
 	})
+	return excluded
 }
 
 func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
@@ -80,12 +91,15 @@ func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if isManager(access.Of(r.Context())) { // other users see what an admin would release
+		s.permit = new(a.permitOf(r, access.Admin))
+	}
 	var (
 		p       ReleasePreview
 		tally   usage.Tally
 		highest uint64
 	)
-	a.eachSelected(s, func(k *service.Key) {
+	p.Excluded = a.eachSelected(s, func(k *service.Key) {
 		tally.Add(k.Key, clientOf(k.Holder))
 		highest = max(highest, k.Token)
 		if !k.Held {
@@ -119,10 +133,14 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest("up_to_token must be the one from GET /release-preview")
 	}
+	s.permit, body.manyKeys = new(a.permitOf(r, access.Admin)), true
 	var result ReleasedAll
 	err = a.perform(r, "release-all", body, func(ctx context.Context) (err error) {
 		result, err = a.releaseSelected(ctx, s, highest)
 		body.released = strconv.Itoa(result.Released)
+		if result.Excluded > 0 {
+			body.excluded = strconv.Itoa(result.Excluded)
+		}
 		return err
 	})
 	if err == nil {
@@ -135,12 +153,12 @@ func (a *API) releaseSelected(ctx context.Context, s selection, highest uint64) 
 	defer a.forgetUsage()
 	start := time.Now()
 	var locks []selectedLock
-	a.eachSelected(s, func(k *service.Key) {
+	excluded := a.eachSelected(s, func(k *service.Key) {
 		if k.Token <= highest {
 			locks = append(locks, selectedLock{k.Key, k.Token})
 		}
 	})
-	result := ReleasedAll{Remaining: len(locks)}
+	result := ReleasedAll{Remaining: len(locks), Excluded: excluded}
 	if err := a.checkServing(); err != nil {
 		return result, err
 	}

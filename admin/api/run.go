@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -105,6 +106,9 @@ func (a *API) logURL(f *RunDetails, now time.Time) string {
 func (a *API) runOutput(w http.ResponseWriter, r *http.Request) error {
 	key, token, err := runParameters(r)
 	if err != nil {
+		return err
+	}
+	if err := a.permitOf(r, access.Operator).checkKey(key); err != nil {
 		return err
 	}
 	kept, _ := a.Runs.Find(key, token)

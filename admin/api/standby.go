@@ -6,6 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (
@@ -64,8 +65,8 @@ func (a *API) longestWait() time.Duration {
 }
 
 // contendedKeys returns the keys with the most waiters, and apart from them those with standbys.
-func (a *API) contendedKeys() (contended, standbys []table.Form, err error) {
-	page, err := a.Table.Page(table.Query{Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", maxExamined)
+func (a *API) contendedKeys(within scope.Scope) (contended, standbys []table.Form, err error) {
+	page, err := a.Table.Page(table.Query{Within: within, Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", maxExamined)
 	contended = []table.Form{}
 	for _, row := range page.Rows {
 		if len(contended) == hottestRows {

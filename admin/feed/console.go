@@ -99,6 +99,7 @@ func (c *console) write(ended <-chan struct{}) (reason string) {
 		case <-stats.C:
 			if c.view != nil {
 				err = c.send(statsFrame{"stats", c.hub.config.Table.Now(), c.hub.config.Stats()})
+				err = errors.Join(err, c.followNamespaces())
 			}
 		case <-ping.C:
 			err = c.socket.WriteControl(websocket.PingMessage, nil, time.Now().Add(stallTime))
@@ -118,6 +119,12 @@ func (c *console) subscribe(data []byte) error {
 	if err != nil {
 		c.hub.config.Logger.Debug("invalid request from a console", "error", err)
 		return errRequest
+	}
+	if s.mine {
+		if c.hub.config.Mine == nil {
+			return errRequest
+		}
+		s.query.Within = c.hub.config.Mine(c.user)
 	}
 	first := c.view == nil
 	if first && r.Type == "resume" {
@@ -143,6 +150,23 @@ func (c *console) subscribe(data []byte) error {
 		if err := c.send(plainFrame{Type: "resync"}); err != nil {
 			return err
 		}
+	}
+	return c.snapshot()
+}
+
+// followNamespaces sends the keys again if a reload has changed which of them the user manages.
+func (c *console) followNamespaces() error {
+	s := c.view.of
+	if !s.mine {
+		return nil
+	}
+	mine := c.hub.config.Mine(c.user)
+	if mine == s.query.Within {
+		return nil
+	}
+	s.query.Within = mine
+	if err := c.view.start(c.hub.config.Table, s); err != nil {
+		return err
 	}
 	return c.snapshot()
 }

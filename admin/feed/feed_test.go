@@ -147,7 +147,7 @@ func TestResumeAfterReconnecting(t *testing.T) {
 			maps.Copy(n.rows, old.rows)
 			maps.Copy(n.now, old.now)
 			n.total, n.matched = old.total, old.matched
-			n.ask(map[string]any{"type": "resume", "epoch": old.epoch, "seq": seq, "query": requestQuery{table.Query{}, 0, 500}, "events": true})
+			n.ask(map[string]any{"type": "resume", "epoch": old.epoch, "seq": seq, "query": requestQuery{Limit: 500}, "events": true})
 			return n
 		}
 		// Frames that may have been lost are sent again.

@@ -79,6 +79,7 @@ const (
 // subscription is the selection of keys and events that a console shows.
 type subscription struct {
 	query         *table.Query // nil for no keys
+	mine          bool         // query.Within follows the user's namespaces
 	offset, limit int
 	events        bool
 	filter        events.Filter
@@ -97,8 +98,9 @@ type request struct {
 
 type requestQuery struct {
 	table.Query
-	Offset int `json:"offset"`
-	Limit  int `json:"limit"`
+	Mine   bool `json:"mine"`
+	Offset int  `json:"offset"`
+	Limit  int  `json:"limit"`
 }
 
 // maxOffset is the limit for the offset of a window.
@@ -128,5 +130,6 @@ func parse(data []byte) (request, subscription, error) {
 		return r, s, fmt.Errorf("offset must be 0 to %d, and limit 1 to %d", maxOffset, table.MaxRows)
 	}
 	s.query, s.offset, s.limit = &q, r.Query.Offset, r.Query.Limit
+	s.mine = r.Query.Mine
 	return r, s, nil
 }

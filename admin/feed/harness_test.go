@@ -182,7 +182,7 @@ func (c *client) subscribe(q table.Query, offset, limit int) {
 		c.read(flushTime)
 	}
 	c.asked++
-	c.ask(map[string]any{"type": "subscribe", "query": requestQuery{q, offset, limit}, "events": true})
+	c.ask(map[string]any{"type": "subscribe", "query": requestQuery{Query: q, Offset: offset, Limit: limit}, "events": true})
 }
 
 // read handles frames for some time. Between two calls, the client reads at most one frame.

@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (
@@ -53,6 +54,8 @@ type Config struct {
 	// State returns the ids of this node and of the leader, and whether this node serves. When it
 	// stops serving, all feeds end.
 	State func() (node, leader string, serving bool)
+	// Mine returns the keys of the namespaces that a user manages. If it is nil, a console can't ask for them.
+	Mine func(access.User) scope.Scope
 	// CheckOrigin reports whether a request comes from a page of this server.
 	CheckOrigin func(*http.Request) bool
 	// Attend keeps the user's session active until leave is called (access.Access.Attend). The

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // Buckets is into how many parts an Activity divides its range.
@@ -65,10 +66,11 @@ type ActivityQuery struct {
 	From, To    int64    // Unix times in µs; To is later
 	Outages     []Outage // those to list, since only the caller knows of an ongoing one
 	Topics      []Topic
-	Key, Prefix string // outages match all keys
-	Text        string // in lower case
-	Operators   bool   // Text may match Event.Operator
-	Before      int64  // as in a Query
+	Key, Prefix string      // outages match all keys
+	Within      scope.Scope // events without a key are in each scope
+	Text        string      // in lower case
+	Operators   bool        // Text may match Event.Operator
+	Before      int64       // as in a Query
 	Limit       int
 }
 
@@ -147,7 +149,8 @@ func (q *ActivityQuery) matches(e *Event) bool {
 	}
 	inRange := first <= q.To && last >= q.From
 	ofKey := (q.Key == "" || e.Key == q.Key) && strings.HasPrefix(e.Key, q.Prefix)
-	return inRange && (ofKey || e.Kind == events.Outage) && (q.Text == "" || q.hasText(e))
+	inScope := e.Key == "" || q.Within.Contains(e.Key)
+	return inRange && inScope && (ofKey || e.Kind == events.Outage) && (q.Text == "" || q.hasText(e))
 }
 
 func (q *ActivityQuery) hasText(e *Event) bool {

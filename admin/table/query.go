@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // Match says how a query compares its text with keys. All ways are case-sensitive.
@@ -34,14 +35,15 @@ const (
 
 // Query selects and sorts keys. Equal queries share a view.
 type Query struct {
-	Q          string `json:"q"`
-	Match      Match  `json:"match"`
-	Held       bool   `json:"held"`
-	Cooling    bool   `json:"cooling,omitempty"`
-	Contended  bool   `json:"contended"`
-	Expiring   int64  `json:"expiring_ms"` // only held keys that expire within this time (expiresFrom); 0 for all keys
-	Sort       Sort   `json:"sort"`
-	Order      string `json:"order"` // asc or desc
+	Q          string      `json:"q"`
+	Match      Match       `json:"match"`
+	Held       bool        `json:"held"`
+	Cooling    bool        `json:"cooling,omitempty"`
+	Contended  bool        `json:"contended"`
+	Expiring   int64       `json:"expiring_ms"` // only held keys that expire within this time (expiresFrom); 0 for all keys
+	Sort       Sort        `json:"sort"`
+	Order      string      `json:"order"` // asc or desc
+	Within     scope.Scope `json:"-"`
 	descending bool
 }
 
@@ -121,7 +123,7 @@ func (q *Query) matches(r *Row) bool {
 	case q.Held && !r.Held, q.Cooling && !r.Cooling, q.Contended && r.Waiters == 0, q.Expiring > 0 && !r.Held:
 		return false
 	}
-	return q.MatchesKey(r.Key)
+	return q.MatchesKey(r.Key) && q.Within.Contains(r.Key)
 }
 
 // MatchesKey reports whether a key matches the text of the query.

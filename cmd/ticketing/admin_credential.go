@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -49,6 +50,9 @@ Each role includes the permissions of the roles above it:
   operator   view the configuration and the audit log
   admin      force-release locks, remove waiters, change the cluster, and profile
 
+With --manages, a viewer or operator may also stop, pause, reset, forget and release in a
+namespace, and read the output of its runs.
+
 A running server reloads the file on SIGHUP.
 `, newCredentialAdd(p), newCredentialList(p), newCredentialRemove(p))
 	credential.GroupID = "" // only commands directly below ticketing have a group
@@ -61,6 +65,7 @@ func newCredentialAdd(p *program) *cobra.Command {
 	var (
 		flags   credentialFlags
 		role    string
+		manages []string
 		expires string
 		asJSON  bool
 	)
@@ -71,8 +76,12 @@ func newCredentialAdd(p *program) *cobra.Command {
 file contains only its hash. The file is created if it does not exist, readable only by its owner.
 
 ROLE is metrics, viewer, operator or admin. To replace a credential, remove the old one first.
+
+--manages takes the exact prefix of a [[namespace]]. "ticketing check-config" reports one that names
+none.
 `,
-		Example: `  ticketing admin credential add alice --role admin --file credentials > alice-token
+		Example: `  (umask 077; ticketing admin credential add alice --role admin --file credentials > alice-token)
+  ticketing admin credential add bob --role viewer --manages billing/ --file credentials
   ticketing admin credential add grafana --role metrics --expires 365d --file credentials`,
 		Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -88,14 +97,35 @@ ROLE is metrics, viewer, operator or admin. To replace a credential, remove the 
 			if err != nil {
 				return usageFault(cmd, err)
 			}
-			return addCredential(p, cmd, name, args[0], r, until, asJSON)
+			managed, err := access.ManagesFor(r, manages)
+			if err != nil {
+				return usageFault(cmd, fmt.Errorf("--manages: %w", err))
+			}
+			token, c, err := access.NewCredential(args[0], r, until)
+			if err != nil {
+				return usageFault(cmd, err)
+			}
+			c.Manages = managed
+			if err := addCredential(name, c); err != nil {
+				return err
+			}
+			if asJSON {
+				return printJSON(p.stdout, credentialJSONOf(c, token))
+			}
+			return printText(p.stdout, "%s", token)
 		},
 	}
 	textVar(cmd.Flags(), &role, "role", "ROLE", "role: metrics, viewer, operator or admin")
+	managesFlag(cmd, &manages)
 	textVar(cmd.Flags(), &expires, "expires", "DURATION", "time until the credential expires, such as 90d or 12h (default never)")
 	flags.add(cmd)
 	jsonFlag(cmd, &asJSON)
 	return cmd
+}
+
+// managesFlag adds --manages.
+func managesFlag(cmd *cobra.Command, to *[]string) {
+	cmd.Flags().Var(listFlag{to, "PREFIX"}, "manages", "let the user operate the namespace with this prefix; can be repeated")
 }
 
 // maxExpiry is the longest --expires. It catches typing errors.
@@ -114,33 +144,29 @@ func parseExpiry(text string, now time.Time) (time.Time, error) {
 	return now.Add(d).UTC().Truncate(time.Second), nil
 }
 
-func addCredential(p *program, cmd *cobra.Command, file, name string, role access.Role, expires time.Time, asJSON bool) error {
+func addCredential(file string, c access.Credential) error {
 	list, err := readCredentials(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if slices.ContainsFunc(list, func(c access.Credential) bool { return c.Name == name }) {
-		return &fault{exitError, fmt.Errorf("credential %q already exists in %s", name, file), advice{"Nothing was changed.", "Use another name, or remove the old credential first."}}
+	if slices.ContainsFunc(list, func(other access.Credential) bool { return other.Name == c.Name }) {
+		next := advice{"Nothing was changed.", "Use another name, or remove the old credential first."}
+		return &fault{exitError, fmt.Errorf("credential %q already exists in %s", c.Name, file), next}
 	}
-	token, c, err := access.NewCredential(name, role, expires)
-	if err != nil {
-		return usageFault(cmd, err)
-	}
-	if err := writeCredentials(file, append(list, c)); err != nil {
-		return err
-	}
-	if asJSON {
-		return printJSON(p.stdout, credentialJSON{name, role.String(), expires, token})
-	}
-	return printText(p.stdout, "%s", token)
+	return writeCredentials(file, append(list, c))
 }
 
 // credentialJSON is a credential in the output of add --json and list --json.
 type credentialJSON struct {
 	Name    string    `json:"name"`
 	Role    string    `json:"role"`
+	Manages []string  `json:"manages,omitempty"`
 	Expires time.Time `json:"expires,omitzero"`
 	Token   string    `json:"token,omitempty"` // only in the output of add
+}
+
+func credentialJSONOf(c access.Credential, token string) credentialJSON {
+	return credentialJSON{c.Name, c.Role.String(), c.Manages.Prefixes(), c.Expires, token}
 }
 
 func newCredentialList(p *program) *cobra.Command {
@@ -151,7 +177,7 @@ func newCredentialList(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Short:   "List credentials",
-		Long:    "List the names, roles and expiry times of all credentials in a file.\n",
+		Long:    "List the names, roles, expiry times and managed namespaces of all credentials in a file.\n",
 		Example: "  ticketing admin credential list --file credentials",
 		Args:    exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -175,14 +201,21 @@ func printCredentials(p *program, list []access.Credential, asJSON bool, now tim
 	if asJSON {
 		all := make([]credentialJSON, 0, len(list))
 		for _, c := range list {
-			all = append(all, credentialJSON{c.Name, c.Role.String(), c.Expires, ""})
+			all = append(all, credentialJSONOf(c, ""))
 		}
 		return printJSON(p.stdout, struct {
 			Credentials []credentialJSON `json:"credentials"`
 		}{all})
 	}
 	t := tabwriter.NewWriter(p.stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "NAME\tROLE\tEXPIRES")
+	hasTeams := slices.ContainsFunc(list, func(c access.Credential) bool { return !c.Manages.IsZero() })
+	row := func(name, role, expires, manages string) {
+		if hasTeams {
+			expires += "\t" + manages
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\n", name, role, expires)
+	}
+	row("NAME", "ROLE", "EXPIRES", "MANAGES")
 	for _, c := range list {
 		expires := "never"
 		if !c.Expires.IsZero() {
@@ -191,7 +224,7 @@ func printCredentials(p *program, list []access.Credential, asJSON bool, now tim
 		if c.Expired(now) {
 			expires += " (expired)"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\n", printable(c.Name), c.Role, expires)
+		row(printable(c.Name), c.Role.String(), expires, cmp.Or(c.Manages.String(), "-"))
 	}
 	return t.Flush()
 }

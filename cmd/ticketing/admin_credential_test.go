@@ -123,3 +123,24 @@ func TestAuditVerify(t *testing.T) {
 		t.Errorf("got %v", r)
 	}
 }
+
+func TestACredentialManagesNamespacesAndAnUnknownOneIsReported(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "credentials")
+	env := []string{"TICKETING_ADMIN_CREDENTIALS_FILE=" + file}
+	add := []string{"admin", "credential", "add", "bob", "--manages", "shop", "--manages", "billing/", "--role"}
+	if r := ticketing(t, env, append(add, "metrics")...); r.code != exitUsage {
+		t.Errorf("with the role metrics: %v", r)
+	}
+	if r := ticketing(t, env, append(add, "viewer", "--json")...); !strings.Contains(r.stdout, `"manages":["billing/","shop"]`) {
+		t.Errorf("add: %v", r)
+	}
+	if r := ticketing(t, env, "admin", "credential", "list"); !strings.Contains(r.stdout, `never    "billing/", "shop"`) {
+		t.Errorf("list: %v", r)
+	}
+
+	config := writeFile(t, "ticketing.toml", `namespace = [{prefix = "billing/"}, {prefix = "shop/"}]`)
+	r := ticketing(t, env, "check-config", config, "--env")
+	if r.code != exitOK || !strings.Contains(r.stderr, `credential "bob" gets no rights from "shop" in manages`) {
+		t.Errorf("check-config: %v", r)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/instance"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -57,10 +58,11 @@ func loadWhole(sources config.Sources) (config.Config, config.Warnings, error) {
 	if err != nil || cfg.Admin.CredentialsFile == "" {
 		return cfg, warnings, err
 	}
-	if _, err := access.ReadFile(cfg.Admin.CredentialsFile); err != nil {
+	credentials, err := access.ReadFile(cfg.Admin.CredentialsFile)
+	if err != nil {
 		return cfg, warnings, config.Faults{{Key: "admin.credentials_file", Source: sources.File, Text: err.Error()}}
 	}
-	return cfg, warnings, nil
+	return cfg, append(warnings, instance.CheckManages(&cfg, credentials)...), nil
 }
 
 func printSummary(w io.Writer, file string, cfg config.Config) error {

@@ -29,7 +29,8 @@ Without --up-to-token, the command only prints a preview, with the value for tha
 are granted after the preview are never released, so you can safely repeat the command.
 
 A client is a name as in "locks usage" or "locks show", or an IP address. The name of a client token
-selects the locks of its open connections.`,
+selects the locks of its open connections. Below the role admin, the command covers only the
+namespaces that you manage.`,
 		Example: `  ticketing locks release-all --prefix cart/
   ticketing locks release-all --prefix cart/ --up-to-token 1797543843038361 --reason "leaked"`,
 		Args: exactArgs(),
@@ -70,17 +71,28 @@ func previewRelease(ctx context.Context, c *call, of fields) error {
 	if err := c.Get(ctx, "/release-preview", query, &p); err != nil {
 		return err
 	}
+	if p.Total == 0 && p.Excluded > 0 {
+		return c.show(p, "no locks match in the namespaces that you manage"+excludedText(p.Excluded))
+	}
 	if p.Total == 0 {
 		return c.show(p, `no locks match: "ticketing locks usage" lists clients and prefixes`)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "matching locks: %d held%s\n", p.Total-p.Cooling, coolingText(p.Cooling))
+	fmt.Fprintf(&b, "matching locks: %d held%s%s\n", p.Total-p.Cooling, coolingText(p.Cooling), excludedText(p.Excluded))
 	if p.Renewed > 0 {
 		fmt.Fprintf(&b, "WARNING: holders have renewed %d of them, and are probably still working\n", p.Renewed)
 	}
 	printUsage(&b, "LOCKS", p.UsageSummary)
 	fmt.Fprintf(&b, "\nNothing was released. Stop the holders, then repeat the command with: --up-to-token %s", printable(p.UpToToken))
 	return c.show(p, b.String())
+}
+
+// excludedText returns a further line about the locks that the user may not release, or "".
+func excludedText(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\nlocks that stay, because you don't manage their namespaces: %d", n)
 }
 
 // releasePreviewed repeats the action until no locks remain. Each request has a time limit.
@@ -96,10 +108,11 @@ func releasePreviewed(ctx context.Context, c *call, of fields) error {
 			return err
 		}
 		if total += r.Released; r.Remaining == 0 {
-			if total == 0 {
+			if total == 0 && r.Excluded == 0 {
 				return c.show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
 			}
-			return c.show(api.ReleasedAll{Released: total}, fmt.Sprintf("released locks: %d", total))
+			r.Released = total
+			return c.show(r, fmt.Sprintf("released locks: %d%s", total, excludedText(r.Excluded)))
 		}
 		fmt.Fprintf(c.cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (
@@ -26,9 +27,10 @@ type Records interface {
 
 // Filter selects and orders jobs.
 type Filter struct {
-	Text  string // part of the key
-	State State  // "" for all
-	ByKey bool   // otherwise the most urgent come first, and a job whose state changes can move to another page
+	Within scope.Scope // other jobs are not even counted
+	Text   string      // part of the key
+	State  State       // "" for all
+	ByKey  bool        // otherwise the most urgent come first, and a job whose state changes can move to another page
 }
 
 // Query selects a page of jobs.
@@ -75,8 +77,12 @@ type listing struct {
 }
 
 func (f Filter) apply(all []*lock.Job, now time.Time) *listing {
-	l := &listing{made: now, total: len(all), states: Count(nil, now)}
+	l := &listing{made: now, states: Count(nil, now)}
 	for _, j := range all {
+		if !f.Within.Contains(j.Key) {
+			continue
+		}
+		l.total++
 		state := StateOf(j, now)
 		l.states[state]++
 		hasState := f.State == "" || f.State == state

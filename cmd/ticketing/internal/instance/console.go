@@ -80,6 +80,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
 	}
 	c = &console{log: i.Logger, addr: addr, events: i.events}
+	c.logManages(cfg, credentials)
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
 	base := ""
@@ -159,6 +160,7 @@ func (c *console) build(i *Instance) {
 	c.api = api.New(config)
 	c.hub = feed.New(feed.Config{
 		Table: c.table, Events: c.events, Stats: func() any { return c.api.Stats() }, Attend: c.access.Attend, Logger: i.Logger,
+		Mine: c.api.Mine,
 		State: func() (self, leader string, serving bool) {
 			st := n.State()
 			return st.ID, st.Leader.ID, st.Outage() == nil
@@ -262,6 +264,7 @@ func (c *console) reload(cfg *config.Config) error {
 		if err != nil {
 			return fmt.Errorf("admin.credentials_file: %w", err)
 		}
+		c.logManages(cfg, credentials)
 		c.access.SetCredentials(credentials)
 	}
 	if conf != nil && c.tls.Load() != nil {
