@@ -86,7 +86,7 @@ func TestAddAndRemoveNodeUpdateAllMemberLists(t *testing.T) {
 // A former operator still has a valid certificate. The notes must say so.
 func TestFormerOperatorIsNoted(t *testing.T) {
 	s := specOf("abc")
-	s.Admins = append(s.Admins, Admin{"mallory", "admin"})
+	s.Admins = append(s.Admins, Admin{Name: "mallory", Role: "admin"})
 	first := render(t, s, Options{})
 	s.Admins = s.Admins[:2]
 	b := render(t, s, Options{Keep: first})

@@ -224,6 +224,7 @@ func (c *checker) users() {
 	if operators == 0 {
 		c.fault("admin", "no console user has the role admin: add one to manage the cluster")
 	}
+	c.manages()
 }
 
 // validStart reports whether a name has a safe first character. Commands treat a hyphen as a flag,

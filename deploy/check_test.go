@@ -95,7 +95,7 @@ func TestCheckReportsAllFaults(t *testing.T) {
 		{"a collector's password", func(s *Spec) { s.OTLPEndpoint = "http://me:hunter2@collector:4318" }},
 		{"users", func(s *Spec) {
 			s.Clients = []Client{{"web"}, {"WEB"}, {"a b"}, {"web.new"}, {""}}
-			s.Admins = []Admin{{"alice", "root"}, {"alice", "viewer"}, {metricsUser, "viewer"}}
+			s.Admins = []Admin{{Name: "alice", Role: "root"}, {Name: "alice", Role: "viewer"}, {Name: metricsUser, Role: "viewer"}}
 		}},
 		{"no clients and users", func(s *Spec) { s.Clients, s.Admins = nil, nil }},
 		{"containers", func(s *Spec) {

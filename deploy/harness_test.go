@@ -34,7 +34,7 @@ func specOf(ids string, target ...string) Spec {
 	return Spec{
 		Name: "orders", Target: strings.Join(target, ""), Nodes: nodesOf(ids),
 		Clients: []Client{{"web"}, {"batch"}},
-		Admins:  []Admin{{"alice", "admin"}, {"viktor", "viewer"}},
+		Admins:  []Admin{{Name: "alice", Role: "admin"}, {Name: "viktor", Role: "viewer"}},
 	}.withDefaults()
 }
 

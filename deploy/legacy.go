@@ -211,7 +211,7 @@ func (m *maker) completeOldManifest() {
 			var file credentialFile
 			if f := m.keep.lookup(item.Path); f != nil && itemOf(f).SHA256 == item.SHA256 && bounded.Settings.TOML(f.Data, &file) == nil {
 				for _, c := range file.Credentials {
-					s.Admins = append(s.Admins, Admin{c.Name, c.Role})
+					s.Admins = append(s.Admins, Admin{Name: c.Name, Role: c.Role})
 				}
 			}
 		}

@@ -140,6 +140,8 @@ type Client struct {
 type Admin struct {
 	Name string `toml:"name" json:"name"`
 	Role string `toml:"role" json:"role"` // viewer, operator or admin
+	// Manages has the prefixes of the namespaces that the user may operate. It is a pointer, so that Admin stays comparable.
+	Manages *[]string `toml:"manages,omitempty" json:"manages,omitempty"`
 }
 
 const defaultDataDir = "/var/lib/ticketing"

@@ -226,7 +226,7 @@ func TestInstallScriptKeepsManualChanges(t *testing.T) {
 	if err := toml.Unmarshal([]byte(read("admin-credentials")), &file); err != nil {
 		t.Fatal(err)
 	}
-	file.Credentials = append(file.Credentials, credential{"oncall", "admin", hashOf("x"), &testTime})
+	file.Credentials = append(file.Credentials, credential{"oncall", "viewer", []string{"ops/"}, hashOf("x"), &testTime})
 	text, err := toml.Marshal(file) // as "ticketing admin credential add" does
 	if err != nil {
 		t.Fatal(err)
@@ -234,8 +234,8 @@ func TestInstallScriptKeepsManualChanges(t *testing.T) {
 	edit("admin-credentials", read("admin-credentials"), string(text))
 
 	s.Clients = []Client{{"web"}, {"disabled"}, {"new"}}
-	s.Admins = []Admin{{"alice", "admin"}, {"victor", "viewer"}}
-	s.Settings = map[string]any{"log_level": "debug"}
+	s.Admins = []Admin{{Name: "alice", Role: "admin"}, {Name: "victor", Role: "viewer", Manages: &[]string{"web/"}}}
+	s.Settings = map[string]any{"log_level": "debug", "namespace": []any{map[string]any{"prefix": "web/"}}}
 	s.Nodes = nodesOf("abcde")
 	changed := render(t, s, Options{Keep: b})
 	renewed, err := Renew(changed, Options{Now: testTime})
@@ -268,9 +268,9 @@ func TestInstallScriptKeepsManualChanges(t *testing.T) {
 		}
 		var names []string
 		for _, c := range got.Credentials {
-			names = append(names, c.Name)
+			names = append(names, strings.Join(append([]string{c.Name}, c.Manages...), " "))
 		}
-		if slices.Sort(names); !slices.Equal(names, []string{"alice", "oncall", "prometheus", "victor"}) {
+		if slices.Sort(names); !slices.Equal(names, []string{"alice", "oncall ops/", "prometheus", "victor web/"}) {
 			t.Errorf("unexpected credentials: %v", names)
 		}
 		if read(nodeCert) != string(renewed.Bundle.File("nodes/a/"+nodeCert)) {

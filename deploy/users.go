@@ -23,6 +23,7 @@ import (
 type credential struct {
 	Name    string     `toml:"name"`
 	Role    string     `toml:"role"`
+	Manages []string   `toml:"manages,omitempty"`
 	Hash    string     `toml:"hash"`
 	Expires *time.Time `toml:"expires,omitempty"`
 }
@@ -53,7 +54,7 @@ func (m *maker) credentials() error {
 	}
 	users := m.s.Admins
 	if m.s.metrics() {
-		users = append(users[:len(users):len(users)], Admin{metricsUser, "metrics"})
+		users = append(users[:len(users):len(users)], Admin{Name: metricsUser, Role: "metrics"})
 	}
 	isOf := func(users []Admin, name string) bool {
 		return slices.ContainsFunc(users, func(a Admin) bool { return a.Name == name })
@@ -61,7 +62,7 @@ func (m *maker) credentials() error {
 	for _, name := range slices.Sorted(maps.Keys(existing)) {
 		if name != metricsUser && !isOf(m.before.Cluster.Admins, name) && !isOf(users, name) {
 			m.credentialList = append(m.credentialList, existing[name]) // manually added
-		} else if existing[name].Role == "admin" && !slices.Contains(m.s.Admins, Admin{name, "admin"}) {
+		} else if existing[name].Role == "admin" && !m.s.isAdmin(name) {
 			m.out.Notes = append(m.out.Notes, Note{"admin", fmt.Sprintf("%s no longer has the role admin, but can still manage the cluster with the operator certificate until it expires: to prevent that, replace the cluster CA (ticketing generate rotate-ca)", name)})
 		}
 	}
@@ -76,15 +77,20 @@ func (m *maker) credentials() error {
 		switch {
 		case token != "":
 		case known: // the token was handed out
-			m.credentialList = append(m.credentialList, credential{user.Name, user.Role, c.Hash, c.Expires})
+			m.credentialList = append(m.credentialList, credential{user.Name, user.Role, user.managed(), c.Hash, c.Expires})
 			continue
 		default:
 			token = newToken(adminTokenPrefix)
 		}
 		m.out.put(file, modeSecret, []byte(token+"\n"))
-		m.credentialList = append(m.credentialList, credential{user.Name, user.Role, hashOf(token), nil})
+		m.credentialList = append(m.credentialList, credential{user.Name, user.Role, user.managed(), hashOf(token), nil})
 	}
 	return nil
+}
+
+// isAdmin reports whether a user has the role admin.
+func (s *Spec) isAdmin(name string) bool {
+	return slices.ContainsFunc(s.Admins, func(a Admin) bool { return a.Name == name && a.Role == "admin" })
 }
 
 func (m *maker) credentialsFile() ([]byte, error) {

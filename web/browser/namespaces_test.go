@@ -89,5 +89,10 @@ namespace = [
 	w.button("Add namespace")
 	w.fill(`[name="settings.namespace[0].max_locks"]`, "60000")
 	w.awaitText("the total of max_locks is 60000")
+	w.button("Add user")
+	w.click(".manages input")
+	w.fill(`[name="settings.namespace[0].max_locks"]`, "5")
+	w.fill(`[name="settings.namespace[0].prefix"]`, "renamed/")
+	w.await("/no namespace has the prefix/.test(document.querySelector('.manages').textContent)")
 	save(t, filepath.Join(artefacts, "deploy-namespaces.png"), w.screenshot())
 }

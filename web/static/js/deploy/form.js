@@ -108,8 +108,24 @@ export function PeopleCard({ spec, faults, set }) {
     ${spec.admin.map((a, i) => html`<fieldset class="whole row" key=${i}><legend>Console user</legend>
       <${Field} label="Name" at=${`admin[${i}].name`} value=${a.name} faults=${faults} onChange=${(/** @type {string} */ name) => set({ admin: spec.admin.map((x, j) => (j === i ? { ...x, name } : x)) })}/>
       <${Choice} label="Role" name=${`admin[${i}].role`} value=${a.role} options=${['viewer', 'operator', 'admin'].map((r) => ({ value: r, name: r }))} onChange=${(/** @type {string} */ role) => set({ admin: spec.admin.map((x, j) => (j === i ? { ...x, role } : x)) })}/>
-      ${spec.admin.length > 1 && html`<button type="button" class="small danger" onClick=${() => set({ admin: spec.admin.filter((_, j) => j !== i) })}>Remove ${a.name}</button>`}</fieldset>`)}
+      ${spec.admin.length > 1 && html`<button type="button" class="small danger" onClick=${() => set({ admin: spec.admin.filter((_, j) => j !== i) })}>Remove ${a.name}</button>`}
+      <${Manages} of=${a} at=${`admin[${i}].manages`} spec=${spec} faults=${faults}
+        onChange=${(/** @type {string[]} */ manages) => set({ admin: spec.admin.map((x) => (x === a ? { ...x, manages } : x)) })}/></fieldset>`)}
     <button type="button" class="small" onClick=${() => set({ admin: [...spec.admin, { name: '', role: 'viewer' }] })}>Add user</button></div></section>`;
+}
+
+/**
+ * The namespaces that a user manages. One that was renamed or removed stays listed with its error, until it is unchecked.
+ * @param {Omit<Props, 'set'> & {of: import('./spec.js').User, at: string, onChange: (prefixes: string[]) => void}} props
+ */
+function Manages({ of: { role, manages = [] }, at, spec, faults, onChange }) {
+  /** @type {Rules[]} */
+  const namespaces = role === 'admin' ? [] : (spec.settings?.namespace ?? []); // an admin may operate all of them
+  const prefixes = [...new Set([...namespaces.map((n) => n.prefix), ...manages])];
+  const boxes = prefixes.map((prefix) => html`<${Check} key=${prefix} name="${at}.${prefix}" checked=${manages.includes(prefix)}
+    label=${`Manages ${prefix || 'all other keys'}`}
+    onChange=${(/** @type {boolean} */ on) => onChange(on ? [...manages, prefix] : manages.filter((p) => p !== prefix))}/>`);
+  return boxes.length > 0 && html`<div class="manages">${boxes}<${Wrong} of=${at} faults=${faults}/></div>`;
 }
 
 /** @param {Props} props */

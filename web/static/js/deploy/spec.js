@@ -5,7 +5,8 @@
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean, http?: boolean,
  *   time_servers?: string[], syslog_server?: string,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
- *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: {name: string, role: string}[]}} Spec
+ *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: User[]}} Spec
+ * @typedef {{name: string, role: string, manages?: string[]}} User
  * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules
  * @typedef {{field: string, text: string}} Fault
  */
@@ -107,7 +108,7 @@ export function decode(text) {
       ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
       node: (got.node ?? []).map((/** @type {any} */ n) => ({ ...n, id: String(n.id ?? ''), hosts: strings(n.hosts), ...(n.sans && { sans: strings(n.sans) }) })),
       client: (got.client ?? []).map((/** @type {any} */ c) => ({ name: String(c.name ?? '') })),
-      admin: (got.admin ?? []).map((/** @type {any} */ a) => ({ name: String(a.name ?? ''), role: String(a.role ?? 'viewer') })),
+      admin: (got.admin ?? []).map((/** @type {any} */ a) => ({ name: String(a.name ?? ''), role: String(a.role ?? 'viewer'), ...(a.manages && { manages: strings(a.manages) }) })),
     };
   } catch {
     return null;

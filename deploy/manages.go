@@ -1,0 +1,34 @@
+package deploy
+
+import (
+	"fmt"
+	"slices"
+)
+
+// managed returns the prefixes of the namespaces that a user manages.
+func (a Admin) managed() []string {
+	if a.Manages == nil {
+		return nil
+	}
+	return *a.Manages
+}
+
+// manages checks that users manage only namespaces of the Spec. A server would only warn about others.
+func (c *checker) manages() {
+	namespaces, _, faults := c.s.keyNamespaces()
+	if len(faults) > 0 {
+		return // the list is incomplete
+	}
+	var prefixes []string
+	for _, n := range namespaces {
+		prefixes = append(prefixes, n.Prefix)
+	}
+	for i, user := range c.s.Admins {
+		for _, prefix := range user.managed() {
+			if !slices.Contains(prefixes, prefix) {
+				c.fault(fmt.Sprintf("admin[%d].manages", i),
+					"no namespace has the prefix %.80q: use the exact prefix of a [[settings.namespace]], or add one", prefix)
+			}
+		}
+	}
+}
