@@ -219,7 +219,7 @@ type cluster struct {
 // clientTokens are the cluster's client tokens by name.
 var clientTokens = map[string]string{"billing": "of-billing-in-a-test", "reports": "of-reports-in-a-test", "warehouse": "of-warehouse-in-a-test"}
 
-func startCluster(t testing.TB) *cluster {
+func startCluster(t testing.TB, args ...string) *cluster {
 	t.Helper()
 	file, tokens := makeCredentials(t)
 	c := &cluster{t: t, tokens: tokens}
@@ -248,6 +248,7 @@ func startCluster(t testing.TB) *cluster {
 			// Long timeouts prevent elections on a busy machine.
 			"--cluster-heartbeat-timeout", "3s", "--cluster-election-timeout", "3s", "--cluster-leader-lease-timeout", "3s",
 		}
+		s.args = append(s.args, args...)
 		s.start()
 		t.Cleanup(s.stop)
 	}

@@ -2,7 +2,7 @@
 import { render } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import '../vendor/signals.mjs';
-import { html, Title } from './ui.js';
+import { html, Loading, Title } from './ui.js';
 import { Dialog } from './dialog.js';
 import { Announcer, Strip } from './header.js';
 import { Notices, Outage } from './health.js';
@@ -10,6 +10,7 @@ import { session, feed, feedState, outage, stale, notice, currentPage, loadSessi
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, Tabs, currentPlace } from './navigation.js';
+import { TeamFilter, awaitsTeam } from './team.js';
 import { SignIn } from './pages/signin.js';
 
 /** Who is signed in, and the choices that this browser remembers. */
@@ -56,9 +57,10 @@ function Page() {
   const { section, page } = currentPlace();
   if (!page) return html`<div class="card"><div class="empty"><h2>Page not found</h2><a href="#/">Go to the overview</a></div></div>`;
   if (outage.value && !page.inOutage) return html`<${Title} title=${page.tab ?? section?.name} question=""/><${Outage}/>`;
+  if (awaitsTeam()) return html`<${Loading}/>`;
   // Each item gets a new component, so that no state is left from the previous one.
   const subject = page.subject?.map((name) => currentPage().query.get(name));
-  return html`<${page.show} key=${`${page.path} ${subject}`}/>`;
+  return html`${page.filtered && html`<${TeamFilter}/>`}<${page.show} key=${`${page.path} ${subject}`}/>`;
 }
 
 function App() {

@@ -3,6 +3,7 @@ import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, Badge } from './ui.js';
 import { clock, count, duration } from './format.js';
 import { lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
+import { chosenTeam } from './team.js';
 import { showUTC, utc, zoneName } from './zone.js';
 
 /** How often screen readers get the state, in milliseconds. */
@@ -25,9 +26,14 @@ function serverState() {
   return health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
 }
 
+function jobAlerts() {
+  const team = chosenTeam();
+  return team ? team.alerts : overview.value?.data.health.jobs;
+}
+
 /** A healthy server says nothing about its jobs, so they have a badge of their own. */
 function JobAlerts() {
-  const jobs = overview.value?.data.health.jobs;
+  const jobs = jobAlerts();
   if (!jobs || stale.value) return null;
   const [subject, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need'];
   return html`<a class="job-alerts" href="#/jobs" title=${jobs.message}>
@@ -67,7 +73,7 @@ function announcement() {
   if (!health || !locks) return '';
   const parts = [
     serverState().text,
-    health.jobs?.message,
+    jobAlerts()?.message,
     `${count(locks.held)} locks held`,
     `${count(locks.waiters)} waiters`,
   ];

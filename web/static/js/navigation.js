@@ -26,6 +26,7 @@ import { Traces } from './pages/traces.js';
  * @property {(props: {}) => Content} show
  * @property {string} [tab] its name among the tabs of its section
  * @property {string[]} [subject] on the page of one item: the parameters that name the item
+ * @property {boolean} [filtered] it can show only the user's namespaces
  * @property {boolean} [inOutage] it works without a serving node. Other pages show the outage instead
  */
 
@@ -33,12 +34,16 @@ import { Traces } from './pages/traces.js';
 
 /** @type {Section[]} */
 const sections = [
-  { name: 'Overview', icon: 'M2 9l6-6 6 6M4 8v6h8V8', pages: [{ path: '/', show: Overview, inOutage: true }] },
+  {
+    name: 'Overview',
+    icon: 'M2 9l6-6 6 6M4 8v6h8V8',
+    pages: [{ path: '/', show: Overview, filtered: true, inOutage: true }],
+  },
   {
     name: 'Jobs',
     icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4',
     pages: [
-      { path: '/jobs', show: Jobs },
+      { path: '/jobs', show: Jobs, filtered: true },
       { path: '/job', show: JobPage, subject: ['key'] },
       { path: '/run', show: RunPage, subject: ['key', 'token'] },
     ],
@@ -47,7 +52,7 @@ const sections = [
     name: 'Keys',
     icon: 'M2 3h12M2 8h12M2 13h12',
     pages: [
-      { path: '/keys', show: Keys },
+      { path: '/keys', show: Keys, filtered: true },
       { path: '/key', show: KeyPage, subject: ['key'] },
     ],
   },
@@ -55,8 +60,8 @@ const sections = [
     name: 'History',
     icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
     pages: [
-      { path: '/history', show: History, tab: 'Events', inOutage: true },
-      { path: '/live', show: Live, tab: 'Live' },
+      { path: '/history', show: History, tab: 'Events', filtered: true, inOutage: true },
+      { path: '/live', show: Live, tab: 'Live', filtered: true },
       { path: '/traces', show: Traces, tab: 'Traces', inOutage: true },
       { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },
     ],

@@ -3,6 +3,7 @@ import { html } from './ui.js';
 import { outputParts } from './output-text.js';
 import { answered, useApi } from './parts/data.js';
 import { hasRole, session } from './state.js';
+import { managesKey } from './team.js';
 
 /** How much of its output a run sends at most, in bytes. */
 const maxOutput = 4096;
@@ -18,9 +19,10 @@ export function Output({ of: { key, run, has_output: hasOutput } }) {
       The server has no output of this run. With <code>ticketing run --keep-output</code>, a failed run sends its last 4 KiB.
     </p>`;
   }
-  if (!hasRole('operator')) {
+  if (!hasRole('operator') && !managesKey(key)) {
     return html`<p class="no-output">
       This run has sent its output. To read it, you need the role <b>operator</b>. Yours is ${session.value?.role}.
+      ${session.value?.manages && 'This key is not in your namespaces.'}
     </p>`;
   }
   return html`<${OutputText} query=${{ key, token: run.token }} />`;

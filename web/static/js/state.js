@@ -3,7 +3,7 @@ import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocol } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
 
-/** @typedef {{user: string, role: string, via: string, expires_in_ms: number}} Session */
+/** @typedef {{user: string, role: string, manages?: string[], via: string, expires_in_ms: number}} Session */
 
 /** @type {import('../vendor/signals.mjs').Signal<Session | null | undefined>} undefined until the first response */
 export const session = signal(/** @type {Session | null | undefined} */ (undefined));
@@ -114,6 +114,7 @@ setInterval(() => { if (!document.hidden) refreshHealth(); }, healthInterval);
 
 export async function loadSession() {
   try {
+    overview.value = null; // it has the namespaces of the previous user
     session.value = await get('/session');
     refreshHealth();
     feed.start();

@@ -5,7 +5,7 @@ import { ActionDialog, Dialog } from './dialog.js';
 import { keyText, moment } from './format.js';
 import { currentRun } from './jobs.js';
 import { Time } from './parts/time.js';
-import { hasRole } from './state.js';
+import { mayOperate } from './team.js';
 
 /**
  * A grant that an operator may want to stop.
@@ -37,11 +37,11 @@ const pauseLengths = [
  */
 export function StopButton({ of, small = false, onDone }) {
   const [target, setTarget] = useState(/** @type {Target | undefined} */ (undefined));
-  if (!hasRole('admin')) return null;
+  const offered = of && mayOperate(of.key);
   const button = html`<button type="button" class=${small ? 'small' : 'danger'} onClick=${() => setTarget(of)}>Stop…</button>`;
   const dialog = target?.stoppable ? StopDialog : CannotStop;
   const close = () => setTarget(undefined);
-  return html`${of && button}${target && html`<${dialog} of=${target} onClose=${close} onDone=${onDone} />`}`;
+  return html`${offered && button}${target && html`<${dialog} of=${target} onClose=${close} onDone=${onDone} />`}`;
 }
 
 /** @param {{of: Target, onClose: () => void, onDone: () => void}} props */
@@ -101,7 +101,7 @@ function PauseField({ label, ms, without, onChange }) {
 /** Pause, or Resume while the job is paused. @param {{of: Api.Job, onDone: () => void}} props */
 export function PauseButton({ of: { key, pause }, onDone }) {
   const [open, setOpen] = useState(/** @type {'' | 'pause' | 'resume'} */ (''));
-  if (!hasRole('admin')) return null;
+  if (!mayOperate(key)) return null;
   const common = { jobKey: key, onClose: () => setOpen(''), onDone };
   return html`<button type="button" onClick=${() => setOpen(pause ? 'resume' : 'pause')}>${pause ? 'Resume…' : 'Pause…'}</button>
     ${open && html`<${open === 'pause' ? PauseDialog : ResumeDialog} ...${common} />`}`;

@@ -9,7 +9,7 @@
  * A row with absolute times on the server's clock. The deadline is the end of its lease or cooldown.
  * @typedef {Row & {granted: number, deadline: number, waiting: number}} Timed
  *
- * @typedef {{q: string, match: string, held: boolean, cooling?: boolean, contended: boolean, expiring_ms: number, sort: string, order: string}} Query
+ * @typedef {{q: string, match: string, held: boolean, cooling?: boolean, mine?: boolean, contended: boolean, expiring_ms: number, sort: string, order: string}} Query
  */
 
 /**

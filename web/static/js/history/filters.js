@@ -3,6 +3,7 @@ import { html, Key } from '../ui.js';
 import { count } from '../format.js';
 import { currentPage, replaceParams } from '../state.js';
 import { useApi } from '../parts/data.js';
+import { chosenTeam } from '../team.js';
 import { topics } from './words.js';
 
 /** @typedef {{kind: string, key: string, prefix: string, q: string}} Filters */
@@ -28,7 +29,7 @@ export function Search({ of: { q, key, prefix } }) {
   const edit = (name) => (/** @type {Typed} */ event) => change({ [name]: event.currentTarget.value });
 
   const choice = html`<select aria-label="Namespace" value=${prefix} onChange=${edit('prefix')}>
-    <option value="">All namespaces</option>
+    <option value="">${chosenTeam() && !q && !key ? 'My namespaces' : 'All namespaces'}</option>
     ${prefixes.map((name) => html`<option value=${name}>${name}</option>`)}
   </select>`;
   const onlyKey = html`<button type="button" class="only-key" aria-pressed="true" title="Show all keys"

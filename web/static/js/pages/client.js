@@ -7,6 +7,7 @@ import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Timeline } from '../timeline.js';
 import { ReleaseAllButton } from '../release.js';
+import { mayOperate } from '../team.js';
 import { Open } from './connections.js';
 
 export function ClientPage() {
@@ -16,7 +17,7 @@ export function ClientPage() {
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   useKeys({ Escape: () => { if (!dialog) back('/connections'); } });
   return html`<${Title} title=${keyText(name)} head=${html`<${Name} of=${name} whole/>`} question="Its locks, waits and connections">
-      ${answer.data?.held.length > 0 && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
+      ${answer.data?.held.some((/** @type {Api.Row} */ row) => mayOperate(row.key)) && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => html`<div class="grid">
       <section class="card flush span-6"><header><h2>Holds</h2><span class="muted">${some(d.held.length, 'lock')}</span></header><${Held} list=${d.held} at=${answer.at}/></section>
       <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>

@@ -8,6 +8,7 @@ import { answered, fetchApi, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
 import { pageRange, RangePicker } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
+import { mineParameter } from '../team.js';
 import { Chart } from '../history/chart.js';
 import { change, pageFilters, Search, Topics } from '../history/filters.js';
 import { Byline, List, nearest, Story } from '../history/list.js';
@@ -25,7 +26,7 @@ const reach = 60000;
 export function History() {
   useNoFeed();
   const range = pageRange('24h');
-  const filters = pageFilters();
+  const filters = { ...pageFilters(), ...mineParameter() };
   const live = range.since !== '' && currentPage().query.get('live') !== '0';
   const local = outage.value ? '1' : ''; // without a leader, this node's copy answers
   const query = { ...filters, ...rangeParams(range), local };
@@ -42,7 +43,7 @@ export function History() {
     ${range.at > 0 && html`<${Moment} at=${range.at} query=${{ ...filters, local }} listed=${activity.entries} />`}
     <section class="card history-summary">
       <${Topics} kind=${filters.kind} counts=${activity.counts} />
-      <${Chart} of=${activity} at=${range.at} query=${filters} />
+      <${Chart} of=${activity} at=${range.at} query=${pageFilters()} />
     </section>
     <${Entries} key=${JSON.stringify(query)} of=${activity} query=${query} range=${range} onOlder=${stop} live=${live} />`;
 

@@ -10,8 +10,9 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
 import { Durations, Mark, RunLegend, markOf, runLink, runText } from '../runs.js';
-import { back, currentPage, hasRole, href } from '../state.js';
+import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetOf } from '../stop.js';
+import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */
 
@@ -98,7 +99,7 @@ function Settings({ of: job, onChanged }) {
   const facts = [...runFacts(job), ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />
-    ${hasRole('admin') && html`<${RecordActions} of=${job} onChanged=${onChanged} />`}
+    ${mayOperate(job.key) && html`<${RecordActions} of=${job} onChanged=${onChanged} />`}
   </section>`;
 }
 

@@ -4,13 +4,14 @@ import { count, duration, keyText } from '../format.js';
 import { feed, currentPage, href, replaceParams } from '../state.js';
 import { JobState, states, words, at, ago, reason, schedule, until } from '../jobs.js';
 import { RunLegend, RunStrip } from '../runs.js';
+import { mineParameter, onlyMine } from '../team.js';
 import { zoneName } from '../zone.js';
 
 const pageRows = '50';
 
 export function Jobs() {
   const [q, state, after] = ['q', 'state', 'after'].map((name) => currentPage().query.get(name) ?? '');
-  const answer = usePoll(`/jobs?${new URLSearchParams({ q, state, after, limit: pageRows })}`, 2000);
+  const answer = usePoll(`/jobs?${new URLSearchParams({ q, state, after, limit: pageRows, ...mineParameter() })}`, 2000);
   const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
   counts.current = answer.data?.states ?? counts.current;
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
@@ -53,7 +54,7 @@ function Row({ of: j, ticks }) {
 /** @param {{total: number}} props */
 function NoJobs({ total }) {
   if (total > 0) return html`<${Empty} title="No job matches"><a href="#/jobs">Show all jobs</a></${Empty}>`;
-  return html`<${Empty} title="No jobs yet">
+  return html`<${Empty} title=${onlyMine() ? 'No jobs in your namespaces' : 'No jobs yet'}>
     <p>A key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after:</p>
     <code class="command">ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh</code></${Empty}>`;
 }

@@ -7,6 +7,7 @@ import { renewedInTime, timed } from '../table.js';
 import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
+import { mayOperate } from '../team.js';
 import { KeyUse } from '../contention/key-use.js';
 import { Timeline } from '../timeline.js';
 
@@ -42,8 +43,8 @@ export function KeyPage() {
   return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
       ${answer.data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
       <${StopButton} of=${answer.data?.row.held && !answer.data.row.holders ? stopTarget(answer.data, answer.data.row) : undefined} onDone=${answer.reload}/>
-      ${hasRole('admin') && answer.data?.row.held && !answer.data.row.holders && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
-      ${hasRole('admin') && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
+      ${mayOperate(key) && answer.data?.row.held && !answer.data.row.holders && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
+      ${mayOperate(key) && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
     </${Title}>
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
@@ -160,7 +161,7 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
       <span class="place">${skip + i + 1}</span><${Who} of=${h} brief/>
       <span class="for"><span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> <${Lease} of=${timed(h, at - feed.offset)}/>
         <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div><${StopNote} of=${h.stop}/></span>
-      ${hasRole('admin') && html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
+      ${mayOperate(row.key) && html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
         <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button></div>`}</li>`)}</ol>
     ${row.holders > holderRows && html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
       <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`}</section>`;

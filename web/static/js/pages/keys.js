@@ -4,6 +4,7 @@ import { count } from '../format.js';
 import { feed, rows, currentPage, replaceParams, feedState } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
 import { Found } from '../search.js';
+import { onlyMine } from '../team.js';
 
 // Same width as in css/pages.css: on a phone, the holder is below its key.
 const phone = matchMedia('(max-width: 760px)');
@@ -24,7 +25,7 @@ function view() {
 function queryOf(v) {
   return {
     q: v.q, match: v.match, held: v.held === '1', contended: v.contended === '1', expiring_ms: Number(v.expiring || 0) * 1000,
-    sort: v.sort, order: v.order, ...(v.cooling === '1' && { cooling: true }),
+    sort: v.sort, order: v.order, ...(v.cooling === '1' && { cooling: true }), ...(onlyMine() && { mine: true }),
   };
 }
 
@@ -69,7 +70,7 @@ export function Keys() {
   const shown = list.slice(from, from + renderedRows);
   const above = (first + from) * rowHeight;
   const below = Math.max(0, (matched - first - from - shown.length) * rowHeight);
-  const filtered = v.q || v.held || v.cooling || v.contended || v.expiring;
+  const filtered = v.q || v.held || v.cooling || v.contended || v.expiring || query.mine;
   /** @param {string} name @param {string} text @param {string} [value] */
   const toggle = (name, text, value = '1') => html`<button type="button" aria-pressed=${v[name] === value ? 'true' : 'false'}
     onClick=${() => change({ [name]: v[name] === value ? '' : value })}>${text}</button>`;
@@ -112,6 +113,6 @@ export function Keys() {
 
 /** @param {{filtered: any}} props */
 function NoKeys({ filtered }) {
-  return filtered ? html`<${Empty} title="No active key matches"/>`
+  return filtered ? html`<${Empty} title=${onlyMine() ? 'No active key in your namespaces matches' : 'No active key matches'}/>`
     : html`<${Empty} title="No active keys"><p>To acquire a lock, run this in the directory of the program:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`;
 }

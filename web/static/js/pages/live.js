@@ -5,10 +5,12 @@ import { modeOf, resultOf } from '../outcome.js';
 import { feed, eventListeners, droppedListeners, currentPage, replaceParams } from '../state.js';
 import { keptPerKind, kinds, newest } from '../events.js';
 import { useKeys } from '../keyboard.js';
+import { managesKey, onlyMine } from '../team.js';
 
 export function Live() {
   const key = currentPage().query.get('key') ?? '';
   const kind = currentPage().query.get('kind') ?? '';
+  const mine = onlyMine();
   const renewals = key !== '' && currentPage().query.get('renewals') === '1';
   const [paused, setPaused] = useState(false);
   const [events, setEvents] = useState(/** @type {any[]} */ ([]));
@@ -22,7 +24,10 @@ export function Live() {
     feed.subscribe({ query: null, events: true, event_key: key, renewals });
     all.current = [];
     setEvents([]);
-    const on = (/** @type {any} */ e) => { incoming.current.push({ ...e, at: new Date(Date.now() - e.ago_ms) }); };
+    const on = (/** @type {any} */ e) => {
+      const foreign = mine && e.key && !managesKey(e.key);
+      if (!foreign) incoming.current.push({ ...e, at: new Date(Date.now() - e.ago_ms) });
+    };
     const dropped = (/** @type {number} */ n) => on({ kind: 'dropped', seq: `dropped ${Math.random()}`, ago_ms: 0, text: `${count(n)} events skipped: too many to show` });
     eventListeners.add(on);
     droppedListeners.add(dropped);
@@ -37,7 +42,7 @@ export function Live() {
       droppedListeners.delete(dropped);
       clearInterval(flush);
     };
-  }, [key, renewals]);
+  }, [key, renewals, mine]);
   useKeys({ p: () => setPaused((p) => !p) });
   const shown = (kind ? events.filter((e) => e.kind === kind) : events).slice(0, keptPerKind);
   /** @param {string} name */

@@ -5,6 +5,7 @@ import { count, duration, fine, keyText } from '../format.js';
 import { Time } from '../parts/time.js';
 import { ReleaseAll } from '../release.js';
 import { feed, hasRole, href } from '../state.js';
+import { mayReleaseIn } from '../team.js';
 
 /**
  * @typedef {{in_use: number, limit: number, rejected: number}} Quota
@@ -29,11 +30,10 @@ export function Namespaces() {
   const spaces = usePoll('/namespaces', 2000), usage = usePoll('/usage', 3000);
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
-  const onRelease = hasRole('admin') ? select : undefined;
   return html`<${Title} title="Namespaces" question="Who uses this server, and how much of their quotas"/>
     <${Answer} of=${spaces}>${(/** @type {Api.NamespaceList} */ d) => html`<${Quotas} list=${d.namespaces} since=${d.totals_since}/><${Denials} list=${d.namespaces}/>`}</${Answer}>
     ${spaces.data && html`<${Answer} of=${usage}>${(/** @type {{locks: Summary, waiters: Summary}} */ d) => html`<div class="grid below">
-      <${Largest} what="Locks" by="client" of=${d.locks} onRelease=${onRelease}/><${Largest} what="Locks" by="prefix" of=${d.locks} onRelease=${onRelease}/>
+      <${Largest} what="Locks" by="client" of=${d.locks} onRelease=${select}/><${Largest} what="Locks" by="prefix" of=${d.locks} onRelease=${select}/>
       <${Largest} what="Waiters" by="client" of=${d.waiters}/><${Largest} what="Waiters" by="prefix" of=${d.waiters}/></div>`}</${Answer}>`}
     ${selection && html`<${ReleaseAll} of=${selection} onClose=${() => select(null)} onDone=${() => { spaces.reload(); usage.reload(); }}/>`}`;
 }
@@ -92,9 +92,11 @@ function Denials({ list }) {
 /** @param {{what: string, by: 'client' | 'prefix', of: Summary, onRelease?: (s: Selection) => void}} props */
 function Largest({ what, by, of, onRelease }) {
   const clients = by === 'client', list = clients ? of.clients : of.prefixes;
+  // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.
+  const mayRelease = (/** @type {{name: string}} */ p) => (clients ? hasRole('admin') : mayReleaseIn(p.name));
   return html`<section class="card flush span-6 largest"><header><h2>${what} by ${by}</h2><span class="muted">${list.length ? `${count(of.total)} now` : 'none'}</span></header>
     ${list.length > 0 && html`<table aria-label="${what} by ${by}"><tbody>${list.map((p) => html`<tr class="row" key=${p.name}>
       <td class="of-key">${clients ? html`<${Who} of=${{ client: p.name }}/>` : html`<${Prefix} of=${p.name}/>`}</td>
       <td class="wider"><${Bar} part=${p.count / of.total}/></td><td class="num">${count(p.count)}</td>
-      ${onRelease && html`<td class="actions"><button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}" onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button></td>`}</tr>`)}</tbody></table>`}</section>`;
+      ${onRelease && list.some(mayRelease) && html`<td class="actions">${mayRelease(p) && html`<button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}" onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button>`}</td>`}</tr>`)}</tbody></table>`}</section>`;
 }

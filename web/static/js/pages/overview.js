@@ -12,6 +12,7 @@ import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { feed, href, outage, overview } from '../state.js';
 import { timed } from '../table.js';
+import { chosenTeam } from '../team.js';
 import { MemberTable, Upgrade } from './cluster.js';
 
 /** An overview from a node that serves. @typedef {Required<Api.Overview>} Served */
@@ -30,10 +31,17 @@ function Present() {
   const { data, at } = overview.value;
   if (outage.value && !data.node.clustered) return html`<${Outage} />`;
   if (outage.value) return html`<div class="grid"><${MemberTable} members=${data.members} by=${data.node.id} /></div>`;
+  const limits = data.limits?.some(isNear) && html`<${Limits} of=${data.limits} />`;
+  const team = chosenTeam();
+  if (team) {
+    return html`<div class="grid data"><${JobsCard} counts=${team.jobs} /><${Waiting} of=${team} at=${at} /></div>
+      <div class="toolbar over-charts"><h2>All namespaces</h2></div>
+      <div class="grid data"><${Figures} of=${data} />${limits}</div>`;
+  }
   return html`<div class="grid data">
     <${Figures} of=${data} />
     <${JobsCard} counts=${data.jobs} />
-    ${data.limits?.some(isNear) && html`<${Limits} of=${data.limits} />`}
+    ${limits}
     <${Waiting} of=${data} at=${at} />
   </div>`;
 }
@@ -85,8 +93,8 @@ function Limits({ of }) {
   </section>`;
 }
 
-/** @param {{of: Served, at: number}} props at: when the response arrived */
-function Waiting({ of: { contended, standbys = [] }, at }) {
+/** @param {{of: Served | Api.Team, at: number}} props at: when the response arrived */
+function Waiting({ of: { contended = [], standbys = [] }, at }) {
   const holder = (/** @type {Api.Row} */ row) => html`<${KeyState} of=${row} />`;
   const rows = table({
     label: 'Keys with waiters',

@@ -1,0 +1,97 @@
+package browser
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// awaitActions waits until the title of the page has exactly these buttons.
+func (b *tab) awaitActions(names ...string) {
+	b.t.Helper()
+	b.await("[...document.querySelectorAll('.title button')].map((b) => b.textContent).join() === " + js(strings.Join(names, ",")))
+}
+
+// The console is a follower's, so that each right must survive the way to the leader.
+func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
+	dir := t.TempDir()
+	config, credentials := filepath.Join(dir, "ticketing.toml"), filepath.Join(dir, "credentials")
+	if err := os.WriteFile(config, []byte(`namespace = [{prefix = "billing/"}, {prefix = "billing/eu/"}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.Command(program, "admin", "credential", "add", "bob", "--role", "viewer",
+		"--manages", "billing/", "--manages", "biling/old/", "--file", credentials).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	bob := strings.TrimSpace(string(out))
+	c := startCluster(t, "--config", config, "--admin-credentials-file", credentials)
+	c.tokens["viewer"] = bob
+	leader, follower := c.leader()
+	if !strings.Contains(leader.out.String(), "gets no rights from") {
+		t.Errorf("the log doesn't report the unknown namespace")
+	}
+
+	t.Setenv("TICKETING_TOKEN", clientTokens["billing"])
+	b := connectWith(t, client.Config{Addrs: c.clients(), Token: clientTokens["billing"], Name: "web-3 billing[4121]"})
+	for _, prefix := range []string{"billing/", "billing/eu/"} {
+		leader.runJob("echo no such table; exit 3", prefix+"invoices", "--once-per", "24h", "--keep-output").awaitEnd(t)
+		acquire(t, b, prefix+"ledger", 250*time.Second)
+		wait(t, b, prefix+"ledger", 250*time.Second)
+	}
+
+	w := openTab(t)
+	w.signIn(follower, bob)
+	const onlyOwn = "!/billing.eu.(ledger|invoices)/.test(document.querySelector('main').textContent)"
+	w.await("document.querySelector('.job-alerts')?.textContent === '1 job needs attention'")
+	w.awaitText("biling/old/")
+	w.inspect("team-overview", loadAxe(t))
+	for page, own := range map[string]string{"/": "ledger", "/jobs": "invoices", "/keys": "ledger", "/history": "invoices"} {
+		w.to(page)
+		w.await("document.querySelector('main').textContent.includes(" + js("billing/"+own) + ") && " + onlyOwn)
+		w.button("All")
+		w.await("document.querySelector('main').textContent.includes(" + js("billing/eu/"+own) + ")")
+		w.button("My namespaces")
+		w.await(onlyOwn)
+	}
+
+	// Links to the keys of another team work, but offer no actions.
+	w.to("/keys?q=billing/eu/&match=prefix")
+	w.await(`document.querySelector('[data-key="billing/eu/ledger"]')`)
+	save(t, filepath.Join(artefacts, "team-search.png"), w.screenshot())
+	w.to("/key?key=billing/eu/ledger")
+	w.await("document.querySelector('[data-waiter]')")
+	w.awaitActions()
+	w.to("/job?key=billing/eu/invoices")
+	w.awaitText("This key is not in your namespaces.")
+	w.await("!document.querySelector('.title button, .job-facts button')")
+
+	w.to("/key?key=billing/ledger")
+	w.awaitActions("Stop…", "Force release…")
+	w.await("document.querySelector('[data-waiter]') && !document.querySelector('[data-waiter] button')")
+	w.to("/job?key=billing/invoices")
+	w.awaitText("no such table")
+	w.button("Pause…")
+	w.fill(`dialog input[name="reason"]`, "a migration")
+	w.button("Pause job")
+	w.await(`/bob paused the job until/.test(document.querySelector('.pause-note')?.innerText)`)
+
+	w.to("/client?name=billing")
+	w.button("Release all…")
+	w.awaitText("Outside your namespaces, 1 lock stays.")
+	save(t, filepath.Join(artefacts, "team-release-all.png"), w.screenshot())
+	w.fill("dialog [name=typed]", "1")
+	w.fill("dialog [name=reason]", "a leak")
+	w.button("Release 1 lock")
+	w.awaitText("Released 1 lock.")
+
+	out, err = follower.manage(bob, "jobs", "pause", "billing/eu/invoices", "--for", "1h", "--reason", "a test").CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "which you don't manage") {
+		t.Errorf("the command paused the job of another team, or didn't say why not: %v: %s", err, out)
+	}
+}
