@@ -91,8 +91,7 @@ namespace = [
 	w.awaitText("the total of max_locks is 60000")
 	w.button("Add user")
 	w.click(".manages input")
-	w.fill(`[name="settings.namespace[0].max_locks"]`, "5")
-	w.fill(`[name="settings.namespace[0].prefix"]`, "renamed/")
+	w.fill(`[name="settings.namespace[0].prefix"]`, "eu/")
 	w.await("/no namespace has the prefix/.test(document.querySelector('.manages').textContent)")
 	save(t, filepath.Join(artefacts, "deploy-namespaces.png"), w.screenshot())
 }

@@ -64,6 +64,8 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.to("/keys?q=billing/eu/&match=prefix")
 	w.await(`document.querySelector('[data-key="billing/eu/ledger"]')`)
 	save(t, filepath.Join(artefacts, "team-search.png"), w.screenshot())
+	w.button("My namespaces")
+	w.await(`document.querySelector('[data-key="billing/ledger"]') && ` + onlyOwn)
 	w.to("/key?key=billing/eu/ledger")
 	w.await("document.querySelector('[data-waiter]')")
 	w.awaitActions()

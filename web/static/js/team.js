@@ -2,7 +2,7 @@
 import { signal } from '../vendor/signals.mjs';
 import { html, Key } from './ui.js';
 import { isManaged, isPartlyManaged } from './namespace.js';
-import { currentPage, hasRole, overview, session } from './state.js';
+import { currentPage, hasRole, overview, replaceParams, session } from './state.js';
 
 /** The leader says which namespaces count. A leader that doesn't know teams says nothing, and would refuse their actions. */
 const team = () => overview.value?.data.team;
@@ -52,10 +52,20 @@ function choose(all) {
   }
 }
 
-/** A search or a link that names keys is never filtered, so that it finds those of other teams too. */
+/** The parameters of a search or a link that name keys. Such a page is never filtered, so it finds other teams' keys too. */
+const keyParams = ['q', 'key', 'prefix'];
+
 function namesKeys() {
   const { query } = currentPage();
-  return ['q', 'key', 'prefix'].some((name) => query.get(name));
+  return keyParams.some((name) => query.get(name));
+}
+
+/** Shows the user's namespaces. That ends a search, and returns to the first page of a list. */
+function chooseMine() {
+  const { path, query } = currentPage();
+  for (const name of [...keyParams, 'after']) query.delete(name);
+  replaceParams(path, Object.fromEntries(query));
+  choose(false);
 }
 
 /** Returns the user's part of the overview, unless the user has chosen to see everything. */
@@ -89,12 +99,12 @@ export function TeamFilter() {
   const searching = namesKeys();
   const mine = onlyMine();
   const choice = html`<div class="segment" role="group" aria-label="Namespaces to show">
-      <button type="button" aria-pressed=${mine} disabled=${searching} onClick=${() => choose(false)}>My namespaces</button>
-      <button type="button" aria-pressed=${!mine} onClick=${() => searching || choose(true)}>All</button>
+      <button type="button" aria-pressed=${mine} onClick=${chooseMine}>My namespaces</button>
+      <button type="button" aria-pressed=${!mine} onClick=${() => choose(true)}>All</button>
     </div>
     <p><span class="muted">${searching && 'A search covers all namespaces. '}You manage</span>${names(existing)}</p>`;
   return html`<section class="team-filter" aria-label="Your namespaces">
     ${existing.length > 0 && choice}
-    ${unknown.length > 0 && html`<p><span class="late">No such namespace, so no rights:</span>${names(unknown)}</p>`}
+    ${unknown.length > 0 && html`<p><span class="late">No such namespace:</span>${names(unknown)}</p>`}
   </section>`;
 }
