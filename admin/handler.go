@@ -73,12 +73,24 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	err := s.config.Ready()
 	switch {
 	case err == nil:
-		say(w, http.StatusOK, "ok")
+		say(w, http.StatusOK, s.readyText())
 	case s.config.Local || access.Of(r.Context()).Role >= access.Metrics:
 		say(w, http.StatusServiceUnavailable, err.Error())
 	default:
 		say(w, http.StatusServiceUnavailable, "not ready")
 	}
+}
+
+// readyText returns the answer of a node that is ready. A caveat doesn't change the status, because a load balancer
+// would then close connections that still work.
+func (s *Server) readyText() string {
+	if s.config.Caveat == nil {
+		return "ok"
+	}
+	if caveat := s.config.Caveat(); caveat != "" {
+		return "ok, but " + caveat
+	}
+	return "ok"
 }
 
 // say answers with one line of plain text.

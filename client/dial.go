@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // Timeouts and sizes of a connection.
@@ -85,18 +87,22 @@ func (b *Broker) open(sl *slot) (*session, error) {
 // handshake negotiates TLS if it is configured, and answers the server's challenge. It stores
 // data that arrived with the challenge in s.rest.
 func (s *session) handshake(cfg *Config) error {
+	var own *x509.Certificate
 	if cfg.TLS.Mode != TLSOff {
 		tlsConfig, err := cfg.TLS.config(s.node.addr)
 		if err != nil {
 			return err
 		}
+		if len(tlsConfig.Certificates) > 0 {
+			own = tlsConfig.Certificates[0].Leaf
+		}
 		if err := s.startTLS(tlsConfig); err != nil {
-			return err
+			return certs.Explain(err, own)
 		}
 	}
 	nonce, err := s.readChallenge(cfg.TLS.Mode)
 	if err != nil {
-		return err
+		return certs.Explain(err, own) // in TLS 1.3, a server rejects the client's certificate only now
 	}
 	token, err := cfg.token()
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // maxMismatches is the number of consecutive mismatches after which a retry is taken to be useless. One is not
@@ -57,5 +59,34 @@ func (b *Broker) refusal() error {
 			}
 		}
 	}
-	return kind
+	return b.markTLSFailure(kind)
 }
+
+// markTLSFailure returns kind, which then also matches certs.ErrHandshake or certs.ErrExpired if that keeps the broker
+// from a node. The commands choose their advice by them. Callers hold b.mu.
+func (b *Broker) markTLSFailure(kind error) error {
+	if kind == ErrAuthFailed {
+		return kind
+	}
+	result := kind
+	for _, n := range b.nodes {
+		for _, sl := range n.slots {
+			if errors.Is(sl.err, certs.ErrExpired) {
+				return markedError{kind, certs.ErrExpired}
+			}
+			if certs.IsTLSFailure(sl.err) {
+				result = markedError{kind, certs.ErrHandshake}
+			}
+		}
+	}
+	return result
+}
+
+// markedError has the text of its error, and also matches its mark.
+type markedError struct {
+	error
+	mark error
+}
+
+// Unwrap returns the error and the mark.
+func (e markedError) Unwrap() []error { return []error{e.error, e.mark} }

@@ -34,7 +34,7 @@ func (b *Broker) whyNotServingLocked() (text string, kind error) {
 			texts = append(texts, n.addr+": "+why)
 		}
 	}
-	return strings.Join(texts, "; "), kind
+	return strings.Join(texts, "; "), b.markTLSFailure(kind)
 }
 
 // whyNotServing is whyNotServingLocked for callers that don't hold b.mu.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -88,7 +89,7 @@ func (t *TLS) check() []error {
 
 // config returns the TLS configuration for a connection to addr. It reads the files again.
 func (t *TLS) config(addr string) (*tls.Config, error) {
-	cfg := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName, Time: certs.Now}
 	if cfg.ServerName == "" {
 		cfg.ServerName, _, _ = net.SplitHostPort(addr)
 	}

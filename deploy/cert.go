@@ -15,12 +15,11 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 const (
-	// caTime and leafTime are the lifetimes of certificates.
-	caTime   = 10 * 365 * 24 * time.Hour
-	leafTime = 365 * 24 * time.Hour
 	// clockSlack is how far in the past a certificate starts, because clocks differ.
 	clockSlack = time.Hour
 	// serialBits is the length of a serial number. It is random, so that it is unique and
@@ -36,7 +35,8 @@ const clientURI = "ticketing-client://"
 type authority struct {
 	cert    *x509.Certificate
 	key     crypto.Signer
-	keyType string // of the keys that it issues
+	keyType string        // of the keys that it issues
+	life    time.Duration // of the certificates that it issues
 }
 
 // leaf describes a certificate that is not a CA.
@@ -70,28 +70,58 @@ func newAuthority(name, keyType string, hosts []string, now time.Time) (cert, ke
 	return sign(template, template, signer, signer)
 }
 
-// issue creates a key and its certificate.
+// issue creates a key and its certificate. A server that browsers see gets a series of certificates for that key,
+// and the CA, whose last day its node watches.
 func (a *authority) issue(want leaf, now time.Time) (cert, key []byte, err error) {
 	signer, err := newKey(a.keyType)
 	if err != nil {
 		return nil, nil, err
 	}
-	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: want.name}, NotBefore: now.Add(-clockSlack), NotAfter: now.Add(leafTime),
-		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: want.usages,
+	template, err := want.template()
+	if err != nil {
+		return nil, nil, err
 	}
-	if template.NotAfter.After(a.cert.NotAfter) {
-		template.NotAfter = a.cert.NotAfter // a certificate must not outlive its CA
+	whole := span{now.Add(-clockSlack), now.Add(a.life)}
+	if whole.to.After(a.cert.NotAfter) {
+		whole.to = a.cert.NotAfter // a certificate must not outlive its CA
+	}
+	spans, forBrowsers := []span{whole}, len(want.hosts) > 0
+	if forBrowsers {
+		spans = whole.split()
+	}
+
+	blockType := certs.Block
+	for _, s := range spans {
+		template.NotBefore, template.NotAfter = s.from, s.to
+		der, err := create(template, a.cert, signer, a.key)
+		if err != nil {
+			return nil, nil, err
+		}
+		cert = append(cert, encodeBlock(blockType, der)...)
+		blockType = certs.NextBlock
+	}
+	if forBrowsers {
+		cert = append(cert, encodeBlock(certs.IssuerBlock, a.cert.Raw)...)
+	}
+	key, err = encodeKey(signer)
+	return cert, key, err
+}
+
+// template returns the wanted certificate without its validity.
+func (want *leaf) template() (*x509.Certificate, error) {
+	template := &x509.Certificate{
+		Subject:               pkix.Name{CommonName: want.name},
+		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: want.usages,
 	}
 	template.DNSNames, template.IPAddresses = splitHosts(want.hosts)
 	if want.uri != "" {
 		uri, err := url.Parse(want.uri)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		template.URIs = []*url.URL{uri}
 	}
-	return sign(template, a.cert, signer, a.key)
+	return template, nil
 }
 
 func splitHosts(hosts []string) (names []string, addresses []net.IP) {
@@ -106,26 +136,39 @@ func splitHosts(hosts []string) (names []string, addresses []net.IP) {
 }
 
 func sign(template, parent *x509.Certificate, key, by crypto.Signer) (certPEM, keyPEM []byte, err error) {
-	if template.SerialNumber, err = newSerial(); err != nil {
+	der, err := create(template, parent, key, by)
+	if err != nil {
 		return nil, nil, err
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), by)
-	if err != nil {
-		return nil, nil, fmt.Errorf("sign the certificate of %s: %w", template.Subject.CommonName, err)
-	}
 	keyPEM, err = encodeKey(key)
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), keyPEM, err
+	return encodeBlock(certs.Block, der), keyPEM, err
+}
+
+// create returns a certificate with a new serial number, in DER form.
+func create(template, parent *x509.Certificate, key, by crypto.Signer) (der []byte, err error) {
+	if template.SerialNumber, err = newSerial(); err != nil {
+		return nil, err
+	}
+	der, err = x509.CreateCertificate(rand.Reader, template, parent, key.Public(), by)
+	if err != nil {
+		return nil, fmt.Errorf("sign the certificate of %s: %w", template.Subject.CommonName, err)
+	}
+	return der, nil
+}
+
+func encodeBlock(blockType string, der []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: blockType, Bytes: der})
 }
 
 func encodeKey(key crypto.Signer) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+	return encodeBlock("PRIVATE KEY", der), err
 }
 
-// parseCertificates returns all certificates in a PEM file. It returns an error if there is none.
+// parseCertificates returns all certificates in a PEM file, also those of a series. It returns an error if there is none.
 func parseCertificates(data []byte) (list []*x509.Certificate, err error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
+		if block.Type != certs.Block && block.Type != certs.NextBlock {
 			continue
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)

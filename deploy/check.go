@@ -125,6 +125,9 @@ func (c *checker) head() {
 	if plain(s.Image) != s.Image || len(s.Image) > maxPath {
 		c.fault("image", "invalid image %q: use a name such as ticketing:1.0", s.Image)
 	}
+	if s.CertificateDays < 0 || s.CertificateDays > maxCertificateDays {
+		c.fault("certificate_days", "invalid number of days %d: use 1 to %d", s.CertificateDays, maxCertificateDays)
+	}
 	if s.OTLPEndpoint != "" {
 		u, err := url.Parse(s.OTLPEndpoint)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || plain(s.OTLPEndpoint) != s.OTLPEndpoint {

@@ -21,6 +21,9 @@ var update = flag.Bool("update", false, "update the golden files")
 // testTime is the creation time of bundles in tests.
 var testTime = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
+// leafTime is the default life of a certificate or a series.
+const leafTime = defaultCertificateDays * day
+
 // nodesOf returns nodes with one-letter IDs, each with a name and an address.
 func nodesOf(ids string) (list []Node) {
 	for i, id := range strings.Split(ids, "") {

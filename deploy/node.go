@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // TLS files in a node's directory.
@@ -103,11 +104,11 @@ func (m *maker) nodeCertificates(i int) error {
 
 // signedHere reports whether the service CA signed a certificate of the earlier bundle.
 func (m *maker) signedHere(file string) bool {
-	certs, err := parseCertificates(m.keep.text(file))
+	series, err := certs.Parse(m.keep.text(file))
 	if err != nil {
 		return false
 	}
-	_, err = certs[0].Verify(x509.VerifyOptions{Roots: poolOf(m.service.file), CurrentTime: m.now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err = series.At(m.now).Verify(x509.VerifyOptions{Roots: poolOf(m.service.file), CurrentTime: m.now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err == nil
 }
 

@@ -206,7 +206,7 @@ func TestCertificateProperties(t *testing.T) {
 		if c.IsCA {
 			life = caTime
 		}
-		if !c.NotBefore.Equal(testTime.Add(-clockSlack)) || !c.NotAfter.Equal(testTime.Add(life)) || c.SerialNumber.Sign() <= 0 || c.SerialNumber.BitLen() > 128 {
+		if !c.NotBefore.Equal(testTime.Add(-clockSlack)) || !certs[len(certs)-1].NotAfter.Equal(testTime.Add(life)) || c.SerialNumber.Sign() <= 0 || c.SerialNumber.BitLen() > 128 {
 			t.Errorf("%s: unexpected validity %v to %v or serial number %v", f.Path, c.NotBefore, c.NotAfter, c.SerialNumber)
 		}
 		if c.IsCA != strings.Contains(f.Path, "ca.pem") || c.IsCA != (c.KeyUsage&x509.KeyUsageCertSign != 0) {

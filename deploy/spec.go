@@ -44,6 +44,8 @@ type Spec struct {
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
 	// HTTP turns on the HTTP API for locks.
 	HTTP bool `toml:"http,omitempty" json:"http,omitempty"`
+	// CertificateDays is how long new certificates are valid. The default is five years and three months.
+	CertificateDays int `toml:"certificate_days,omitempty" json:"certificate_days,omitempty"`
 	// TimeServers are the NTP servers of appliances. The default is those from DHCP, or else Debian's.
 	TimeServers []string `toml:"time_servers,omitempty" json:"time_servers,omitempty"`
 	// SyslogServer receives the logs of appliances: tcp://HOST:PORT or udp://HOST:PORT.

@@ -7,6 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // The two CAs of a cluster. Nodes accept every node and operator whose certificate the cluster CA has
@@ -135,7 +138,11 @@ func (m *maker) authority(name string) (*trust, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", caFile(name, ""), caFile(name, "-key"), err)
 	}
-	t.signer = &authority{pair.Leaf, pair.PrivateKey.(crypto.Signer), m.s.KeyType}
+	t.signer = &authority{pair.Leaf, pair.PrivateKey.(crypto.Signer), m.s.KeyType, m.s.certificateTime()}
+	if m.change.renew && m.now.After(pair.Leaf.NotAfter) {
+		return nil, fmt.Errorf("the %s CA expired on %s, so new certificates would not be valid: replace it (ticketing generate rotate-ca)",
+			name, pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
 	return t, nil
 }
 
@@ -149,7 +156,8 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 		// The key may be missing, because the operator has handed it out.
 		_, mismatch := tls.X509KeyPair(kept, m.keep.text(keyFile))
 		usable := mismatch == nil || m.keep.lookup(keyFile) == nil
-		if certs, err := parseCertificates(kept); err == nil && usable && want.fits(certs[0], poolOf(t.file), m.now) {
+		if series, err := certs.Parse(kept); err == nil && usable && want.fits(series.At(m.now), poolOf(t.file), m.now) {
+			m.noteLife(t, series)
 			m.keepFile(certFile)
 			m.keepFile(keyFile)
 			return nil
@@ -169,6 +177,11 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 	if err := m.checkConstraints(t, cert); err != nil {
 		return fmt.Errorf("sign %s: %w", certFile, err)
 	}
+	series, err := certs.Parse(cert)
+	if err != nil {
+		return fmt.Errorf("sign %s: %w", certFile, err)
+	}
+	m.noteLife(t, series)
 	m.out.put(certFile, modeOpen, cert)
 	m.out.put(keyFile, modeSecret, key)
 	return nil

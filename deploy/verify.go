@@ -15,9 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
-// expiryWarning is how long before its expiration a certificate gets a note.
-const expiryWarning = 30 * 24 * time.Hour
-
 // VerifyOptions configures Verify.
 type VerifyOptions struct {
 	// Now is the time at which certificates must be valid. The default is the current time.

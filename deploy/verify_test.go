@@ -86,7 +86,7 @@ func (e *editedBundle) issue(ca, cert, key string, want leaf, now time.Time) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	certPEM, keyPEM, err := (&authority{certs[0], signer, keyP256}).issue(want, now)
+	certPEM, keyPEM, err := (&authority{certs[0], signer, keyP256, leafTime}).issue(want, now)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -225,7 +225,7 @@ func TestVerifyNotesManualChanges(t *testing.T) {
 	e.remove("ca/service-ca-key.pem")
 	e.write("README.md", []byte("mine"))
 	e.write("notes.txt", []byte("mine"))
-	r := verify(t, e.dir, testTime.Add(leafTime-expiryWarning/2))
+	r := verify(t, e.dir, testTime.Add(leafTime-60*day))
 	if r.Faults != nil {
 		t.Error(r.Faults)
 	}
@@ -328,7 +328,7 @@ func TestProvidedCertificatesPassVerify(t *testing.T) {
 	}
 	certs, _ := parseCertificates(caPEM)
 	key, _ := parseKey(caKeyPEM)
-	ca := &authority{certs[0], key, keyP256}
+	ca := &authority{certs[0], key, keyP256, leafTime}
 	s := specOf("abc", TargetSystemd)
 	s.ClientTLS = ClientTLS{Mode: TLSOwn, ClientCertificates: true, CA: string(caPEM)}
 	e := &editedBundle{t: t, b: render(t, s, Options{})}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // handshakeTimeout bounds a handshake, which runs within this process.
@@ -68,16 +69,16 @@ func (v *verifier) trusted(name string) *x509.CertPool {
 			}
 			continue
 		}
-		certs, err := parseCertificates(data)
+		cas, err := parseCertificates(data)
 		if err != nil {
 			v.fault(caFile(name, suffix), "%v", err)
 			continue
 		}
-		v.times(caFile(name, suffix), certs[0])
-		if c := certs[0]; !c.IsCA || c.MaxPathLen != 0 || !c.MaxPathLenZero {
+		v.times(caFile(name, suffix), cas[0].NotBefore, cas[0].NotAfter)
+		if c := cas[0]; !c.IsCA || c.MaxPathLen != 0 || !c.MaxPathLenZero {
 			v.fault(caFile(name, suffix), "not a CA with path length 0: it could sign further CAs")
 		}
-		pool.AddCert(certs[0])
+		pool.AddCert(cas[0])
 	}
 	if v.b.text(caFile(name, "-key")) != nil {
 		v.note(caFile(name, "-key"), "CA key in the bundle: move it to offline storage")
@@ -85,31 +86,48 @@ func (v *verifier) trusted(name string) *x509.CertPool {
 	return pool
 }
 
-func (v *verifier) times(file string, cert *x509.Certificate) {
+func (v *verifier) times(file string, start, end time.Time) {
+	stage := certs.Term{NotBefore: start, NotAfter: end}.Stage(v.Now)
 	switch {
-	case v.Now.After(cert.NotAfter):
-		v.fault(file, "expired on %s: %s", cert.NotAfter.Format(time.DateOnly), v.renewal(file))
-	case v.Now.Before(cert.NotBefore):
-		v.fault(file, "not valid before %s: check the clock of this machine", cert.NotBefore.Format(time.RFC3339))
-	case cert.NotAfter.Sub(v.Now) < expiryWarning:
-		v.note(file, "expires on %s: %s", cert.NotAfter.Format(time.DateOnly), v.renewal(file))
+	case stage == certs.Expired:
+		v.fault(file, "expired on %s: %s", end.Format(time.DateOnly), v.renewal(file))
+	case v.Now.Before(start):
+		v.fault(file, "not valid before %s: check the clock of this machine", start.Format(time.RFC3339))
+	case stage != certs.Valid:
+		v.note(file, "expires on %s: %s", end.Format(time.DateOnly), v.renewal(file))
 	}
 }
 
-// certificate checks one certificate.
+// certificate checks one certificate file: the certificate that is in use, and those of its series that follow.
 func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
-	certs, err := parseCertificates(v.b.text(file))
+	series, err := certs.Parse(v.b.text(file))
 	if err != nil {
 		v.fault(file, "%v", err)
 		return
 	}
-	cert := certs[0]
-	v.times(file, cert)
+	v.times(file, series.Start(), series.End())
 	if key := v.b.text(keyFile); key == nil {
 		v.note(keyFile, "not in the bundle: it was moved, or created elsewhere")
 	} else if _, err := tls.X509KeyPair(v.b.text(file), key); err != nil {
 		v.fault(keyFile, "doesn't match %s: %v", file, err)
 	}
+
+	trusted := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: v.Now}
+	for _, c := range series.Chain {
+		trusted.Intermediates.AddCert(c)
+	}
+	want := leaf{hosts: hosts, uri: uri, usages: usages}
+	current := slices.Index(series.Leaves, series.At(v.Now))
+	v.leaf(file, series.Leaves[current], want, trusted)
+	for _, next := range series.Leaves[current+1:] {
+		trusted.CurrentTime = next.NotAfter
+		v.leaf(file, next, want, trusted)
+	}
+}
+
+// leaf checks the identity, names, usages and chain of one certificate. Without roots, it skips the last two.
+func (v *verifier) leaf(file string, cert *x509.Certificate, want leaf, trusted x509.VerifyOptions) {
+	uri, usages, hosts := want.uri, want.usages, want.hosts
 	identity := ""
 	for _, u := range cert.URIs {
 		if strings.HasPrefix(u.Scheme, "ticketing") {
@@ -119,11 +137,7 @@ func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri s
 	if identity != uri {
 		v.fault(file, "wrong identity %q: must be %q", identity, uri)
 	}
-	between := x509.NewCertPool()
-	for _, c := range certs[1:] {
-		between.AddCert(c)
-	}
-	if roots == nil {
+	if trusted.Roots == nil {
 		for _, host := range hosts {
 			if err := cert.VerifyHostname(strings.TrimPrefix(host, "*.")); err != nil && !strings.HasPrefix(host, "*.") {
 				v.fault(file, "not valid for host %s", host)
@@ -136,8 +150,8 @@ func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri s
 			if strings.HasPrefix(host, "*.") {
 				host = "any" + strings.TrimPrefix(host, "*")
 			}
-			o := x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: v.Now, DNSName: host, KeyUsages: []x509.ExtKeyUsage{usage}}
-			if _, err := cert.Verify(o); err != nil {
+			trusted.DNSName, trusted.KeyUsages = host, []x509.ExtKeyUsage{usage}
+			if _, err := cert.Verify(trusted); err != nil {
 				v.fault(file, "%v", err)
 			}
 		}
@@ -248,11 +262,11 @@ func (v *verifier) peerHandshakes(node *Node, check handshakeCheck) {
 // pair returns a certificate with its key, or nil if one is missing or invalid. Other checks
 // report that.
 func (v *verifier) pair(cert, key string) *tls.Certificate {
-	pair, err := tls.X509KeyPair(v.b.text(cert), v.b.text(key))
+	pair, err := certs.ParsePair(v.b.text(cert), v.b.text(key))
 	if err != nil {
 		return nil
 	}
-	return &pair
+	return pair.Certificate(v.Now)
 }
 
 func (v *verifier) client(host string, ca []byte, cert *tls.Certificate) *tls.Config {

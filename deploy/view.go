@@ -18,6 +18,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/dashboards"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 //go:embed templates
@@ -128,16 +129,19 @@ func ports(list []int) string {
 	return strings.Join(text, ", ")
 }
 
-// firstEnd returns when the first certificate expires, except for CAs.
+// firstEnd returns when the first certificate or series ends, except for CAs.
 func (m *maker) firstEnd() (first time.Time) {
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
 		if !strings.HasSuffix(f.Path, ".pem") || f.Secret() {
 			continue
 		}
-		certs, err := parseCertificates(f.Data)
-		if err == nil && !certs[0].IsCA && (first.IsZero() || certs[0].NotAfter.Before(first)) {
-			first = certs[0].NotAfter
+		series, err := certs.Parse(f.Data)
+		if err != nil || series.Leaves[0].IsCA {
+			continue
+		}
+		if first.IsZero() || series.End().Before(first) {
+			first = series.End()
 		}
 	}
 	return first

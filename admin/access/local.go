@@ -1,13 +1,16 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
 	"os"
+	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -42,16 +45,37 @@ func ListenLocal(ctx context.Context, port string) (net.Listener, error) {
 	return ln, nil
 }
 
-// DialLocal connects to the server on this machine with this admin port. It fails with
-// fs.ErrNotExist if this user runs no such server. For root, the servers of all users count.
+// DialLocal is FindLocal for callers that don't report which server they use.
 func DialLocal(ctx context.Context, port string) (net.Conn, error) {
+	c, _, err := FindLocal(ctx, port)
+	return c, err
+}
+
+// FindLocal connects to the server on this machine with this admin port. It fails with fs.ErrNotExist if
+// there is none that this user may manage.
+//
+// The user's own server and the system's service come first. Root then tries the servers of other users, and
+// other describes the one that it has reached. Otherwise other is empty.
+func FindLocal(ctx context.Context, port string) (c net.Conn, other string, err error) {
+	here := machine{uid: os.Getuid(), own: userDir(), system: systemDir, runUsers: "/run/user", temp: os.TempDir()}
+	return here.find(ctx, port)
+}
+
+// machine says where the sockets of servers are, and who looks for them.
+type machine struct {
+	uid            int
+	own, system    string // directories of sockets
+	runUsers, temp string // these have the directories of all users
+}
+
+func (m machine) find(ctx context.Context, port string) (net.Conn, string, error) {
 	var failed error
-	for _, dir := range serverDirs() {
+	for _, dir := range m.serverDirs() {
 		name, err := dir.socket(port)
 		if err == nil {
 			var c net.Conn
 			if c, err = dialSocket(ctx, name); err == nil {
-				return c, nil
+				return c, m.describeOther(dir, name), nil
 			}
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -59,9 +83,21 @@ func DialLocal(ctx context.Context, port string) (net.Conn, error) {
 		}
 	}
 	if failed != nil {
-		return nil, failed
+		return nil, "", failed
 	}
-	return nil, fmt.Errorf("no server of this user has the admin port %s: %w", port, fs.ErrNotExist)
+	return nil, "", fmt.Errorf("no server of this user has the admin port %s: %w", port, fs.ErrNotExist)
+}
+
+// describeOther names the server at a socket, unless it is the user's own or the system's service.
+func (m machine) describeOther(dir socketDir, socket string) string {
+	if dir.owner == m.uid || dir.owner == anyOwner {
+		return ""
+	}
+	name := strconv.Itoa(dir.owner)
+	if u, err := user.LookupId(name); err == nil {
+		name = u.Username
+	}
+	return "the server of user " + name + " at " + socket
 }
 
 func dialSocket(ctx context.Context, name string) (net.Conn, error) {
@@ -87,26 +123,27 @@ func userDir() string {
 	return filepath.Join(os.TempDir(), "ticketing-"+strconv.Itoa(os.Getuid()))
 }
 
-// serverDirs returns the directories of all servers that this user may manage. Root may manage
-// those of all users.
-func serverDirs() []socketDir {
-	dirs := []socketDir{{userDir(), os.Getuid()}, {systemDir, anyOwner}}
-	if os.Getuid() != 0 {
+// serverDirs returns the directories of all servers that the user may manage. Root may manage
+// those of all users, and its own come before theirs.
+func (m machine) serverDirs() []socketDir {
+	dirs := []socketDir{{m.own, m.uid}, {m.system, anyOwner}}
+	if m.uid != 0 {
 		return dirs
 	}
-	for _, pattern := range []string{"/run/user/*/ticketing", filepath.Join(os.TempDir(), "ticketing-*")} {
-		found, err := filepath.Glob(pattern)
-		if err != nil {
-			panic(err) // the patterns are valid
-		}
-		for _, path := range found {
-			id := strings.TrimPrefix(filepath.Base(path), "ticketing-")
-			if id == "ticketing" {
-				id = filepath.Base(filepath.Dir(path))
-			}
-			if owner, err := strconv.Atoi(id); err == nil && path != dirs[0].path {
-				dirs = append(dirs, socketDir{path, owner})
-			}
+	found := slices.Concat(userDirs(m.runUsers, "", "ticketing"), userDirs(m.temp, "ticketing-", ""))
+	found = slices.DeleteFunc(found, func(d socketDir) bool { return d.path == m.own })
+	slices.SortStableFunc(found, func(a, b socketDir) int { return cmp.Compare(a.owner, b.owner) })
+	return append(dirs, found...)
+}
+
+// userDirs returns the directories PARENT/PREFIX+UID/BELOW.
+func userDirs(parent, prefix, below string) (dirs []socketDir) {
+	entries, _ := os.ReadDir(parent) // many machines have no /run/user
+	for _, entry := range entries {
+		id, hasPrefix := strings.CutPrefix(entry.Name(), prefix)
+		owner, err := strconv.Atoi(id)
+		if hasPrefix && err == nil && owner >= 0 {
+			dirs = append(dirs, socketDir{filepath.Join(parent, entry.Name(), below), owner})
 		}
 	}
 	return dirs

@@ -24,7 +24,8 @@ func (h *Health) AllowsRestart() bool {
 			harmless++
 		}
 	}
-	return h.State != StateUnavailable && harmless == len(h.Problems)
+	grants := h.State == StateHealthy || h.State == StateDegraded
+	return grants && harmless == len(h.Problems)
 }
 
 func (n Notice) isEndingCertificate() bool {
@@ -99,11 +100,11 @@ func (e *ending) include(id string, terms []certs.Term, now time.Time) {
 	}
 }
 
-// notice describes the group. The text has no countdown, so that the webhook posts it only once for each stage.
+// notice describes the group.
 func (e *ending) notice() Notice {
-	what, hint := "a certificate", certs.Renew
+	what, hint := "a certificate", certs.Cure(e.ca, e.stage)
 	if e.ca {
-		what, hint = "a CA", certs.ReplaceCA
+		what = "a CA"
 	}
 	switch {
 	case len(e.nodes) > 1:
@@ -116,11 +117,7 @@ func (e *ending) notice() Notice {
 	at := e.first.UTC().Format(time.RFC3339)
 	switch e.stage {
 	case certs.Expired:
-		return Notice{
-			Kind:    KindCertificateExpired,
-			Message: fmt.Sprintf("%s expired at %s: new connections fail", what, at),
-			Hint:    "Don't restart any node: open connections still work. " + hint,
-		}
+		return Notice{Kind: KindCertificateExpired, Message: fmt.Sprintf("%s expired at %s: new connections fail", what, at), Hint: hint}
 	case certs.Urgent:
 		return Notice{Kind: KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s: connections fail from then on", what, at), Hint: hint}
 	}

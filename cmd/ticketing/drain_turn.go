@@ -64,7 +64,7 @@ func (t *restartTurn) await(ctx context.Context, c *call, reason string) error {
 				return err
 			}
 			return &fault{exitError, fmt.Errorf("no turn to restart within %s: %s", t.timeout, cmp.Or(last, err.Error())),
-				advice{"The node was not drained. It still has to be restarted.", `When "ticketing status" says healthy, run "ticketing drain --in-turn" and then restart the node.`}}
+				advice{"The node was not drained. It still has to be restarted.", `When "ticketing status --can-restart" succeeds, run "ticketing drain --in-turn" and then restart the node.`}}
 		}
 	}
 }

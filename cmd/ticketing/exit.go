@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // Exit codes of all commands except run. Only commands that acquire, renew or release locks return 3,
@@ -223,8 +224,28 @@ var unknownError = outcome{nil, "other", exitError, runError,
 func outcomeOf(err error) outcome {
 	for _, o := range outcomes {
 		if errors.Is(err, o.err) {
-			return o
+			return o.withTLSAdvice(err)
 		}
 	}
 	return unknownError
+}
+
+// withTLSAdvice corrects the advice for an unreachable server if the server was reached, and TLS has failed.
+func (o outcome) withTLSAdvice(err error) outcome {
+	var cause, todo string
+	switch {
+	case o.err != client.ErrNotConnected:
+		return o
+	case errors.Is(err, certs.ErrExpired):
+		cause = "A certificate has expired."
+		todo = `The operator of the servers must renew it: "ticketing status" on a server says how. If the date is wrong, check this machine's clock.`
+	case errors.Is(err, certs.ErrHandshake):
+		cause = "A server answered, but the TLS handshake failed."
+		todo = "Check --tls and --ca, that the server's certificate names the host in --addr, and --cert if the server requires one."
+	default:
+		return o
+	}
+	o.acquire = advice{cause + " Nothing was acquired.", todo}
+	o.release = advice{cause + " The lock was not released; it is free when its lease expires.", todo}
+	return o
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -38,13 +37,14 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 				return configFault(err, advice{"Nothing was reloaded.", "Correct the errors listed above."})
 			}
 			_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // it is valid
-			if used, other := usesOtherFile(cmd.Context(), port, file); other && flags.config != "" {
+			server := &localServer{p: p, port: port}
+			if used, other := usesOtherFile(cmd.Context(), server, file); other && flags.config != "" {
 				return &fault{exitError, fmt.Errorf("the server does not use %s: it was started with %s", file, cmp.Or(used, "no configuration file")),
 					advice{"Nothing was reloaded.", "To use this file, restart the server with --config."}}
 			} else if other {
 				file = ""
 			}
-			if err := signalReload(cmd.Context(), port); err != nil {
+			if err := signalReload(cmd.Context(), server); err != nil {
 				return &fault{exitError, fmt.Errorf("signal the server: %w", err),
 					advice{"Nothing was reloaded.", "Check that the server is running. To choose another one, use --config."}}
 			}
@@ -58,10 +58,9 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 	return cmd
 }
 
-// usesOtherFile asks the server with an admin port which file it reloads. Released versions don't tell.
-func usesOtherFile(ctx context.Context, port, file string) (used string, other bool) {
-	dial := func(ctx context.Context) (net.Conn, error) { return access.DialLocal(ctx, port) }
-	c := adminclient.Client{Once: true, Servers: []adminclient.Endpoint{adminclient.NewEndpoint("the server", "http://127.0.0.1:"+port, dial)}}
+// usesOtherFile asks a server which file it reloads. Released versions don't tell.
+func usesOtherFile(ctx context.Context, server *localServer, file string) (used string, other bool) {
+	c := adminclient.Client{Once: true, Servers: []adminclient.Endpoint{adminclient.NewEndpoint("the server", "http://127.0.0.1:"+server.port, server.dial)}}
 	var running struct{ File *string }
 	if c.Get(ctx, "/config", local, &running) != nil || running.File == nil {
 		return "", false
@@ -71,11 +70,11 @@ func usesOtherFile(ctx context.Context, port, file string) (used string, other b
 	return *running.File, !os.SameFile(ours, theirs)
 }
 
-// signalReload sends SIGHUP to the server with an admin port. Its local socket identifies the process.
-func signalReload(ctx context.Context, port string) error {
+// signalReload sends SIGHUP to a server. Its local socket identifies the process.
+func signalReload(ctx context.Context, server *localServer) error {
 	ctx, cancel := context.WithTimeout(ctx, adminclient.RequestTimeout)
 	defer cancel()
-	c, err := access.DialLocal(ctx, port)
+	c, err := server.dial(ctx)
 	if err != nil {
 		return err
 	}

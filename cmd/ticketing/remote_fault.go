@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -26,6 +27,7 @@ func (r *remote) fault(ctx context.Context, err error) error {
 	if err == nil || errors.As(err, new(*fault)) || errors.As(err, new(*exitCodeError)) {
 		return err
 	}
+	err = certs.Explain(err, nil)
 	f := &fault{exitError, err, advice{}}
 	if p, ok := errors.AsType[*answer.Problem](err); ok {
 		f.exit = cmp.Or(problemExits[p.Code], exitError)
@@ -41,6 +43,8 @@ func (r *remote) fault(ctx context.Context, err error) error {
 	if e, ok := errors.AsType[*adminclient.RequestError](err); ok {
 		f.todo = "Try again."
 		switch {
+		case errors.Is(err, adminclient.ErrUnreachable) && certs.IsTLSFailure(err):
+			f.todo = "The server answered, but the TLS handshake failed. Check the address, --ca, and that the certificate names this host."
 		case errors.Is(err, adminclient.ErrUnreachable):
 			f.todo = r.check
 		case e.MayHaveActed:
@@ -89,6 +93,7 @@ var linkAdvice = []struct {
 	err  error
 	todo string
 }{
+	{certs.ErrExpired, certs.Cure(false, certs.Expired) + ` "ticketing status" on a node still works.`},
 	{link.ErrRemoved, "The certificate belongs to a removed node. Use the certificate of another node or of an operator."},
 	{link.ErrInsecure, "Set --cert, --key and --ca, or --insecure if the cluster runs without TLS."},
 	{link.ErrUntrusted, "Check --node and --ca: the node's certificate must be signed by the cluster's own CA."},

@@ -18,11 +18,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -84,7 +83,8 @@ func (f *remoteFlags) check() error {
 // remoteHelp is the part of the help that all these commands share.
 const remoteHelp = `Without flags, the command manages the server on this machine: the one that is configured in
 ` + installedConfig + `, or if that file doesn't exist, the one with the default admin
-port. Run it as the server's user or as root. To choose another server or cluster, use one of:
+port. Run it as the server's user or as root. If the server is neither your own nor the system's
+service, the command says which one it uses. To choose another server or cluster, use one of:
 
   --config FILE     configuration file of a server or a cluster node on this machine
   --admin URL       a remote admin server, with --credential-file
@@ -110,14 +110,13 @@ func (f *remoteFlags) connect(cmd *cobra.Command, p *program) (*remote, error) {
 		return nil, err
 	}
 	if cfg.Clustered() {
-		one := cfg.Cluster
-		return overLink(cmd.Context(), p, link.Config{TLS: link.Files{Cert: one.Cert, Key: one.Key, CA: one.CA}, Insecure: cfg.Insecure}, targetsOf(&cfg))
+		return overOwnLink(cmd.Context(), p, &cfg)
 	}
 	_, port, err := net.SplitHostPort(cfg.Admin.Listen)
 	if err != nil {
 		return nil, usageFault(cmd, fmt.Errorf("invalid admin.listen: %w", err))
 	}
-	return f.connectLocal(p, port)
+	return f.connectLocal(p, port, false)
 }
 
 // onThisMachine reports whether the server is selected by its configuration, and not by an address.
@@ -154,21 +153,26 @@ func loadConfig(p *program, file string) (config.Config, error) {
 
 // connectLocal returns a client for the server on this machine with this admin port. It uses the
 // server's Unix socket. If no server listens on it, or there is a credential and the socket can't be
-// used, it connects to the port.
-func (f *remoteFlags) connectLocal(p *program, port string) (*remote, error) {
+// used, it connects to the port. Anybody's server may listen there, so it says so unless the user has named the port.
+func (f *remoteFlags) connectLocal(p *program, port string, portNamed bool) (*remote, error) {
 	addr := net.JoinHostPort("127.0.0.1", port)
 	r := &remote{check: "Check that the server is running. To choose another one, use --config, --admin or --node."}
 	if p.getenv("TICKETING_ADDR") != "" {
 		r.check += " TICKETING_ADDR is only for locks: this command reads TICKETING_ADMIN."
 	}
+	local := &localServer{p: p, port: port}
 	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
-		c, err := access.DialLocal(ctx, port)
+		c, err := local.dial(ctx)
 		noServer := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) // a killed server leaves its socket
 		if err == nil || !noServer && r.Header == nil {
 			return c, err
 		}
 		var d net.Dialer
-		return d.DialContext(ctx, "tcp", addr)
+		c, err = d.DialContext(ctx, "tcp", addr)
+		if err == nil && !portNamed {
+			local.announce("the server at " + addr)
+		}
+		return c, err
 	})}
 	return r, f.authorize(p, r)
 }
@@ -184,12 +188,13 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 		return nil, err
 	}
 	if base.Scheme == "http" && r.Header == nil && loopback.Is(base.Hostname()) && base.Port() != "" {
-		return f.connectLocal(p, base.Port())
+		return f.connectLocal(p, base.Port(), true)
 	}
 	if base.Scheme == "http" && r.Header != nil && !loopback.Is(base.Hostname()) {
 		return nil, usageFault(cmd, fmt.Errorf("cannot send the credential without TLS: use https://%s", base.Host))
 	}
 	transport := &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: adminclient.ContinueTimeout}
+	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, Time: certs.Now}
 	if f.ca != "" {
 		pem, err := input.ReadPEM(f.ca)
 		pool := x509.NewCertPool()
@@ -199,7 +204,7 @@ func (f *remoteFlags) connectURL(cmd *cobra.Command, p *program, text string) (*
 		if err != nil {
 			return nil, &fault{exitError, err, advice{"No request was sent.", "Check --ca."}}
 		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
+		transport.TLSClientConfig.RootCAs = pool
 	}
 	r.Servers = []adminclient.Endpoint{{Name: base.Host, URL: base.Scheme + "://" + base.Host, Transport: transport}}
 	return r, nil

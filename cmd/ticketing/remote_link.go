@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // connectNodes returns a client for the nodes in --node. It authenticates with an operator's
@@ -61,21 +63,61 @@ func targetsOf(cfg *config.Config) []target {
 	return append(own, others...)
 }
 
+// nodeDialer opens an admin stream to the node id at addr.
+type nodeDialer = func(ctx context.Context, addr, id string) (net.Conn, error)
+
 // overLink returns a client that connects to cluster nodes as they connect to each other.
 func overLink(ctx context.Context, p *program, cfg link.Config, nodes []target) (*remote, error) {
+	r, dial, err := openLink(ctx, p, cfg)
+	if err != nil {
+		return nil, err
+	}
+	r.addNodes(nodes, dial)
+	return r, nil
+}
+
+// overOwnLink returns a client for the cluster of the node that is configured on this machine. It uses the node's
+// certificate. After that has expired, it still reaches the node itself, by its local socket.
+func overOwnLink(ctx context.Context, p *program, cfg *config.Config) (*remote, error) {
+	one := cfg.Cluster
+	r, dial, err := openLink(ctx, p, link.Config{TLS: link.Files{Cert: one.Cert, Key: one.Key, CA: one.CA}, Insecure: cfg.Insecure})
+	if err != nil {
+		return nil, err
+	}
+	_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // without a port, there is no socket
+	local := &localServer{p: p, port: port}
+	r.addNodes(targetsOf(cfg), func(ctx context.Context, addr, id string) (net.Conn, error) {
+		c, err := dial(ctx, addr, id)
+		if id != one.NodeID || !errors.Is(err, certs.ErrExpired) {
+			return c, err
+		}
+		if c, socketErr := local.dial(ctx); socketErr == nil {
+			return c, nil
+		}
+		return nil, err
+	})
+	return r, nil
+}
+
+// openLink returns a client that has no nodes yet, and the way to reach them.
+func openLink(ctx context.Context, p *program, cfg link.Config) (*remote, nodeDialer, error) {
 	r := &remote{
 		Client: adminclient.Client{Header: http.Header{"Ticketing-User": {url.QueryEscape(userName(p))}}},
 		check:  "Check the address and that the node is running.",
 	}
-	dial := p.dial
-	if dial == nil {
-		l, err := link.Listen(ctx, cfg)
-		if err != nil {
-			return nil, &fault{exitError, err, advice{"No request was sent.", "Check the certificate files. If they are not readable, run this as the server's user or as root."}}
-		}
-		r.close = l.Close
-		dial = func(ctx context.Context, addr, id string) (net.Conn, error) { return l.Dial(ctx, link.Admin, addr, id) }
+	if p.dial != nil {
+		return r, p.dial, nil
 	}
+	l, err := link.Listen(ctx, cfg)
+	if err != nil {
+		todo := "Check the certificate files. If they are not readable, run this as the server's user or as root."
+		return nil, nil, &fault{exitError, err, advice{"No request was sent.", todo}}
+	}
+	r.close = l.Close
+	return r, func(ctx context.Context, addr, id string) (net.Conn, error) { return l.Dial(ctx, link.Admin, addr, id) }, nil
+}
+
+func (r *remote) addNodes(nodes []target, dial nodeDialer) {
 	for _, n := range nodes {
 		name := "node " + n.id + " at " + n.addr
 		if n.id == "" {
@@ -85,7 +127,6 @@ func overLink(ctx context.Context, p *program, cfg link.Config, nodes []target) 
 		e.ID = n.id
 		r.Servers = append(r.Servers, e)
 	}
-	return r, nil
 }
 
 // userName returns the name of the user for the audit log.

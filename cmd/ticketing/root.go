@@ -26,6 +26,8 @@ type program struct {
 	installed string
 	// dial connects to a cluster node. If it is nil, commands use the link between the nodes.
 	dial func(ctx context.Context, addr, id string) (net.Conn, error)
+	// findLocal connects to the local socket of a server. If it is nil, commands use access.FindLocal.
+	findLocal func(ctx context.Context, port string) (c net.Conn, other string, err error)
 }
 
 // run executes one command line and returns its exit code.

@@ -21,7 +21,7 @@ import (
 )
 
 func newStatus(p *program) *cobra.Command {
-	var alive, strict bool
+	var alive, strict, canRestart bool
 	cmd := &cobra.Command{
 		Use:     "status",
 		Short:   "Show whether a server or a cluster works, and what to do if not",
@@ -38,7 +38,11 @@ The first line begins with:
 
 The exit code is about the server, so that an application can't stop a script that restarts nodes.
 With --strict, it is also 8 for a deadlock, for a job in a bad state such as late or failing, and
-for a WARNING: a failed reload, or a failed post to the webhook.
+for a WARNING: a failed reload, a failed post to the webhook, or a certificate that expires within
+90 days. In a certificate's last 14 days, the state is DEGRADED.
+
+With --can-restart, the exit code is 0 if the next node may be restarted: the servers are healthy,
+apart from certificates that expire soon.
 
 RENEWALS is how often the holder has renewed its lock. A lock that is renewed can be held for
 months: it expires only if the holder stops renewing it.
@@ -53,7 +57,11 @@ a container, because a restart doesn't help a node that waits for the others.`,
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
 	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and jobs in a bad state")
+	cmd.Flags().BoolVar(&canRestart, "can-restart", false, "succeed if a node may be restarted now, even if certificates expire soon")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
+		if canRestart && (alive || strict) {
+			return usageFault(c.cmd, errors.New("--can-restart can't be used with --alive or --strict"))
+		}
 		if alive {
 			return showAlive(ctx, c)
 		}
@@ -66,6 +74,8 @@ a container, because a restart doesn't help a node that waits for the others.`,
 			return err
 		}
 		switch {
+		case canRestart && o.Health.AllowsRestart():
+			return nil
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
 		case o.Health.State == api.StateHealthy && strict && alertingJobs(o)+len(o.Health.Warnings) > 0:
@@ -127,7 +137,10 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 		return nil, err
 	}
 	o = views[0]
-	if o.Health.State != api.StateUnavailable { // the node has not yet noticed that its leader failed
+	// With an expired certificate, the node can't forward a request although it has a leader. Otherwise it has not
+	// yet noticed that its leader failed.
+	expired := slices.ContainsFunc(o.Health.Problems, func(p api.Notice) bool { return p.Kind == api.KindCertificateExpired })
+	if o.Health.State != api.StateUnavailable && !expired {
 		o.Health.State = api.StateUnavailable
 		o.Health.Problems = slices.Insert(o.Health.Problems, 0, api.Notice{Message: err.Error(), Hint: "Wait. The nodes elect a new leader within seconds."})
 	}

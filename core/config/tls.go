@@ -75,7 +75,7 @@ func (c *checker) serverTLS(section, certFile, keyFile string) *tls.Config {
 	// This is not a fault: clients may skip the check, and a reload can load a new certificate.
 	from, to := pair.Start(), pair.End()
 	if now := certs.Now(); now.Before(from) || now.After(to) {
-		c.warn(certKey, "certificate %q is only valid from %s to %s, so TLS connections will fail; renew it, or check the clock of this machine",
+		c.warn(certKey, "certificate %q is only valid from %s to %s, so TLS connections will fail; renew it (ticketing generate renew), or check the clock",
 			certFile, from.Format(time.DateOnly), to.Format(time.DateOnly))
 	}
 	return pair.ServerConfig()

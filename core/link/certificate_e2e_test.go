@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // startTLS starts a link with TLS. Nodes listen on a loopback port.
@@ -43,7 +44,14 @@ func attacker(t *testing.T, id string, ca *testca.CA, pair testca.Pair) *Link {
 	}
 	l := startTLS(t, cfg, good, fit)
 	self := Identity{ID: id, Operator: id == ""}
-	l.creds.Store(&credentials{cert: pair.TLS(), ca: ca.Pool(), self: self})
+	certFile, keyFile := pair.WriteFiles(t, t.TempDir())
+	certPEM, _ := readFile(certFile)
+	keyPEM, _ := readFile(keyFile)
+	own, err := certs.ParsePair(certPEM, keyPEM)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.creds.Store(&credentials{pair: own, ca: ca.Pool(), self: self})
 	return l
 }
 

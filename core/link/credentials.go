@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -19,7 +20,7 @@ const maxFile = 1 << 20
 
 // credentials are the contents of Files.
 type credentials struct {
-	cert tls.Certificate
+	pair *certs.Pair
 	ca   *x509.CertPool
 	self Identity
 }
@@ -49,10 +50,10 @@ func load(files Files, nodeID string) (*credentials, error) {
 	if !c.ca.AppendCertsFromPEM(caPEM) {
 		return nil, fmt.Errorf("CA: no PEM certificate in %s", files.CA)
 	}
-	if c.cert, err = tls.X509KeyPair(certPEM, keyPEM); err != nil {
+	if c.pair, err = certs.ParsePair(certPEM, keyPEM); err != nil {
 		return nil, fmt.Errorf("certificate %s with key %s: %w", files.Cert, files.Key, err)
 	}
-	if c.self, err = identityOf(c.cert.Leaf); err != nil {
+	if c.self, err = identityOf(c.current().Leaf); err != nil {
 		return nil, fmt.Errorf("certificate %s: %w", files.Cert, err)
 	}
 	if nodeID != "" && c.self != (Identity{ID: nodeID}) {
@@ -64,11 +65,14 @@ func load(files Files, nodeID string) (*credentials, error) {
 	return c, nil
 }
 
+// current returns this side's certificate for a new connection.
+func (c *credentials) current() *tls.Certificate { return c.pair.Certificate(certs.Now()) }
+
 // checkChain checks that the CA signed this side's certificate for every use that other nodes
 // check: nodes are client and server, operators only client. It accepts an expired certificate,
 // because a node must be able to start with one and load its successor later.
 func (c *credentials) checkChain() error {
-	chain, err := parseChain(c.cert.Certificate)
+	chain, err := parseChain(c.current().Certificate)
 	if err != nil {
 		return err
 	}
@@ -76,7 +80,7 @@ func (c *credentials) checkChain() error {
 	if !c.self.Operator {
 		usages = append(usages, x509.ExtKeyUsageServerAuth)
 	}
-	now := time.Now()
+	now := certs.Now()
 	if leaf := chain[0]; now.After(leaf.NotAfter) {
 		now = leaf.NotAfter
 	} else if now.Before(leaf.NotBefore) {
@@ -92,10 +96,10 @@ func (c *credentials) checkChain() error {
 
 // checkTime checks the validity period of this side's certificate.
 func (c *credentials) checkTime() error {
-	leaf, now := c.cert.Leaf, time.Now()
+	leaf, now := c.current().Leaf, certs.Now()
 	switch {
 	case now.After(leaf.NotAfter):
-		return fmt.Errorf("certificate expired at %s: connections to other nodes fail until it is renewed", leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("certificate expired at %s: connections to other nodes fail until it is renewed (ticketing generate renew)", leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
 		return fmt.Errorf("certificate is not valid before %s: connections to other nodes fail until then; check this machine's clock", leaf.NotBefore.Format(time.RFC3339))
 	}
@@ -120,7 +124,7 @@ func (c *credentials) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage, 
 
 // identify verifies the certificate of the other side and returns the identity in it.
 func (c *credentials) identify(state tls.ConnectionState, usage x509.ExtKeyUsage) (Identity, error) {
-	if err := c.verify(state.PeerCertificates, usage, time.Now()); err != nil {
+	if err := c.verify(state.PeerCertificates, usage, certs.Now()); err != nil {
 		return Identity{}, err
 	}
 	return identityOf(state.PeerCertificates[0])
@@ -132,7 +136,8 @@ func (c *credentials) identify(state tls.ConnectionState, usage x509.ExtKeyUsage
 func (c *credentials) server(peer *Identity) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
-		Certificates:           []tls.Certificate{c.cert},
+		Certificates:           []tls.Certificate{*c.current()},
+		Time:                   certs.Now,
 		ClientAuth:             tls.RequireAndVerifyClientCert,
 		ClientCAs:              c.ca,
 		SessionTicketsDisabled: true,
@@ -150,7 +155,7 @@ func (c *credentials) client(check func(Identity) error) *tls.Config {
 		MinVersion: tls.VersionTLS13,
 		// Send the certificate even if the other side doesn't list its CA. Otherwise it would
 		// report a missing certificate instead of a wrong one.
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c.cert, nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.current(), nil },
 		// The standard check compares host names, but a node is identified by its ID.
 		// VerifyConnection checks the chain and the ID instead.
 		InsecureSkipVerify: true,

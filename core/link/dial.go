@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"os"
+
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // Dial opens a stream to the node wantID at addr, "host:port". For an admin stream, wantID may be
@@ -55,7 +57,16 @@ func (l *Link) Dial(ctx context.Context, kind Kind, addr, wantID string) (*Conn,
 	}
 	unwatch()
 	c.abort()
-	return nil, l.cause(ctx, kind, err)
+	return nil, l.cause(ctx, kind, l.explain(err))
+}
+
+// explain adds the cause and the cure to the error of a handshake, if a certificate of either side has expired.
+func (l *Link) explain(err error) error {
+	secret := l.creds.Load()
+	if secret == nil {
+		return err
+	}
+	return certs.Explain(err, secret.current().Leaf)
 }
 
 // beginDial registers a dial, so that Close waits for it.

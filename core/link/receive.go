@@ -113,6 +113,7 @@ func (l *Link) serverTLS(c *Conn) (certified *Identity, err error) {
 	certified = &Identity{}
 	conn := tls.Server(c.raw, secret.server(certified))
 	if err := conn.HandshakeContext(l.ctx); err != nil {
+		err = l.explain(err)
 		var plain tls.RecordHeaderError
 		switch {
 		case errors.As(err, &plain):

@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
@@ -118,6 +119,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Logger:         n.log,
 		Observer:       o.Server,
 		Durable:        cfg.Durable(),
+		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
 	})
 	n.startHTTP(cfg, o, listenerTLS)
 	if n.cluster != nil {

@@ -74,7 +74,7 @@ func (c *conn) handshakeTLS() error {
 	t := tls.Server(c.stream, c.server.tls)
 	c.stream = t
 	if err := t.Handshake(); err != nil {
-		return err
+		return c.server.explainTLS(err)
 	}
 	if certs := t.ConnectionState().PeerCertificates; len(certs) > 0 {
 		subject := input.Truncate(certs[0].Subject.String(), maxSubject)

@@ -45,6 +45,8 @@ type Config struct {
 	// Durable means that this is a single server that keeps its locks on disk. Its ready
 	// frame tells clients so (docs/PROTOCOL.md, section 1).
 	Durable bool
+	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
+	ExplainTLS func(error) error
 }
 
 // Server accepts and serves connections.
@@ -59,6 +61,8 @@ type Server struct {
 	observer Observer
 	tokens   atomic.Pointer[tokenSet] // set with mu held
 	answered atomic.Uint64            // number of reads after which the reader sent replies
+
+	explainTLS func(error) error
 
 	processors uint64 // that Go uses; see conn.yield
 
@@ -79,7 +83,7 @@ type Server struct {
 func New(service Service, cfg Config) *Server {
 	s := &Server{
 		service: service, max: cfg.MaxConnections, durable: cfg.Durable, tls: cfg.TLS,
-		log: cfg.Logger, observer: cfg.Observer,
+		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS,
 		listeners: make(map[*net.Listener]struct{}),
 		conns:     make(map[*conn]struct{}),
 		displaced: make(map[*conn]struct{}),
@@ -93,6 +97,9 @@ func New(service Service, cfg Config) *Server {
 	}
 	if s.observer == nil {
 		s.observer = noopObserver{}
+	}
+	if s.explainTLS == nil {
+		s.explainTLS = func(err error) error { return err }
 	}
 	s.SetTokens(cfg.Tokens)
 	return s

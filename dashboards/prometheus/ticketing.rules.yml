@@ -265,6 +265,21 @@ groups:
           description: "No snapshot of {{ $labels.job }} has been saved for 36 hours. If all nodes lose their data, all locks and fencing tokens since the last backup are lost."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingbackupmissing
 
+      - alert: TicketingCertificateRenewalDue
+        # A short-lived certificate is due only in the last quarter of its life.
+        expr: |
+          min by (job, instance, use) (
+            ticketing_certificate_expiration_timestamp_seconds - time()
+            < clamp_max(ticketing_certificate_lifetime_seconds / 4, 90 * 86400)
+          ) >= 14 * 86400
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} is due for renewal"
+          description: "The {{ $labels.use }} certificate of {{ $labels.instance }} ({{ $labels.job }}) expires in {{ $value | humanizeDuration }}."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificaterenewaldue
+
       - alert: TicketingCertificateExpiring
         expr: min by (job, instance, use) (ticketing_certificate_expiration_timestamp_seconds) - time() < 14 * 86400
         for: 10m

@@ -380,7 +380,21 @@ tests:
       - {series: 'ticketing_certificate_expiration_timestamp_seconds{job="ticketing", instance="a", use="cluster"}', values: 864000x40}
       - {series: 'ticketing_certificate_expiration_timestamp_seconds{job="ticketing", instance="a", use="admin"}', values: 2592000x40}
       - {series: 'ticketing_certificate_expiration_timestamp_seconds{job="ticketing", instance="b", use="cluster"}', values: 300x40}
+      - {series: 'ticketing_certificate_expiration_timestamp_seconds{job="ticketing", instance="c", use="admin"}', values: 2592000x40}
+      - {series: 'ticketing_certificate_expiration_timestamp_seconds{job="ticketing", instance="c", use="cluster_ca"}', values: 7862400x40}
+      - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="a", use="cluster"}', values: 165888000x40}
+      - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="a", use="admin"}', values: 165888000x40}
+      - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="c", use="admin"}', values: 7776000x40}
+      - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="c", use="cluster_ca"}', values: 165888000x40}
     alert_rule_test:
+      - eval_time: 20m
+        alertname: TicketingCertificateRenewalDue
+        exp_alerts:
+          - exp_labels: {job: ticketing, instance: a, use: admin, severity: info}
+            exp_annotations:
+              summary: "A certificate of a is due for renewal"
+              description: "The admin certificate of a (ticketing) expires in 29d 23h 40m 0s."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificaterenewaldue
       - {eval_time: 5m, alertname: TicketingCertificateExpiring, exp_alerts: []}
       - eval_time: 20m
         alertname: TicketingCertificateExpiring

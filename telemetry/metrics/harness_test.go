@@ -18,7 +18,11 @@ func newClusterMetrics() *Metrics {
 	m.Watch(Sources{
 		Replica: func() replica.Stats { return replica.Stats{Peers: []replica.PeerLag{{ID: "b"}}} },
 		Certificates: func() []Certificate {
-			return []Certificate{{Use: "client_listener", NotAfter: time.Unix(1, 0)}, {Use: "cluster", NotAfter: time.Unix(2, 0)}, {Use: "admin", NotAfter: time.Unix(3, 0)}}
+			var list []Certificate
+			for i, use := range []string{"client_listener", "cluster", "admin", "client_listener_ca", "cluster_ca", "admin_ca", "client_ca"} {
+				list = append(list, Certificate{Use: use, NotAfter: time.Unix(int64(i+1), 0)})
+			}
+			return list
 		},
 	})
 	return m

@@ -26,6 +26,7 @@ func TestAllSeriesStartAtZero(t *testing.T) {
 	notZero := map[string]bool{
 		"ticketing_build_info": true, "ticketing_config_info": true, "ticketing_admission_reject_ratio": true,
 		"ticketing_admission_accept_ratio": true, "ticketing_certificate_expiration_timestamp_seconds": true,
+		"ticketing_certificate_lifetime_seconds": true,
 	}
 	for name, f := range families(t, newClusterMetrics()) {
 		for _, s := range f.GetMetric() {

@@ -12,8 +12,8 @@ type nodeState struct {
 	metrics           *Metrics
 	version, revision string
 
-	build, config, ready, notAfter       sendFunc
-	recorded, limited, dropped, failures sendFunc
+	build, config, ready, notAfter, lifetime sendFunc
+	recorded, limited, dropped, failures     sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
@@ -22,6 +22,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")
+	s.lifetime = s.gauge("ticketing_certificate_lifetime_seconds", "Time from the start of a configured certificate to its expiration in seconds.", "use")
 	s.recorded = s.counter("ticketing_traces_recorded_total", "Total number of recorded traces by reason.", "reason")
 	s.limited = s.counter("ticketing_traces_rate_limited_total",
 		"Total number of failed runs, and of requests that their caller sampled, that exceeded the rate limit for traces.")
@@ -46,6 +47,7 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	if from.Certificates != nil {
 		for _, c := range from.Certificates() {
 			s.notAfter(ch, float64(c.NotAfter.Unix()), c.Use)
+			s.lifetime(ch, float64(c.NotAfter.Unix()-c.NotBefore.Unix()), c.Use)
 		}
 	}
 	var t Tracing

@@ -43,8 +43,10 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		Tracing: func() Tracing {
 			return Tracing{Sampled: 27, Slow: 28, Unknown: 29, Linked: 30, DroppedTraces: 31, DroppedSpans: 32, ExportFailures: 33}
 		},
-		Certificates: func() []Certificate { return []Certificate{{Use: "admin", NotAfter: time.Unix(34, 0)}} },
-		ConfigHash:   func() string { return "f00" },
+		Certificates: func() []Certificate {
+			return []Certificate{{Use: "admin", NotBefore: time.Unix(4, 0), NotAfter: time.Unix(34, 0)}}
+		},
+		ConfigHash: func() string { return "f00" },
 	})
 	for _, want := range []struct {
 		name   string
@@ -99,6 +101,7 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		{"ticketing_telemetry_dropped_total", []string{"spans"}, 32},
 		{"ticketing_telemetry_export_failures_total", nil, 33},
 		{"ticketing_certificate_expiration_timestamp_seconds", []string{"admin"}, 34},
+		{"ticketing_certificate_lifetime_seconds", []string{"admin"}, 30},
 		{"ticketing_config_info", []string{"f00"}, 1},
 		{"ticketing_ready", nil, 0},
 	} {

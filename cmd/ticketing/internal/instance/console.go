@@ -38,20 +38,20 @@ import (
 
 // console is the admin server with the parts that it serves.
 type console struct {
-	log         *slog.Logger
-	addr        string // on which it listens
-	access      *access.Access
-	events      *events.Recorder
-	table       *table.Table
-	charts      *charts.Charts
-	audit       *audit.Log // nil when it could not be opened
-	api         *api.API
-	hub         *feed.Hub
-	forward     *forward.Forwarder
-	admin       *admin.Server // nil without an address
-	tls         atomic.Pointer[tls.Config]
-	running     sync.WaitGroup
-	stopCopying context.CancelFunc // see copyHistory
+	log          *slog.Logger
+	addr         string // on which it listens
+	access       *access.Access
+	events       *events.Recorder
+	table        *table.Table
+	charts       *charts.Charts
+	audit        *audit.Log // nil when it could not be opened
+	api          *api.API
+	hub          *feed.Hub
+	forward      *forward.Forwarder
+	admin        *admin.Server // nil without an address
+	tls          atomic.Pointer[tls.Config]
+	running      sync.WaitGroup
+	stopWatching context.CancelFunc // ends copyHistory and logCertificates
 }
 
 // startConsole starts the console. It returns a one-time sign-in link, or "" if credentials are
@@ -97,7 +97,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 		return c, "", nil
 	}
 	c.admin = admin.New(admin.Config{
-		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Access: c.access, API: c.forward.Handler(c.handler()),
+		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
 		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(tlsConfig), Logger: i.Logger,
 	})
 	c.running.Go(func() {
@@ -179,14 +179,16 @@ func (c *console) build(i *Instance) {
 			return ended
 		},
 	})
-	c.copyHistory(n, memory)
+
+	ctx, cancel := context.WithCancel(context.Background())
+	c.stopWatching = cancel
+	c.copyHistory(ctx, n, memory)
+	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
 }
 
-// copyHistory copies the history of the other nodes until the console stops. It also records outages, the
+// copyHistory copies the history of the other nodes until the context ends. It also records outages, the
 // state of the nodes, and deadlocks.
-func (c *console) copyHistory(n *node.Node, memory share.Memory) {
-	ctx, cancel := context.WithCancel(context.Background())
-	c.stopCopying = cancel
+func (c *console) copyHistory(ctx context.Context, n *node.Node, memory share.Memory) {
 	c.running.Go(func() {
 		incidents.Run(ctx, incidents.Config{
 			State: n.State, Members: n.Members, Deadlocks: n.Service().Deadlocks,
@@ -275,7 +277,7 @@ func (c *console) reload(cfg *config.Config) error {
 
 // stop stops the console. The context limits how long that takes.
 func (c *console) stop(ctx context.Context) error {
-	c.stopCopying()
+	c.stopWatching()
 	c.api.Stop()
 	c.hub.Close()
 	c.forward.Close()

@@ -3,7 +3,7 @@
 /**
  * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number, admin_port?: number, http_port?: number, data_dir?: string, settings?: Record<string, any>}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean, http?: boolean,
- *   time_servers?: string[], syslog_server?: string,
+ *   time_servers?: string[], syslog_server?: string, certificate_days?: number,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: User[]}} Spec
  * @typedef {{name: string, role: string, manages?: string[]}} User

@@ -1,0 +1,78 @@
+package api
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/facts"
+)
+
+// factsNode is a node that knows only facts.
+type factsNode struct {
+	Node
+	state   node.State
+	members []replica.MemberState
+}
+
+func (n factsNode) State() node.State              { return n.state }
+func (n factsNode) Members() []replica.MemberState { return n.members }
+
+func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
+	ends := func(use string, days int) *facts.Facts {
+		end := time.Now().AddDate(0, 0, days).Add(-time.Hour * 2)
+		return &facts.Facts{Certificates: []certs.Term{{Use: use, NotBefore: end.AddDate(-5, 0, 0), NotAfter: end}}}
+	}
+	hints := map[string]bool{}
+	for _, c := range []struct {
+		follower       *facts.Facts
+		state, message string
+		restart        bool
+	}{
+		{nil, StateHealthy, "", true}, // an earlier release
+		{ends(certs.UseAdmin, 91), StateHealthy, "", true},
+		{ends(certs.UseAdmin, 90), StateHealthy, "a certificate of node b expires at", true},
+		{ends("cluster_ca", 15), StateHealthy, "a CA of node b expires at", true},
+		{ends(certs.UseCluster, 14), StateDegraded, "a certificate of node b expires at", true},
+		{ends(certs.UseCluster, 0), StateDegraded, "a certificate of node b expired at", false},
+	} {
+		a := &API{Config: Config{Node: factsNode{
+			state:   node.State{ID: "a", Facts: ends(certs.UseCluster, 1000)},
+			members: []replica.MemberState{{Member: replica.Member{ID: "b"}, Facts: c.follower}},
+		}}}
+		h := Health{State: StateHealthy}
+		a.addCertificates(&h)
+		notices := append(h.Problems, h.Warnings...)
+		if h.State != c.state || h.AllowsRestart() != c.restart || len(notices) != min(len(c.message), 1) {
+			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, h.AllowsRestart())
+		}
+		for _, n := range notices {
+			if !strings.HasPrefix(n.Message, c.message) || hints[n.Hint] {
+				t.Errorf("got %+v, want %q and a hint of its own, so that the webhook posts it", n, c.message)
+			}
+			hints[n.Hint] = true
+		}
+	}
+}
+
+func TestOnlyHarmlessProblemsAllowARestart(t *testing.T) {
+	ending, down := Notice{Kind: KindCertificateEnding}, Notice{Message: "node b is unreachable"}
+	ofRelease := Notice{Message: "a certificate expires at 2030-01-01T00:00:00Z: connections fail from then on"}
+	for i, c := range []struct {
+		health Health
+		want   bool
+	}{
+		{Health{State: StateDegraded, Problems: []Notice{ofRelease}}, true},
+		{Health{State: StateDegraded, Problems: []Notice{ending, {}}, Deadlocks: []Deadlock{{}}}, true},
+		{Health{State: StateDegraded, Problems: []Notice{down, ending}}, false},
+		{Health{State: StateUnavailable}, false},
+		{Health{}, false},
+	} {
+		if got := c.health.AllowsRestart(); got != c.want {
+			t.Errorf("case %d: got %t", i, got)
+		}
+	}
+}
