@@ -26,8 +26,12 @@ type Config struct {
 	// and IP addresses.
 	Hosts []string
 	// Base is the URL of the console, without a slash at its end. It is empty if no console is served.
-	Base   string
-	Logger *slog.Logger // nil discards the log
+	Base string
+	// Provider is the identity provider; nil for none.
+	Provider *Provider
+	// Cluster reaches the other nodes, whose IDs are the suffixes of their cookies; nil for none.
+	Cluster Cluster
+	Logger  *slog.Logger // nil discards the log
 }
 
 // User is the client that sent a request.
@@ -38,6 +42,9 @@ type User struct {
 	Address string // IP address of the client
 	Via     string // how the user was authenticated: one of the constants below
 	Node    string // the node that forwarded the request; "" if it arrived directly
+
+	// Identity is the issuer and the subject of a provider's user, with a space between them. It is "" for all others.
+	Identity string
 }
 
 // The ways to authenticate.
@@ -58,11 +65,18 @@ type Access struct {
 	limiter *limiter
 	cross   *http.CrossOriginProtection
 
+	ctx        context.Context // ends with Close
+	cancel     context.CancelFunc
+	confirming sync.WaitGroup // see confirm
+
 	mu       sync.Mutex
 	holders  []*holder // the current credentials
+	provider *Provider
 	sessions map[sessionKey]*session
-	code     string    // of the one-time link; "" if there is none
-	codeEnds time.Time // when the one-time link expires
+	misses   map[sessionKey]time.Time // see noteMiss
+	lookUps  map[string]chan struct{} // by node; has one element for each question about an unknown cookie
+	code     string                   // of the one-time link; "" if there is none
+	codeEnds time.Time                // when the one-time link expires
 	screen   screenCode
 	closed   bool
 }
@@ -74,19 +88,20 @@ type holder struct {
 	expiry *time.Timer   // nil if it never expires
 }
 
+func (h *holder) user() User { return User{Name: h.Name, Role: h.Role, Manages: h.Manages} }
+
 // New returns an Access. Call Close to end its sessions.
 func New(c Config) *Access {
 	a := &Access{
 		config: c, log: c.Logger, limiter: newLimiter(), cross: http.NewCrossOriginProtection(),
-		sessions: make(map[sessionKey]*session),
+		provider: c.Provider, sessions: make(map[sessionKey]*session),
+		misses: make(map[sessionKey]time.Time), lookUps: make(map[string]chan struct{}),
 	}
+	a.ctx, a.cancel = context.WithCancel(context.Background())
 	if a.log == nil {
 		a.log = slog.New(slog.DiscardHandler)
 	}
-	a.cookie = "ticketing-" + c.Suffix
-	if c.TLS {
-		a.cookie = "__Host-" + a.cookie
-	}
+	a.cookie = a.cookieName(sessionCookie + c.Suffix)
 	a.SetCredentials(c.Credentials)
 	return a
 }
@@ -153,6 +168,8 @@ func (a *Access) end(h *holder) {
 
 // Close ends all sessions and WebSockets.
 func (a *Access) Close() {
+	a.cancel()
+	defer a.confirming.Wait() // without the lock
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.closed = true
@@ -181,13 +198,14 @@ func (a *Access) authenticate(r *http.Request) (p proof, blocked bool) {
 		if h == nil {
 			return proof{user: User{Address: address}}, a.limiter.failed(address)
 		}
-		return proof{user: User{Name: h.Name, Role: h.Role, Manages: h.Manages, Address: address, Via: ViaBearer}, ended: h.ended}, false
+		user := h.user()
+		user.Address, user.Via = address, ViaBearer
+		return proof{user: user, ended: h.ended}, false
 	}
 	if s := a.sessionOf(r); s != nil {
-		return proof{
-			user:  User{Name: s.by.Name, Role: s.by.Role, Manages: s.by.Manages, Address: address, Via: ViaSession},
-			ended: s.ended, session: s,
-		}, false
+		user := s.user
+		user.Address, user.Via = address, ViaSession
+		return proof{user: user, ended: s.ended, session: s}, false
 	}
 	return proof{user: User{Address: address}}, false
 }

@@ -267,7 +267,7 @@ func TestRemovedCredentialStartsNoSession(t *testing.T) {
 	w := newTestServer(t, Config{})
 	h := w.access.find(w.tokens[Admin])
 	w.access.SetCredentials(w.access.config.Credentials[:1])
-	if answer := httptest.NewRecorder(); w.access.begin(answer, h) || len(answer.Result().Cookies()) > 0 {
+	if answer := httptest.NewRecorder(); w.access.begin(answer, httptest.NewRequest("POST", "/", nil), h) || len(answer.Result().Cookies()) > 0 {
 		t.Error("a removed credential started a session")
 	}
 	local := newTestServer(t, Config{Local: true})
@@ -275,7 +275,7 @@ func TestRemovedCredentialStartsNoSession(t *testing.T) {
 	h = local.access.redeem(local.access.code)
 	list, _ := credentials(t)
 	local.access.SetCredentials(list)
-	if local.access.begin(httptest.NewRecorder(), h) {
+	if local.access.begin(httptest.NewRecorder(), httptest.NewRequest("POST", "/", nil), h) {
 		t.Error("the one-time link started a session although credentials exist")
 	}
 	w.access.Close()

@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -15,66 +17,98 @@ const (
 	sessionTime = 12 * time.Hour   // in total
 )
 
-// maxSessions is the limit of sessions per credential. At the limit, a new session ends the oldest
-// one of the same credential. So no user can sign out another one.
+// maxSessions is the limit of sessions per credential, and per user of the provider. At the limit, a new session
+// ends the oldest one of the same user. So no user can sign out another one.
 const maxSessions = 64
+
+// maxProviderSessions limits the sessions of all users of the provider together, whose number has no limit.
+const maxProviderSessions = 4096
 
 // sessionKey is the hash of a cookie's value. A memory dump therefore contains no valid cookie.
 type sessionKey [sha256.Size]byte
 
-// session is a signed-in browser.
+func keyOf(cookie string) sessionKey { return sha256.Sum256([]byte(cookie)) }
+
+// session is a signed-in browser. It has either a credential or a person.
 type session struct {
+	user    User // without Address and Via
 	by      *holder
+	person  *person
 	began   time.Time
 	used    time.Time
 	sockets int
 	ended   chan struct{}
 	timer   *time.Timer
+
+	// Only for the copy of another node's session.
+	home      string
+	confirmed time.Time // when the home was last asked
 }
 
-// begin starts a session and sets its cookie. It returns false if the credential has been removed
-// in the meantime.
-func (a *Access) begin(w http.ResponseWriter, h *holder) bool {
+// begin starts a session for a credential. It returns false if the credential has been removed in the meantime.
+func (a *Access) begin(w http.ResponseWriter, r *http.Request, h *holder) bool {
+	return a.beginSession(w, r, &session{user: h.user(), by: h}) == nil
+}
+
+// beginSession starts a session and sets its cookie. It ends the browser's earlier sessions, which a sign-out
+// could no longer reach.
+func (a *Access) beginSession(w http.ResponseWriter, r *http.Request, s *session) error {
 	secret := make([]byte, tokenBytes)
 	rand.Read(secret) // never fails
 	value := base64.RawURLEncoding.EncodeToString(secret)
-	key := sessionKey(sha256.Sum256([]byte(value)))
-	now := time.Now()
-	s := &session{by: h, began: now, used: now, ended: make(chan struct{})}
-
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if !slices.Contains(a.holders, h) {
-		return false
+	if err := a.add(keyOf(value), s); err != nil {
+		return err
 	}
-	a.makeRoom(h)
-	a.sessions[key] = s
-	s.timer = time.AfterFunc(idleTime, func() { a.expire(key, s) })
-	http.SetCookie(w, &http.Cookie{
-		Name: a.cookie, Value: value, Path: "/", MaxAge: int(sessionTime / time.Second),
-		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: a.config.TLS,
-	})
-	return true
+	a.endSessionsOf(w, r)
+	a.setCookie(w, a.cookie, value, sessionTime)
+	return nil
 }
 
-// makeRoom ends the oldest session of a credential if the limit is reached. The caller holds the
-// lock.
-func (a *Access) makeRoom(h *holder) {
+func (a *Access) add(key sessionKey, s *session) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	credentialRemoved := s.by != nil && !slices.Contains(a.holders, s.by)
+	grantsChanged := s.person != nil && a.provider.userOf(s.person) != s.user
+	if credentialRemoved || grantsChanged || a.closed {
+		return errors.New("the node's configuration has just changed")
+	}
+	if !a.makeRoom(s) {
+		return fmt.Errorf("too many sessions on this node: the limit is %d", maxProviderSessions)
+	}
+
+	now := time.Now()
+	s.began, s.used, s.ended = now, now, make(chan struct{})
+	s.timer = time.AfterFunc(idleTime, func() { a.expire(key, s) })
+	a.sessions[key] = s
+	return nil
+}
+
+// makeRoom ends the oldest session of a user who has reached the limit. It reports whether there is room for the new
+// session. The caller holds the lock.
+func (a *Access) makeRoom(added *session) bool {
 	var oldestKey sessionKey
 	var oldest *session
-	n := 0
+	ofUser, ofProvider := 0, 0
 	for key, s := range a.sessions {
-		if s.by != h {
+		if s.home != "" {
 			continue
 		}
-		n++
+		if s.person != nil {
+			ofProvider++
+		}
+		if s.by != added.by || s.user.Identity != added.user.Identity {
+			continue
+		}
+		ofUser++
 		if oldest == nil || s.began.Before(oldest.began) {
 			oldestKey, oldest = key, s
 		}
 	}
-	if n >= maxSessions {
+	if ofUser >= maxSessions {
 		a.endSession(oldestKey, oldest)
+		return true
 	}
+	return added.person == nil || ofProvider < maxProviderSessions
 }
 
 // left returns how long a session remains valid if it is not used.
@@ -109,40 +143,53 @@ func (a *Access) endSession(key sessionKey, s *session) {
 
 // sessionOf returns the session of a request and marks it as used. It returns nil if there is none.
 func (a *Access) sessionOf(r *http.Request) *session {
-	_, s := a.lookUp(r)
-	if s == nil {
-		return nil
+	if cookie, err := r.Cookie(a.cookie); err == nil {
+		if s := a.use(keyOf(cookie.Value), ""); s != nil {
+			return s
+		}
 	}
+	return a.foreignSessionOf(r)
+}
+
+// use returns a valid session and marks it as used, or returns nil. home is "" for a session of this node.
+func (a *Access) use(key sessionKey, home string) *session {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	s := a.sessions[key]
+	if s == nil || s.home != home {
+		return nil
+	}
 	now := time.Now()
-	if s.left(now) <= 0 || s.by.Expired(now) {
-		return nil // its timer is about to end it
+	credentialExpired := s.by != nil && s.by.Expired(now)
+	if s.left(now) <= 0 || credentialExpired {
+		return nil // a timer is about to end it
 	}
 	s.used = now
 	return s
 }
 
-func (a *Access) lookUp(r *http.Request) (sessionKey, *session) {
-	cookie, err := r.Cookie(a.cookie)
-	if err != nil || len(cookie.Value) > maxToken {
-		return sessionKey{}, nil
-	}
-	key := sessionKey(sha256.Sum256([]byte(cookie.Value)))
+// endByKey ends a session, and reports whether it existed. home is "" for a session of this node.
+func (a *Access) endByKey(key sessionKey, home string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return key, a.sessions[key]
+	s := a.sessions[key]
+	if s == nil || s.home != home {
+		return false
+	}
+	a.endSession(key, s)
+	return true
 }
 
-// leave ends the session of a request and deletes its cookie.
-func (a *Access) leave(w http.ResponseWriter, r *http.Request) {
-	key, s := a.lookUp(r)
-	if s != nil {
-		a.mu.Lock()
-		a.endSession(key, s)
-		a.mu.Unlock()
+// endSessionsOf ends the sessions of a request on all nodes. It leaves this node's cookie to the caller.
+func (a *Access) endSessionsOf(w http.ResponseWriter, r *http.Request) {
+	if cookie, err := r.Cookie(a.cookie); err == nil {
+		a.endByKey(keyOf(cookie.Value), "")
 	}
-	http.SetCookie(w, &http.Cookie{
-		Name: a.cookie, Path: "/", MaxAge: -1, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: a.config.TLS,
-	})
+	a.endForeignSessions(w, r)
+}
+
+// leave ends the sessions of a request and deletes their cookies.
+func (a *Access) leave(w http.ResponseWriter, r *http.Request) {
+	a.endSessionsOf(w, r)
+	a.deleteCookie(w, a.cookie)
 }

@@ -33,6 +33,13 @@ func (a *Access) Routes(mux *http.ServeMux) {
 	mux.Handle("POST /api/v1/session/link", Require(Admin, http.HandlerFunc(a.makeLink)))
 	mux.Handle("POST /api/v1/session/code", Require(Admin, http.HandlerFunc(a.showCode)))
 	mux.HandleFunc("GET /signin", a.followLink)
+
+	mux.HandleFunc("GET /api/v1/session/provider", a.showProvider)
+	mux.HandleFunc("POST /api/v1/session/provider/start", a.startSignIn)
+	mux.HandleFunc("GET /signin/callback", relayAnswer)
+	mux.HandleFunc("POST /api/v1/session/provider/finish", a.finishSignIn)
+	mux.Handle("GET /api/v1/session/shared", betweenNodes(a.showShared))
+	mux.Handle("DELETE /api/v1/session/shared", betweenNodes(a.endShared))
 }
 
 // sessionForm is a session as the API shows it.
@@ -40,6 +47,7 @@ type sessionForm struct {
 	User      string  `json:"user"`
 	Role      string  `json:"role"`
 	Manages   Manages `json:"manages,omitzero"`
+	Identity  string  `json:"identity,omitempty"`
 	Via       string  `json:"via"`
 	ExpiresIn int64   `json:"expires_in_ms"` // when the session ends at the latest; 0 without a session
 }
@@ -47,7 +55,9 @@ type sessionForm struct {
 func (a *Access) show(w http.ResponseWriter, r *http.Request) {
 	Require(Metrics, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p, _ := r.Context().Value(proofKey{}).(proof)
-		form := sessionForm{User: p.user.Name, Role: p.user.Role.String(), Manages: p.user.Manages, Via: p.user.Via}
+		form := sessionForm{
+			User: p.user.Name, Role: p.user.Role.String(), Manages: p.user.Manages, Identity: p.user.Identity, Via: p.user.Via,
+		}
 		if p.session != nil {
 			form.ExpiresIn = time.Until(p.session.began.Add(sessionTime)).Milliseconds()
 		}
@@ -81,7 +91,7 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 	if h == nil {
 		h = a.redeemCode(form.Token)
 	}
-	if h == nil || h.Role < Viewer || !a.begin(w, h) {
+	if h == nil || h.Role < Viewer || !a.begin(w, r, h) {
 		if a.limiter.failed(address) {
 			tooMany(w)
 			return
@@ -101,6 +111,10 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 
 func (a *Access) signOut(w http.ResponseWriter, r *http.Request) {
 	a.leave(w, r)
+	answerDone(w)
+}
+
+func answerDone(w http.ResponseWriter) {
 	answer.JSON(w, struct {
 		Done bool `json:"done"`
 	}{true})
@@ -148,7 +162,7 @@ func (a *Access) followLink(w http.ResponseWriter, r *http.Request) {
 		return // HEAD: a link preview must not use up the link
 	}
 	address := addressOf(r)
-	if h := a.redeem(r.URL.Query().Get("code")); h == nil || !a.begin(w, h) {
+	if h := a.redeem(r.URL.Query().Get("code")); h == nil || !a.begin(w, r, h) {
 		if Of(r.Context()).Role != None { // the link was opened twice: its first use has already signed in this browser
 			toConsole(w, "")
 			return

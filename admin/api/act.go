@@ -145,7 +145,7 @@ func (a *API) do(w http.ResponseWriter, r *http.Request, name string, body *acti
 func (a *API) perform(r *http.Request, name string, body *action, act func(ctx context.Context) error) error {
 	user := access.Of(r.Context())
 	line := audit.Line{
-		Node: user.Node, User: user.Name, Role: user.Role.String(), Address: user.Address, Via: user.Via,
+		Node: user.Node, User: user.AuditName(), Role: user.Role.String(), Address: user.Address, Via: user.Via,
 		Action: name, Target: body.target(), Reason: body.Reason, Outcome: audit.Requested,
 	}
 	if err := a.writeAudit(line); err != nil {
@@ -172,7 +172,9 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 		}
 	}
 	a.Logger.Warn("operator action", "action", name, "user", user.Name, "outcome", line.Outcome, "reason", body.Reason)
-	a.Events.Add(actionEvent(&line))
+	event := actionEvent(&line)
+	event.Operator.User = user.Name // only the audit log has the whole identity
+	a.Events.Add(event)
 	if auditErr := a.writeAudit(line); auditErr != nil {
 		a.Logger.Error("cannot write the result of an action to the audit log", "action", name, "outcome", line.Outcome, "error", auditErr)
 	}

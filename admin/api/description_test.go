@@ -74,7 +74,10 @@ func TestDescriptionMatchesRoutes(t *testing.T) {
 		}
 		delete(described, name)
 	}
-	for _, session := range []string{"GET /session", "POST /session", "DELETE /session", "POST /session/link", "POST /session/code"} {
+	for _, session := range []string{
+		"GET /session", "POST /session", "DELETE /session", "POST /session/link", "POST /session/code", "GET /session/provider",
+		"POST /session/provider/start", "POST /session/provider/finish", "GET /session/shared", "DELETE /session/shared",
+	} {
 		delete(described, session)
 	}
 	if len(described) > 0 {

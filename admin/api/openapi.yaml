@@ -432,6 +432,67 @@ paths:
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /session/provider:
+    get:
+      summary: "Get the issuer of the identity provider, or an empty one"
+      x-role: none
+      security: []
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {type: object, required: [issuer], properties: {issuer: {type: string}}}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /session/provider/start:
+    post:
+      summary: "Start a sign-in through the identity provider and set its cookie; only for the console"
+      x-role: none
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [console]
+              properties:
+                console: {type: string, description: "URL of the console, which ends in a slash"}
+                prompt: {type: string, enum: ["", silent, another], description: "silent: show no page; another: ask for an account"}
+      responses:
+        "200": {description: "where the browser must go", content: {application/json: {schema: {type: object, required: [url], properties: {url: {type: string}}}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /session/provider/finish:
+    post:
+      summary: "Finish a sign-in through the identity provider, and set a session cookie if a grant matches"
+      x-role: none
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [answer]
+              properties: {answer: {type: string, description: "query of the provider's redirect"}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/SignInOutcome"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /session/shared:
+    get:
+      summary: "Describe a session that began on this node; only for other nodes"
+      x-role: admin
+      parameters:
+        - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
+      responses:
+        "200": {description: "the form may change between releases", content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      summary: "End a session that began on this node; only for other nodes"
+      x-role: admin
+      parameters:
+        - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /session/link:
     post:
       summary: "Create a new one-time sign-in link; only on a server without credentials"
@@ -807,11 +868,34 @@ components:
       additionalProperties: false
       required: [code, message, hint]
       properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "unknown: the request may have been carried out"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
+    SignInOutcome:
+      type: object
+      additionalProperties: false
+      required: [outcome]
+      properties:
+        outcome: {type: string, enum: [signed_in, no_grant, needs_user], description: "needs_user: a silent sign-in is not possible"}
+        sent: {$ref: "#/components/schemas/Claims", description: "with no_grant"}
+    Claims:
+      type: object
+      description: "what the identity provider sent about a user"
+      additionalProperties: false
+      required: [issuer, subject, name, email, email_verified, domain, groups, more_groups, too_many_groups, incomplete]
+      properties:
+        issuer: {type: string}
+        subject: {type: string}
+        name: {type: string}
+        email: {type: string}
+        email_verified: {type: boolean}
+        domain: {type: string}
+        groups: {type: array, items: {type: string}}
+        more_groups: {type: integer, description: "how many groups are not listed"}
+        too_many_groups: {type: boolean, description: "the provider left the groups out"}
+        incomplete: {type: string, description: "why the user's information could not be read, or empty"}
     Session:
       type: object
       additionalProperties: false
       required: [user, role, via, expires_in_ms]
-      properties: {user: {type: string}, role: {type: string}, manages: {type: array, description: "the prefixes of the namespaces that the user manages", items: {type: string}}, via: {type: string}, expires_in_ms: {type: integer}}
+      properties: {user: {type: string}, role: {type: string}, manages: {type: array, description: "the prefixes of the namespaces that the user manages", items: {type: string}}, identity: {type: string, description: "issuer and subject of a provider's user"}, via: {type: string}, expires_in_ms: {type: integer}}
     Node:
       type: object
       patternProperties: {"^(why)$": {deprecated: true}}

@@ -46,6 +46,13 @@ var rights = map[string]right{
 	"POST session/link": {role: access.Admin},
 	"POST session/code": {role: access.Admin},
 
+	"GET session/provider":         {role: access.None},
+	"POST session/provider/start":  {role: access.None},
+	"GET /signin/callback":         {role: access.None},
+	"POST session/provider/finish": {role: access.None},
+	"GET session/shared":           {role: nobody},
+	"DELETE session/shared":        {role: nobody},
+
 	"GET node":            {role: access.Viewer},
 	"GET overview":        {role: access.Viewer},
 	"GET history":         {role: access.Viewer},

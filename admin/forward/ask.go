@@ -22,6 +22,11 @@ type memberKey struct{}
 // Ask sends a GET request of the API to another node and decodes its own answer. This node has the
 // role admin there, by its certificate.
 func (f *Forwarder) Ask(ctx context.Context, to replica.Member, path string, query url.Values, into any) error {
+	return f.Send(ctx, to, http.MethodGet, path, query, into)
+}
+
+// Send is Ask with another method. The request has no body.
+func (f *Forwarder) Send(ctx context.Context, to replica.Member, method, path string, query url.Values, into any) error {
 	if !f.enter() {
 		return net.ErrClosed
 	}
@@ -33,7 +38,7 @@ func (f *Forwarder) Ask(ctx context.Context, to replica.Member, path string, que
 	for name, values := range query {
 		own[name] = values
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+to.ID+prefix+path[1:]+"?"+own.Encode(), nil)
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+to.ID+prefix+path[1:]+"?"+own.Encode(), nil)
 	if err != nil {
 		return err
 	}

@@ -48,6 +48,8 @@ type User struct {
 	Address string // IP address of the client
 	Node    string // the node that forwarded the request; "" if it arrived directly
 	Via     string // ViaCertificate or ViaSocket, if Serve authenticated the user; else ""
+
+	Identity string // see access.User
 }
 
 // The roles that this package knows, and the values of Who.Via.

@@ -23,7 +23,10 @@ const (
 // it grants too few. Base64 bounds its length better than escapes, which can triple it.
 const managesHeader = headerPrefix + "Manages"
 
-// maxWord is the limit for the user's name, role, address and node in bytes.
+// identityHeader has the issuer and subject of an identity provider's user, for the audit log.
+const identityHeader = headerPrefix + "Identity"
+
+// maxWord is the limit for the user's name, role, address, node and identity in bytes.
 const maxWord = 512
 
 // forwarded are the headers that are forwarded from the original request. Credentials, cookies and
@@ -46,6 +49,9 @@ func forwardHeaders(h http.Header, who User) http.Header {
 	out.Set(roleHeader, url.QueryEscape(who.Role))
 	out.Set(addressHeader, url.QueryEscape(who.Address))
 	out.Set(nodeHeader, url.QueryEscape(who.Node))
+	if who.Identity != "" {
+		out.Set(identityHeader, url.QueryEscape(who.Identity))
+	}
 	if !who.Manages.IsZero() {
 		list := strings.Join(who.Manages.Prefixes(), " ") + " "
 		out.Set(managesHeader, base64.StdEncoding.EncodeToString([]byte(list)))
@@ -69,6 +75,10 @@ func readWho(h http.Header) (who User, err error) {
 		}
 	}
 	if who.Name == "" || who.Role == "" || who.Role == RoleNone || who.Node == "" {
+		return User{}, errNoUser
+	}
+	who.Identity, err = url.QueryUnescape(h.Get(identityHeader))
+	if err != nil || len(who.Identity) > maxWord {
 		return User{}, errNoUser
 	}
 	who.Manages, err = readManages(h)

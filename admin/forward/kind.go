@@ -34,6 +34,8 @@ func kindOf(r *http.Request) kind {
 		return localKind // they are about this machine
 	case "bundle", "actions/apply-bundle", "actions/restart-node":
 		return localKind // each node has its own files, and must see the operator's certificate itself
+	case "session/provider", "session/provider/start", "session/provider/finish", "session/shared":
+		return localKind // each node has its own sessions
 	case "actions/snapshot", "actions/restore-snapshot":
 		return snapshot
 	case "feed", "events":

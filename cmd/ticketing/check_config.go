@@ -85,6 +85,12 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 	for _, r := range cfg.Receivers {
 		fmt.Fprintf(t, "receiver\t%s\n", r)
 	}
+	if provider := cfg.Admin.OIDC; provider.Issuer != "" {
+		fmt.Fprintf(t, "sign-in\t%s, client %s\n", provider.Issuer, provider.ClientID)
+	}
+	for _, g := range cfg.Admin.OIDC.Grants {
+		fmt.Fprintf(t, "grant\t%s\n", g)
+	}
 	fmt.Fprintf(t, "log\t%s, %s\n", strings.ToLower(cfg.LogLevel.String()), cfg.LogFormat)
 	if cfg.Durable() {
 		fmt.Fprintf(t, "data directory\t%s\n", cfg.DataDir)

@@ -17,6 +17,9 @@ func (c Config) Hash() string {
 	for _, r := range c.Receivers {
 		fmt.Fprintln(h, r)
 	}
+	for _, g := range c.Admin.OIDC.Grants {
+		fmt.Fprintln(h, g)
+	}
 	return hex.EncodeToString(h.Sum(nil)[:6])
 }
 

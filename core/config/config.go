@@ -92,6 +92,8 @@ type Admin struct {
 	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"link from a run to your logs, in which the server replaces {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`
 	Cert            string   `toml:"cert" value:"FILE" reload:"true" help:"TLS certificate for the admin server, PEM with its chain"`
 	Key             string   `toml:"key" value:"FILE" reload:"true" help:"private key for admin.cert, PEM"`
+
+	OIDC OIDC `toml:"oidc"`
 }
 
 // Cluster configures a cluster node.
@@ -136,7 +138,9 @@ func Default() Config {
 		LogLevel:        slog.LevelInfo,
 		LogFormat:       LogText,
 		HTTP:            HTTP{MaxConnections: defaultHTTPConnections},
-		Admin:           Admin{Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: defaultHistory, OutputMemory: defaultOutput},
+		Admin: Admin{
+			Listen: loopbackAddr(DefaultAdminPort), HistoryMemory: defaultHistory, OutputMemory: defaultOutput, OIDC: defaultOIDC(),
+		},
 		Cluster: Cluster{
 			Listen:            loopbackAddr(DefaultClusterPort),
 			Heartbeat:         500 * time.Millisecond,

@@ -41,6 +41,8 @@ func (c *checker) loadTable(table map[string]any, prefix, file string, lines map
 			c.loadNamespaces(value, file, lines)
 		case key == receiverKey:
 			c.loadReceivers(value, file, lines)
+		case key == grantKey:
+			c.loadGrants(value, file, lines)
 		case i >= 0:
 			if path, ok := value.(string); ok && c.keys[i].isPath() && path != "" && !filepath.IsAbs(path) {
 				value = filepath.Join(filepath.Dir(file), path)
@@ -73,6 +75,8 @@ func (c *checker) validKeys(prefix string) string {
 		valid = append(valid, "[["+namespaceKey+"]]")
 	case "webhook.":
 		valid = append(valid, "[["+receiverKey+"]]")
+	case oidcSection + ".":
+		valid = append(valid, "[["+grantKey+"]]")
 	}
 	return strings.Join(slices.Compact(valid), ", ")
 }
@@ -120,7 +124,7 @@ func keyLines(data []byte) map[string]int {
 		if match[2] == nil {
 			name = string(match[1])
 			section = name + "."
-			if name == namespaceKey || name == receiverKey {
+			if name == namespaceKey || name == receiverKey || name == grantKey {
 				at := fmt.Sprintf("%s[%d]", name, listed[name])
 				lines[at], section = n, at+"."
 				listed[name]++

@@ -19,7 +19,7 @@ type Sources struct {
 	Flags map[string]string
 	// PlannedTokens are the names of client tokens that don't exist yet. Namespaces may use them.
 	PlannedTokens []string
-	// Elsewhere means that the server runs on another machine, which alone has the files with the webhook's secrets.
+	// Elsewhere means that the server runs on another machine, which alone has the files of the webhook and the identity provider.
 	Elsewhere bool
 }
 
@@ -67,6 +67,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.check()
 	c.notifications()
 	c.webhookTargets(!from.Elsewhere)
+	c.oidc(!from.Elsewhere)
 	c.namespaces(from.PlannedTokens)
 	c.warnLiteralPaths()
 	c.warnOldNames()

@@ -72,6 +72,12 @@ func TestKeys(t *testing.T) {
 		admin.log_url TICKETING_ADMIN_LOG_URL admin-log-url
 		admin.cert TICKETING_ADMIN_CERT admin-cert
 		admin.key TICKETING_ADMIN_KEY admin-key
+		admin.oidc.issuer TICKETING_ADMIN_OIDC_ISSUER admin-oidc-issuer
+		admin.oidc.client_id TICKETING_ADMIN_OIDC_CLIENT_ID admin-oidc-client-id
+		admin.oidc.client_secret_file TICKETING_ADMIN_OIDC_CLIENT_SECRET_FILE admin-oidc-client-secret-file
+		admin.oidc.ca TICKETING_ADMIN_OIDC_CA admin-oidc-ca
+		admin.oidc.scopes TICKETING_ADMIN_OIDC_SCOPES admin-oidc-scopes
+		admin.oidc.groups_claim TICKETING_ADMIN_OIDC_GROUPS_CLAIM admin-oidc-groups-claim
 		cluster.node_id TICKETING_CLUSTER_NODE_ID cluster-node-id
 		cluster.data_dir TICKETING_CLUSTER_DATA_DIR cluster-data-dir
 		cluster.listen TICKETING_CLUSTER_LISTEN cluster-listen
@@ -155,6 +161,13 @@ var samples = map[string]struct{ text, toml string }{
 	"webhook.cluster_name":       {"orders", `"orders"`},
 	"admin.public_url":           {"https://locks.example.com", `"https://locks.example.com"`},
 	"metrics.max_job_keys":       {"100", "100"},
+
+	"admin.oidc.issuer":             {"https://id.example.com/", `"https://id.example.com/"`},
+	"admin.oidc.client_id":          {"locks", `"locks"`},
+	"admin.oidc.client_secret_file": {"/s", `"/s"`},
+	"admin.oidc.ca":                 {"/a", `"/a"`},
+	"admin.oidc.scopes":             {"email,groups", `["email", "groups"]`},
+	"admin.oidc.groups_claim":       {"roles", `"roles"`},
 }
 
 func valueOf(c Config, key string) string {
@@ -324,7 +337,7 @@ func TestNeedRestart(t *testing.T) {
 	}) {
 		t.Errorf("applied on SIGHUP, but reported: %v", got)
 	}
-	if want := len(Keys()) - 19; len(got) != want {
+	if want := len(Keys()) - 25; len(got) != want {
 		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}

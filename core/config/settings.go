@@ -43,8 +43,8 @@ type Setting struct {
 	Source     string // where it was set: "FILE:LINE", "environment NAME", "flag --NAME" or "default"
 }
 
-// Settings returns every key with its current value, and then the namespaces and receivers. For secrets it returns only
-// whether they are set.
+// Settings returns every key with its current value, and then the namespaces, receivers and grants. For secrets it
+// returns only whether they are set.
 func (c Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.settings() {
@@ -62,6 +62,9 @@ func (c Config) Settings() []Setting {
 	}
 	for i, r := range c.Receivers {
 		list = append(list, Setting{receiverAt(i), r.String(), c.sources[receiverAt(i)].String()})
+	}
+	for i, g := range c.Admin.OIDC.Grants {
+		list = append(list, Setting{grantAt(i), g.String(), c.sources[grantAt(i)].String()})
 	}
 	return list
 }

@@ -71,12 +71,18 @@ func (c *checker) warn(key, format string, args ...any) {
 }
 
 func (c *checker) note(key, format string, args ...any) Note {
-	at, ok := c.sources[key]
-	if section, _, _ := strings.Cut(key, "."); !ok {
-		at = c.sources[section]
-	}
+	at := c.sourceOf(key)
 	key = strings.Trim(strconv.Quote(key), `"`) // an unknown key can contain any character
 	return Note{key, at.String(), fmt.Sprintf(format, args...), at.line}
+}
+
+// sourceOf returns where a key is set, or else the innermost section that lacks it.
+func (c *checker) sourceOf(key string) source {
+	at, ok := c.sources[key]
+	if dot := strings.LastIndex(key, "."); !ok && dot >= 0 {
+		return c.sourceOf(key[:dot])
+	}
+	return at
 }
 
 // err returns the faults as an error, or nil.

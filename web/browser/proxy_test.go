@@ -17,6 +17,21 @@ import (
 // begin with one of omitted. It returns the URL of the console.
 func startNginx(t *testing.T, s *server, omitted ...string) string {
 	t.Helper()
+	return runNginx(t, "", s.admin, omitted...)
+}
+
+// startBalancer is startNginx for several nodes, which get the requests in turn.
+func startBalancer(t *testing.T, nodes []*server) string {
+	t.Helper()
+	var servers strings.Builder
+	for _, s := range nodes {
+		fmt.Fprintf(&servers, "server %s fail_timeout=2s; ", s.admin)
+	}
+	return runNginx(t, "upstream consoles { "+servers.String()+"}", "consoles")
+}
+
+func runNginx(t *testing.T, upstream, target string, omitted ...string) string {
+	t.Helper()
 	nginx := need.Tool(t, "/usr/sbin/nginx")
 	page, err := os.ReadFile("../../docs/reverse-proxy.md")
 	if err != nil {
@@ -24,7 +39,7 @@ func startNginx(t *testing.T, s *server, omitted ...string) string {
 	}
 	_, locations, _ := strings.Cut(string(page), "```nginx")
 	locations, _, _ = strings.Cut(locations, "```")
-	locations = strings.ReplaceAll(locations, "127.0.0.1:5280", s.admin)
+	locations = strings.ReplaceAll(locations, "127.0.0.1:5280", target)
 	for _, directive := range omitted {
 		locations = strings.ReplaceAll(locations, directive, "#")
 	}
@@ -32,8 +47,8 @@ func startNginx(t *testing.T, s *server, omitted ...string) string {
 	config := fmt.Sprintf(`daemon off; master_process off; pid pid; events {}
 		http {
 			access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
-			server { listen %s; %s }
-		}`, addr, locations)
+			%s server { listen %s; %s }
+		}`, upstream, addr, locations)
 	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -48,6 +48,7 @@ var layers = map[string][]string{
 	"core/internal/httpapi": {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
 	"internal/runs":         {"core/lock", "core/service"},
 	"internal/contention":   {"core/lock"},
+	"internal/openid":       {"core/loopback"},
 	"internal/jobs":         {"core/lock"},
 
 	"internal/test/testcluster": {"deploy"},
@@ -73,6 +74,8 @@ var onlyIn = map[string][]string{
 	"go.opentelemetry.io/otel/sdk":        {"telemetry"},
 	"go.opentelemetry.io/otel/exporters":  {"telemetry"},
 	"github.com/prometheus/client_golang": {"telemetry"},
+	"github.com/coreos/go-oidc":           {"internal/openid"},
+	"golang.org/x/oauth2":                 {"internal/openid"},
 	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser
 	module + "/core/coretest":             {"core/coretest"},
 	module + "/internal/test":             {"internal/test"},

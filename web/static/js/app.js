@@ -6,23 +6,24 @@ import { html, Loading, Title } from './ui.js';
 import { Dialog } from './dialog.js';
 import { Announcer, Strip } from './header.js';
 import { Notices, Outage } from './health.js';
-import { session, feed, feedState, outage, stale, notice, currentPage, loadSession } from './state.js';
+import { session, feedState, outage, stale, notice, currentPage, loadSession, forgetSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, Tabs, currentPlace } from './navigation.js';
 import { TeamFilter, awaitsTeam } from './team.js';
+import { returnFromProvider, stopAutomaticSignIn } from './signin/provider.js';
 import { SignIn } from './pages/signin.js';
 
 /** Who is signed in, and the choices that this browser remembers. */
 function Account() {
-  return html`<span class="muted" title=${`Signed in via ${session.value?.via}`}>${session.value?.user} · ${session.value?.role}</span>
+  return html`<span class="muted" title=${`Signed in via ${session.value?.identity ?? session.value?.via}`}>${session.value?.user} · ${session.value?.role}</span>
     <div><${ThemeButton}/> ${session.value?.via === 'session' && html`<button type="button" class="quiet small" onClick=${leave}>Sign out</button>`}</div>`;
 }
 
 async function leave() {
+  stopAutomaticSignIn(); // first, because other tabs may notice the end of the session before this one
   await signOut();
-  feed.stop();
-  session.value = null;
+  forgetSession();
 }
 
 const system = matchMedia('(prefers-color-scheme: dark)');
@@ -67,7 +68,7 @@ function App() {
   const [help, setHelp] = useState(false);
   useEffect(() => {
     onHelp(() => setHelp(true));
-    loadSession();
+    returnFromProvider().then(loadSession);
   }, []);
   if (session.value === undefined) return html`<div class="loading" role="status">Connecting to the server…</div>`;
   if (session.value === null) return html`<${SignIn}/>`;

@@ -4,6 +4,7 @@ import { html, Empty, Key, Trouble } from './ui.js';
 import { clock, keyText } from './format.js';
 import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
+import { consoleLink } from './signin/provider.js';
 
 /** The maximum number of problems in a banner. The page Cluster shows all members. */
 const shownProblems = 3;
@@ -90,7 +91,7 @@ function Lost() {
   const id = thisNode.value?.id;
   const others = otherConsoles(overview.value?.data.members ?? [], id);
   const links = others.map(
-    (member) => html` <a class="button" href=${`//${member.admin}/#${route.value}`}>${member.id}</a>`,
+    (member) => html` <a class="button" href=${consoleLink(member.admin, route.value)}>${member.id}</a>`,
   );
   const age = lastUpdate.value && ` Showing data from ${clock(lastUpdate.value)}.`;
   return html`<div class="banner" role="alert">

@@ -3,7 +3,7 @@ import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocol } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
 
-/** @typedef {{user: string, role: string, manages?: string[], via: string, expires_in_ms: number}} Session */
+/** @typedef {{user: string, role: string, manages?: string[], identity?: string, via: string, expires_in_ms: number}} Session */
 
 /** @type {import('../vendor/signals.mjs').Signal<Session | null | undefined>} undefined until the first response */
 export const session = signal(/** @type {Session | null | undefined} */ (undefined));
@@ -78,8 +78,7 @@ export const feed = new Feed({
       feedFailures = 0;
       if (!(err instanceof Problem)) throw err;
       if (err.status === 401) {
-        feed.stop();
-        session.value = null;
+        forgetSession();
       } else if (err.status) {
         serverProblem.value = err;
         refreshHealth();
@@ -106,11 +105,17 @@ async function refreshHealth() {
     const resumed = outage.value && !data.node.outage;
     overview.value = { data, at: performance.now() };
     if (resumed && feed.state !== 'open' && session.value) feed.start(); // its next attempt can be 15 s away
-  } catch {
-    // The page shows the lost connection.
+  } catch (err) {
+    // The page shows a lost connection. Behind a load balancer, a request can notice the session's end before the feed does.
+    if (err instanceof Problem && err.status === 401) forgetSession();
   }
 }
 setInterval(() => { if (!document.hidden) refreshHealth(); }, healthInterval);
+
+export function forgetSession() {
+  feed.stop();
+  session.value = null;
+}
 
 export async function loadSession() {
   try {

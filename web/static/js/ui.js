@@ -6,6 +6,7 @@ import { count, duration, hostOf, keyEnds, keyParts, keyText, programOf, running
 import { resultOf, unlimited } from './outcome.js';
 import { renewedInTime } from './table.js';
 import { tick, serverNow, href, stale, serverProblem } from './state.js';
+import { consoleLink } from './signin/provider.js';
 import { get, Problem } from './api.js';
 
 export const html = htm.bind(h);
@@ -114,7 +115,7 @@ export function Trouble({ of }) {
   const hint = of.code === 'no_leader' ? 'No locks are granted until a leader is elected, which takes about a second. If this lasts, most nodes are down or cannot reach each other: start them, or check the network.' : of.hint;
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">
     <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hint}</small>
-    ${of.leader?.admin && html`<a href="//${of.leader.admin}/">Open the console of node ${of.leader.id}</a>`}
+    ${of.leader?.admin && html`<a href=${consoleLink(of.leader.admin)}>Open the console of node ${of.leader.id}</a>`}
   </div>`;
 }
 

@@ -69,12 +69,16 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 			return nil, "", fmt.Errorf("admin.credentials_file: %w", err)
 		}
 	}
+	provider, err := providerOf(cfg)
+	if err != nil {
+		return nil, "", err
+	}
 	ln, err := admin.Listen(ctx, cfg.Admin.Listen, tlsConfig != nil && len(credentials) > 0)
 	addr := cfg.Admin.Listen
 	switch {
 	case err == nil:
 		addr = ln.Addr().String()
-	case cfg.AdminChosen() || cfg.Admin.CredentialsFile != "":
+	case cfg.AdminChosen() || cfg.Admin.CredentialsFile != "" || provider != nil:
 		return nil, "", err
 	default:
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
@@ -90,6 +94,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.access = access.New(access.Config{
 		Credentials: credentials, Local: local, TLS: tlsConfig != nil, Suffix: cookieSuffix(cfg, addr),
 		Hosts: consoleHosts(cfg, tlsConfig), Base: base, Logger: i.Logger,
+		Provider: provider, Cluster: sessionHomes{node: i.node, console: c},
 	})
 	c.build(i)
 	c.serveCommands(ctx, i, addr)
@@ -255,9 +260,13 @@ func (c *console) reloadable(conf *tls.Config) *tls.Config {
 	}
 }
 
-// reload replaces the certificate and the credentials. After an error, the old ones stay in effect.
+// reload replaces the certificate, the credentials and the identity provider. After an error, the old ones stay in effect.
 func (c *console) reload(cfg *config.Config) error {
 	conf, err := cfg.AdminTLS()
+	if err != nil {
+		return err
+	}
+	provider, err := providerOf(cfg)
 	if err != nil {
 		return err
 	}
@@ -269,6 +278,7 @@ func (c *console) reload(cfg *config.Config) error {
 		c.logManages(cfg, credentials)
 		c.access.SetCredentials(credentials)
 	}
+	c.access.SetProvider(provider)
 	if conf != nil && c.tls.Load() != nil {
 		c.tls.Store(conf)
 	}

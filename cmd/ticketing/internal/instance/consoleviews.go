@@ -23,7 +23,7 @@ import (
 // forwardedUser returns the user of a request that is forwarded to another node.
 func forwardedUser(r *http.Request) forward.User {
 	u := access.Of(r.Context())
-	return forward.User{Name: u.Name, Role: u.Role.String(), Manages: u.Manages, Address: u.Address}
+	return forward.User{Name: u.Name, Role: u.Role.String(), Manages: u.Manages, Address: u.Address, Identity: u.Identity}
 }
 
 // withForwardedUser adds the user of a forwarded request to its context. An unknown role has no rights.
@@ -31,6 +31,7 @@ func withForwardedUser(ctx context.Context, who forward.User) context.Context {
 	role, _ := access.ParseRole(who.Role)
 	return access.WithUser(ctx, access.User{
 		Name: who.Name, Role: role, Manages: who.Manages, Address: who.Address, Via: cmp.Or(who.Via, access.ViaNode), Node: who.Node,
+		Identity: who.Identity,
 	})
 }
 

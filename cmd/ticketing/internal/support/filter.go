@@ -19,11 +19,15 @@ type Filter struct {
 	HashKeys bool     // replace the names of keys by their hashes
 }
 
-// NewFilter returns a filter that removes the client tokens in a configuration.
+// NewFilter returns a filter that removes the client tokens and the client secret in a configuration.
 func NewFilter(c *config.Config) Filter {
 	var f Filter
 	for _, t := range c.ClientTokens {
 		f.Secrets = append(f.Secrets, t.Secret())
+	}
+	files, _ := c.OIDCFiles() // it returns what it can read
+	if files.ClientSecret != "" {
+		f.Secrets = append(f.Secrets, []byte(files.ClientSecret))
 	}
 	return f
 }

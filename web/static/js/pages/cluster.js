@@ -6,6 +6,7 @@ import { count, duration, moment } from '../format.js';
 import { Facts } from '../parts/facts.js';
 import { feed, hasRole, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
+import { consoleLink } from '../signin/provider.js';
 
 export function Cluster() {
   const answer = usePoll('/cluster', 1500);
@@ -69,7 +70,7 @@ export function MemberTable({ members, by, actions }) {
       <thead><tr><th scope="col">Node</th><th scope="col" class="wide">Role</th><th scope="col">State</th><th scope="col" class="num wider" title="Log entries that the node has not applied yet, updated about once a second">Lag</th><th scope="col" class="wider">Client address</th><th scope="col" class="wider">Cluster address</th><th scope="col" class="wider">Console</th>${actions && html`<th scope="col"><span class="sr-only">Actions</span></th>`}</tr></thead>
       <tbody>${members.map((m) => html`<tr class="row" key=${m.id}><td><b>${m.id}</b></td><td class="wide">${m.role === 'nonvoter' ? 'non-voter' : m.role}</td>
         <td title=${m.reason}>${state(m)}</td><td class="num wider ${m.health === 'healthy' ? 'muted' : ''}">${m.role === 'leader' || down(m) ? '–' : count(m.lag)}</td><td class="mono wider">${m.client}</td><td class="mono wider">${m.raft}</td>
-        <td class="wider">${m.admin ? html`<a href="//${m.admin}/">${m.admin}</a>` : '–'}</td>${actions && html`<td class="num actions">${actions(m)}</td>`}</tr>`)}</tbody></table></div></section>`;
+        <td class="wider">${m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'}</td>${actions && html`<td class="num actions">${actions(m)}</td>`}</tr>`)}</tbody></table></div></section>`;
 }
 
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */

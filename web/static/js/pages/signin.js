@@ -1,35 +1,106 @@
+// The page for a browser without a session: the identity provider, if there is one, and the form for a credential.
 import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
-import { post, Problem } from '../api.js';
+import { get, post, Problem } from '../api.js';
 import { currentPage, loadSession } from '../state.js';
+import { NoGrant } from '../signin/no-grant.js';
+import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from '../signin/provider.js';
 
-export function SignIn() {
+/** How long the page waits before it asks an unreachable server again, in ms. */
+const retryTime = 2000;
+
+/** Returns the provider's issuer, or '' while there is none. With a provider, it starts the automatic sign-in. */
+function useIssuer() {
+  const [issuer, setIssuer] = useState('');
+  const [failures, setFailures] = useState(0);
+  useEffect(() => {
+    let shown = true;
+    const received = (/** @type {{issuer: string}} */ provider) => {
+      if (!shown) return;
+      setIssuer(provider.issuer);
+      if (provider.issuer) signInAutomatically();
+    };
+    const failed = (/** @type {Problem} */ problem) => {
+      const isTemporary = problem.status === 0 || problem.status >= 500;
+      if (isTemporary) setTimeout(() => shown && setFailures(failures + 1), retryTime);
+    };
+    get('/session/provider').then(received, failed);
+    return () => {
+      shown = false;
+    };
+  }, [failures]);
+  return issuer;
+}
+
+/** @param {{of: Problem}} props */
+function Wrong({ of }) {
+  return html`<p class="wrong" role="alert">${of.message}. <span class="muted">${of.hint}</span></p>`;
+}
+
+/** @param {{issuer: string}} props */
+function ProviderButton({ issuer }) {
+  const { leaving, problem } = progress.value;
+  const { hostname } = new URL(issuer);
+  return html`<button type="button" class="primary provider" disabled=${leaving} onClick=${() => goToProvider('')}>
+      ${leaving ? 'Signing in' : 'Sign in'} with ${hostname}${leaving && '…'}
+    </button>
+    ${problem && html`<${Wrong} of=${problem} />`}
+    <p class="or">or</p>`;
+}
+
+/** @param {{isSecond: boolean}} props isSecond: the provider is the first choice */
+function CredentialForm({ isSecond }) {
   const [token, setToken] = useState('');
   const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
-  const used = currentPage().path === '/signin';
-  useEffect(() => { document.title = 'Sign in · Ticketing'; }, []);
-  /** @param {Event} e */
-  const submit = async (e) => {
-    e.preventDefault();
+  /** @param {Event} event */
+  const submit = async (event) => {
+    event.preventDefault();
     try {
       await post('/session', { token: token.trim() });
-      if (used) location.hash = '#/';
+      if (isSecond) stopAutomaticSignIn();
+      if (currentPage().path === '/signin') location.hash = '#/';
       await loadSession();
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
       setProblem(err);
     }
   };
+  return html`<form onSubmit=${submit}>
+    <label class="field">Credential
+      <input type="password" name="token" autocomplete="current-password" value=${token} autofocus maxlength="256"
+        onInput=${(/** @type {Typed} */ event) => setToken(event.currentTarget.value)} />
+      <small>Created with <code>ticketing admin credential add</code>.</small>
+    </label>
+    ${problem && html`<${Wrong} of=${problem} />`}
+    <button type="submit" class=${isSecond ? '' : 'primary'} disabled=${token.trim() === ''}>
+      ${isSecond ? 'Sign in with the credential' : 'Sign in'}
+    </button>
+  </form>`;
+}
+
+export function SignIn() {
+  const issuer = useIssuer();
+  useEffect(() => {
+    document.title = 'Sign in · Ticketing';
+  }, []);
+  const brand = html`<div class="brand"><img src="icon.svg" alt="" />Ticketing</div>`;
+  const { sent } = progress.value;
+  if (sent) return html`<main class="signin explains" id="main">${brand}<${NoGrant} sent=${sent} /></main>`;
+
+  const usedLink = html`<div class="banner" role="alert">
+    This sign-in link has expired or was already used. <small>To get a new one, run ticketing admin link on the server.</small>
+  </div>`;
+  const aboutLinks = html`<p class="muted">
+    A server without credentials prints a one-time sign-in link at startup.
+    To get a new one, run <code>ticketing admin link</code>.
+  </p>`;
   return html`<main class="signin" id="main">
-    <div class="brand" style=${{ padding: 0 }}><img src="icon.svg" alt=""/>Ticketing</div>
-    ${used && html`<div class="banner" role="alert" style=${{ margin: 0 }}>This sign-in link has expired or was already used. <small>To get a new one, run ticketing admin link on the server.</small></div>`}
-    <div class="card"><form onSubmit=${submit}>
+    ${brand} ${currentPage().path === '/signin' && usedLink}
+    <div class="card">
       <h1>Sign in</h1>
-      <label class="field">Credential<input type="password" name="token" autocomplete="current-password" value=${token} autofocus maxlength="256"
-        onInput=${(/** @type {InputEvent} */ e) => setToken(/** @type {HTMLInputElement} */ (e.target).value)}/><small>Created with <code>ticketing admin credential add</code>.</small></label>
-      ${problem && html`<p class="wrong" role="alert" style=${{ color: 'var(--bad)' }}>${problem.message}. <span class="muted">${problem.hint}</span></p>`}
-      <button type="submit" class="primary" disabled=${token.trim() === ''}>Sign in</button>
-    </form></div>
-    <p class="muted">A server without credentials prints a one-time sign-in link at startup. To get a new one, run <code>ticketing admin link</code>.</p>
+      ${issuer && html`<${ProviderButton} issuer=${issuer} />`}
+      <${CredentialForm} isSecond=${issuer !== ''} />
+    </div>
+    ${!issuer && aboutLinks}
   </main>`;
 }

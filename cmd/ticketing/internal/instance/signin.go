@@ -1,0 +1,72 @@
+package instance
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/openid"
+)
+
+// providerOf returns the identity provider of a configuration, or nil. It reads files, but doesn't contact the provider.
+func providerOf(cfg *config.Config) (*access.Provider, error) {
+	settings := &cfg.Admin.OIDC
+	if settings.Issuer == "" {
+		return nil, nil
+	}
+	files, err := cfg.OIDCFiles()
+	if err != nil {
+		return nil, err
+	}
+
+	client := openid.Config{
+		Issuer: settings.Issuer, ClientID: settings.ClientID, ClientSecret: files.ClientSecret, CA: files.CA,
+		Scopes: settings.Scopes, GroupsClaim: settings.GroupsClaim,
+	}
+	var grants []access.Grant
+	for _, g := range settings.Grants {
+		role, _ := access.ParseRole(g.Role) // package config has checked it
+		manages, err := access.ManagesFor(role, g.Manages)
+		if err != nil {
+			return nil, fmt.Errorf("admin.oidc.grant: %w", err)
+		}
+		grants = append(grants, access.Grant{Condition: access.Condition{Kind: g.Condition, Value: g.Value}, Role: role, Manages: manages})
+		client.NeedsGroups = client.NeedsGroups || g.Condition == access.ByGroup
+		client.NeedsEmail = client.NeedsEmail || g.Condition == access.ByEmail
+	}
+	return &access.Provider{Client: openid.New(client), Grants: grants}, nil
+}
+
+// sessionHomes lets a console ask the other nodes about their sessions.
+type sessionHomes struct {
+	node    *node.Node
+	console *console
+}
+
+func (h sessionHomes) member(id string) (replica.Member, bool) {
+	for _, m := range h.node.Members() {
+		if m.ID == id {
+			return m.Member, true
+		}
+	}
+	return replica.Member{}, false
+}
+
+// Has implements access.Cluster.
+func (h sessionHomes) Has(id string) bool {
+	_, ok := h.member(id)
+	return ok
+}
+
+// Send implements access.Cluster.
+func (h sessionHomes) Send(ctx context.Context, id, method, path string, query url.Values, into any) error {
+	to, ok := h.member(id)
+	if !ok {
+		return fmt.Errorf("node %s is not a member", id)
+	}
+	return h.console.forward.Send(ctx, to, method, path, query, into)
+}

@@ -1,0 +1,158 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+const (
+	grantKey = oidcSection + ".grant"
+
+	maxGrants = 256
+	// maxGrantValue is the length of a group, an email address, a domain or a subject in bytes.
+	maxGrantValue = 255
+	// maxManagedBytes limits the different prefixes of all grants, with one more byte for each. One user may match
+	// all grants, and the prefixes must fit into a forwarded request.
+	maxManagedBytes = 8 << 10
+)
+
+var (
+	grantConditions = []string{"group", "email", "domain", "subject"}
+	grantRoles      = []string{"viewer", "operator", "admin"}
+)
+
+// Grant gives rights to the provider's users who meet its condition.
+type Grant struct {
+	Condition string // group, email, domain or subject
+	Value     string // that the provider must send for it
+	Role      string
+	Manages   []string // the prefixes of namespaces
+}
+
+// String returns the grant on one line.
+func (g Grant) String() string {
+	s := fmt.Sprintf("%s %q: %s", g.Condition, g.Value, g.Role)
+	if len(g.Manages) > 0 {
+		s += fmt.Sprintf(", manages %q", g.Manages)
+	}
+	return s
+}
+
+// grantAt returns the key of the grant at a position.
+func grantAt(i int) string { return fmt.Sprintf("%s[%d]", grantKey, i) }
+
+// loadGrants sets the grants from the tables of the file.
+func (c *checker) loadGrants(value any, file string, lines map[string]int) {
+	list, ok := value.([]any)
+	if !ok {
+		c.fault(grantKey, "must be a list of sections: start each with [[%s]], in double brackets", grantKey)
+		return
+	}
+	if len(list) > maxGrants {
+		c.fault(grantKey, "too many grants: %d; the maximum is %d", len(list), maxGrants)
+		return
+	}
+	grants := make([]Grant, len(list))
+	for i, item := range list {
+		at := grantAt(i)
+		c.sources[at] = source{file, lines[at]}
+		table, _ := item.(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(table)) {
+			key := at + "." + name
+			c.sources[key] = source{file, lines[key]}
+			if err := grants[i].set(name, table[name]); err != nil {
+				c.fault(key, "%v", err)
+				c.invalid[key] = true
+			}
+		}
+	}
+	c.Admin.OIDC.Grants = grants
+}
+
+func (g *Grant) set(name string, value any) error {
+	switch {
+	case slices.Contains(grantConditions, name):
+		return g.setCondition(name, value)
+	case name == "role":
+		return parse(&g.Role, value)
+	case name == "manages":
+		return g.setManages(value)
+	}
+	return fmt.Errorf("unknown key; valid keys: %s, role, manages", strings.Join(grantConditions, ", "))
+}
+
+func (g *Grant) setCondition(name string, value any) error {
+	if g.Condition != "" {
+		return fmt.Errorf("a grant has one condition, and this one has %s already; write two grants", g.Condition)
+	}
+	g.Condition = name
+	if err := parse(&g.Value, value); err != nil {
+		return err
+	}
+
+	hasAt := strings.Contains(g.Value, "@")
+	switch {
+	case g.Value == "" || len(g.Value) > maxGrantValue || !isPrintable(g.Value):
+		return fmt.Errorf("invalid %s: use 1 to %d bytes of visible characters", name, maxGrantValue)
+	case strings.Contains(g.Value, "*"):
+		return fmt.Errorf("invalid %s %.80q: use the exact value, not a pattern", name, g.Value)
+	case name == "email" && (!hasAt || strings.HasPrefix(g.Value, "@")):
+		return fmt.Errorf("invalid email address %.80q: use a whole one, such as alice@example.com", g.Value)
+	case name == "domain" && hasAt:
+		return fmt.Errorf("invalid domain %.80q: use that of a Google Workspace, such as example.com", g.Value)
+	}
+	return nil
+}
+
+func (g *Grant) setManages(value any) error {
+	list, ok := value.([]any)
+	if !ok || len(list) > MaxNamespaces {
+		return errors.New(`use a list with the prefixes of namespaces, such as ["billing/"]`)
+	}
+	for _, item := range list {
+		var prefix string
+		if err := parsePrefix(&prefix, item); err != nil {
+			return err
+		}
+		g.Manages = append(g.Manages, prefix)
+	}
+	return nil
+}
+
+// grants checks that each grant is complete, and compares it with the namespaces.
+func (c *checker) grants() {
+	grants := c.Admin.OIDC.Grants
+	if len(grants) == 0 {
+		c.warn(oidcSection+".issuer", "nobody can sign in through the provider; add a [[%s]]", grantKey)
+	}
+
+	var managed []string
+	for i, g := range grants {
+		at := grantAt(i)
+		if g.Condition == "" {
+			c.fault(at, "the grant applies to nobody; set one of %s", strings.Join(grantConditions, ", "))
+		}
+		if !slices.Contains(grantRoles, g.Role) {
+			c.fault(at+".role", "missing or unknown role: use one of %s", strings.Join(grantRoles, ", "))
+		}
+		for _, prefix := range g.Manages {
+			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })
+			if !isConfigured {
+				c.warn(at+".manages", "no namespace has the prefix %.80q, so it gives no rights; correct it, or add a [[namespace]]", prefix)
+			}
+		}
+		managed = append(managed, g.Manages...)
+	}
+
+	slices.Sort(managed)
+	size := 0
+	for _, prefix := range slices.Compact(managed) {
+		size += len(prefix) + 1
+	}
+	if size > maxManagedBytes {
+		c.fault(grantKey, "the grants manage too many namespaces: their prefixes have %d bytes; the maximum is %d", size, maxManagedBytes)
+	}
+}
