@@ -3,7 +3,6 @@ package deploy
 import (
 	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -36,7 +35,7 @@ func (v *verifier) advise() {
 	v.step("Correct these files, or copy them back from a backup of the bundle", originals)
 	v.step("Get valid certificates and keys from your CA for", provided)
 	v.step("If this machine's clock is right, run all steps of ticketing generate rotate-ca for", expiredCAs)
-	v.Advice = append(v.Advice, fmt.Sprintf("Render the bundle again: ticketing generate render %s --out %s", filepath.Join(v.dir, SpecFile), v.dir))
+	v.Advice = append(v.Advice, fmt.Sprintf("Render the bundle again: ticketing generate render %s", v.dir))
 	v.step("If errors remain, correct your edits, or move these files out of the bundle and render it again", edits)
 }
 

@@ -1,11 +1,8 @@
 package deploy
 
 import (
-	"archive/tar"
-	"bytes"
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"net/netip"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -16,37 +13,32 @@ import (
 // volumeFile is the volume from which an appliance configures itself.
 const volumeFile = "appliance.iso"
 
-// applianceVolume adds the volume of a node with its files.
-func (m *maker) applianceVolume(n *Node, files []File) error {
+// applianceFiles adds the files of a node that configure the operating system.
+func (m *maker) applianceFiles(n *Node) error {
 	if n.Address != "" {
 		network, err := expand(volume.NetworkFile, n)
 		if err != nil {
 			return err
 		}
 		m.out.put(nodeDir(n.ID)+"/"+volume.NetworkFile, modeOpen, network)
-		files = append(files, File{volume.NetworkFile, modeOpen, network})
 	}
 	if len(m.s.TimeServers) > 0 || m.s.SyslogServer != "" {
 		services, err := json.Marshal(volume.Services{Format: volume.ServicesFormat, TimeServers: m.s.TimeServers, SyslogServer: m.s.SyslogServer})
 		if err != nil {
 			return err
 		}
-		files = append(files, File{volume.ServicesFile, modeOpen, services})
+		m.out.put(nodeDir(n.ID)+"/"+volume.ServicesFile, modeOpen, services)
 	}
-	var archive bytes.Buffer
-	w := tar.NewWriter(&archive)
-	for _, f := range files {
-		if err := w.WriteHeader(&tar.Header{Name: f.Path, Mode: int64(f.Mode & fs.ModePerm), Size: int64(len(f.Data)), Typeflag: tar.TypeReg}); err != nil {
-			return fmt.Errorf("pack %s: %w", f.Path, err)
-		}
-		if _, err := w.Write(f.Data); err != nil {
-			return fmt.Errorf("pack %s: %w", f.Path, err)
-		}
+	return nil
+}
+
+// applianceVolume adds the volume of a node with its files.
+func (m *maker) applianceVolume(n *Node, files []File) error {
+	archive, err := tarOf(files)
+	if err != nil {
+		return fmt.Errorf("node %s: %w", n.ID, err)
 	}
-	if err := w.Close(); err != nil {
-		return fmt.Errorf("pack the files of node %s: %w", n.ID, err)
-	}
-	m.out.put(nodeDir(n.ID)+"/"+volumeFile, modeSecret, volume.Image(archive.Bytes()))
+	m.out.put(nodeDir(n.ID)+"/"+volumeFile, modeSecret, volume.Image(archive))
 	return nil
 }
 

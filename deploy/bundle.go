@@ -39,6 +39,9 @@ type Bundle struct {
 	Notes []Note // notes about the Spec
 
 	before []byte // manifest of the bundle in Options.Keep
+
+	caKeysDir string // Options.CAKeys
+	caKeys    []File // belong there
 }
 
 // put adds or replaces a file.
@@ -48,6 +51,16 @@ func (b *Bundle) put(name string, mode fs.FileMode, data []byte) {
 		b.Files = slices.Insert(b.Files, i, File{})
 	}
 	b.Files[i] = File{name, mode, data}
+}
+
+// with returns a copy of the bundle, which may be nil, with a secret file added or replaced.
+func (b *Bundle) with(name string, secret []byte) *Bundle {
+	other := &Bundle{}
+	if b != nil {
+		other.Files = slices.Clone(b.Files)
+	}
+	other.put(name, modeSecret, secret)
+	return other
 }
 
 func (b *Bundle) find(name string) (int, bool) {
@@ -125,6 +138,15 @@ func (b *Bundle) Archive(w io.Writer, folder string, at time.Time) error {
 		return fmt.Errorf("pack the bundle: %w", err)
 	}
 	return nil
+}
+
+// Name returns the name of the cluster as it was last rendered.
+func (b *Bundle) Name() (string, error) {
+	if m, err := parseManifest(b.File(manifestFile)); err == nil && m.Cluster.Name != "" {
+		return m.Cluster.Name, nil
+	}
+	s, err := b.Spec()
+	return s.Name, err
 }
 
 // Spec returns the Spec in the bundle's cluster.toml.

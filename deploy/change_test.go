@@ -12,13 +12,23 @@ import (
 
 func TestRenewStepsMatchTheTarget(t *testing.T) {
 	for target, want := range map[string]string{
-		TargetSystemd: "install.sh --replace-keys --start", TargetDeb: "install.sh --replace-keys --start",
+		TargetSystemd: "installer DIR ID | ssh root@HOST sh -s -- --restart --replace-keys", TargetDeb: "--replace-keys",
 		TargetAppliance: "ticketing appliance configure",
 		TargetCompose:   `docker compose -f DIR/compose.yaml exec "$id" ticketing reload`, TargetKubernetes: "kubectl apply -k DIR/ && DIR/restart.sh",
 	} {
-		c, err := Renew(render(t, specOf("a", target), Options{}), Options{Now: testTime})
+		s := specOf("a", target)
+		c, err := Renew(render(t, s, Options{}), Options{Now: testTime})
+		if err != nil || c.StartsWithApply() != (target != TargetKubernetes) {
+			t.Errorf("%s: got steps %q and error %v", target, c.Steps, err)
+		}
+
+		s.Settings = map[string]any{"cluster": map[string]any{"allow_apply": false}}
+		c, err = Renew(render(t, s, Options{}), Options{Now: testTime})
 		if err != nil || !strings.Contains(c.Steps[0], want) {
-			t.Errorf("%s: got steps %q and error %v, want %q", target, c.Steps, err, want)
+			t.Errorf("%s without apply: got steps %q and error %v, want %q", target, c.Steps, err, want)
+		}
+		if text := string(c.Bundle.File("nodes/a/ticketing.toml")); strings.Contains(text, "allow_apply") {
+			t.Errorf("%s: an earlier release would reject\n%s", target, text)
 		}
 	}
 }
@@ -29,9 +39,6 @@ func TestOutdatedSpecIsRejected(t *testing.T) {
 	c, err := AddNode(render(t, s, Options{}), Node{ID: "d", Hosts: []string{"d.example.com"}}, Options{Now: testTime})
 	if err != nil {
 		t.Fatal(err)
-	}
-	if !strings.Contains(strings.Join(c.Steps, "\n"), "DIR/cluster.toml") {
-		t.Errorf("want a step that names DIR/cluster.toml, got %v", c.Steps)
 	}
 	if _, err := Update(c.Bundle, s, Options{Now: testTime}); err == nil || !strings.Contains(err.Error(), "node d of the bundle is missing") {
 		t.Errorf("without node d: got error %v", err)
@@ -69,7 +76,7 @@ func TestAddAndRemoveNodeUpdateAllMemberLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(c.Steps[0], "cluster members remove a") {
+	if !c.StartsWithApply() {
 		t.Errorf("want a step that removes node a from the cluster, got %v", c.Steps)
 	}
 	for _, id := range []string{"b", "c", "d"} {

@@ -115,6 +115,9 @@ func (m *maker) putConfig(name string, i int) error {
 		}
 		applyChanges(merged, withWebhook(before.settings(j), m.before.hash(webhookFile) != "", before.Name), settings)
 	}
+	if m.before.lacksRevision() && merged[applySetting] == nil && settings[applySetting] != nil {
+		merged[applySetting] = settings[applySetting]
+	}
 	if from != id {
 		maps.Copy(merged, m.s.generated(i)) // its own ID, addresses and paths
 	}
@@ -182,17 +185,33 @@ func (m *maker) losesEdit(name string) bool {
 	case !listed && strings.HasPrefix(name, "ca/"):
 		return false // a copy of an offline key
 	case name == SpecFile:
-		return !m.sameSpec(edit.Data) || comments(edit.Data) > comments(next.Data)
+		return m.losesSpecEdit(edit.Data, next.Data)
 	case base == "tokens" || base == "admin-credentials": // merged by entry
 		return slices.ContainsFunc(lineDiff(string(edit.Data), string(next.Data)), func(line string) bool { return line[0] == '-' })
 	}
 	return !bytes.Equal(edit.Data, next.Data)
 }
 
-// sameSpec reports whether a cluster.toml describes the cluster that is being rendered.
-func (m *maker) sameSpec(text []byte) bool {
-	s, err := ParseSpec(text)
-	return err == nil && sameValue(s.withoutDefaults(), m.s.withoutDefaults())
+// losesSpecEdit reports whether the new cluster.toml lacks something that the operator wrote into the earlier one.
+func (m *maker) losesSpecEdit(edit, next []byte) bool {
+	s, err := ParseSpec(edit)
+	if err != nil {
+		return true
+	}
+	isOverwritten := m.change.fromCopy && !sameSpec(s, m.s) && !sameSpec(s, m.before.Cluster)
+	if isOverwritten {
+		return true
+	}
+	if wasKept := m.edited[SpecFile] != ""; wasKept {
+		return comments(edit) > comments(next)
+	}
+	isRemovedComment := func(line string) bool { return line[0] == '-' && strings.Contains(line, "#") }
+	return slices.ContainsFunc(lineDiff(string(edit), string(next)), isRemovedComment)
+}
+
+// sameSpec reports whether two Specs describe the same cluster.
+func sameSpec(a, b Spec) bool {
+	return sameValue(a.withDefaults().withoutDefaults(), b.withDefaults().withoutDefaults())
 }
 
 func comments(text []byte) int { return bytes.Count(text, []byte("#")) }

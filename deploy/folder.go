@@ -49,6 +49,9 @@ func (b *Bundle) Write(dir string) error {
 	if now := earlier.File(manifestFile); now != nil && b.before != nil && !bytes.Equal(now, b.before) {
 		return fmt.Errorf("%s %w", dir, ErrChanged)
 	}
+	if err := b.storeCAKeys(); err != nil {
+		return err
+	}
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -69,7 +72,10 @@ func (b *Bundle) Write(dir string) error {
 	if err := root.Rename(unfinishedDir, finishedDir); err != nil {
 		return err
 	}
-	return finish(root)
+	if err := finish(root); err != nil {
+		return err
+	}
+	return b.removeCopiedCAKeys(root)
 }
 
 // writeFile creates a file.
@@ -136,6 +142,13 @@ func removeStale(root *os.Root, before, after []string) error {
 		}
 	}
 	return nil
+}
+
+// IsBundle reports whether a directory has the files of a bundle at its top.
+func IsBundle(dir string) bool {
+	_, errManifest := os.Stat(filepath.Join(dir, manifestFile))
+	_, errSpec := os.Stat(filepath.Join(dir, SpecFile))
+	return errManifest == nil && errSpec == nil
 }
 
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes

@@ -26,16 +26,23 @@ func (s *Spec) httpPort(n *Node) int {
 // httpHost returns the name of the Kubernetes service that leads to any ready node.
 func (s *Spec) httpHost() string { return s.Name + "-http." + s.Namespace + ".svc" }
 
-// httpURL returns one address of the HTTP API.
-func (s *Spec) httpURL() string {
-	scheme, host := "https://", s.Nodes[0].host()
+// httpURLs returns the addresses of the HTTP API, or nil if that is off.
+func (s *Spec) httpURLs() (urls []string) {
+	if !s.HTTP {
+		return nil
+	}
+	scheme := "https://"
 	if s.ClientTLS.Mode == TLSOff {
 		scheme = "http://"
 	}
 	if s.has(TargetKubernetes) {
-		host = s.httpHost()
+		return []string{scheme + net.JoinHostPort(s.httpHost(), strconv.Itoa(s.httpPort(&s.Nodes[0])))}
 	}
-	return scheme + net.JoinHostPort(host, strconv.Itoa(s.httpPort(&s.Nodes[0])))
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		urls = append(urls, scheme+net.JoinHostPort(n.host(), strconv.Itoa(s.httpPort(n))))
+	}
+	return urls
 }
 
 // http checks the HTTP API of node i.

@@ -27,7 +27,7 @@ func TestHTTPCanBeTurnedOnInAnExistingBundle(t *testing.T) {
 		}
 		s = s.withDefaults()
 		certs, _ := parseCertificates(b.File("nodes/a/" + serverCert))
-		if err := certs[0].VerifyHostname(strings.TrimSuffix(strings.TrimPrefix(s.httpURL(), "https://"), ":5227")); err != nil {
+		if err := certs[0].VerifyHostname(strings.TrimSuffix(strings.TrimPrefix(s.httpURLs()[0], "https://"), ":5227")); err != nil {
 			t.Errorf("%s: %v", target, err)
 		}
 	}

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // Files of every bundle.
@@ -20,8 +22,8 @@ const (
 )
 
 // manifestFormat is increased when older programs would misread a manifest. Format 2 adds
-// Removed, which they would drop.
-const manifestFormat = 2
+// Removed, and format 3 Revision, which they would drop.
+const manifestFormat = 3
 
 // manifest is the content of MANIFEST.json.
 type manifest struct {
@@ -29,6 +31,9 @@ type manifest struct {
 	// Cluster is the Spec from which the bundle was created. Operators may have edited
 	// cluster.toml since.
 	Cluster Spec `json:"cluster"`
+	// Copy is the result of maker.lastCopy, if that differs from Cluster.
+	Copy     *Spec             `json:"copy,omitempty"`
+	Revision revision.Revision `json:"revision,omitzero"`
 	// Removed has the IDs of former nodes.
 	Removed []string       `json:"removed_nodes,omitempty"`
 	Made    time.Time      `json:"created"`
@@ -46,8 +51,13 @@ type manifest struct {
 type manifestItem struct {
 	Path   string `json:"path"`
 	Mode   string `json:"mode"`
-	SHA256 string `json:"sha256"`
+	SHA256 string `json:"sha256"` // of the generated text
+	// Edited is the hash of the operator's version, if that was kept.
+	Edited string `json:"edited_sha256,omitempty"`
 }
+
+// written returns the hash that the file had after the last change of the bundle.
+func (i manifestItem) written() string { return cmp.Or(i.Edited, i.SHA256) }
 
 type manifestCert struct {
 	Path    string    `json:"path"`
@@ -57,7 +67,7 @@ type manifestCert struct {
 }
 
 func itemOf(f *File) manifestItem {
-	return manifestItem{f.Path, fmt.Sprintf("%04o", f.Mode), sum(f.Data)}
+	return manifestItem{Path: f.Path, Mode: fmt.Sprintf("%04o", f.Mode), SHA256: sum(f.Data)}
 }
 
 func sum(data []byte) string {
@@ -68,7 +78,7 @@ func sum(data []byte) string {
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
 	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.before.Removed}
-	doc.AppliesSetup = m.appliesSetup()
+	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	if id := m.change.remove; id != "" && !slices.Contains(doc.Removed, id) {
 		doc.Removed = append(doc.Removed, id)
 	}
@@ -76,7 +86,7 @@ func (m *maker) manifest(version string) error {
 		f := &m.out.Files[i]
 		item := itemOf(f)
 		if hash := m.edited[f.Path]; hash != "" {
-			item.SHA256 = hash
+			item.SHA256, item.Edited = hash, item.SHA256
 		}
 		doc.Files = append(doc.Files, item)
 		if !strings.HasSuffix(f.Path, ".pem") || f.Secret() {
@@ -141,7 +151,11 @@ func (m *manifest) checkCounts() error {
 		}
 		listed[item.Path] = true
 	}
-	if faults := m.Cluster.checkCounts(); faults != nil {
+	faults := m.Cluster.checkCounts()
+	if m.Copy != nil {
+		faults = append(faults, m.Copy.checkCounts()...)
+	}
+	if faults != nil {
 		return &bounded.Error{Text: faults[0].String()}
 	}
 	return nil

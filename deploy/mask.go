@@ -15,7 +15,8 @@ import (
 var (
 	tokenText = regexp.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
 	longText  = regexp.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
-	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`) // a file in cloud-init.yaml
+	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`)                   // a file in cloud-init.yaml
+	inJSON    = regexp.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`) // of client.json
 	keyBody   = regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
 )
 
@@ -29,6 +30,7 @@ func (f *File) Masked() string {
 	}
 	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")
 	text = embedded.ReplaceAllString(text, "${1}(not shown)")
+	text = inJSON.ReplaceAllString(text, "${1}(not shown)")
 	if slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token"}, originalBase(f.Path)) {
 		text = withoutOwnTokens(text)
 	}

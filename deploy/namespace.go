@@ -31,10 +31,11 @@ func (s *Spec) keyNamespaces() (list []config.Namespace, warnings, faults []Faul
 	}
 	cfg, warned, err := config.Load(from)
 	failed, _ := errors.AsType[config.Faults](err)
+	inSpec := strings.NewReplacer("[[namespace]]", "[[settings.namespace]]", "add the token", "add it as a [[client]], as ticketing generate add-client does")
 	own := func(notes []config.Note) (list []Fault) {
 		for _, n := range notes {
 			if name, _, _ := strings.Cut(n.Key, "["); name == namespaceSetting {
-				list = append(list, Fault{"settings." + n.Key, strings.ReplaceAll(n.Text, "[[namespace]]", "[[settings.namespace]]")})
+				list = append(list, Fault{"settings." + n.Key, inSpec.Replace(n.Text)})
 			}
 		}
 		return list
@@ -52,9 +53,16 @@ func (c *checker) namespaces() {
 	c.notes, c.faults = append(c.notes, notes...), append(c.faults, faults...)
 }
 
+// jobKey is exampleKey for a cron job.
+func jobKey(namespaces []config.Namespace, client string) string {
+	return strings.TrimSuffix(exampleKey(namespaces, client), exampleName) + "nightly-report"
+}
+
+const exampleName = "order-42"
+
 // exampleKey returns a key for the examples of a client. If possible, the client may acquire it.
 func exampleKey(namespaces []config.Namespace, client string) string {
-	const name = "order-42"
+	const name = exampleName
 	key := name
 	for _, n := range namespaces {
 		if plain(n.Prefix) != n.Prefix || !validStart(n.Prefix+name) || !wire.ValidKey(n.Prefix+name) {

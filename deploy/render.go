@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // Options configures Render.
@@ -24,6 +26,11 @@ type Options struct {
 	Now time.Time
 	// Version is the program's version, for the manifest.
 	Version string
+	// CAKeys is a directory outside the bundle for the keys of the CAs. If it is set, Render reads them
+	// there, and Write stores them there instead of in the bundle.
+	CAKeys string
+	// WebhookURL becomes the bundle's file webhook-url, if it is set.
+	WebhookURL string
 
 	change change
 }
@@ -37,6 +44,8 @@ type change struct {
 	step   CAStep
 	remove string // ID of a node that leaves the bundle
 	heir   string // ID of the node that replaces it
+
+	fromCopy bool // the Spec is from a file outside the bundle
 }
 
 // Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, lacks a node of
@@ -56,6 +65,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		o.Now = time.Now()
 	}
 	m := &maker{s: s, keep: o.Keep, out: &Bundle{Notes: notes, before: o.Keep.File(manifestFile)}, now: o.Now.UTC().Truncate(time.Second), change: o.change, known: map[string]bool{}, edited: map[string]string{}}
+	m.out.caKeysDir, m.webhookURL = o.CAKeys, o.WebhookURL
 	// A missing or damaged manifest is replaced, but not that of a newer program, or one past the limits.
 	m.before, err = parseManifest(o.Keep.File(manifestFile))
 	_, pastLimits := errors.AsType[*bounded.Error](err)
@@ -66,9 +76,13 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	if faults := m.before.checkNodes(&s, o.change.remove); faults != nil {
 		return nil, faults
 	}
+	if faults := m.checkCopy(); faults != nil {
+		return nil, faults
+	}
 	m.noteRemoved()
 	for _, step := range []func() error{
-		m.authorities, m.tokens, m.credentials, m.webhook, m.nodes, m.clients, m.admins, m.otherTargets, m.documents, m.spec,
+		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.webhook, m.nodes, m.clients, m.admins,
+		m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -77,6 +91,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.noteOldForms()
 	err = m.manifest(version)
 	m.saveEdits()
+	m.saveRemovedSecrets()
 	return m.out, err
 }
 
@@ -97,10 +112,13 @@ type maker struct {
 	now    time.Time
 	change change
 
+	webhookURL string
+	revision   revision.Revision
+
 	cluster, service *trust
 	clientTokens     []clientToken
 	credentialList   []credential
-	known            map[string]bool // directories of clients and users that already had credentials
+	known            map[string]bool // directories of clients that already had credentials
 
 	before manifest          // manifest of the earlier bundle
 	edited map[string]string // files kept with manual changes, with their generated hashes
@@ -217,15 +235,23 @@ func (m *maker) token(client string) string {
 	return ""
 }
 
+// spec adds cluster.toml. A file that the operator has edited keeps its form and comments.
 func (m *maker) spec() error {
-	data, err := m.s.Format()
-	if f := m.editOf(SpecFile); f != nil && m.s.oldNames == nil && m.sameSpec(f.Data) && comments(f.Data) > comments(data) {
-		m.putEdit(SpecFile, modeOpen, data, f.Data)
-	} else {
-		m.out.put(SpecFile, modeOpen, data)
+	data, err := m.s.format(BundleMark + "\n")
+	if err != nil {
+		return err
 	}
-	return err
+	m.out.put(SpecFile, modeOpen, data)
+
+	f := m.editOf(SpecFile)
+	if f == nil {
+		return nil
+	}
+	if text, ok := editSpecText(f.Data, m.s); ok && !bytes.Equal(text, data) {
+		m.putEdit(SpecFile, modeOpen, data, text)
+	}
+	return nil
 }
 
 // ErrNoCAKey means that a certificate must be signed, but the CA key is not in the bundle.
-var ErrNoCAKey = errors.New("the CA key is not in the bundle: copy it back for this step, then move it offline again")
+var ErrNoCAKey = errors.New("the CA key is not in the bundle: name the directory that has it with --ca-keys")

@@ -49,20 +49,41 @@ func (m *maker) serviceFiles(n *Node) error {
 	if dir, ok := strings.CutPrefix(n.DataDir, "/var/lib/"); ok {
 		u.StateDir = dir
 	}
-	dir := nodeDir(n.ID) + "/"
-	add := func(name string, mode fs.FileMode) error {
-		text, err := expand(name, u)
-		m.putText(dir+name, mode, text)
-		return err
-	}
 	for name, mode := range files {
-		if err := add(name, mode); err != nil {
+		text, err := expand(name, u)
+		if err != nil {
+			return err
+		}
+		m.putText(nodeDir(n.ID)+"/"+name, mode, text)
+	}
+	if m.s.has(TargetAppliance) {
+		return m.applianceFiles(n)
+	}
+	return nil
+}
+
+// cloudInitFile is the user data with which a new machine installs a node.
+const cloudInitFile = "cloud-init.yaml"
+
+// firstBootFiles adds the file from which each new machine installs itself. It contains the node's other files.
+func (m *maker) firstBootFiles() error {
+	if !m.s.services() {
+		return nil
+	}
+	for i := range m.s.Nodes {
+		if err := m.firstBootFile(&m.s.Nodes[i]); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+func (m *maker) firstBootFile(n *Node) error {
+	dir := nodeDir(n.ID) + "/"
 	if m.out.File(dir+nodeKey) == nil {
-		return nil // the keys were handed out, and cloud-init.yaml needs them
+		return nil // the keys were handed out
 	}
+	u := unit{Cluster: m.s.Name, ID: n.ID, Own: m.s.ownCertificates()}
 	for _, f := range m.out.Files {
 		if name, ok := strings.CutPrefix(f.Path, dir); ok {
 			u.Files = append(u.Files, File{name, f.Mode, f.Data})
@@ -71,5 +92,8 @@ func (m *maker) serviceFiles(n *Node) error {
 	if m.s.has(TargetAppliance) {
 		return m.applianceVolume(n, u.Files)
 	}
-	return add("cloud-init.yaml", modeSecret)
+
+	text, err := expand(cloudInitFile, u)
+	m.putText(dir+cloudInitFile, modeSecret, text)
+	return err
 }

@@ -14,7 +14,10 @@ import (
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
-const membersSetting = "cluster.members"
+const (
+	membersSetting = "cluster.members"
+	applySetting   = "cluster.allow_apply"
+)
 
 // member is an entry of cluster.members.
 type member struct {
@@ -125,7 +128,23 @@ func document(set map[string]any) ([]byte, error) {
 func (s *Spec) settings(i int) map[string]any {
 	set := s.chosen(&s.Nodes[i])
 	maps.Copy(set, s.generated(i))
+	if set[applySetting] == nil && !s.has(TargetKubernetes) {
+		set[applySetting] = true
+	}
+	if set[applySetting] == false {
+		delete(set, applySetting) // it is the server's default, and earlier releases reject the key
+	}
 	return set
+}
+
+// takesApply reports whether all nodes accept "ticketing apply".
+func (s *Spec) takesApply() bool {
+	for i := range s.Nodes {
+		if s.settings(i)[applySetting] != true {
+			return false
+		}
+	}
+	return !s.has(TargetKubernetes)
 }
 
 // nodeConfig returns the ticketing.toml of a node.

@@ -205,9 +205,13 @@ func ParseSpecJSON(data []byte) (Spec, error) {
 }
 
 // Format returns the Spec as cluster.toml.
-func (s Spec) Format() ([]byte, error) {
+func (s Spec) Format() ([]byte, error) { return s.format("") }
+
+// format returns the Spec as cluster.toml, with further comments at its top.
+func (s Spec) format(comments string) ([]byte, error) {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# The Ticketing cluster %s. This file has no secrets: keep it in version control.\n# Create the certificates, tokens and configuration with: ticketing generate render %s\n\n", s.Name, SpecFile)
+	fmt.Fprintf(&b, "# The Ticketing cluster %s. This file has no secrets.\n", s.Name)
+	fmt.Fprintf(&b, "# After a change, run this in its directory: ticketing generate render %s\n%s\n", SpecFile, comments)
 	e := toml.NewEncoder(&b)
 	e.SetArraysMultiline(false)
 	if err := e.Encode(s.withoutDefaults()); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
@@ -312,7 +313,7 @@ func tree(t *testing.T, root string) string {
 			return err
 		}
 		fmt.Fprintln(&b, name, info.Mode())
-		if entry.IsDir() {
+		if entry.IsDir() || entry.Name() == revision.StampFile { // each installation has its own stamp
 			return nil
 		}
 		data, err := os.ReadFile(name)

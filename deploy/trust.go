@@ -43,9 +43,9 @@ func caFile(name, suffix string) string { return "ca/" + name + "-ca" + suffix +
 // caNotice is the content of ca/KEEP-OFFLINE.txt.
 const caNotice = `ANYONE WITH A KEY FROM THIS DIRECTORY CAN ADD A NODE TO THE CLUSTER, AND READ AND CHANGE EVERY LOCK.
 
-Nodes, clients and users don't need this directory. Once the cluster runs, move the files that end
-in -key.pem to offline storage, such as an encrypted drive in a safe. Copy them back only to add a
-node, to renew certificates or to replace a CA.
+Nodes, clients and users don't need this directory. If it has files that end in -key.pem, move them
+to offline storage, such as an encrypted drive in a safe. To add a node, to renew certificates or
+to replace a CA, name their directory with --ca-keys.
 
 The cluster works without these files until its certificates expire. MANIFEST.json has the dates.
 `

@@ -5,8 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"fmt"
-	"go/format"
-	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -72,7 +70,6 @@ func (m *maker) credentials() error {
 			file = metricsToken
 		}
 		c, known := existing[user.Name]
-		m.known[adminDir(user.Name)+"/"] = known
 		token := input.Trim(string(m.keep.text(file)))
 		switch {
 		case token != "":
@@ -101,52 +98,6 @@ func (m *maker) credentialsFile() ([]byte, error) {
 	return append([]byte("# Users of the console, with the hashes of their tokens. The server reloads this file on SIGHUP.\n\n"), text...), nil
 }
 
-// snippet is the data for the templates of a client's examples.
-type snippet struct {
-	Cluster, Name string
-	Key           string
-	Addrs         []string
-	TLS           bool
-	CA            bool // ca.pem exists; otherwise, the client uses the system's CAs
-	Certificate   bool
-}
-
-// clients creates the directory of each client.
-func (m *maker) clients() error {
-	namespaces, _, _ := m.s.keyNamespaces()
-	for _, c := range m.s.Clients {
-		dir := clientDir(c.Name) + "/"
-		m.out.put(dir+"token", modeSecret, []byte(m.token(c.Name)+"\n"))
-		sn := snippet{Cluster: m.s.Name, Name: c.Name, TLS: m.s.ClientTLS.Mode != TLSOff, Certificate: m.s.ClientTLS.ClientCertificates}
-		sn.Key = exampleKey(namespaces, c.Name)
-		for i := range m.s.Nodes {
-			_, addr, _ := m.s.addresses(i)
-			sn.Addrs = append(sn.Addrs, addr)
-		}
-		if ca := m.serverCA(); ca != nil && sn.TLS {
-			m.out.put(dir+"ca.pem", modeOpen, ca)
-			sn.CA = true
-		}
-		if sn.Certificate {
-			want := leaf{c.Name, nil, clientURI + m.s.Name + "/" + c.Name, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-			if err := m.certificate(m.service, dir+"client.pem", dir+"client-key.pem", want, m.known[dir]); err != nil {
-				return err
-			}
-		}
-		for name, mode := range map[string]fs.FileMode{"acquire.go": modeOpen, "acquire.rs": modeOpen, "acquire.sh": modeScript} {
-			text, err := expand(name, sn)
-			if err == nil && name == "acquire.go" {
-				text, err = format.Source(text)
-			}
-			if err != nil {
-				return err
-			}
-			m.putText(dir+name, mode, text)
-		}
-	}
-	return nil
-}
-
 // serverCA returns the CA with which clients and browsers verify the servers. It is nil if they
 // use the CAs of their system, or no TLS.
 func (m *maker) serverCA() []byte {
@@ -170,11 +121,16 @@ func (m *maker) admins() error {
 		if a.Role != "admin" {
 			continue
 		}
+		m.out.put(dir+"cluster-ca.pem", modeOpen, m.cluster.file)
+		if m.cluster.signer == nil && m.keep.lookup(dir+"operator.pem") == nil {
+			m.out.Notes = append(m.out.Notes, Note{dir + "operator.pem", "is not in the bundle, and can't be created without the CA key. " +
+				"The console works without it, but \"ticketing apply\" doesn't. To create it, render the bundle with --ca-keys"})
+			continue
+		}
 		want := leaf{m.s.Name + " operator " + a.Name, nil, link.OperatorURI + a.Name, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-		if err := m.certificate(m.cluster, dir+"operator.pem", dir+"operator-key.pem", want, m.known[dir]); err != nil {
+		if err := m.certificate(m.cluster, dir+"operator.pem", dir+"operator-key.pem", want, false); err != nil {
 			return err
 		}
-		m.out.put(dir+"cluster-ca.pem", modeOpen, m.cluster.file)
 	}
 	return nil
 }

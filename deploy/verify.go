@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -157,7 +158,7 @@ func secretName(name string) bool {
 	if strings.HasSuffix(base, "-key.pem") || webhookSecretName.MatchString(base) {
 		return true
 	}
-	return slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", "cloud-init.yaml", "secret.yaml", "metrics-secret.yaml"}, base)
+	return slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", cloudInitFile, clientfile.Name, "secret.yaml", "metrics-secret.yaml"}, base)
 }
 
 // nodes loads each node's configuration like the server does.

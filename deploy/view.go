@@ -50,18 +50,19 @@ type view struct {
 	Nodes        []nodeView
 	First, Last  nodeView
 	Notes        []Note
-	Scheme       string // of the consoles' URLs
-	HTTPURL      string // of the HTTP API, if that is on
-	PodJob       string // Prometheus' job in Kubernetes
-	Operator     string // the first user with the role admin
-	ExampleKey   string // for the first client
-	Ends         string // date at which the first certificate expires
-	Service      bool   // the nodes run as systemd services
-	Own          bool   // the operator's CA signs the servers' certificates
-	CA           bool   // clients and users need the file ca.pem
-	Scraped      bool   // Prometheus scrapes the nodes
-	AppliesSetup bool   // kustomization.yaml lists setup.yaml
-	Published    bool   // all ports can be published on one machine
+	Scheme       string   // of the consoles' URLs
+	HTTPURLs     []string // of the HTTP API, if that is on
+	Applies      bool     // the nodes accept "ticketing apply"
+	PodJob       string   // Prometheus' job in Kubernetes
+	Operator     string   // the first user with the role admin
+	ExampleKey   string   // for the first client
+	Ends         string   // date at which the first certificate expires
+	Service      bool     // the nodes run as systemd services
+	Own          bool     // the operator's CA signs the servers' certificates
+	CA           bool     // clients and users need the file ca.pem
+	Scraped      bool     // Prometheus scrapes the nodes
+	AppliesSetup bool     // kustomization.yaml lists setup.yaml
+	Published    bool     // all ports can be published on one machine
 
 	ClientPorts, RaftPorts, AdminPorts string
 }
@@ -83,7 +84,7 @@ func (m *maker) view() *view {
 	v := &view{
 		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
-		AppliesSetup: m.appliesSetup(), HTTPURL: s.httpURL(),
+		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(),
 	}
 	namespaces, _, _ := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)

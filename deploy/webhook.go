@@ -86,6 +86,9 @@ func (c *checker) receivers() {
 
 // webhook copies the files with the webhook's secrets to the nodes.
 func (m *maker) webhook() error {
+	if m.webhookURL != "" {
+		m.keep = m.keep.with(webhookFile, []byte(m.webhookURL+"\n"))
+	}
 	secrets := webhookSecrets(m.s.chosen(&Node{}))
 	if m.keep.lookup(webhookFile) != nil {
 		setByHand := func(n Node) bool { return m.s.chosen(&n)[webhookSetting] != nil }

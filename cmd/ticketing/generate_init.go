@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // portStep is the distance between the ports of two nodes on one machine.
@@ -21,6 +23,8 @@ const portStep = 10
 
 // initFlags are the flags of generate init.
 type initFlags struct {
+	changeFlags
+	webhookFile             string
 	out, name, nodes, tls   string
 	target, dataDir         string
 	hosts, clients, admins  []string
@@ -31,21 +35,29 @@ type initFlags struct {
 func newGenerateInit(p *program) *cobra.Command {
 	f := initFlags{out: deploy.SpecFile}
 	cmd := &cobra.Command{
-		Use:   "init",
-		Short: "Write a cluster.toml, the description of a cluster",
-		Long: `Writes a cluster.toml with the cluster's name, its nodes, clients and console users. Without --host,
-all nodes run on this machine, for a test. An existing file is not overwritten. To fill in a form
-instead, use "ticketing generate --web".`,
-		Example: `  ticketing generate init
-  ticketing generate init --name orders --host a.example.com --host b.example.com,10.0.0.2 --host c.example.com --target systemd`,
-		Args:              exactArgs(),
-		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              func(cmd *cobra.Command, _ []string) error { return initSpec(cmd, p, f) },
+		Use:   "init [DIR]",
+		Short: "Create the bundle of a new server or cluster",
+		Long: `Creates the bundle of a new cluster in DIR. One --host is a single server. Without --host, all nodes
+run on this machine, for a test. The description of the cluster is DIR/cluster.toml: to change it,
+edit that file and run "ticketing generate render DIR".
+
+Without DIR, it only writes a cluster.toml, which you can edit before you render it. Nothing is
+overwritten. To fill in a form instead, use "ticketing generate --web".`,
+		Example: `  ticketing generate init locks --host 10.0.0.1 --target systemd
+  ticketing generate init orders --host a.example.com --host b.example.com,10.0.0.2 --host c.example.com --target systemd
+  ticketing generate init`,
+		Args: optionalArg("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return initSpec(cmd, p, f)
+			}
+			return initBundle(cmd, p, f, args[0])
+		},
 	}
 	fs := cmd.Flags()
 	fs.SortFlags = false
-	textVar(fs, &f.out, "out", "FILE", "file to write")
-	textVar(fs, &f.name, "name", "NAME", "name of the cluster (default locks)")
+	textVar(fs, &f.out, "out", "FILE", "without DIR: file to write")
+	textVar(fs, &f.name, "name", "NAME", "name of the cluster (default: that of DIR, or locks)")
 	textVar(fs, &f.nodes, "nodes", "N", "number of nodes on this machine: 1, 3 or 5 (default 3)")
 	fs.Var(listFlag{&f.hosts, "HOST,..."}, "host", "names and addresses of a node; repeat for each node, clients and nodes connect to the first")
 	textVar(fs, &f.target, "target", "TARGET", "how the nodes run: "+strings.Join(deploy.Targets(), ", ")+" (default: you start them yourself)")
@@ -55,12 +67,77 @@ instead, use "ticketing generate --web".`,
 	textVar(fs, &f.dataDir, "data-dir", "DIR", "data directory; a relative path is below the node's directory")
 	fs.BoolVar(&f.certificates, "client-certificates", false, "require a certificate from clients, in addition to their token")
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
-	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages")
+	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages (default with DIR)")
+	textVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file with the URL that gets notifications; - is the standard input")
+	f.registerCAKeys(cmd)
 	return cmd
+}
+
+// initBundle creates a bundle from the flags.
+func initBundle(cmd *cobra.Command, p *program, f initFlags, dir string) error {
+	if cmd.Flags().Changed("out") {
+		return usageFault(cmd, errors.New("--out and DIR exclude each other: with DIR, the file is DIR/cluster.toml"))
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+		return &fault{exitError, fmt.Errorf("%s is not empty", dir),
+			advice{"Nothing was written.", "Choose another directory. To update a bundle, use \"ticketing generate render\"."}}
+	}
+	if whole, err := filepath.Abs(dir); err == nil && f.name == "" {
+		f.name = filepath.Base(whole)
+	}
+	if !cmd.Flags().Changed("http") {
+		f.http = f.tls != deploy.TLSOff // each request contains a token
+	}
+
+	s, err := f.spec()
+	if err != nil {
+		return usageFault(cmd, err)
+	}
+	o, err := f.options(dir)
+	if err == nil && f.webhookFile != "" {
+		o.WebhookURL, err = readWebhookURL(p, f.webhookFile)
+	}
+	if err == nil {
+		err = createBundle(p, s, dir, o)
+	}
+	return generateFault("the configuration", err)
+}
+
+// maxWebhookURL is the size limit of --webhook-url-file, in bytes.
+const maxWebhookURL = 16 << 10
+
+// readWebhookURL reads the URL from a file or the standard input. It is a secret, so it can't be an argument.
+func readWebhookURL(p *program, name string) (string, error) {
+	if strings.Contains(name, "://") {
+		return "", errors.New("--webhook-url-file takes a file, because other users can see arguments: write the URL into one, or use - and a pipe")
+	}
+
+	var data []byte
+	var err error
+	if name == "-" {
+		if isTerminalStream(p.stdin) {
+			fmt.Fprintln(p.stderr, "Enter the webhook's URL, and then press Ctrl-D:")
+		}
+		data, err = io.ReadAll(io.LimitReader(p.stdin, maxWebhookURL+1))
+	} else {
+		data, err = input.ReadBytes(name, maxWebhookURL)
+	}
+	if err != nil {
+		return "", fmt.Errorf("--webhook-url-file: %w", err)
+	}
+
+	text, err := input.Decode(data)
+	if err != nil || len(data) > maxWebhookURL || !config.ValidWebhookURL(string(text)) {
+		return "", errors.New("invalid URL in --webhook-url-file: write one line that starts with https:// or http://")
+	}
+	return input.Trim(string(text)), nil
 }
 
 // initSpec writes a cluster.toml file from the flags.
 func initSpec(cmd *cobra.Command, p *program, f initFlags) error {
+	if f.caKeys != "" || f.webhookFile != "" {
+		return usageFault(cmd, errors.New("--ca-keys and --webhook-url-file need the argument DIR, because cluster.toml has no secrets"))
+	}
 	if _, err := os.Lstat(f.out); err == nil {
 		return &fault{exitError, fmt.Errorf("%s already exists", f.out), advice{"Nothing was written.", "Edit the file, or choose another name with --out."}}
 	}
@@ -74,20 +151,18 @@ func initSpec(cmd *cobra.Command, p *program, f initFlags) error {
 	}
 	text, err := s.Format()
 	if err == nil {
-		err = writeNew(f.out, text)
+		err = writeNew(f.out, text, 0o644)
 	}
 	if err != nil {
 		return generateFault(f.out, err)
 	}
-	for _, n := range notes {
-		fmt.Fprintln(p.stderr, "note:", printable(n.String()))
-	}
+	printNotes(p, notes)
 	return printText(p.stdout, "Wrote %s. Edit it if necessary, then create the bundle:\n\n  %s generate render %s", f.out, programName(), f.out)
 }
 
 // writeNew writes a new file. It fails if the file exists.
-func writeNew(name string, data []byte) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+func writeNew(name string, data []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ fingerprint.`,
 			if err != nil {
 				return generateFault(args[0], err)
 			}
-			after, err := bundleOf(args[1], before)
+			after, err := bundleOf(args[1], before, args[0])
 			if err != nil {
 				return generateFault(args[1], err)
 			}
@@ -99,18 +99,17 @@ fingerprint.`,
 }
 
 // bundleOf reads a bundle. If name is a cluster.toml file, it renders the bundle from it, with the keys and
-// tokens of keep.
-func bundleOf(name string, keep *deploy.Bundle) (*deploy.Bundle, error) {
+// tokens of keep, which is in dir.
+func bundleOf(name string, keep *deploy.Bundle, dir string) (*deploy.Bundle, error) {
 	if !strings.HasSuffix(name, ".toml") {
 		return deploy.Load(name)
 	}
-	s, err := readSpec(name)
+	source, err := readSpec(name)
 	if err != nil {
 		return nil, err
 	}
-	o := renderOptions()
-	o.Keep = keep
-	return deploy.Render(s, o)
+	c, err := source.update(keep, dir, renderOptions())
+	return c.Bundle, err
 }
 
 func printDiff(p *program, list []deploy.Difference) error {

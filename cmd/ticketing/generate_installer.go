@@ -1,0 +1,125 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// installerMode keeps an installer from other users, because it contains secrets.
+const installerMode = 0o600
+
+// installerFlags are the flags of generate installer.
+type installerFlags struct {
+	client, user, program, out string
+	noProgram                  bool
+}
+
+func newGenerateInstaller(p *program) *cobra.Command {
+	var f installerFlags
+	cmd := &cobra.Command{
+		Use:   "installer DIR {ID | --client NAME}",
+		Short: "Print one script that installs a node or a client",
+		Long: `Prints a shell script that contains this program and the files of one node or client. Pipe it into
+sh on that machine. It checks that it has arrived whole, and leaves no other copy of its secrets.
+
+For a node, it installs and starts the service. With the target deb, it contains no program: install
+the package first, or name it with --program.
+
+For a client, it installs /usr/local/bin/ticketing and /etc/ticketing-client/NAME.json, and prints the
+lines for a crontab. For a user other than root, these are in ~/.local/bin and ~/.config/ticketing.`,
+		Example: `  ticketing generate installer orders a | ssh root@a.example.com sh
+  ticketing generate installer orders --client web | ssh web1.example.com sudo sh
+  ticketing generate installer orders b --program build/ticketing-arm64 --out install-b.sh`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if f.client != "" {
+				return exactArgs("DIR")(cmd, args)
+			}
+			if f.user != "" {
+				return usageFault(cmd, errors.New("--user needs --client"))
+			}
+			return exactArgs("DIR", "ID")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.out == "" && isTerminalStream(p.stdout) {
+				return usageFault(cmd, errors.New("the installer contains secrets, and is not printed on a terminal: add | ssh root@HOST sh, or use --out"))
+			}
+			script, err := f.script(args[0], args[1:])
+			if err != nil {
+				return generateFault(args[0], err)
+			}
+			return f.write(p, script)
+		},
+	}
+	fs := cmd.Flags()
+	textVar(fs, &f.client, "client", "NAME", "install this client instead of a node")
+	textVar(fs, &f.user, "user", "NAME", "with --client: account that runs the jobs and owns the file (default: the one that installs)")
+	textVar(fs, &f.program, "program", "FILE", "program for Linux, or .deb or .rpm package, to install (default: this program)")
+	fs.BoolVar(&f.noProgram, "no-program", false, "leave the program out, because the machine has it")
+	textVar(fs, &f.out, "out", "FILE", "write the script to a new file instead; it deletes itself after the installation")
+	notBoth(cmd, "program", "no-program")
+	return cmd
+}
+
+// script returns the installer of the client, or else of the node with the one ID.
+func (f *installerFlags) script(dir string, ids []string) ([]byte, error) {
+	b, err := deploy.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := b.Spec()
+	if err != nil {
+		return nil, err
+	}
+
+	name, err := f.programFile(s)
+	var program []byte
+	if err == nil && name != "" {
+		program, err = input.ReadBytes(name, deploy.MaxProgram)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the program: %w", err)
+	}
+
+	var script []byte
+	if f.client != "" {
+		script, err = b.ClientInstaller(f.client, f.user, program)
+	} else {
+		script, err = b.NodeInstaller(ids[0], program)
+	}
+	if errors.Is(err, deploy.ErrNoProgram) {
+		return nil, fmt.Errorf("%s %w: name a build for Linux with --program, or use --no-program", name, err)
+	}
+	return script, err
+}
+
+// programFile returns the program or package for the installer, or "" for none.
+func (f *installerFlags) programFile(s deploy.Spec) (string, error) {
+	usesPackage := f.client == "" && s.Target == deploy.TargetDeb
+	if f.program != "" || f.noProgram || usesPackage {
+		return f.program, nil
+	}
+	return os.Executable()
+}
+
+func (f *installerFlags) write(p *program, script []byte) error {
+	if f.out != "" {
+		return generateFault(f.out, writeNew(f.out, script, installerMode))
+	}
+
+	// The shell creates a file for ">" that other users can read.
+	if file, ok := p.stdout.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			if err := file.Chmod(installerMode); err != nil {
+				return generateFault(file.Name(), err)
+			}
+		}
+	}
+	_, err := p.stdout.Write(script)
+	return printed(err)
+}

@@ -1,0 +1,233 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+func newGenerateRender(p *program) *cobra.Command {
+	var out string
+	var f changeFlags
+	cmd := &cobra.Command{
+		Use:   "render DIR|FILE",
+		Short: "Update a bundle after an edit, or create one from a cluster.toml",
+		Long: `Updates the bundle in DIR after you have edited its cluster.toml. Its keys, tokens and
+certificates are kept, and everything else is updated to match the file.
+
+With a FILE outside a bundle, it creates or updates the bundle that the file describes. The default
+directory has the cluster's name and is next to the file. A file that lacks a change that was made
+in the bundle is refused.`,
+		Example: `  ticketing generate render orders
+  ticketing generate render cluster.toml --out /srv/secrets/orders`,
+		Args: exactArgs("DIR or FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			source, err := readSpec(args[0])
+			if err == nil {
+				err = render(cmd.Context(), p, source, out, &f)
+			}
+			return generateFault(source.file, err)
+		},
+	}
+	textVar(cmd.Flags(), &out, "out", "DIR", "directory of the bundle: new, empty, or an earlier bundle of this cluster")
+	f.register(cmd)
+	return cmd
+}
+
+// specSource is a cluster.toml that was read.
+type specSource struct {
+	spec   deploy.Spec
+	file   string
+	bundle string // the bundle that has the file at its top, or ""
+	marked bool   // it is the file of a bundle, or a copy of that
+}
+
+// readSpec reads a cluster.toml. For a directory, that is the file in it.
+func readSpec(name string) (specSource, error) {
+	source := specSource{file: name}
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		source.file = filepath.Join(name, deploy.SpecFile)
+	}
+	if dir := filepath.Dir(source.file); deploy.IsBundle(dir) {
+		source.bundle = dir
+	}
+
+	data, err := input.ReadBytes(source.file, deploy.MaxSpec)
+	if err != nil {
+		return source, err
+	}
+	source.marked = source.bundle != "" || deploy.HasBundleMark(data)
+	source.spec, err = deploy.ParseSpec(data)
+	return source, err
+}
+
+// update renders the bundle in a directory from the file, without writing it.
+func (s specSource) update(b *deploy.Bundle, dir string, o deploy.Options) (deploy.Change, error) {
+	file, errFile := os.Stat(s.file)
+	own, errOwn := os.Stat(filepath.Join(dir, deploy.SpecFile))
+	if errFile == nil && errOwn == nil && os.SameFile(file, own) {
+		return deploy.Update(b, s.spec, o)
+	}
+	return deploy.UpdateFromCopy(b, s.spec, o)
+}
+
+// render creates or updates a bundle, and prints the next steps. out may be empty.
+func render(ctx context.Context, p *program, source specSource, out string, f *changeFlags) error {
+	if _, err := source.spec.Check(); err != nil {
+		return err // check this before dir, which may contain the name from the spec
+	}
+	dir := cmp.Or(out, source.bundle, filepath.Join(filepath.Dir(source.file), source.spec.Name))
+	o, err := f.options(dir)
+	if err != nil {
+		return err
+	}
+
+	kept, err := deploy.Load(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if isNew := err != nil || len(kept.Files) == 0; isNew {
+		if source.marked {
+			return secondClusterFault(fmt.Errorf("%s comes from a bundle, but %s is none", source.file, dir))
+		}
+		if f.apply {
+			return errors.New("--apply needs running nodes, and this bundle is new: leave it out")
+		}
+		return createBundle(p, source.spec, dir, o)
+	}
+
+	name, err := kept.Name()
+	if err != nil {
+		return err
+	}
+	if name != source.spec.Name {
+		return fmt.Errorf("%s is the bundle of another cluster: %q: keep that name, or choose another directory with --out", dir, name)
+	}
+	c, err := source.update(kept, dir, o)
+	if err != nil {
+		return err
+	}
+	return f.write(ctx, p, dir, kept, c)
+}
+
+func secondClusterFault(err error) *fault {
+	return &fault{exitError, err, advice{
+		"Nothing was changed. This would create a second cluster, with new CAs and tokens.",
+		"To update the cluster, name its bundle: ticketing generate render DIR\n" +
+			"For a second cluster, put a copy of the file outside the bundle, and delete the comments at its top.",
+	}}
+}
+
+// enclosingBundle returns the bundle that a path is in, or "".
+func enclosingBundle(name string) string {
+	name, err := filepath.Abs(name)
+	if err != nil {
+		return ""
+	}
+	for dir := filepath.Dir(name); dir != name; name, dir = dir, filepath.Dir(dir) {
+		if deploy.IsBundle(dir) {
+			return dir
+		}
+	}
+	return ""
+}
+
+// createBundle writes the bundle of a new cluster, and prints the next steps.
+func createBundle(p *program, s deploy.Spec, dir string, o deploy.Options) error {
+	if outer := enclosingBundle(dir); outer != "" {
+		return secondClusterFault(fmt.Errorf("%s is inside the bundle %s", dir, outer))
+	}
+	b, err := deploy.Render(s, o)
+	if err != nil {
+		return err
+	}
+	if err := b.Write(dir); err != nil {
+		return err
+	}
+	if s, err = b.Spec(); err != nil { // with its defaults
+		return err
+	}
+
+	printNotes(p, b.Notes)
+	fmt.Fprintf(p.stdout, "Bundle %s: a new cluster with %s, %s and %s.\n", dir,
+		plural(len(s.Nodes), "node"), plural(len(s.Clients), "client"), plural(len(s.Admins), "console user"))
+	fmt.Fprintln(p.stdout, "It contains keys and tokens. Store it as you store passwords.")
+	if o.CAKeys != "" {
+		fmt.Fprintf(p.stdout, "The keys of the CAs are in %s. Keep them offline.\n", o.CAKeys)
+	} else {
+		fmt.Fprintf(p.stdout, "Move the keys of the CAs offline: %s\n", filepath.Join(dir, "ca", "*-key.pem"))
+	}
+	switch s.Target {
+	case "":
+		printManualStart(p.stdout, b, s, dir)
+	case deploy.TargetSystemd, deploy.TargetDeb:
+		printInstallers(p.stdout, s, dir)
+	}
+	return printText(p.stdout, "\n%s says how to install and operate the cluster. Make all later changes in %s.",
+		filepath.Join(dir, "README.md"), filepath.Join(dir, deploy.SpecFile))
+}
+
+func printNotes(p *program, notes []deploy.Note) {
+	for _, n := range notes {
+		fmt.Fprintln(p.stderr, "note:", printable(n.String()))
+	}
+}
+
+// printInstallers prints the commands that install the nodes as services.
+func printInstallers(w io.Writer, s deploy.Spec, dir string) {
+	if s.Target == deploy.TargetDeb {
+		fmt.Fprint(w, "\nInstall the package on each machine, or add --program FILE.deb below.")
+	}
+	fmt.Fprint(w, "\nInstall the nodes, and check them:\n\n")
+	for _, n := range s.Nodes {
+		shell := "ssh root@" + n.Hosts[0] + " sh"
+		if s.Local() {
+			shell = "sudo sh"
+		}
+		fmt.Fprintf(w, "  %s generate installer %s %s | %s\n", programName(), dir, n.ID, shell)
+	}
+	fmt.Fprintf(w, "  %s apply %s\n", programName(), dir)
+	fmt.Fprintf(w, "\nConnect a machine that runs jobs:\n\n  %s generate installer %s --client %s | ssh root@HOST sh\n",
+		programName(), dir, s.Clients[0].Name)
+}
+
+// printManualStart prints how to start and use a cluster without a target.
+func printManualStart(w io.Writer, b *deploy.Bundle, s deploy.Spec, dir string) {
+	where := "each in its own terminal"
+	if !s.Local() {
+		where = "each on its machine, after you have copied the bundle's directory of that node there"
+	}
+	fmt.Fprintf(w, "\nStart the nodes, %s:\n\n", where)
+	for _, n := range s.Nodes {
+		fmt.Fprintf(w, "  %s serve --config %s\n", programName(), filepath.Join(dir, "nodes", n.ID, "ticketing.toml"))
+	}
+	fmt.Fprint(w, "\nTake a lock:\n\n")
+	if strings.Contains(programName(), "/") {
+		fmt.Fprintf(w, "  export TICKETING=%s\n", programName())
+	}
+	fmt.Fprintf(w, "  %s order-42 -- echo it works\n", filepath.Join(dir, "clients", s.Clients[0].Name, "acquire.sh"))
+	user := s.Admins[0].Name
+	fmt.Fprintf(w, "\nOpen the console at %s/ and sign in as %s with the token in %s.\n", s.Console(), user, filepath.Join(dir, "admins", user, "admin-token"))
+	if b.File("monitoring/metrics-token") == nil {
+		return
+	}
+
+	ca := ""
+	if b.File("monitoring/ca.pem") != nil {
+		ca = " --cacert " + filepath.Join(dir, "monitoring", "ca.pem")
+	}
+	// The token goes through a pipe, because other users of the machine can see a command's arguments.
+	fmt.Fprintf(w, "\nRead the metrics:\n\n  echo \"Authorization: Bearer $(cat %s)\" | curl%s -H @- %s/metrics\n",
+		filepath.Join(dir, "monitoring", "metrics-token"), ca, s.Console())
+}

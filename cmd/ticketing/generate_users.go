@@ -1,0 +1,86 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/deploy"
+)
+
+func newGenerateAddClient(p *program) *cobra.Command {
+	var prefixes []string
+	cmd := &cobra.Command{
+		Use:   "add-client DIR NAME [--prefix PREFIX]",
+		Short: "Add a client, such as a team or a program, to a bundle",
+		Long: `Adds a client to the bundle's cluster.toml, and creates its token and its client.json.
+
+With --prefix, the client may use the namespace with that prefix. If there is none, it is created,
+and then no other client can acquire these keys. This also works for a client that exists.`,
+		Example: `  ticketing generate add-client orders billing --prefix billing/
+  ticketing generate verify orders`,
+		Args: exactArgs("DIR", "NAME"),
+	}
+	cmd.Flags().Var(listFlag{&prefixes, "PREFIX"}, "prefix", "start of the keys that the client may use; repeatable")
+	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		return deploy.AddClient(b, deploy.Client{Name: args[0]}, prefixes, o)
+	})
+}
+
+func newGenerateRemoveClient(p *program) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "remove-client DIR NAME",
+		Short: "Remove a client from a bundle",
+		Long: `Removes a client from the bundle's cluster.toml, and deletes its token. Its namespaces stay, so that
+their keys don't open to other clients.`,
+		Example: "  ticketing generate remove-client orders billing",
+		Args:    exactArgs("DIR", "NAME"),
+	}
+	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		return deploy.RemoveClient(b, args[0], o)
+	})
+}
+
+func newGenerateAddAdmin(p *program) *cobra.Command {
+	var a deploy.Admin
+	var manages []string
+	cmd := &cobra.Command{
+		Use:   "add-admin DIR NAME --role ROLE [--manages PREFIX]",
+		Short: "Add a console user to a bundle",
+		Long: `Adds a user of the console to the bundle's cluster.toml, and creates the user's token.
+
+A user with the role admin also gets an operator certificate, for apply. Only that
+needs the CA keys. Without them, the user gets the token alone.`,
+		Example: `  ticketing generate add-admin orders alice --role viewer
+  ticketing generate verify orders`,
+		Args: exactArgs("DIR", "NAME"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if a.Role == "" {
+				return usageFault(cmd, errors.New("missing --role: use viewer, operator or admin"))
+			}
+			return nil
+		},
+	}
+	textVar(cmd.Flags(), &a.Role, "role", "ROLE", "viewer, operator or admin")
+	managesFlag(cmd, &manages)
+	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		a.Name = args[0]
+		if manages != nil {
+			a.Manages = &manages
+		}
+		return deploy.AddAdmin(b, a, o)
+	})
+}
+
+func newGenerateRemoveAdmin(p *program) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "remove-admin DIR NAME",
+		Short:   "Remove a console user from a bundle",
+		Long:    `Removes a user of the console from the bundle's cluster.toml, and deletes the user's directory.`,
+		Example: "  ticketing generate remove-admin orders alice",
+		Args:    exactArgs("DIR", "NAME"),
+	}
+	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		return deploy.RemoveAdmin(b, args[0], o)
+	})
+}

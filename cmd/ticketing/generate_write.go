@@ -1,0 +1,180 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/deploy"
+)
+
+// maxListedChanges is the number of changed files up to which a command lists them.
+const maxListedChanges = 12
+
+// changeFlags are the flags of all commands that change a bundle.
+type changeFlags struct {
+	caKeys string
+	apply  bool
+}
+
+func (f *changeFlags) register(cmd *cobra.Command) {
+	f.registerCAKeys(cmd)
+}
+
+func (f *changeFlags) registerCAKeys(cmd *cobra.Command) {
+	textVar(cmd.Flags(), &f.caKeys, "ca-keys", "DIR", "directory outside the bundle in which the keys of the CAs are read and stored")
+}
+
+// options returns the options for rendering the bundle in dir.
+func (f *changeFlags) options(dir string) (deploy.Options, error) {
+	o := renderOptions()
+	if f.caKeys == "" {
+		return o, nil
+	}
+
+	bundle, errBundle := filepath.Abs(dir)
+	keys, errKeys := filepath.Abs(f.caKeys)
+	if err := errors.Join(errBundle, errKeys); err != nil {
+		return o, err
+	}
+	below, err := filepath.Rel(bundle, keys)
+	isInside := err == nil && filepath.IsLocal(below)
+	if isInside || enclosingBundle(realPath(keys)) != "" {
+		return o, fmt.Errorf("--ca-keys %s is inside a bundle: name a directory elsewhere, or leave the flag out", f.caKeys)
+	}
+	o.CAKeys = f.caKeys
+	return o, nil
+}
+
+// realPath returns a path without symbolic links, if it exists.
+func realPath(name string) string {
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return resolved
+	}
+	return name
+}
+
+// bundleChange computes a change of a bundle. args are the command's arguments after the bundle's directory.
+type bundleChange func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error)
+
+// bundleCommand completes a command that changes the bundle in its first argument.
+func bundleCommand(p *program, cmd *cobra.Command, change bundleChange) *cobra.Command {
+	var f changeFlags
+	f.register(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return generateFault(args[0], f.change(cmd.Context(), p, args[0], args[1:], change))
+	}
+	return cmd
+}
+
+func (f *changeFlags) change(ctx context.Context, p *program, dir string, args []string, change bundleChange) error {
+	b, err := deploy.Load(dir)
+	if err != nil {
+		return err
+	}
+	o, err := f.options(dir)
+	if err != nil {
+		return err
+	}
+
+	c, err := change(b, args, o)
+	if errors.Is(err, deploy.ErrNoCAKey) && f.caKeys != "" {
+		return &fault{exitError, err, advice{"Nothing was changed.", f.caKeys + " has no file *-key.pem with that key. Check the path."}}
+	}
+	if err != nil {
+		return err
+	}
+	return f.write(ctx, p, dir, b, c)
+}
+
+// write writes a changed bundle, and prints the changed files and the next steps.
+func (f *changeFlags) write(ctx context.Context, p *program, dir string, before *deploy.Bundle, c deploy.Change) error {
+	if f.apply && len(c.Steps) > 0 && !c.StartsWithApply() {
+		return &fault{exitError, errors.New("--apply is not possible, because this change begins with another step"),
+			advice{"Nothing was changed.", "Leave it out, and follow the steps that the command prints."}}
+	}
+	list := deploy.Diff(before, c.Bundle)
+	if err := c.Bundle.Write(dir); err != nil {
+		return err
+	}
+
+	printNotes(p, c.Bundle.Notes)
+	printChanges(p, dir, list)
+	if f.caKeys != "" && before.HasCAKeys() {
+		fmt.Fprintf(p.stdout, "The keys of the CAs have moved to %s.\n", printable(f.caKeys))
+	}
+
+	steps := c.Steps
+	if len(list) == 0 {
+		steps = nil
+	}
+	f.printSteps(p, dir, steps)
+	return nil
+}
+
+func printChanges(p *program, dir string, list []deploy.Difference) {
+	switch {
+	case len(list) == 0:
+		fmt.Fprintf(p.stdout, "%s is up to date: nothing was changed\n", printable(dir))
+	case len(list) > maxListedChanges:
+		printChangedDirectories(p, dir, list)
+	default:
+		for _, d := range list {
+			fmt.Fprintf(p.stdout, "%-8s %s\n", d.What, printable(filepath.Join(dir, d.Path)))
+		}
+	}
+}
+
+// printChangedDirectories prints one line for the files of each node, client or user that changed in the same way.
+func printChangedDirectories(p *program, dir string, list []deploy.Difference) {
+	type group struct{ what, dir string }
+	var order []group
+	files := map[group][]string{}
+	for _, d := range list {
+		g := group{d.What, d.Path}
+		if parts := strings.Split(d.Path, "/"); len(parts) > 2 {
+			g.dir = parts[0] + "/" + parts[1]
+		}
+		if files[g] == nil {
+			order = append(order, g)
+		}
+		files[g] = append(files[g], d.Path)
+	}
+
+	for _, g := range order {
+		text := filepath.Join(dir, files[g][0])
+		if n := len(files[g]); n > 1 {
+			text = fmt.Sprintf("%s: %d files", filepath.Join(dir, g.dir), n)
+		}
+		fmt.Fprintf(p.stdout, "%-8s %s\n", g.what, printable(text))
+	}
+}
+
+// inSteps matches what the steps of a change leave to the command: the bundle's directory and the program's name.
+var inSteps = regexp.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
+
+func (f *changeFlags) printSteps(p *program, dir string, steps []string) {
+	if len(steps) == 0 {
+		return
+	}
+	fill := func(match string) string {
+		if match == "DIR" {
+			return filepath.Clean(dir)
+		}
+		return programName() + strings.TrimPrefix(match, "ticketing")
+	}
+
+	fmt.Fprint(p.stdout, "\nNext steps, in this order:\n\n")
+	for i, step := range steps {
+		step = inSteps.ReplaceAllStringFunc(step, fill)
+		if f.caKeys != "" && strings.Contains(step, "generate rotate-ca") {
+			step += " --ca-keys " + f.caKeys
+		}
+		fmt.Fprintf(p.stdout, "  %d. %s\n", i+1, step)
+	}
+}

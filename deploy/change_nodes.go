@@ -1,0 +1,152 @@
+package deploy
+
+import (
+	"fmt"
+	"slices"
+)
+
+// AddNode adds a node to a bundle. The steps add it to the running cluster. By default, its ports
+// and data directory are those of the first node.
+func AddNode(b *Bundle, n Node, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	if len(s.Nodes) > 0 {
+		n.inherit(&s.Nodes[0])
+	}
+	if s.has(TargetCompose, TargetKubernetes) && len(n.Hosts) == 0 {
+		n.Hosts = []string{n.ID} // a container gets its address from its platform
+	}
+	s.Nodes = append(s.Nodes, n)
+	s = s.withDefaults()
+
+	i := len(s.Nodes) - 1
+	start := s.startStep(i)
+	return withNodes(b, s, o, []string{start, applyStep}, append([]string{start}, s.joinSteps(i)...))
+}
+
+// inherit fills in the ports and the data directory of another node.
+func (n *Node) inherit(from *Node) {
+	fill(&n.ClientPort, from.ClientPort)
+	fill(&n.RaftPort, from.RaftPort)
+	fill(&n.AdminPort, from.AdminPort)
+	fill(&n.HTTPPort, from.HTTPPort)
+	fill(&n.DataDir, from.DataDir)
+}
+
+// RemoveNode removes a node from a bundle. The steps remove it from the running cluster. The bundle
+// never accepts its ID again.
+func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
+	s, i, err := b.specWith(id)
+	if err != nil {
+		return Change{}, err
+	}
+	if s.inPods() && i < len(s.Nodes)-1 {
+		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: to replace node %s, use add-node with --replace", id)
+	}
+	o.change.remove = id
+	byHand := s.removeSteps(i)
+	s.Nodes = slices.Delete(s.Nodes, i, i+1)
+	return withNodes(b, s, o, []string{applyStep, stopStep(id)}, byHand)
+}
+
+// ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
+// its ports, data directory and settings, and its addresses if n has no hosts.
+func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
+	s, i, err := b.specWith(id)
+	if err != nil {
+		return Change{}, err
+	}
+	old, byHand := s.Nodes[i], s.removeSteps(i)
+	n.inherit(&old)
+	if n.Settings == nil {
+		n.Settings = old.Settings
+	}
+	if len(n.Hosts) == 0 {
+		n.Hosts, n.SANs, n.Address, n.Gateway, n.DNS = old.Hosts, old.SANs, old.Address, old.Gateway, old.DNS
+		fill(&n.Listen, old.Listen)
+	}
+	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID
+	s = s.withDefaults()
+
+	withApply := []string{s.startStep(i), applyStep, stopStep(id)}
+	if s.Nodes[i].raftAddr() == old.raftAddr() {
+		withApply = []string{stopStep(id) + " If its machine is used again, delete its configuration and data there.", s.startStep(i), applyStep}
+	}
+	if !s.has(TargetKubernetes) {
+		byHand = append(byHand, s.startStep(i))
+	}
+	return withNodes(b, s, o, withApply, append(byHand, s.joinSteps(i)...))
+}
+
+// startStep returns the step that starts the new node i.
+func (s *Spec) startStep(i int) string {
+	n := &s.Nodes[i]
+	switch s.Target {
+	case TargetSystemd, TargetDeb:
+		return fmt.Sprintf("Install node %[1]s: ticketing generate installer DIR %[1]s | ssh root@%s sh", n.ID, n.host())
+	case TargetAppliance:
+		return fmt.Sprintf("Start a new appliance with DIR/%s/%s.", nodeDir(n.ID), volumeFile)
+	case TargetCompose:
+		return fmt.Sprintf("Start node %[1]s: mkdir -p DIR/data/%[1]s && docker compose -f DIR/compose.yaml up -d --no-deps %[1]s", n.ID)
+	case TargetKubernetes:
+		return fmt.Sprintf("Start node %s. This restarts no other node: kubectl apply -k DIR/", n.ID)
+	}
+	return fmt.Sprintf("Start node %s on its machine: ticketing serve --config DIR/%s/ticketing.toml", n.ID, nodeDir(n.ID))
+}
+
+// joinSteps returns the steps that make node i a voter without "ticketing apply".
+func (s *Spec) joinSteps(i int) []string {
+	id := s.Nodes[i].ID
+	raft, client, admin := s.addresses(i)
+	add := fmt.Sprintf("cluster members add %s --raft %s --client %s --admin %s", id, shellQuoted(raft), shellQuoted(client), shellQuoted(admin))
+	return []string{
+		fmt.Sprintf("When node %s runs, add it: %s", id, add),
+		fmt.Sprintf("When \"cluster status\" says that it has no vote yet: cluster members promote %s", id),
+	}
+}
+
+func stopStep(id string) string {
+	return fmt.Sprintf("Stop node %s if it still runs, and never start it again.", id)
+}
+
+// specWith returns the bundle's Spec and the position of a node in it.
+func (b *Bundle) specWith(id string) (Spec, int, error) {
+	s, err := b.Spec()
+	i := s.index(id)
+	if err == nil && i < 0 {
+		err = fmt.Errorf("no node %q in the bundle", id)
+	}
+	return s, i, err
+}
+
+// removeSteps returns the steps that remove node i from the running cluster.
+func (s *Spec) removeSteps(i int) []string {
+	id := s.Nodes[i].ID
+	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\". DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
+	if s.has(TargetKubernetes) {
+		return append(steps, s.podSteps(i)...)
+	}
+	return append(steps, stopStep(id))
+}
+
+// withNodes renders a bundle again with other nodes. The steps for the running cluster depend on whether
+// "ticketing apply" can change its members.
+func withNodes(b *Bundle, s Spec, o Options, withApply, byHand []string) (Change, error) {
+	o.Keep = b
+	out, err := Render(s, o)
+	if err != nil {
+		return Change{}, err
+	}
+
+	steps := withApply
+	if !out.canApply(&s) {
+		steps = append(byHand, "When it suits you, give the other nodes the new list of members. "+s.installStep(false))
+	}
+	steps = append(steps, clientsStep)
+	if s.metrics() && !s.has(TargetKubernetes) {
+		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, and reload it.")
+	}
+	return Change{out, steps}, nil
+}

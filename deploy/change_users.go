@@ -1,0 +1,144 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+)
+
+// AddClient adds a client to a bundle, and lets it use the namespaces with some prefixes. It creates those
+// that don't exist.
+func AddClient(b *Bundle, c Client, prefixes []string, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	if slices.Contains(s.Clients, c) && prefixes == nil {
+		return Change{}, fmt.Errorf("the bundle already has the client %q: to replace its token, use rotate-token", c.Name)
+	}
+
+	if !slices.Contains(s.Clients, c) {
+		s.Clients = append(s.Clients, c)
+	}
+	for _, prefix := range prefixes {
+		s.admit(c.Name, prefix)
+	}
+	return updateSpec(b, s, o, s.deliverStep(c.Name))
+}
+
+// deliverStep returns the step that brings a client its file.
+func (s *Spec) deliverStep(client string) string {
+	file := fmt.Sprintf("DIR/%s/%s", clientDir(client), clientfile.Name)
+	if s.has(TargetCompose, TargetKubernetes) {
+		return "Give the client " + file + "."
+	}
+	return fmt.Sprintf("Give the client %s. For each of its machines: ticketing generate installer DIR --client %s | ssh root@HOST sh", file, client)
+}
+
+// namespaceTables returns the tables [[settings.namespace]]. A change of a table changes the Spec.
+func (s *Spec) namespaceTables() (tables []map[string]any) {
+	list, _ := s.Settings[namespaceSetting].([]any)
+	for _, item := range list {
+		if table, ok := item.(map[string]any); ok {
+			tables = append(tables, table)
+		}
+	}
+	return tables
+}
+
+// admit lets a client acquire the keys with a prefix.
+func (s *Spec) admit(client, prefix string) {
+	for _, table := range s.namespaceTables() {
+		if table["prefix"] != prefix {
+			continue
+		}
+		removeName(table, "observers", client)
+		// Without a list, the namespace admits all clients, and a list would shut the others out.
+		clients, isListed := table["clients"].([]any)
+		if isListed && !slices.Contains(clients, any(client)) {
+			table["clients"] = append(clients, client)
+		}
+		return
+	}
+
+	list, _ := s.Settings[namespaceSetting].([]any)
+	settings := map[string]any{}
+	maps.Copy(settings, s.Settings)
+	settings[namespaceSetting] = append(list, map[string]any{"prefix": prefix, "clients": []any{client}})
+	s.Settings = settings
+}
+
+// removeName removes a name from a list in a table. An empty list stays, because a namespace without
+// one would be open to all clients.
+func removeName(table map[string]any, list, name string) {
+	if names, ok := table[list].([]any); ok {
+		table[list] = slices.DeleteFunc(names, func(other any) bool { return other == name })
+	}
+}
+
+// RemoveClient removes a client from a bundle and from its namespaces. The namespaces stay.
+func RemoveClient(b *Bundle, name string, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	i := slices.Index(s.Clients, Client{name})
+	if i < 0 {
+		return Change{}, fmt.Errorf("no client %q in the bundle", name)
+	}
+
+	s.Clients = slices.Delete(s.Clients, i, i+1)
+	for _, table := range s.namespaceTables() {
+		removeName(table, "clients", name)
+		removeName(table, "observers", name)
+	}
+	return updateSpec(b, s, o)
+}
+
+func (s *Spec) adminIndex(name string) int {
+	return slices.IndexFunc(s.Admins, func(a Admin) bool { return a.Name == name })
+}
+
+// AddAdmin adds a user of the console to a bundle.
+func AddAdmin(b *Bundle, a Admin, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	if s.adminIndex(a.Name) >= 0 {
+		return Change{}, fmt.Errorf("the bundle already has the user %q: to change the role, edit the bundle's %s and render it", a.Name, SpecFile)
+	}
+
+	s.Admins = append(s.Admins, a)
+	return updateSpec(b, s, o, fmt.Sprintf("Give %s the directory DIR/%s. The token in admin-token signs in to the console.", a.Name, adminDir(a.Name)))
+}
+
+// RemoveAdmin removes a user of the console from a bundle.
+func RemoveAdmin(b *Bundle, name string, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	i := s.adminIndex(name)
+	if i < 0 {
+		return Change{}, fmt.Errorf("no user %q in the bundle", name)
+	}
+
+	s.Admins = slices.Delete(s.Admins, i, i+1)
+	c, err := updateSpec(b, s, o)
+	if err != nil {
+		return Change{}, err
+	}
+	if b.hasOperator() && !c.Bundle.hasOperator() {
+		return Change{}, fmt.Errorf("%s has the only operator certificate in the bundle, and nobody could apply the change: "+
+			"add --ca-keys, so that the other users with the role admin get one", name)
+	}
+	return c, nil
+}
+
+// hasOperator reports whether a user's directory has an operator certificate.
+func (b *Bundle) hasOperator() bool {
+	return slices.ContainsFunc(b.below("admins"), func(name string) bool { return b.lookup(adminDir(name)+"/operator.pem") != nil })
+}

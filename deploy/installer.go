@@ -1,0 +1,201 @@
+package deploy
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"debug/elf"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+)
+
+const (
+	// MaxProgram is the maximum size of the program or package in an installer, in bytes.
+	MaxProgram = 256 << 20
+
+	// installerPadding is the number of bytes between an installer's script and its files. A shell that reads
+	// the script from a pipe reads ahead, by up to 64 KiB, and the script reads the rest of the pipe itself.
+	// A here-document needs no padding, but bash would read it one byte at a time.
+	installerPadding = 128 << 10
+	installerMark    = "# FILES"
+	base64Line       = 76
+)
+
+// Names of the program in an installer.
+const (
+	programFile = "ticketing"
+	debFile     = "ticketing.deb"
+	rpmFile     = "ticketing.rpm"
+)
+
+// machines has the output of "uname -m" for the processors of releases, as patterns of the shell.
+var machines = map[elf.Machine]string{elf.EM_X86_64: "x86_64", elf.EM_AARCH64: "aarch64 | arm64"}
+
+// ErrNoProgram means that a file can't be installed as the program.
+var ErrNoProgram = errors.New("is not a program for Linux, nor a .deb or .rpm package")
+
+// installer is the data for the template of an installer.
+type installer struct {
+	Cluster, ClusterID string
+	Node, Client       string // one of them
+	User               string // owns the client's file
+	Key                string // for the client's example
+	Program            string // name of the file with the program, or ""
+	Machine            string // the program runs there; "" if unknown
+	Sum, Mark          string
+
+	files []File
+}
+
+// NodeInstaller returns a shell script that contains the files of a node, installs them and starts the
+// service. program is the program or its package. If it is nil, the machine must have the program.
+func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
+	in, s, err := b.newInstaller(program)
+	if err != nil {
+		return nil, err
+	}
+	dir := nodeDir(id) + "/"
+	isPackage := in.Program == debFile || in.Program == rpmFile
+	switch {
+	case !s.has(TargetSystemd, TargetDeb):
+		return nil, fmt.Errorf("only the targets %s and %s have installers for nodes: the bundle's %s says how to start this cluster", TargetSystemd, TargetDeb, guideFile)
+	case s.index(id) < 0:
+		return nil, fmt.Errorf("no node %q in the bundle: it has %s", id, strings.Join(b.below("nodes"), ", "))
+	case b.lookup(dir+"install.sh") == nil:
+		return nil, fmt.Errorf("%sinstall.sh is missing: render the bundle again", dir)
+	case s.has(TargetDeb) && in.Program == programFile:
+		return nil, fmt.Errorf("the nodes of the target %s run the program of the package: name the .deb or .rpm file, or none", TargetDeb)
+	case s.has(TargetSystemd) && isPackage:
+		return nil, fmt.Errorf("the nodes of the target %s don't use a package: name the program itself", TargetSystemd)
+	}
+
+	in.Node = id
+	for _, f := range b.Files {
+		name, isOfNode := strings.CutPrefix(f.Path, dir)
+		if isOfNode && name != cloudInitFile && !savedName.MatchString(name) {
+			in.files = append(in.files, File{name, f.Mode, f.Data})
+		}
+	}
+	return in.script()
+}
+
+// userName matches the names of accounts that need no quotes in a script.
+var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
+
+// ClientInstaller returns a shell script that installs a client's client.json, and the program unless
+// that is nil. If user is set, that account of the machine owns the file.
+func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, error) {
+	in, s, err := b.newInstaller(program)
+	if err != nil {
+		return nil, err
+	}
+	file := b.lookup(clientDir(name) + "/" + clientfile.Name)
+	switch {
+	case !slices.Contains(s.Clients, Client{name}):
+		return nil, fmt.Errorf("no client %q in the bundle: add it with ticketing generate add-client", name)
+	case file == nil:
+		return nil, fmt.Errorf("%s/%s is missing: render the bundle again, and read its notes", clientDir(name), clientfile.Name)
+	case user != "" && !userName.MatchString(user):
+		return nil, fmt.Errorf("invalid user %q: name an account of the client's machine", user)
+	}
+
+	namespaces, _, _ := s.keyNamespaces()
+	in.Client, in.User, in.Key = name, user, jobKey(namespaces, name)
+	in.files = append(in.files, File{path.Base(file.Path), modeSecret, file.Data})
+	return in.script()
+}
+
+func (b *Bundle) newInstaller(program []byte) (*installer, Spec, error) {
+	r, err := b.Revision()
+	if err != nil {
+		return nil, Spec{}, err
+	}
+	s, err := b.Spec()
+	if err != nil {
+		return nil, Spec{}, err
+	}
+	if _, err := s.Check(); err != nil {
+		return nil, Spec{}, err
+	}
+	if b.Unrendered() {
+		return nil, Spec{}, errors.New("the bundle was edited after it was rendered: run ticketing generate render first")
+	}
+
+	in := &installer{Cluster: s.Name, ClusterID: r.Cluster, Mark: installerMark}
+	if program != nil {
+		err = in.addProgram(program)
+	}
+	return in, s, err
+}
+
+func (in *installer) addProgram(program []byte) error {
+	switch {
+	case bytes.HasPrefix(program, []byte("!<arch>\ndebian-binary")):
+		in.Program = debFile
+	case bytes.HasPrefix(program, []byte("\xed\xab\xee\xdb")):
+		in.Program = rpmFile
+	default:
+		header, err := elf.NewFile(bytes.NewReader(program))
+		if err != nil {
+			return ErrNoProgram
+		}
+		isForLinux := header.OSABI == elf.ELFOSABI_NONE || header.OSABI == elf.ELFOSABI_LINUX
+		if !isForLinux {
+			return ErrNoProgram
+		}
+		in.Program, in.Machine = programFile, machines[header.Machine]
+	}
+	in.files = append(in.files, File{in.Program, modeScript, program})
+	return nil
+}
+
+// script returns the whole installer: the script, the padding, and the files as a .tar.gz in base64.
+func (in *installer) script() ([]byte, error) {
+	archive, err := tarOf(in.files)
+	if err != nil {
+		return nil, err
+	}
+	var packed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // the level is valid
+	_, err = w.Write(archive)
+	if err := errors.Join(err, w.Close()); err != nil {
+		return nil, err
+	}
+
+	in.Sum = sum(packed.Bytes())
+	text, err := expand("installer.sh", in)
+	if err != nil {
+		return nil, err
+	}
+	padding := strings.Repeat("#", base64Line) + "\n"
+	text = append(text, strings.Repeat(padding, installerPadding/base64Line)+installerMark+"\n"...)
+	for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, packed.Bytes()), base64Line) {
+		text = append(append(text, line...), '\n')
+	}
+	return text, nil
+}
+
+// tarOf returns a tar archive with some files.
+func tarOf(files []File) ([]byte, error) {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	for _, f := range files {
+		if err := w.WriteHeader(&tar.Header{Name: f.Path, Mode: int64(f.Mode.Perm()), Size: int64(len(f.Data)), Typeflag: tar.TypeReg}); err != nil {
+			return nil, fmt.Errorf("pack %s: %w", f.Path, err)
+		}
+		if _, err := w.Write(f.Data); err != nil {
+			return nil, fmt.Errorf("pack %s: %w", f.Path, err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		return nil, fmt.Errorf("pack the files: %w", err)
+	}
+	return archive.Bytes(), nil
+}

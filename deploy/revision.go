@@ -1,0 +1,133 @@
+package deploy
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// revisionFormat is the first format of the manifest whose bundles have revisions.
+const revisionFormat = 3
+
+// lacksRevision reports whether an earlier release wrote the manifest.
+func (m *manifest) lacksRevision() bool { return m.Format > 0 && m.Format < revisionFormat }
+
+// ErrNoRevision means that an earlier release made the bundle, and that it was not rendered since.
+var ErrNoRevision = errors.New("an earlier release made this bundle: convert it with ticketing generate render")
+
+// Revision returns the revision of the nodes' files.
+func (b *Bundle) Revision() (revision.Revision, error) {
+	m, err := parseManifest(b.File(manifestFile))
+	if err != nil {
+		return revision.Revision{}, err
+	}
+	if m.Revision.IsZero() {
+		return revision.Revision{}, ErrNoRevision
+	}
+	return m.Revision, m.Revision.Check()
+}
+
+// inRevision reports whether a change of a file makes a new revision.
+//
+// Keys don't count: they change only with their certificates, and operators may remove them after
+// the installation. Neither do the files that contain the revision itself.
+func inRevision(name string) bool {
+	isOfNode := strings.HasPrefix(name, "nodes/") || strings.HasPrefix(name, "pods/")
+	hasRevision := slices.Contains([]string{revision.File, cloudInitFile, volumeFile}, path.Base(name))
+	return isOfNode && !hasRevision && !strings.HasSuffix(name, "-key.pem")
+}
+
+// revisedHashes returns the hashes of the files that make up the manifest's revision.
+func (m *manifest) revisedHashes() map[string]string {
+	hashes := map[string]string{}
+	for _, item := range m.Files {
+		if inRevision(item.Path) {
+			hashes[item.Path] = item.written()
+		}
+	}
+	return hashes
+}
+
+// revise gives each node the revision: a new one if any node's files have changed.
+func (m *maker) revise() error {
+	hashes := map[string]string{}
+	for _, f := range m.out.Files {
+		if inRevision(f.Path) {
+			hashes[f.Path] = sum(f.Data)
+		}
+	}
+
+	m.revision = m.lastRevision()
+	if m.revision.IsZero() || !maps.Equal(hashes, m.before.revisedHashes()) {
+		m.revision = m.revision.Next()
+	}
+	for _, n := range m.s.Nodes {
+		m.out.put(nodeDir(n.ID)+"/"+revision.File, modeOpen, m.revision.Encode())
+	}
+	return nil
+}
+
+// lastRevision returns the revision of the earlier bundle, or the zero value. If the manifest is damaged,
+// the nodes' files have it. Without it, the running cluster would take the bundle for that of another one.
+func (m *maker) lastRevision() revision.Revision {
+	if m.before.Revision.Check() == nil {
+		return m.before.Revision
+	}
+
+	var last revision.Revision
+	for _, id := range m.keep.below("nodes") {
+		r, err := revision.Parse(m.keep.File(nodeDir(id) + "/" + revision.File))
+		if err == nil && r.Number > last.Number {
+			last = r
+		}
+	}
+	return last
+}
+
+// Unrendered reports whether the bundle has edits that its revision lacks: in cluster.toml, in a secret
+// that the nodes get a copy of, or in a node's directory.
+func (b *Bundle) Unrendered() bool {
+	m, err := parseManifest(b.File(manifestFile))
+	if err != nil {
+		return true
+	}
+	s, err := b.Spec()
+	if err != nil || !sameSpec(s, m.Cluster) {
+		return true
+	}
+
+	for name, hash := range m.revisedHashes() {
+		handedOut := b.lookup(name) == nil
+		if !handedOut && sum(b.File(name)) != hash && sum(b.text(name)) != hash {
+			return true
+		}
+	}
+	for _, n := range s.Nodes {
+		provided := nodeDir(n.ID) + "/" + serverCert
+		if s.ownCertificates() && b.lookup(provided) != nil && m.hash(provided) == "" {
+			return true
+		}
+	}
+	return b.hasUnrenderedSecret(&m)
+}
+
+// hasUnrenderedSecret reports whether a secret in the bundle's directory was added, changed or removed.
+func (b *Bundle) hasUnrenderedSecret(m *manifest) bool {
+	if b.lookup(webhookFile) != nil && m.hash(webhookFile) == "" {
+		return true
+	}
+	for _, n := range m.Cluster.Nodes {
+		for _, item := range m.Files {
+			copied := b.lookup(nodeDir(n.ID) + "/" + item.Path)
+			if copied != nil && !bytes.Equal(b.text(copied.Path), b.text(item.Path)) {
+				return true
+			}
+		}
+	}
+	return false
+}
