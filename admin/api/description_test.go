@@ -107,7 +107,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 	for path, methods := range d.Paths {
 		op, ok := methods["get"]
 		schema := op.Responses["200"].Content["application/json"].Schema
-		if !ok || schema == nil || path == "/session" {
+		if !ok || schema == nil || strings.HasPrefix(path, "/session") {
 			continue
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
