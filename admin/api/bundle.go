@@ -38,8 +38,8 @@ type Bundles interface {
 	// Apply validates the files of a request from an operator with this certificate chain. Unless it is a
 	// dry run, it stores them and puts them into effect.
 	Apply(ctx context.Context, request BundleRequest, operator []*x509.Certificate) (BundlePlan, error)
-	// Restart makes the node drain and start again. It returns at once.
-	Restart() error
+	// Restart makes the node drain and start again as soon as answered is closed. It returns at once.
+	Restart(answered <-chan struct{}) error
 	// Restored reports that a backup was restored on this node.
 	Restored()
 }
@@ -201,15 +201,21 @@ func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return a.do(w, r, "restart-node", body, func(context.Context) error {
+	answered := make(chan struct{})
+	defer close(answered)
+	err = a.do(w, r, "restart-node", body, func(context.Context) error {
 		if _, err := a.operatorOf(r); err != nil {
 			return err
 		}
 		if err := checkSpare(a.Node.State().ID, a.members()); err != nil {
 			return err
 		}
-		return a.Bundles.Restart()
+		return a.Bundles.Restart(answered)
 	})
+	if err != nil {
+		return err
+	}
+	return ignored(http.NewResponseController(w).Flush())
 }
 
 // checkSpare returns an error if the cluster has a majority only with this node. A cluster of one voter

@@ -20,7 +20,7 @@ const (
 func (h *Health) AllowsRestart() bool {
 	harmless := len(h.Deadlocks)
 	for _, p := range h.Problems {
-		if p.isEndingCertificate() {
+		if p.isEndingCertificate() || p.isAboutBundle() {
 			harmless++
 		}
 	}

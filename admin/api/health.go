@@ -64,6 +64,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	a.addLimits(&h, s.Limits)
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	a.addCertificates(&h)
+	a.addBundleProblems(&h)
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
 	h.Warnings = append(h.Warnings, behindWarnings(a.knownFacts())...)

@@ -4,65 +4,110 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/instance"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
 func newCheckConfig(p *program) *cobra.Command {
 	var withEnv, asJSON bool
+	var c configCheck
 	cmd := &cobra.Command{
 		Use:     "check-config FILE",
 		Short:   "Check a configuration file",
 		GroupID: groupServer,
 		Long: `Check a configuration file and all files that it names, and list every error with its line.
 The server is not started, and no secrets are printed. The exit code is 1 if there are errors.
-Warnings do not change it.`,
+Warnings do not change it.
+
+On a node that has received files from "ticketing apply", it checks the configuration in effect,
+and lists the file from which each setting, token and credential comes.
+
+Root checks the files in ` + path.Dir(installedConfig) + ` with the rights of the service's user, ` + serviceUser + `.`,
 		Example: `  ticketing check-config ticketing.toml
   TICKETING_CLIENT_TOKENS_FILE=tokens ticketing check-config ticketing.toml --env --json`,
 		Args: exactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			sources := config.Sources{File: args[0]}
+			c.sources = config.Sources{File: args[0]}
 			if withEnv {
-				sources.Env = p.lookupEnv
+				c.sources.Env = p.lookupEnv
 			}
 			if asJSON {
-				return checkJSON(p, sources)
+				return c.printJSON(p)
 			}
-			return check(p, sources)
+			return c.printText(p)
 		},
 	}
 	cmd.Flags().BoolVar(&withEnv, "env", false, "also apply environment variables, as serve does")
+	cmd.Flags().BoolVar(&c.withOrigins, "sources", false, "list where each value comes from, even without received files")
+	textVar(cmd.Flags(), &c.user, "user", "NAME", "as root: read the files with the rights of this user")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
 
-// check checks a configuration and prints the result as text.
-func check(p *program, sources config.Sources) error {
-	cfg, warnings, err := loadWhole(sources)
-	printWarnings(p.stderr, warnings)
+// configCheck is a run of check-config.
+type configCheck struct {
+	sources     config.Sources
+	user        string
+	withOrigins bool
+}
+
+// load returns the configuration with all warnings that a server would log.
+func (c *configCheck) load(p *program) (*nodeconfig.Loaded, error) {
+	l, err := loadAsService(p, c.sources, c.user)
+	if err == nil {
+		l.Warnings = append(l.Warnings, instance.CheckManages(&l.Config, l.Credentials)...)
+	}
+	return l, err
+}
+
+func (c *configCheck) printText(p *program) error {
+	loaded, err := c.load(p)
+	printWarnings(p.stderr, loaded.Warnings)
 	if err != nil {
 		return configFault(err, advice{"A server cannot start with this file.", "Correct the errors listed above."})
 	}
-	return printed(printSummary(p.stdout, sources.File, cfg))
+	if err := printSummary(p.stdout, c.sources.File, loaded.Config); err != nil {
+		return printed(err)
+	}
+	return printed(printOrigins(p.stdout, loaded, c.origins(loaded)))
 }
 
-// loadWhole loads a configuration and its file of admin credentials, as a server does at startup.
-func loadWhole(sources config.Sources) (config.Config, config.Warnings, error) {
-	cfg, warnings, err := config.Load(sources)
-	if err != nil || cfg.Admin.CredentialsFile == "" {
-		return cfg, warnings, err
+// origins returns the values with their sources, unless all come from the named file and nobody has asked.
+func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
+	if !c.withOrigins && !l.Received() && l.Returned() == "" {
+		return nil
 	}
-	credentials, err := access.ReadFile(cfg.Admin.CredentialsFile)
-	if err != nil {
-		return cfg, warnings, config.Faults{{Key: "admin.credentials_file", Source: sources.File, Text: err.Error()}}
+	var list []api.Setting
+	for _, s := range l.Origins() {
+		list = append(list, api.Setting(s))
 	}
-	return cfg, append(warnings, instance.CheckManages(&cfg, credentials)...), nil
+	return list
+}
+
+func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) error {
+	if origins == nil {
+		return nil
+	}
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	if l.Received() {
+		fmt.Fprintf(t, "\nRevision %s from ticketing apply is in effect.\n", l.Revision)
+	}
+	for _, edit := range l.Kept {
+		fmt.Fprintf(t, "Edited on this machine: %s\n", printable(edit))
+	}
+	fmt.Fprint(t, "\nSETTING\tFROM\tVALUE\n") // the value comes last, because a list of members is long
+	for _, s := range origins {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", s.Key, printable(s.Source), printable(s.Value))
+	}
+	return t.Flush()
 }
 
 func printSummary(w io.Writer, file string, cfg config.Config) error {
@@ -113,9 +158,10 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 
 // checkedJSON is the output of check-config --json.
 type checkedJSON struct {
-	OK       bool       `json:"ok"`
-	Errors   []noteJSON `json:"errors"`
-	Warnings []noteJSON `json:"warnings"`
+	OK       bool          `json:"ok"`
+	Errors   []noteJSON    `json:"errors"`
+	Warnings []noteJSON    `json:"warnings"`
+	Settings []api.Setting `json:"settings,omitempty"`
 }
 
 type noteJSON struct {
@@ -124,16 +170,17 @@ type noteJSON struct {
 	Text   string `json:"text"`
 }
 
-func checkJSON(p *program, sources config.Sources) error {
-	_, warnings, err := loadWhole(sources)
-	if sources.Env != nil {
+func (c *configCheck) printJSON(p *program) error {
+	loaded, err := c.load(p)
+	warnings := loaded.Warnings
+	if c.sources.Env != nil {
 		warnings = append(p.unknownEnv(), warnings...)
 	}
 	var faults config.Faults
 	if err != nil && !errors.As(err, &faults) {
 		return err
 	}
-	result := checkedJSON{err == nil, notesJSON(faults), notesJSON(warnings)}
+	result := checkedJSON{err == nil, notesJSON(faults), notesJSON(warnings), c.origins(loaded)}
 	if err := printWithOldFields(p.stdout, "check-config", result); err != nil {
 		return err
 	}

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -32,11 +34,11 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 		Args:    exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file := flags.configFile(p)
-			cfg, _, err := loadWhole(config.Sources{File: file, Env: p.lookupEnv})
+			loaded, err := loadAsService(p, config.Sources{File: file, Env: p.lookupEnv}, "")
 			if err != nil {
 				return configFault(err, advice{"Nothing was reloaded.", "Correct the errors listed above."})
 			}
-			_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // it is valid
+			_, port, _ := net.SplitHostPort(loaded.Config.Admin.Listen) // it is valid
 			server := &localServer{p: p, port: port}
 			if used, other := usesOtherFile(cmd.Context(), server, file); other && flags.config != "" {
 				return &fault{exitError, fmt.Errorf("the server does not use %s: it was started with %s", file, cmp.Or(used, "no configuration file")),
@@ -51,18 +53,35 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 			if file == "" {
 				return printText(p.stdout, "the server is reloading, but no configuration file was checked: see its log for the result, or use --config")
 			}
-			return printText(p.stdout, "the configuration is valid, and the server is reloading it; its log names any changes that need a restart")
+			return printText(p.stdout, "the configuration is valid, and the server is reloading it"+restartNote(cmd.Context(), server))
 		},
 	}
 	textVar(cmd.Flags(), &flags.config, "config", "FILE", "configuration file of the server (default "+installedConfig+")")
 	return cmd
 }
 
+// socketClient returns a client that asks a server over its socket.
+func socketClient(server *localServer) *adminclient.Client {
+	endpoint := adminclient.NewEndpoint("the server", "http://127.0.0.1:"+server.port, server.dial)
+	return &adminclient.Client{Once: true, Servers: []adminclient.Endpoint{endpoint}}
+}
+
+// restartNote returns the end of the answer of reload: the changes that the reload can't apply.
+func restartNote(ctx context.Context, server *localServer) string {
+	var status api.Bundle
+	if err := socketClient(server).Get(ctx, "/bundle", nil, &status); err != nil {
+		return "; its log names any changes that need a restart" // as with versions before 0.3.0
+	}
+	if len(status.NeedRestart) == 0 {
+		return "; no change needs a restart"
+	}
+	return "\nrestart the server to apply: " + printable(strings.Join(status.NeedRestart, ", "))
+}
+
 // usesOtherFile asks a server which file it reloads. Released versions don't tell.
 func usesOtherFile(ctx context.Context, server *localServer, file string) (used string, other bool) {
-	c := adminclient.Client{Once: true, Servers: []adminclient.Endpoint{adminclient.NewEndpoint("the server", "http://127.0.0.1:"+server.port, server.dial)}}
 	var running struct{ File *string }
-	if c.Get(ctx, "/config", local, &running) != nil || running.File == nil {
+	if socketClient(server).Get(ctx, "/config", local, &running) != nil || running.File == nil {
 		return "", false
 	}
 	ours, _ := os.Stat(file)

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/internal/certs"
@@ -135,7 +136,8 @@ func (f *remoteFlags) configFile(p *program) string {
 // loadConfig reads the addresses and certificates in a server's configuration. It ignores errors in
 // other settings.
 func loadConfig(p *program, file string) (config.Config, error) {
-	cfg, _, err := config.Load(config.Sources{File: file, Env: p.lookupEnv})
+	loaded, err := nodeconfig.Load(config.Sources{File: file, Env: p.lookupEnv})
+	cfg := loaded.Config
 	var all, ours config.Faults
 	if err != nil && !errors.As(err, &all) {
 		return cfg, err

@@ -11,7 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"sync/atomic"
+	"slices"
 	"syscall"
 	"time"
 
@@ -20,6 +20,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/appliance"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/instance"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/systemd"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -112,60 +113,110 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 	signal.Notify(received, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	signals.SurvivePipes() // keep the locks even if nothing reads the log
 
-	cfg, warnings, err := config.Load(sources)
-	if err != nil {
-		printWarnings(stderr, unknownEnv)
-		return configFault(err, advice{"The server was not started.", "Correct the errors listed above."})
-	}
-	var level slog.LevelVar
-	level.Set(cfg.LogLevel)
-	log := logs.New(stderr, cfg.LogFormat, &level)
-	logWarnings(log, append(unknownEnv, warnings...))
-	v := thisVersion()
-	var started atomic.Pointer[instance.Instance] // the console serves before Start returns
-	machine := appliance.Manage(func() ([]string, error) {
-		if server := started.Load(); server != nil {
-			return reload(log, server, sources)
+	for {
+		s := &serving{stdout: stdout, stderr: stderr, unknownEnv: unknownEnv, sources: sources, received: received}
+		if err := s.start(ctx); err != nil {
+			return err
 		}
-		return nil, errors.New("the server is still starting")
-	})
-	file := sources.File
-	if abs, err := filepath.Abs(file); err == nil && file != "" {
-		file = abs
+		restart, err := s.run(ctx)
+		if !restart {
+			return err
+		}
 	}
-	server, err := instance.Start(ctx, instance.Config{
-		Node: cfg, File: file, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
-		Appliance: machine, Env: sources.Env, Stdout: stdout, Logger: log, Level: &level,
-	})
-	if err != nil {
-		return startFault(cfg, err)
+}
+
+// serving is one run of a server. A restart after "ticketing apply" begins another one in the same process, so it
+// needs no supervisor, and the same program runs again.
+type serving struct {
+	stdout, stderr io.Writer
+	unknownEnv     config.Warnings
+	sources        config.Sources
+	received       <-chan os.Signal
+
+	files  *nodeconfig.Manager
+	server *instance.Instance
+	log    *slog.Logger
+}
+
+// start starts the server, with its previous settings if it can't use received ones.
+func (s *serving) start(ctx context.Context) error {
+	v := thisVersion()
+	c := instance.Config{
+		File: s.sources.File, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
+		Env: s.sources.Env, Stdout: s.stdout, Level: new(slog.LevelVar),
 	}
-	started.Store(server)
+	if abs, err := filepath.Abs(c.File); err == nil && c.File != "" {
+		c.File = abs
+	}
+	if appliance.Here() {
+		machine := new(appliance.Machine)
+		s.files = nodeconfig.NewManager(s.sources, machine)
+		machine.Reload, c.Appliance = s.files.Reload, machine
+	} else {
+		s.files = nodeconfig.NewManager(s.sources, nil)
+	}
+	c.Files = s.files
+
+	err := s.files.Start(func(l *nodeconfig.Loaded) (_ nodeconfig.Server, _ *slog.Logger, err error) {
+		c.Level.Set(l.Config.LogLevel)
+		s.log = logs.New(s.stderr, l.Config.LogFormat, c.Level)
+		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
+		c.Node, c.Logger = l.Config, s.log
+		s.server, err = instance.Start(ctx, c)
+		if err != nil {
+			return nil, nil, startFault(l.Config, err)
+		}
+		return s.server, s.log, nil
+	})
+	if _, explained := errors.AsType[*fault](err); err == nil || explained {
+		return err
+	}
+	printWarnings(s.stderr, s.unknownEnv)
+	return configFault(err, advice{"The server was not started.", "Correct the errors listed above."})
+}
+
+// run returns when the server has stopped, and reports whether it must start again.
+func (s *serving) run(ctx context.Context) (restart bool, err error) {
 	supervised, end := context.WithCancel(ctx)
 	defer end()
-	go systemd.Supervise(supervised, server, log)
-	var first os.Signal
+	go systemd.Supervise(supervised, s.server, s.log)
 	for {
 		select {
-		case sig := <-received:
+		case sig := <-s.received:
 			if sig == syscall.SIGHUP {
-				_, _ = reload(log, server, sources) // both are in the log
+				_, _ = s.files.Reload(ctx) // both are in the log
 				continue
 			}
-			first = sig
-			log.Info("received signal", "signal", sig.String())
+			s.log.Info("received signal", "signal", sig.String())
+			return false, drain(s.log, s.server, s.received, sig)
 		case <-ctx.Done():
-		case err := <-server.Served():
-			log.Error("server failed; shutting down", "error", err)
-			drain(log, server, received, nil)
-			a, ok := clusterAdvice(cfg, err)
+			return false, drain(s.log, s.server, s.received, nil)
+		case answered := <-s.files.Restarts():
+			<-answered
+			s.log.Info("restarting at the request of an operator")
+			err := drain(s.log, s.server, nil, nil)
+			return !s.stopRequested(), err
+		case err := <-s.server.Served():
+			s.log.Error("server failed; shutting down", "error", err)
+			drain(s.log, s.server, s.received, nil)
+			a, ok := clusterAdvice(s.server.Node, err)
 			if !ok {
 				a = advice{"The server has stopped.", "Start it again."}
 			}
-			return &fault{exitError, err, a}
+			return false, &fault{exitError, err, a}
 		}
-		return drain(log, server, received, first)
 	}
+}
+
+// stopRequested reports whether TERM or INT has arrived during a restart. A HUP needs nothing, because the start
+// reads all files.
+func (s *serving) stopRequested() bool {
+	for len(s.received) > 0 {
+		if sig := <-s.received; sig != syscall.SIGHUP {
+			return true
+		}
+	}
+	return false
 }
 
 // drain shuts the server down within drainTime. A second signal stops the server at once, except if the
@@ -189,36 +240,6 @@ func drain(log *slog.Logger, server *instance.Instance, received <-chan os.Signa
 					advice{"The server has stopped. For requests in flight, clients get an indeterminate result.", ""}}
 			}
 		}
-	}
-}
-
-// reload loads the configuration again and applies the settings that can change while the server runs. It
-// returns the others that have changed.
-func reload(log *slog.Logger, server *instance.Instance, sources config.Sources) (needRestart []string, err error) {
-	cfg, warnings, err := config.Load(sources)
-	if err == nil {
-		logWarnings(log, warnings)
-		err = server.Reload(cfg)
-	}
-	server.SetReloadFailed(err != nil)
-	var faults config.Faults
-	switch {
-	case errors.As(err, &faults):
-		for _, f := range faults {
-			log.Error("invalid setting in the new configuration", "source", f.Source, "setting", f.Key, "error", f.Text)
-		}
-		log.Error("reload failed; the previous configuration stays in effect", "errors", len(faults))
-	case err != nil:
-		log.Error("reload failed; the previous configuration stays in effect", "error", err)
-	default:
-		needRestart = config.NeedRestart(server.Node, cfg)
-	}
-	return needRestart, err
-}
-
-func logWarnings(log *slog.Logger, warnings config.Warnings) {
-	for _, w := range warnings {
-		log.Warn(w.Text, "source", w.Source, "setting", w.Key)
 	}
 }
 

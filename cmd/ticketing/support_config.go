@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -39,7 +40,8 @@ func (s *supportSource) configFile(_ context.Context, to io.Writer) error {
 		return errors.New("no configuration file is known: to include one, use --config")
 	}
 	fmt.Fprintf(to, "%s, without the environment variables of the service\n\n", s.file)
-	cfg, warnings, err := loadWhole(config.Sources{File: s.file, Env: s.env})
+	loaded, err := nodeconfig.Load(config.Sources{File: s.file, Env: s.env})
+	cfg, warnings := loaded.Config, loaded.Warnings
 	if err != nil {
 		fmt.Fprintf(to, "ERRORS\n%v\n\n", err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/bounded"
@@ -60,7 +61,8 @@ func newSupportSource(cmd *cobra.Command, p *program, flags *remoteFlags, hashKe
 	}
 	if s.here {
 		s.file = flags.configFile(p)
-		s.config, _, _ = config.Load(config.Sources{File: s.file, Env: s.env}) // configFile reports the errors
+		loaded, _ := nodeconfig.Load(config.Sources{File: s.file, Env: s.env}) // configFile reports the errors
+		s.config = loaded.Config
 	}
 	s.filter = support.NewFilter(&s.config)
 	s.filter.HashKeys = hashKeys

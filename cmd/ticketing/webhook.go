@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/webhook"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -39,8 +40,9 @@ gets the alert TicketingTest for five minutes. The heartbeat URL is requested on
   ticketing webhook test billing --config ticketing.toml`,
 		Args: optionalArg("RECEIVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, warnings, err := config.Load(config.Sources{File: flags.configFile(p), Env: p.lookupEnv})
-			printWarnings(p.stderr, warnings)
+			loaded, err := nodeconfig.Load(config.Sources{File: flags.configFile(p), Env: p.lookupEnv})
+			cfg := loaded.Config
+			printWarnings(p.stderr, loaded.Warnings)
 			var targets config.Targets
 			if err == nil {
 				targets, err = cfg.WebhookTargets()

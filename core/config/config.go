@@ -65,6 +65,7 @@ type Config struct {
 
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source
+	merged  Merged // nil for a single file
 }
 
 // TLS has the files for client connections.

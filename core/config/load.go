@@ -21,6 +21,8 @@ type Sources struct {
 	PlannedTokens []string
 	// Elsewhere means that the server runs on another machine, which alone has the files of the webhook and the identity provider.
 	Elsewhere bool
+	// Merged is nil unless Data was put together from several files.
+	Merged Merged
 }
 
 // source is where a value was set.
@@ -45,6 +47,7 @@ func (s source) String() string {
 func Load(from Sources) (Config, Warnings, error) {
 	config := Default()
 	config.sources = map[string]source{}
+	config.merged = from.Merged
 	c := checker{Config: &config, keys: config.settings(), invalid: map[string]bool{}}
 	if from.Data == nil && from.File != "" {
 		from.Data, _ = c.readFile("", from.File)
@@ -54,6 +57,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	} else {
 		c.loadFile(from.File, text)
 	}
+	c.useOrigins()
 	if _, ok := c.sources["client_tokens"]; ok {
 		c.warnExposed("client_tokens", from.File)
 	}

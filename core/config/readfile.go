@@ -15,7 +15,9 @@ const maxFile = 1 << 20
 // readFile reads the file that a key names. If it can't, it reports a fault.
 func (c *checker) readFile(key, name string) (data []byte, ok bool) {
 	err := errors.New("not a regular file") // reading a pipe could block
-	if info, statErr := os.Stat(name); statErr != nil || info.Mode().IsRegular() {
+	if text, merged := c.MergedContent(name); merged {
+		data, err = input.Decode(text)
+	} else if info, statErr := os.Stat(name); statErr != nil || info.Mode().IsRegular() {
 		data, err = input.ReadText(name, maxFile)
 	}
 	if err != nil {

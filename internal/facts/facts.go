@@ -14,4 +14,8 @@ type Facts struct {
 	Certificates []certs.Term `json:"certificates,omitempty"`
 	// Revision is that of the node's bundle, without its ancestors. It is nil if no bundle has installed the files.
 	Revision *revision.Revision `json:"revision,omitempty"`
+	// Returned says why the node could not start with the settings of its revision.
+	Returned string `json:"returned,omitempty"`
+	// Unconfirmed says why the node may accept credentials that were revoked.
+	Unconfirmed string `json:"unconfirmed,omitempty"`
 }

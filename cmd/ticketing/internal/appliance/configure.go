@@ -11,11 +11,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/durable"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
@@ -29,17 +30,12 @@ const (
 
 // Paths in configDir.
 const (
-	configFile = "ticketing.toml"
-	envFile    = "ticketing.env"
-	// installedDir has install.sh's copies. It takes a file that differs from its copy for a local edit, and keeps it.
-	installedDir   = ".installed/"
+	installedDir   = nodeconfig.CopiesDir + "/"
 	currentFile    = installedDir + "volume"     // ID of the volume that is in effect
 	supersededFile = installedDir + "superseded" // IDs of the volumes that setup ignores, one per line
+	// resetFile exists while the files are those that a factory reset has taken from the attached volume.
+	resetFile = installedDir + "reset"
 )
-
-// accepted matches the files that are taken from an upload. Scripts and units are not, because an
-// administrator must not be able to run unsigned code.
-var accepted = regexp.MustCompile(`^(ticketing\.toml|tokens|admin-credentials|webhook-[a-z0-9_-]{1,56}|appliance\.json|tls/[a-z-]{1,64}\.pem)$`)
 
 // path returns where a file of the appliance is. As for its scripts, DESTDIR replaces the root directory.
 func path(name string) string { return filepath.Join(os.Getenv("DESTDIR"), name) }
@@ -57,7 +53,7 @@ func Configure(ctx context.Context, from io.Reader, to io.Writer) error {
 	var o outcome
 	v, err := volume.Read(from)
 	if err == nil {
-		o.Changed, err = store(v, time.Now())
+		o.Changed, err = store(v, certs.Now())
 	}
 	if err == nil {
 		o.Stored = true
@@ -78,9 +74,9 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 		return nil, err
 	}
 	files := maps.Clone(old)
-	maps.DeleteFunc(files, func(name string, _ []byte) bool { return accepted.MatchString(name) })
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return nodeconfig.Accepted(name) })
 	for name, data := range v.Files {
-		if !accepted.MatchString(name) {
+		if !nodeconfig.Accepted(name) {
 			continue
 		}
 		files[name] = data
@@ -88,6 +84,7 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 			files[installedDir+name] = data
 		}
 	}
+	delete(files, resetFile)
 	files[currentFile], files[supersededFile] = []byte(v.ID+"\n"), superseded(old, v.ID)
 
 	next := dir + ".new"
@@ -101,7 +98,7 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 	all := maps.Clone(old)
 	maps.Copy(all, files)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if accepted.MatchString(name) && !bytes.Equal(old[name], files[name]) {
+		if nodeconfig.Accepted(name) && !bytes.Equal(old[name], files[name]) {
 			changed = append(changed, name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
@@ -61,12 +62,12 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 	for want, v := range map[string]volume.Volume{
 		"for node b, but this is node a":  b,
 		"another bundle":                  foreign,
-		"ticketing.toml:1":                edited(a, configFile, "", "log_level = 'loud'\n"),
-		"cannot change cluster.data_dir":  edited(a, configFile, "/var/lib/ticketing", "/var/lib/ticketing/empty"),
-		"cannot change admin.listen":      edited(a, configFile, "':5280'", "':8080'"),
+		"ticketing.toml:1":                edited(a, nodeconfig.SettingsFile, "", "log_level = 'loud'\n"),
+		"cannot change cluster.data_dir":  edited(a, nodeconfig.SettingsFile, "/var/lib/ticketing", "/var/lib/ticketing/empty"),
+		"cannot change admin.listen":      edited(a, nodeconfig.SettingsFile, "':5280'", "':8080'"),
 		"cannot change appliance.network": edited(a, volume.NetworkFile, "", "[Match]"),
-		"cannot change ticketing.env":     edited(a, envFile, "", "A=b"),
-		"must be the relative path":       edited(a, configFile, "'tokens'", "'../ticketing/tokens'"),
+		"cannot change ticketing.env":     edited(a, nodeconfig.EnvFile, "", "A=b"),
+		"must be the relative path":       edited(a, nodeconfig.SettingsFile, "'tokens'", "'../ticketing/tokens'"),
 		"does not match":                  edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
 		"invalid line":                    edited(a, "tokens", "", "a b c\n"),
 		"no credential has the role":      edited(a, "admin-credentials", "'admin'", "'viewer'"),
@@ -74,7 +75,7 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 	} {
 		rejects(v, time.Now(), want)
 	}
-	rejects(a, time.Now().AddDate(2, 0, 0), "correct the clock")
+	rejects(a, time.Now().AddDate(20, 0, 0), "correct the clock")
 	rejects(a, time.Now().AddDate(0, -1, 0), "correct the clock")
 }
 

@@ -1,18 +1,18 @@
 package appliance
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
-	"net/http"
 	"os"
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
@@ -23,55 +23,96 @@ const (
 	backupDir       = "/var/lib/ticketing-backup"
 )
 
+// volumeFile is the volume in a node's directory of the bundle.
+const volumeFile = "appliance.iso"
+
 // Here reports whether this machine is an appliance.
 func Here() bool {
 	_, err := os.Stat(path(updateDir))
 	return err == nil
 }
 
-// Manage returns the server's access to its appliance, or nil on other machines. reload makes the server read
-// its files again, and returns the settings that need a restart.
-func Manage(reload func() ([]string, error)) api.Appliance {
-	if !Here() {
-		return nil
-	}
-	return &manager{reload: reload}
+// Machine is the server's access to its appliance. It implements api.Appliance and nodeconfig.Appliance.
+type Machine struct {
+	// Reload makes the server read its files again, and returns the settings that need a restart.
+	Reload func(context.Context) ([]string, error)
+
+	busy sync.Mutex // so that a reload reads the files of only one volume
 }
 
-type manager struct {
-	reload func() ([]string, error)
-	busy   sync.Mutex // so that a reload reads the files of only one volume
-}
+var errBusy = nodeconfig.Rejected("another configuration is being applied")
 
 // Backups returns the directory of ticketing-backup.service.
-func (*manager) Backups() fs.FS { return os.DirFS(path(backupDir)) }
+func (*Machine) Backups() fs.FS { return os.DirFS(path(backupDir)) }
 
 // Configure has root store a volume, and reloads the server.
-func (m *manager) Configure(ctx context.Context, image []byte) (api.Configured, error) {
+func (m *Machine) Configure(ctx context.Context, image []byte) (api.Configured, error) {
 	if !m.busy.TryLock() {
-		return api.Configured{}, rejected("another configuration is being applied")
+		return api.Configured{}, errBusy
 	}
 	defer m.busy.Unlock()
+	o, err := storeAsRoot(ctx, image)
+	if !o.Stored {
+		return api.Configured{}, err
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), api.ConfigureTime) // storing may have used it up
+	defer cancel()
+	restart, reloadErr := m.Reload(ctx)
+	if reloadErr != nil {
+		err = notApplied(errors.Join(reloadErr, err))
+	}
+	if err != nil {
+		return api.Configured{}, err
+	}
+	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: restart}, nil
+}
+
+// Unpack returns the files in the volume of a request. Only the volume has those of the operating system.
+func (*Machine) Unpack(request map[string][]byte) (map[string][]byte, error) {
+	image, ok := request[volumeFile]
+	if !ok {
+		return nil, errors.New(volumeFile + " is missing: this node is an appliance, so render the bundle with that target")
+	}
+	v, err := volume.Read(bytes.NewReader(image))
+	if err != nil {
+		return nil, err
+	}
+	return v.Files, checkSystem(v)
+}
+
+// Install has root store the volume of a request.
+func (m *Machine) Install(ctx context.Context, request map[string][]byte) (stored bool, err error) {
+	if !m.busy.TryLock() {
+		return false, errBusy
+	}
+	defer m.busy.Unlock()
+	o, err := storeAsRoot(ctx, request[volumeFile])
+	return o.Stored, err
+}
+
+// storeAsRoot passes a volume to the service that runs Configure. Its error is an *answer.Problem.
+func storeAsRoot(ctx context.Context, image []byte) (outcome, error) {
 	conn, err := new(net.Dialer).DialUnix(ctx, "unix", nil, &net.UnixAddr{Name: path(configureSocket), Net: "unix"})
 	if err != nil {
-		return api.Configured{}, rejected("cannot reach the configuration service: " + err.Error())
+		return outcome{}, nodeconfig.Rejected("cannot reach the configuration service: " + err.Error())
 	}
 	defer conn.Close()
+
 	o, err := send(conn, image)
-	if err != nil {
-		return api.Configured{}, unfinished(fmt.Errorf("no answer from the configuration service: %w", err))
+	switch {
+	case err != nil:
+		return outcome{}, nodeconfig.Unfinished(fmt.Errorf("no answer from the configuration service: %w", err))
+	case !o.Stored:
+		return o, nodeconfig.Rejected(o.Error)
+	case o.Error != "":
+		return o, notApplied(errors.New(o.Error))
 	}
-	if !o.Stored {
-		return api.Configured{}, rejected(o.Error)
-	}
-	restart, err := m.reload()
-	if o.Error != "" {
-		err = errors.Join(err, errors.New(o.Error))
-	}
-	if err != nil {
-		return api.Configured{}, unfinished(fmt.Errorf("the configuration is stored, but not fully applied: %w", err))
-	}
-	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: append([]string{}, restart...)}, nil
+	return o, nil
+}
+
+func notApplied(err error) error {
+	return nodeconfig.Unfinished(fmt.Errorf("the configuration is stored, but not fully applied: %w", err))
 }
 
 // maxOutcome limits the answer of Configure, in bytes. An error can quote the volume, with escapes.
@@ -87,12 +128,4 @@ func send(conn *net.UnixConn, image []byte) (o outcome, err error) {
 		err = bounded.Records.ReadJSON(conn, maxOutcome, &o)
 	}
 	return o, err
-}
-
-func rejected(message string) error {
-	return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message, Hint: "Nothing was changed."}
-}
-
-func unfinished(err error) error {
-	return &answer.Problem{Status: http.StatusBadGateway, Code: answer.Unknown, Message: err.Error(), Hint: "Send the same file again."}
 }

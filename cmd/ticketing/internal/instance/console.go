@@ -25,6 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/incidents"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -63,11 +64,9 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	if err != nil {
 		return nil, "", err
 	}
-	var credentials []access.Credential
-	if cfg.Admin.CredentialsFile != "" {
-		if credentials, err = access.ReadFile(cfg.Admin.CredentialsFile); err != nil {
-			return nil, "", fmt.Errorf("admin.credentials_file: %w", err)
-		}
+	credentials, err := nodeconfig.Credentials(cfg)
+	if err != nil {
+		return nil, "", fmt.Errorf("admin.credentials_file: %w", err)
 	}
 	provider, err := providerOf(cfg)
 	if err != nil {
@@ -146,6 +145,7 @@ func (c *console) build(i *Instance) {
 		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
+		Bundles: i.Files, Operator: forward.Operator,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}
@@ -271,7 +271,7 @@ func (c *console) reload(cfg *config.Config) error {
 		return err
 	}
 	if cfg.Admin.CredentialsFile != "" {
-		credentials, err := access.ReadFile(cfg.Admin.CredentialsFile)
+		credentials, err := nodeconfig.Credentials(cfg)
 		if err != nil {
 			return fmt.Errorf("admin.credentials_file: %w", err)
 		}

@@ -1,13 +1,14 @@
 package instance
 
 import (
-	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
-// publishFacts tells the health report of all nodes about a configuration that took effect.
-func (i *Instance) publishFacts(cfg *config.Config) {
-	i.node.SetFacts(&facts.Facts{
-		Certificates: cfg.CertificateTerms(),
-	})
+// PublishFacts tells the health report of all nodes about the configuration in effect.
+func (i *Instance) PublishFacts() {
+	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms()}
+	if i.Files != nil {
+		i.Files.Describe(own)
+	}
+	i.node.SetFacts(own)
 }

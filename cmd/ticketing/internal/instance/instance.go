@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/facts"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
@@ -36,6 +37,7 @@ const (
 type Config struct {
 	Node      config.Config
 	File      string // absolute path of the configuration file, or ""
+	Files     Files  // nil in a server without a configuration to manage
 	Version   string
 	Revision  string
 	Generator api.Generator         // renders bundles for the console
@@ -45,6 +47,12 @@ type Config struct {
 	Stdout    io.Writer // receives the one-time sign-in link
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
+}
+
+// Files is the part of nodeconfig.Manager that an Instance uses.
+type Files interface {
+	api.Bundles
+	Describe(*facts.Facts)
 }
 
 // EnvironmentError reports an invalid variable of OpenTelemetry.
@@ -83,7 +91,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 		i.stopWatching(ctx)
 		return nil, err
 	}
-	i.publishFacts(&c.Node)
+	i.PublishFacts()
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.openFiles(dir)
@@ -160,7 +168,6 @@ func (i *Instance) Reload(cfg config.Config) error {
 	}
 	i.configureWebhook(&cfg, targets)
 	i.config.Store(&cfg)
-	i.publishFacts(&cfg)
 	return nil
 }
 

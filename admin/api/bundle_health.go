@@ -1,0 +1,32 @@
+package api
+
+// The values of Notice.Kind for a node that doesn't use all of its bundle.
+const (
+	KindReturned    = "settings_returned"
+	KindUnconfirmed = "credentials_unconfirmed"
+)
+
+// addBundleProblems adds a problem for each node that has returned to its previous settings, or that can't know
+// which credentials were revoked.
+func (a *API) addBundleProblems(h *Health) {
+	for _, n := range a.knownFacts() {
+		if n.Returned != "" {
+			h.addNotice(StateDegraded, Notice{
+				Kind:    KindReturned,
+				Message: "node " + n.id + " could not start with its new settings, and uses earlier ones: " + n.Returned,
+				Hint:    "Correct the setting or its cause, and run ticketing apply again. The node does use its new tokens and certificates.",
+				// An error in the settings can name the prefix of a namespace.
+				WithoutKeys: &Notice{Kind: KindReturned, Message: "node " + n.id + " could not start with its new settings", Hint: "Read its log."},
+			})
+		}
+		if n.Unconfirmed != "" {
+			h.addNotice(StateDegraded, Notice{
+				Kind:    KindUnconfirmed,
+				Message: "node " + n.id + " may accept credentials that were revoked, because " + n.Unconfirmed,
+				Hint:    "Run ticketing apply with the newest bundle, even if it has not changed.",
+			})
+		}
+	}
+}
+
+func (n Notice) isAboutBundle() bool { return n.Kind == KindReturned || n.Kind == KindUnconfirmed }

@@ -1,0 +1,239 @@
+package nodeconfig
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// Loaded is a configuration, with what is known about its origin. It doesn't change when the files do.
+type Loaded struct {
+	Config      config.Config
+	Warnings    config.Warnings
+	Credentials []access.Credential
+	// Revision is that of the received files, or else that of the installed ones. It may be zero.
+	Revision revision.Revision
+	// Kept describes the edits on the machine that override received files.
+	Kept []string
+
+	sources      config.Sources
+	installation installation
+	store        store
+	record       *record           // nil for a server that no bundle manages
+	received     map[string][]byte // the files of the record
+	overlay      *overlay          // nil if only the installed files count
+	contents     map[string][]byte // of the files in use, by their names; see remember
+}
+
+// Load returns the configuration in effect. It is config.Load for the installed files, the received files and
+// the file of admin credentials. It changes nothing on disk. Its error is config.Faults. Even then, the result
+// has all values that are valid.
+func Load(sources config.Sources) (*Loaded, error) {
+	l, err := load(sources)
+	if why := l.Returned(); why != "" {
+		l.warn("the node could not start with the settings of revision %s, and uses the %s ones: %s", l.Revision, l.record.Fallback, why)
+	}
+	if why := l.Unconfirmed(); why != "" {
+		l.warn("the node may accept credentials that were revoked, because %s; run ticketing apply with the newest bundle", why)
+	}
+	return l, err
+}
+
+// load is Load without the warnings that a Manager logs as errors.
+func load(sources config.Sources) (*Loaded, error) {
+	l, installedErr := LoadInstalled(sources)
+	if !l.Config.Clustered() || sources.File == "" || l.store == "" {
+		return l, installedErr
+	}
+	found, unreadable := l.store.readRecord()
+	if found == nil && !l.Config.Cluster.AllowApply {
+		return l, installedErr
+	}
+
+	var err error
+	l.installation, err = readInstallation(sources.File)
+	if err != nil {
+		return l, config.Faults{{Text: err.Error()}}
+	}
+	if found == nil && l.installation.revision.IsZero() {
+		return l, installedErr
+	}
+
+	l.record = l.installation.current(l.store, found)
+	if unreadable == nil {
+		l.received, unreadable = l.store.readFiles(l.record)
+	}
+	justInstalled := found == nil && l.installation.hasTwin(l.store)
+	if unreadable != nil && !justInstalled {
+		l.record = l.installation.newRecord()
+		l.record.Unconfirmed = filesLost
+		l.warn("using only the installed files, because those from ticketing apply cannot be read: %v", unreadable)
+	}
+	if len(l.record.Files) == 0 && l.record.Fallback == noFallback {
+		return l, installedErr
+	}
+	return l.with(l.record)
+}
+
+// LoadInstalled is Load without anything in the data directory.
+func LoadInstalled(sources config.Sources) (*Loaded, error) {
+	l := &Loaded{sources: sources, installation: installation{file: sources.File}}
+	err := l.load(sources)
+	l.store = store(l.Config.Cluster.DataDir)
+	if l.Config.Clustered() && sources.File != "" {
+		l.installation, _ = readInstallation(sources.File) // Load reports the error where it matters
+		l.Revision = l.installation.revision
+	}
+	return l, err
+}
+
+// with returns the configuration that another record would give. The record's files must be stored.
+func (l *Loaded) with(r *record) (*Loaded, error) {
+	next := &Loaded{
+		Config: l.Config, Revision: l.installation.revision,
+		sources: l.sources, installation: l.installation, store: l.store, record: r,
+	}
+	err := next.loadMerged()
+	if _, ok := errors.AsType[config.Faults](err); err != nil && !ok {
+		err = config.Faults{{Text: err.Error()}}
+	}
+	return next, err
+}
+
+func (l *Loaded) loadMerged() (err error) {
+	l.received, err = l.store.readFiles(l.record)
+	if err != nil {
+		return err
+	}
+	if l.Received() {
+		l.Revision, err = revision.Parse(l.received[revision.File])
+		if err != nil {
+			return err
+		}
+	}
+
+	sources := l.sources
+	l.overlay = newOverlay(l)
+	sources.Merged = l.overlay
+	sources.Data, err = l.mergeSettings()
+	if err != nil {
+		return err
+	}
+	l.mergeLists()
+	err = l.load(sources)
+
+	if l.Received() && !l.Config.Cluster.AllowApply {
+		l.warn("the files from ticketing apply stay in effect until install.sh runs, but versions before 0.3.0 ignore them")
+	}
+	return err
+}
+
+// load reads a configuration and its admin credentials.
+func (l *Loaded) load(sources config.Sources) (err error) {
+	l.Config, l.Warnings, err = config.Load(sources)
+	l.remember()
+	if err != nil {
+		return err
+	}
+	l.Credentials, err = Credentials(&l.Config)
+	if err != nil {
+		return config.Faults{{Key: "admin.credentials_file", Source: sources.File, Text: err.Error()}}
+	}
+	return nil
+}
+
+// Credentials returns the admin credentials of a configuration, or none if it has no file for them.
+func Credentials(cfg *config.Config) ([]access.Credential, error) {
+	file := cfg.Admin.CredentialsFile
+	if file == "" {
+		return nil, nil
+	}
+	if text, ok := cfg.MergedContent(file); ok {
+		return access.Parse(text)
+	}
+	return access.ReadFile(file)
+}
+
+// remember keeps the content of the files in use, so that a later plan can compare it even if the files were
+// replaced. Of the merged files, it keeps the bundle's version.
+func (l *Loaded) remember() {
+	l.contents = map[string][]byte{}
+	if !l.Config.Clustered() {
+		return
+	}
+	for _, path := range l.files() {
+		l.contents[l.nameOf(path)], _ = readOptional(path) // config.Load has reported the error
+	}
+	for _, name := range []string{SettingsFile, tokensFile, credentialsFile} {
+		l.contents[name], _ = l.delivered(name) // stage reports the error
+	}
+}
+
+// delivered returns a file as the last apply or installation has delivered it, without edits on the machine.
+func (l *Loaded) delivered(name string) ([]byte, error) {
+	if data, ok := l.received[name]; ok {
+		return data, nil
+	}
+	return l.installation.original(name)
+}
+
+// files returns the files that a reload reads, by the settings that name them.
+func (l *Loaded) files() map[string]string {
+	files := map[string]string{}
+	values := l.Config.Settings()
+	for i, k := range keys {
+		if k.Value == "FILE" && k.Reload && values[i].Value != "" {
+			files[k.Name] = values[i].Value
+		}
+	}
+	for _, r := range l.Config.Receivers {
+		for key, path := range map[string]string{"url_file": r.URLFile, "routing_key_file": r.RoutingKeyFile} {
+			if path != "" {
+				files[fmt.Sprintf("%s of the receiver %s", key, r.Name)] = path
+			}
+		}
+	}
+	return files
+}
+
+// nameOf returns the name that a file has in the bundle. For a file that no bundle can have, it returns the path.
+func (l *Loaded) nameOf(path string) string {
+	for name, stored := range l.overlay.storedPaths() {
+		if stored == path {
+			return name
+		}
+	}
+	name, err := filepath.Rel(filepath.Dir(l.sources.File), path)
+	name = filepath.ToSlash(name)
+	if err != nil || !Accepted(name) {
+		return path
+	}
+	return name
+}
+
+// Received reports whether files from an apply are in effect.
+func (l *Loaded) Received() bool { return l.record != nil && len(l.record.Files) > 0 }
+
+// Returned says why the node doesn't use the settings of its revision, or is empty.
+func (l *Loaded) Returned() string {
+	if l.record == nil {
+		return ""
+	}
+	return l.record.Returned
+}
+
+// Unconfirmed says why the node may accept credentials that an apply has revoked, or is empty.
+func (l *Loaded) Unconfirmed() string {
+	if l.record == nil {
+		return ""
+	}
+	return l.record.Unconfirmed
+}
+
+func (l *Loaded) warn(format string, args ...any) {
+	l.Warnings = append(l.Warnings, config.Note{Source: l.sources.File, Text: fmt.Sprintf(format, args...)})
+}

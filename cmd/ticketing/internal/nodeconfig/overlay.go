@@ -1,0 +1,168 @@
+package nodeconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/config"
+)
+
+const allowKey = "cluster.allow_apply"
+
+// overlay lays the received files over the installed ones. It implements config.Merged.
+type overlay struct {
+	file    string
+	origins map[string]string // by key
+	paths   map[string]string // of the received files that replace an installed one, by their names
+	lists   map[string][]byte // the merged lists, by the path of the installed file
+}
+
+func newOverlay(l *Loaded) *overlay {
+	o := &overlay{file: l.sources.File, paths: map[string]string{}, lists: map[string][]byte{}}
+
+	// A file that was replaced on the machine after the apply wins. A certificate and its key stay together.
+	replaced := map[string]bool{}
+	for _, f := range l.record.Files {
+		installed := l.installation.content(f.Name)
+		if installed != nil && sumOf(installed) != f.Replaces {
+			replaced[pairOf(f.Name)] = true
+		}
+	}
+	for _, f := range l.record.Files {
+		switch {
+		case isMerged(f.Name):
+		case !replaced[pairOf(f.Name)]:
+			o.paths[f.Name], _ = filepath.Abs(l.store.path(f.Stored)) // the file has just been read
+		case sumOf(l.installation.content(f.Name)) != f.Sum:
+			l.Kept = append(l.Kept, f.Name+" (replaced)")
+		}
+	}
+	return o
+}
+
+// pairOf returns the same name for a certificate and its key.
+func pairOf(name string) string { return strings.Replace(name, "-key.pem", ".pem", 1) }
+
+// Origin returns where a key was set. A key in the section of a list has the origin of the section.
+func (o *overlay) Origin(key string) string {
+	if end := strings.IndexByte(key, ']'); end >= 0 {
+		key = key[:end+1]
+	}
+	return cmp.Or(o.origins[key], o.file)
+}
+
+// Content returns a merged list.
+func (o *overlay) Content(file string) ([]byte, bool) {
+	text, ok := o.lists[filepath.Clean(file)]
+	return text, ok
+}
+
+// Format keeps the tokens out of any print of a configuration.
+func (o *overlay) Format(w fmt.State, _ rune) { fmt.Fprint(w, "overlay") }
+
+func (o *overlay) storedPaths() map[string]string {
+	if o == nil {
+		return nil
+	}
+	return o.paths
+}
+
+// locate returns the path to use for a file that a setting names.
+func (o *overlay) locate(name string) string {
+	return cmp.Or(o.paths[filepath.ToSlash(filepath.Clean(name))], name)
+}
+
+// mergeSettings returns the document with the settings in effect.
+func (l *Loaded) mergeSettings() ([]byte, error) {
+	data, err := readOptional(l.sources.File)
+	if err == nil && data == nil {
+		err = errors.New(l.sources.File + " does not exist")
+	}
+	if err != nil {
+		return nil, err
+	}
+	settings, err := parseSettings(l.sources.File, data)
+	if err != nil {
+		return nil, err
+	}
+
+	file, isReceived := l.record.file(SettingsFile)
+	if isReceived && l.record.Fallback != installedSettings {
+		settings, err = l.addReceived(settings, l.store.path(file.Stored))
+		if err != nil {
+			return nil, err
+		}
+	}
+	if l.record.Fallback == previousSettings {
+		settings = withValues(settings, l.record.Previous, "previous value, in "+l.store.path(recordFile))
+	}
+
+	text, origins, err := formatSettings(settings, l.overlay.locate)
+	l.overlay.origins = origins
+	return text, err
+}
+
+// addReceived returns the received settings with the edits in the installed ones.
+func (l *Loaded) addReceived(installed []entry, path string) ([]entry, error) {
+	received, err := parseSettings(path, l.received[SettingsFile])
+	if err != nil {
+		return nil, err
+	}
+	original, err := parseSettings(l.installation.path(filepath.Join(CopiesDir, SettingsFile)), l.record.Original)
+	if err != nil {
+		return nil, err
+	}
+
+	// Only the machine can allow an apply.
+	isAllow := func(e entry) bool { return e.id == allowKey }
+	received = slices.DeleteFunc(received, isAllow)
+	original = slices.DeleteFunc(original, isAllow)
+
+	merged := mergeSettings(received, original, installed)
+	l.Kept = append(l.Kept, differences(received, slices.DeleteFunc(slices.Clone(merged), isAllow))...)
+	return merged, nil
+}
+
+// mergeLists adds the edits since the last apply to the tokens and the admin credentials of that time.
+func (l *Loaded) mergeLists() {
+	for _, name := range []string{tokensFile, credentialsFile} {
+		list, ok := l.record.Lists[name]
+		if !ok || !l.listIsValid(name) {
+			continue
+		}
+		merged, err := mergeList(name, list.Merged, list.Installed, l.installation.content(name))
+		if err != nil {
+			continue // listIsValid has parsed the only version that can change
+		}
+		l.overlay.lists[filepath.Clean(l.installation.path(name))] = merged
+
+		ours, _ := parseList(name, merged)
+		theirs, _ := parseList(name, l.received[name])
+		l.Kept = append(l.Kept, differences(theirs, ours)...)
+	}
+}
+
+// listIsValid reports whether an installed list has no error. One with errors is not merged, so that loading
+// fails, and names the lines of that file.
+func (l *Loaded) listIsValid(name string) bool {
+	data, err := readOptional(l.installation.path(name))
+	if err != nil {
+		return false
+	}
+	if name == tokensFile {
+		return data == nil || checkTokens(data) == nil
+	}
+	_, err = parseList(name, data)
+	return err == nil
+}
+
+// checkTokens returns the errors in the content of a file of tokens.
+func checkTokens(data []byte) error {
+	only := &overlay{lists: map[string][]byte{tokensFile: data}}
+	_, _, err := config.Load(config.Sources{Data: []byte("client_tokens_file = '" + tokensFile + "'"), Merged: only})
+	return err
+}

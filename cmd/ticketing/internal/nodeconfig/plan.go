@@ -1,0 +1,116 @@
+package nodeconfig
+
+import (
+	"bytes"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/certs"
+)
+
+// planOf returns what changes between two configurations, apart from what needs a restart or install.sh.
+func planOf(old, next *Loaded) api.BundlePlan {
+	plan := api.BundlePlan{
+		Files: changedFiles(old, next), Settings: changedSettings(old, next), Kept: append([]string{}, next.Kept...),
+		Added: []api.BundleCredential{}, Revoked: []api.BundleCredential{}, Changed: []api.BundleCredential{},
+	}
+
+	before, after := old.secrets(), next.secrets()
+	for _, s := range before {
+		if !slices.ContainsFunc(after, s.sameSecret) {
+			plan.Revoked = append(plan.Revoked, s.BundleCredential)
+		}
+	}
+	for _, s := range after {
+		i := slices.IndexFunc(before, s.sameSecret)
+		switch {
+		case i < 0:
+			plan.Added = append(plan.Added, s.BundleCredential)
+		case before[i].rights != s.rights:
+			plan.Changed = append(plan.Changed, s.BundleCredential)
+		}
+	}
+	return plan
+}
+
+func changedFiles(old, next *Loaded) []string {
+	all := maps.Clone(old.contents)
+	maps.Copy(all, next.contents)
+	names := []string{}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if !bytes.Equal(old.contents[name], next.contents[name]) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func changedSettings(old, next *Loaded) []api.SettingChange {
+	before, after := old.values(), next.values()
+	all := maps.Clone(before)
+	maps.Copy(all, after)
+	changes := []api.SettingChange{}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if before[key] == after[key] {
+			continue
+		}
+		name, _, _ := strings.Cut(key, " ")
+		changes = append(changes, api.SettingChange{Key: name, From: before[key], To: after[key]})
+	}
+	return changes
+}
+
+// values returns the settings, with the names that files have in the bundle. The key of a section in a list is
+// that of the list and the section's name, because its position changes when another one is removed.
+func (l *Loaded) values() map[string]string {
+	var pairs []string
+	for _, path := range slices.Backward(slices.Sorted(maps.Values(l.files()))) { // a path before its prefixes
+		pairs = append(pairs, path, l.nameOf(path))
+	}
+	names := strings.NewReplacer(pairs...)
+
+	values := map[string]string{}
+	for _, s := range l.Config.Settings() {
+		key, value := s.Key, names.Replace(s.Value)
+		if list, _, isSection := strings.Cut(key, "["); isSection {
+			name, _, _ := strings.Cut(value, ": ")
+			key = list + " " + name
+		}
+		values[key] = strings.TrimPrefix(values[key]+"; "+value, "; ")
+	}
+	return values
+}
+
+// secret is something that gives access to a node.
+type secret struct {
+	api.BundleCredential
+	id     string // is the same for the same secret
+	rights any    // comparable
+}
+
+func (s secret) sameSecret(other secret) bool { return s.Kind == other.Kind && s.id == other.id }
+
+func (l *Loaded) secrets() []secret {
+	var list []secret
+	add := func(kind, name, id string, rights any) {
+		list = append(list, secret{api.BundleCredential{Kind: kind, Name: name}, id, rights})
+	}
+	for _, t := range l.Config.ClientTokens {
+		add(api.ClientCredential, t.Name(), sumOf(t.Secret()), nil)
+	}
+	for _, c := range l.Credentials {
+		rights := c
+		rights.Name, rights.Expires = "", c.Expires.UTC()
+		add(api.AdminCredential, c.Name, hex.EncodeToString(c.Hash[:]), rights)
+	}
+	for _, file := range []string{l.Config.Cluster.CA, l.Config.TLS.ClientCA} {
+		for _, ca := range certs.Authorities(l.pem(file)) {
+			name := l.nameOf(file)
+			add(api.CACredential, ca.Subject.CommonName+" in "+name, name+sumOf(ca.RawSubjectPublicKeyInfo), nil)
+		}
+	}
+	return list
+}

@@ -1,0 +1,125 @@
+package nodeconfig
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// acceptedOf returns the files that a node takes from a request, and their revision.
+func acceptedOf(all map[string][]byte) (map[string][]byte, revision.Revision, error) {
+	files := maps.Clone(all)
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return !Accepted(name) })
+	if len(files) > maxFiles {
+		return nil, revision.Revision{}, fmt.Errorf("too many files: the limit is %d", maxFiles)
+	}
+	for name, data := range files {
+		if len(data) > maxFile {
+			return nil, revision.Revision{}, fmt.Errorf("%s is too large: the limit is %d bytes", name, maxFile)
+		}
+	}
+	for _, name := range []string{revision.File, SettingsFile, tokensFile, credentialsFile} {
+		if _, ok := files[name]; !ok {
+			return nil, revision.Revision{}, fmt.Errorf("%s is missing: render the bundle again, and send all files of the node", name)
+		}
+	}
+	if err := checkTokens(files[tokensFile]); err != nil {
+		return nil, revision.Revision{}, fmt.Errorf("%s: %w", tokensFile, err)
+	}
+	sent, err := revision.Parse(files[revision.File])
+	return files, sent, err
+}
+
+// stage stores new files, and returns the record that would put them into effect. Files that are missing, such
+// as keys that were handed out, stay as they are.
+func (l *Loaded) stage(files map[string][]byte) (*record, error) {
+	r := l.installation.newRecord()
+	same, err := l.isInstalled(files)
+	if err != nil {
+		return nil, fmt.Errorf("cannot tell which files were edited on this machine: %w; run the bundle's install.sh once", err)
+	}
+	if same && !l.Received() {
+		return r, nil // as when Compose mounts the bundle's own directory
+	}
+
+	r.Original = l.record.Original
+	if !l.Received() {
+		r.Original = l.contents[SettingsFile]
+	}
+	r.Lists, err = l.stageLists(files)
+	if err != nil {
+		return nil, err
+	}
+
+	all := map[string][]byte{}
+	maps.Copy(all, l.received)
+	maps.DeleteFunc(all, func(name string, _ []byte) bool { return l.contents[name] == nil }) // no setting names them
+	maps.Copy(all, files)
+	r.Files, err = l.stageFiles(all)
+	return r, err
+}
+
+// isInstalled reports whether these are the files that were installed.
+func (l *Loaded) isInstalled(files map[string][]byte) (bool, error) {
+	same := true
+	for name, data := range files {
+		original, err := l.installation.original(name)
+		if err != nil {
+			return false, err
+		}
+		same = same && bytes.Equal(original, data)
+	}
+	return same, nil
+}
+
+// stageLists applies the bundle's changes to the tokens and the admin credentials in effect.
+func (l *Loaded) stageLists(files map[string][]byte) (map[string]storedList, error) {
+	lists := map[string]storedList{}
+	for _, name := range []string{tokensFile, credentialsFile} {
+		installed := l.installation.content(name)
+		inEffect := installed
+		var err error
+		if earlier, ok := l.record.Lists[name]; ok {
+			inEffect, err = mergeList(name, earlier.Merged, earlier.Installed, installed)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", l.installation.path(name), err)
+		}
+
+		merged, err := mergeList(name, inEffect, l.contents[name], files[name])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		lists[name] = storedList{Merged: merged, Installed: installed}
+	}
+	return lists, nil
+}
+
+// stageFiles stores the files that the node has not received before. A file that was replaced on the machine
+// stays in effect until the bundle changes it, or the other half of its pair.
+func (l *Loaded) stageFiles(files map[string][]byte) ([]storedFile, error) {
+	changed := map[string]bool{}
+	for name, data := range files {
+		earlier, _ := l.record.file(name)
+		if earlier.Sum != sumOf(data) {
+			changed[pairOf(name)] = true
+		}
+	}
+
+	var list []storedFile
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		f, _ := l.record.file(name)
+		if changed[pairOf(name)] {
+			stored, err := l.store.addFile(name, files[name])
+			if err != nil {
+				return nil, fmt.Errorf("store %s: %w", name, err)
+			}
+			f = storedFile{Name: name, Stored: stored, Sum: sumOf(files[name]), Replaces: sumOf(l.installation.content(name))}
+		}
+		list = append(list, f)
+	}
+	return list, nil
+}

@@ -1,0 +1,60 @@
+package nodeconfig
+
+import "path/filepath"
+
+// The reasons for which a node can't know whether a credential was revoked.
+const (
+	dataDiscarded  = "its data directory was emptied or replaced"
+	backupRestored = "a backup was restored into its new data directory"
+	filesLost      = "it cannot read the files that it has received"
+)
+
+// newRecord returns the record of a node that has received nothing since its installation.
+func (in installation) newRecord() *record {
+	return &record{Format: recordFormat, Stamp: in.stamp, Installed: in.revision.ID}
+}
+
+// supersedes reports whether the files were installed after a record was written. A stamp or a revision that
+// was only deleted is not a new installation.
+func (in installation) supersedes(r *record) bool {
+	newStamp := in.stamp != "" && in.stamp != r.Stamp
+	newRevision := !in.revision.IsZero() && in.revision.ID != r.Installed
+	return newStamp || newRevision
+}
+
+// hasTwin reports whether the data directory is the one that the last run of install.sh has seen.
+func (in installation) hasTwin(s store) bool {
+	data, _ := readOptional(filepath.Join(string(s), twinFile)) // an unreadable twin proves nothing
+	stamp, _ := parseStamp(data)
+	return stamp != "" && stamp == in.stamp
+}
+
+// current returns the record that is valid for the installation, given the one in the data directory or nil.
+func (in installation) current(s store, found *record) *record {
+	if found != nil && !in.supersedes(found) {
+		return found
+	}
+
+	r := in.newRecord()
+	expectsTwin := in.twinDir != "" && filepath.Clean(in.twinDir) == filepath.Clean(string(s))
+	onlyNewRevision := found != nil && found.Stamp == in.stamp
+	switch {
+	case in.hasTwin(s), onlyNewRevision:
+		// An operator has just installed these files.
+	case expectsTwin:
+		r.Unconfirmed = dataDiscarded
+	case found != nil:
+		// The same, with an installer that can't reach the data directory.
+	case s.wasDiscarded():
+		r.Unconfirmed = dataDiscarded
+	default:
+		r.Assumed = true
+	}
+	return r
+}
+
+// wasDiscarded reports whether the directory has lost the data of a node that has granted locks. Every
+// documented way to discard them keeps .granted (see core/replica).
+func (s store) wasDiscarded() bool {
+	return exists(filepath.Join(string(s), ".granted")) && !exists(filepath.Join(string(s), "node.json"))
+}
