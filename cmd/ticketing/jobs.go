@@ -25,7 +25,8 @@ func newJobs(p *program) *cobra.Command {
 --cooldown, --overdue, --warn-after or --alert-after. HOST and DURATION are those of its last run.
 
 With KEY, show the job's schedule, its recent runs, why a period had no success, and how a bad
-state ends. With the role operator, also show what "run --keep-output" has kept of its last failure.
+state ends. With the role operator, or in a namespace that you manage, also show what
+"run --keep-output" has kept of its last failure.
 For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
   ticketing jobs --state failing --json

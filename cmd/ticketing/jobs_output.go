@@ -34,7 +34,7 @@ func lastFailureOutput(ctx context.Context, r *remote, j *jobs.Job) (output *api
 	problem, _ := errors.AsType[*answer.Problem](err)
 	switch {
 	case problem != nil && problem.Code == answer.Forbidden:
-		text = "The output of the last failure was kept. Reading it needs the role operator.\n"
+		text = "The output of the last failure was kept. Reading it needs the role operator, unless you manage its namespace.\n"
 	case problem != nil && problem.Code == answer.NotFound: // also from a server of 0.2.0
 	case err != nil:
 		text = "Cannot read the output of the last failure: " + printable(err.Error()) + "\n"

@@ -65,6 +65,7 @@ var limitRows = map[string]string{
 	"addresses of a Go client or a command":         "client.maxNodes",
 	"client tokens of a server":                     "config.MaxTokens, config.maxTokenLen",
 	"clients in cluster.toml":                       "deploy.maxClients",
+	"manages of a user":                             "access.maxManages",
 	"admin credentials":                             "access.maxCredentials, access.maxName, deploy.maxAdmins",
 	"admin.allowed_hosts":                           "config.maxAllowedHosts",
 	"admin.history_memory":                          "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
