@@ -47,8 +47,8 @@ func generateFault(what string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if f, ok := errors.AsType[*fault](err); ok {
-		return f
+	if errors.As(err, new(*fault)) || errors.As(err, new(*exitCodeError)) {
+		return err
 	}
 	if faults, ok := errors.AsType[deploy.Faults](err); ok {
 		return &fault{exitError, fmt.Errorf("%s has %s\n%w", what, plural(len(faults), "error"), faults), advice{"Nothing was changed.", "Correct the errors above and try again."}}

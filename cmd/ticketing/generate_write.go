@@ -24,6 +24,7 @@ type changeFlags struct {
 
 func (f *changeFlags) register(cmd *cobra.Command) {
 	f.registerCAKeys(cmd)
+	cmd.Flags().BoolVar(&f.apply, "apply", false, `then run "ticketing apply" with the bundle`)
 }
 
 func (f *changeFlags) registerCAKeys(cmd *cobra.Command) {
@@ -112,6 +113,13 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 	steps := c.Steps
 	if len(list) == 0 {
 		steps = nil
+	}
+	if f.apply {
+		fmt.Fprintln(p.stdout)
+		if err := applyBundle(ctx, p, dir); err != nil {
+			return err
+		}
+		steps = steps[min(1, len(steps)):]
 	}
 	f.printSteps(p, dir, steps)
 	return nil

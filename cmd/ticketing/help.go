@@ -81,6 +81,7 @@ func exitCodeTables(root *cobra.Command) []exitCodeTable {
 	return []exitCodeTable{
 		{[]string{"run"}, runExitCodes},
 		{commandsWhere(root, isAdmin), adminExitCodes},
+		{[]string{"apply"}, applyExitCodes},
 		{[]string{"support"}, supportExitCodes},
 		{nil, exitCodes},
 	}

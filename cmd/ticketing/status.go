@@ -38,8 +38,8 @@ The first line begins with:
 
 The exit code is about the server, so that an application can't stop a script that restarts nodes.
 With --strict, it is also 8 for a deadlock, for a job in a bad state such as late or failing, and
-for a WARNING: a failed reload, a failed post to the webhook, or a certificate that expires within
-90 days. In a certificate's last 14 days, the state is DEGRADED.
+for a WARNING: a failed reload, a failed post to the webhook, a node that is behind its bundle, or a
+certificate that expires within 90 days. In a certificate's last 14 days, the state is DEGRADED.
 
 With --can-restart, the exit code is 0 if the next node may be restarted: the servers are healthy,
 apart from certificates that expire soon.

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/rollout"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/deploy"
+)
+
+const defaultApplyTimeout = 2 * time.Minute
+
+var applyExitCodes = []exitCode{
+	{"0", "all nodes have the bundle; with --dry-run, nothing is in the way"},
+	{"1", "error, such as an invalid bundle or no reachable node; nothing was changed"},
+	{"2", "usage error: the command line is invalid; nothing was done"},
+	{"7", "refused, for the reason printed; nothing was changed"},
+	{"8", "incomplete: a node is behind or unreachable, or a step failed; follow the advice and apply again"},
+	{"128+n", "interrupted by signal n; apply again to continue"},
+}
+
+// applyFlags are the flags of apply. The zero value has the defaults, except for timeout.
+type applyFlags struct {
+	dryRun, asJSON, skipSteps bool
+	operator, cert, key, ca   string
+	reason                    string
+	timeout                   time.Duration
+}
+
+func newApply(p *program) *cobra.Command {
+	var f applyFlags
+	cmd := &cobra.Command{
+		Use:     "apply DIR",
+		Short:   "Bring a bundle to all running nodes",
+		GroupID: groupCluster,
+		Long: `Bring the bundle in DIR to its running cluster: tokens, users, certificates, settings and members.
+Locks stay held. The command shows what will change, and lets all reachable nodes validate it first.
+
+It restarts nodes only for settings that need it, one at a time. It adds the bundle's new nodes
+when they run, and removes those that were removed from the bundle. Repeating it is harmless:
+after an interruption or a failure, it continues with what is left.
+
+The nodes' addresses and an operator's certificate come from the bundle. Without --operator, that is
+the admin with your login name, or else the first one whose key is in the bundle.
+
+For Kubernetes, it only prints the kubectl command.
+
+Exit codes:
+` + exitCodeLines(applyExitCodes),
+		Example: `  ticketing apply locks --dry-run
+  ticketing apply locks
+  ticketing apply locks --cert operator.pem --key operator-key.pem --reason "new team"`,
+		Args: exactArgs("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if (f.cert == "") != (f.key == "") {
+				return usageFault(cmd, errors.New("--cert and --key must be used together"))
+			}
+			if f.timeout <= 0 {
+				return usageFault(cmd, errors.New("--timeout must be positive"))
+			}
+			return f.apply(cmd.Context(), p, args[0])
+		},
+	}
+	fs := cmd.Flags()
+	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
+	textVar(fs, &f.operator, "operator", "NAME", "admin of the bundle whose certificate to use")
+	textVar(fs, &f.cert, "cert", "FILE", "certificate of an operator that is not in the bundle, PEM")
+	textVar(fs, &f.key, "key", "FILE", "private key of that certificate, PEM")
+	textVar(fs, &f.ca, "ca", "FILE", "CA of the cluster, PEM (default that of the bundle)")
+	fs.BoolVar(&f.skipSteps, "skip-steps", false, "replace a token or the service CA at once, although clients may still have the old one")
+	durationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "longest wait for a node to restart or to catch up")
+	textVar(fs, &f.reason, "reason", "TEXT", "reason for the audit log (default the name of the command)")
+	jsonFlag(cmd, &f.asJSON)
+	notBoth(cmd, "operator", "cert")
+	return cmd
+}
+
+// applyBundle is "ticketing apply DIR" without flags.
+func applyBundle(ctx context.Context, p *program, dir string) error {
+	return (&applyFlags{timeout: defaultApplyTimeout}).apply(ctx, p, dir)
+}
+
+func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
+	contents, bundle, err := loadRendered(dir)
+	if err != nil {
+		return generateFault(dir, err)
+	}
+	if contents.Kubernetes {
+		return f.printKubectl(p, dir)
+	}
+
+	cluster, err := f.connect(ctx, p, dir, contents)
+	if err != nil {
+		return err
+	}
+	defer cluster.close()
+	ctx, stop := signals.Interruptible(ctx)
+	defer stop()
+
+	out := newApplyOutput(p, f, &bundle, contents.Name, cluster.operator)
+	r := &rollout.Rollout{
+		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, Timeout: f.timeout, Done: out.step, Waiting: out.waiting,
+	}
+	plan := r.Prepare(ctx)
+	if ctx.Err() != nil {
+		return out.finish(ctx, applyFailed, nil)
+	}
+	out.plan(plan)
+
+	switch {
+	case plan.Refusals != nil:
+		return out.finish(ctx, applyRefused, plan.Refusals)
+	case plan.Reachable() == 0:
+		return out.finish(ctx, applyFailed, plan.Obstacles)
+	}
+	problems := plan.Obstacles
+	if !f.dryRun {
+		problems = r.Run(ctx, plan)
+	}
+	if problems != nil {
+		return out.finish(ctx, applyIncomplete, problems)
+	}
+	return out.finish(ctx, applyDone, nil)
+}
+
+// loadRendered reads a bundle. It returns an error if the nodes' files don't have all edits.
+func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
+	b, err := deploy.Load(dir)
+	if err != nil {
+		return nil, rollout.Bundle{}, err
+	}
+	if len(b.Files) == 0 {
+		return nil, rollout.Bundle{}, fmt.Errorf("%s %w: it is empty", dir, deploy.ErrNotABundle)
+	}
+	contents, err := b.Contents()
+	if err != nil {
+		return nil, rollout.Bundle{}, err
+	}
+	current, err := b.Revision()
+	if err != nil && !errors.Is(err, deploy.ErrNoRevision) {
+		return nil, rollout.Bundle{}, err
+	}
+
+	render := "ticketing generate render " + dir
+	if current.IsZero() {
+		return nil, rollout.Bundle{}, &fault{exitRefused, fmt.Errorf("%s was rendered by a release before 0.3.0", dir),
+			advice{"Nothing was changed.", "Render it again, and then install each node once more: " + render}}
+	}
+	if b.Unrendered() {
+		return nil, rollout.Bundle{}, &fault{exitRefused, fmt.Errorf("%s was edited after it was last rendered", dir),
+			advice{"Nothing was changed.", "Render the edits and apply them: " + render + " --apply"}}
+	}
+	return contents, rollout.Bundle{Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed}, nil
+}
+
+// printKubectl prints the command that brings a bundle to Kubernetes.
+func (f *applyFlags) printKubectl(p *program, dir string) error {
+	command := fmt.Sprintf("kubectl apply -k %[1]s && %[1]s/restart.sh", filepath.Clean(dir))
+	if f.asJSON {
+		return printJSON(p.stdout, map[string]string{"result": "kubernetes", "command": command})
+	}
+	return printText(p.stdout, "Nothing was changed: in Kubernetes, the nodes get their files from a Secret. Run:\n\n  %s", printable(command))
+}

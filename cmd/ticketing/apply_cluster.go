@@ -1,0 +1,158 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/deploy"
+)
+
+// stateTimeout limits a request for a node's state. It is longer than the link's handshake.
+const stateTimeout = link.HandshakeTimeout + 2*time.Second
+
+// bundleCluster is the rollout.Cluster that reaches the nodes of a bundle with an operator's certificate.
+type bundleCluster struct {
+	leader   *remote // any node, which forwards to the leader
+	operator string
+	bundle   *deploy.Contents
+	reason   string
+}
+
+// connect returns the cluster of a bundle. It doesn't send a request yet.
+func (f *applyFlags) connect(ctx context.Context, p *program, dir string, c *deploy.Contents) (*bundleCluster, error) {
+	operator := deploy.Operator{Name: f.cert, Cert: f.cert, Key: f.key}
+	if f.cert == "" {
+		chosen, err := chooseOperator(c.Operators, f.operator, userName(p))
+		if err != nil {
+			return nil, err
+		}
+		operator = deploy.Operator{Name: chosen.Name, Cert: filepath.Join(dir, chosen.Cert), Key: filepath.Join(dir, chosen.Key)}
+	}
+
+	var nodes []target
+	for _, m := range c.Members {
+		nodes = append(nodes, target{m.Raft, m.ID})
+	}
+	files := link.Files{Cert: operator.Cert, Key: operator.Key, CA: cmp.Or(f.ca, filepath.Join(dir, c.ClusterCA))}
+	r, err := overLink(ctx, p, link.Config{TLS: files}, nodes)
+	if err != nil {
+		return nil, err
+	}
+	r.Once = true // the rollout repeats requests itself
+	return &bundleCluster{r, operator.Name, c, cmp.Or(f.reason, "ticketing apply")}, nil
+}
+
+// chooseOperator returns the operator with the wanted name. Without one, it prefers the user's login name.
+func chooseOperator(operators []deploy.Operator, wanted, login string) (deploy.Operator, error) {
+	var names []string
+	for _, o := range operators {
+		names = append(names, o.Name)
+	}
+
+	i := slices.Index(names, cmp.Or(wanted, login))
+	switch {
+	case i >= 0:
+		return operators[i], nil
+	case len(operators) == 0:
+		return deploy.Operator{}, &fault{exitError, errors.New("the bundle has no operator's certificate with its key"), advice{"Nothing was changed.",
+			"If yours was handed out, name it with --cert and --key. To create one: ticketing generate add-admin DIR NAME --role admin"}}
+	case wanted != "":
+		return deploy.Operator{}, &fault{exitError, fmt.Errorf("the bundle has no certificate and key of the operator %q", wanted),
+			advice{"Nothing was changed.", "Use --cert and --key, or one of: " + strings.Join(names, ", ")}}
+	}
+	return operators[0], nil
+}
+
+func (c *bundleCluster) close() {
+	if c.leader.close != nil {
+		c.leader.close()
+	}
+}
+
+// node returns a client for one node.
+func (c *bundleCluster) node(id string) *adminclient.Client {
+	others := func(e adminclient.Endpoint) bool { return e.ID != id }
+	return &adminclient.Client{
+		Servers: slices.DeleteFunc(slices.Clone(c.leader.Servers), others),
+		Header:  c.leader.Header, Once: true, Timeout: stateTimeout,
+	}
+}
+
+// State asks with local=1, because a node of an earlier release would forward the request to its leader.
+func (c *bundleCluster) State(ctx context.Context, id string) (state api.Bundle, err error) {
+	err = c.node(id).Get(ctx, "/bundle", local, &state)
+	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
+		return state, rollout.ErrOldRelease
+	}
+	return state, err
+}
+
+// Send gives a node its files.
+func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan api.BundlePlan, err error) {
+	body, err := json.Marshal(api.BundleRequest{Files: c.bundle.Files[id], DryRun: dryRun, Reason: c.reason})
+	if err != nil {
+		return plan, err
+	}
+	request := &adminclient.Request{
+		Path: "/actions/apply-bundle", Body: body, Change: !dryRun, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+	}
+	err = c.node(id).Ask(ctx, request, adminclient.Decode(&plan))
+	return plan, err
+}
+
+// HasForeignCA begins a TLS handshake as a client would. A port that it can't reach proves nothing.
+func (c *bundleCluster) HasForeignCA(ctx context.Context, id string) bool {
+	trusted := x509.NewCertPool()
+	if !trusted.AppendCertsFromPEM(c.bundle.ServiceCA) {
+		return false
+	}
+	i := slices.IndexFunc(c.bundle.Members, func(m config.Member) bool { return m.ID == id })
+
+	ctx, cancel := context.WithTimeout(ctx, link.HandshakeTimeout)
+	defer cancel()
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}}
+	conn, err := dialer.DialContext(ctx, "tcp", c.bundle.Members[i].Client)
+	if err == nil {
+		conn.Close()
+	}
+	return errors.As(err, new(x509.UnknownAuthorityError))
+}
+
+// Restart asks a node to restart.
+func (c *bundleCluster) Restart(ctx context.Context, id string) error {
+	return c.node(id).Act(ctx, "restart-node", c.reason, nil)
+}
+
+// Members returns the members as the leader sees them.
+func (c *bundleCluster) Members(ctx context.Context) ([]api.Member, error) {
+	var cluster api.Cluster
+	if err := c.leader.Get(ctx, "/cluster", nil, &cluster); err != nil {
+		return nil, err
+	}
+	return cluster.Members, nil
+}
+
+// TakeTurn takes the same turn as "drain --in-turn".
+func (c *bundleCluster) TakeTurn(ctx context.Context, id string) error {
+	return takeTurn(ctx, &call{remote: c.leader}, id, c.reason)
+}
+
+// Act requests an action from the leader.
+func (c *bundleCluster) Act(ctx context.Context, action string, of fields) error {
+	return c.leader.Act(ctx, action, c.reason, of)
+}

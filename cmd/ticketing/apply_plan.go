@@ -1,0 +1,156 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/rollout"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// maxShownValue is the width in characters of a setting's value in a plan.
+const maxShownValue = 60
+
+// planText returns the nodes of a plan with their steps, and what changes on them.
+func planText(plan *rollout.Plan) string {
+	var b strings.Builder
+	printPlanNodes(&b, plan)
+	printPlanChanges(&b, plan)
+	return b.String()
+}
+
+// printPlanNodes prints the nodes of the bundle, and then the other members.
+func printPlanNodes(b *strings.Builder, plan *rollout.Plan) {
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	defer t.Flush()
+	roles := map[string]string{}
+	for _, m := range plan.Members {
+		roles[m.ID] = m.Role
+	}
+
+	fmt.Fprintln(t, "NODE\tADDRESS\tROLE\tREVISION\tPLAN")
+	for _, n := range plan.Nodes {
+		role := cmp.Or(roles[n.ID], "-")
+		if plan.IsNew(n.ID) {
+			role = "new"
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", n.ID, n.Raft, role, revisionCell(&n), stepsCell(plan, n.ID))
+		delete(roles, n.ID)
+	}
+	for _, m := range plan.Members {
+		if role, other := roles[m.ID]; other {
+			fmt.Fprintf(t, "%s\t%s\t%s\t-\t%s\n", m.ID, m.Raft, role, stepsCell(plan, m.ID))
+		}
+	}
+}
+
+func revisionCell(n *rollout.Node) string {
+	switch {
+	case errors.Is(n.Err, rollout.ErrOldRelease):
+		return "OLD RELEASE"
+	case n.Err != nil:
+		return "UNREACHABLE"
+	case n.Revision().IsZero():
+		return "none"
+	}
+	return strconv.Itoa(n.Revision().Number)
+}
+
+func stepsCell(plan *rollout.Plan, id string) string {
+	var actions []string
+	for _, step := range plan.Steps {
+		if step.Node == id {
+			actions = append(actions, string(step.Action))
+		}
+	}
+	return cmp.Or(strings.Join(actions, ", "), "-")
+}
+
+// validated reports whether a node has said what its files would change.
+func validated(plan *rollout.Plan, n *rollout.Node) bool {
+	refused := slices.ContainsFunc(plan.Refusals, func(p rollout.Problem) bool { return p.Node != "" })
+	return n.Err == nil && !plan.IsNew(n.ID) && !refused
+}
+
+// planChange is a line in the list of changes.
+type planChange struct{ verb, what string }
+
+// changeOrder puts first what an operator must not overlook.
+var changeOrder = []string{"REVOKE", "add", "change", "set", "restart", "replace", "keep"}
+
+// printPlanChanges prints each change once. It names the nodes only if some don't have the change.
+func printPlanChanges(b *strings.Builder, plan *rollout.Plan) {
+	var changes []planChange
+	nodes := map[planChange][]string{}
+	all := 0
+	for _, n := range plan.Nodes {
+		if !validated(plan, &n) {
+			continue
+		}
+		all++
+		for _, c := range changesOf(&n) {
+			if nodes[c] == nil {
+				changes = append(changes, c)
+			}
+			nodes[c] = append(nodes[c], n.ID)
+		}
+	}
+	if changes == nil {
+		return
+	}
+
+	slices.SortStableFunc(changes, func(a, b planChange) int {
+		return slices.Index(changeOrder, a.verb) - slices.Index(changeOrder, b.verb)
+	})
+	b.WriteString("\n")
+	for _, c := range changes {
+		where := ""
+		if len(nodes[c]) < all {
+			where = " (on " + strings.Join(nodes[c], ", ") + ")"
+		}
+		fmt.Fprintf(b, "  %-8s %s%s\n", c.verb, c.what, where)
+	}
+}
+
+func changesOf(n *rollout.Node) (list []planChange) {
+	credentials := func(verb string, all []api.BundleCredential) {
+		for _, c := range all {
+			list = append(list, planChange{verb, c.String()})
+		}
+	}
+	credentials("REVOKE", n.Changes.Revoked)
+	credentials("add", n.Changes.Added)
+	credentials("change", n.Changes.Changed)
+
+	for _, s := range n.Changes.Settings {
+		list = append(list, planChange{"set", settingText(s)})
+	}
+	if len(n.Changes.NeedRestart) > 0 {
+		list = append(list, planChange{"restart", "for " + strings.Join(n.Changes.NeedRestart, ", ")})
+	}
+	files := slices.DeleteFunc(slices.Clone(n.Changes.Files), func(name string) bool { return name == revision.File })
+	if len(files) > 0 {
+		list = append(list, planChange{"replace", strings.Join(files, ", ")})
+	}
+	for _, edit := range n.Changes.Kept {
+		list = append(list, planChange{"keep", edit})
+	}
+	return list
+}
+
+func settingText(s api.SettingChange) string {
+	from, to := shortened(s.From, maxShownValue), shortened(s.To, maxShownValue)
+	switch {
+	case from == "":
+		return fmt.Sprintf("%s = %s", s.Key, to)
+	case to == "":
+		return fmt.Sprintf("%s to nothing, was %s", s.Key, from)
+	}
+	return fmt.Sprintf("%s = %s, was %s", s.Key, to, from)
+}

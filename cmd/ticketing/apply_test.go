@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+func TestApplyChecksTheBundleBeforeItConnects(t *testing.T) {
+	remove := func(name string) func(string) error {
+		return func(dir string) error { return os.RemoveAll(filepath.Join(dir, name)) }
+	}
+	edit := func(name, text string) func(string) error {
+		return func(dir string) error {
+			file := filepath.Join(dir, name)
+			return os.WriteFile(file, []byte(document(t, file)+text), 0o600)
+		}
+	}
+	for name, test := range map[string]struct {
+		target string
+		change func(dir string) error
+		flags  []string
+		code   int
+		want   string
+	}{
+		"no bundle":          {change: remove(""), code: exitError, want: "Check the path"},
+		"edited description": {change: edit("cluster.toml", "\n[[client]]\nname = 'new'\n"), code: exitRefused, want: "generate render"},
+		"edited node":        {change: edit("nodes/a/tokens", "extra 0123456789abcdef\n"), code: exitRefused, want: "was edited"},
+		"key handed out":     {change: remove("admins/admin/operator-key.pem"), code: exitError, want: "--cert and --key"},
+		"unknown operator":   {flags: []string{"--operator", "bob"}, code: exitError, want: "or one of: admin"},
+		"no key":             {flags: []string{"--cert", "operator.pem"}, code: exitUsage, want: "used together"},
+		"Kubernetes":         {target: deploy.TargetKubernetes, want: "/locks/restart.sh\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "locks")
+			args := []string{"generate", "init", dir, "--nodes", "1"}
+			if test.target != "" {
+				args = append(args, "--target", test.target)
+			}
+			if r := ticketing(t, nil, args...); r.code != exitOK {
+				t.Fatal(r)
+			}
+			if test.change != nil {
+				if err := test.change(dir); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			var out strings.Builder
+			p := newTestProgram()
+			p.stdout, p.stderr = &out, &out
+			p.dial = func(context.Context, string, string) (net.Conn, error) {
+				t.Error("apply has connected to a node")
+				return nil, net.ErrClosed
+			}
+			code := p.execute(t.Context(), append([]string{"apply", dir}, test.flags...))
+			if code != test.code || !strings.Contains(out.String(), test.want) {
+				t.Errorf("got exit code %d and %q, want %d and %q", code, &out, test.code, test.want)
+			}
+		})
+	}
+}
+
+func TestApplyPrefersTheOperatorWithTheLoginName(t *testing.T) {
+	operators := []deploy.Operator{{Name: "admin"}, {Name: "alice"}, {Name: "bob"}}
+	for _, test := range [][3]string{{"", "root", "admin"}, {"", "alice", "alice"}, {"bob", "alice", "bob"}} {
+		got, err := chooseOperator(operators, test[0], test[1])
+		if err != nil || got.Name != test[2] {
+			t.Errorf("--operator %q as %s: got %q and %v, want %s", test[0], test[1], got.Name, err, test[2])
+		}
+	}
+}
+
+func TestPlanOfApply(t *testing.T) {
+	changes := api.BundlePlan{
+		Files:       []string{revision.File, "ticketing.toml", "tokens"},
+		Settings:    []api.SettingChange{{Key: "max_waiters", From: "1000", To: "99"}},
+		Added:       []api.BundleCredential{{Kind: api.ClientCredential, Name: "billing"}},
+		Revoked:     []api.BundleCredential{{Kind: api.AdminCredential, Name: "bob"}},
+		NeedRestart: []string{"max_waiters"},
+	}
+	edited := changes
+	edited.Kept = []string{"log_level"}
+	node := func(id string, changes api.BundlePlan, err error) rollout.Node {
+		state := api.Bundle{Revision: &revision.Revision{Number: 6, ID: "six"}}
+		return rollout.Node{Member: config.Member{ID: id, Raft: id + ".example.com:5226"}, State: state, Changes: changes, Err: err}
+	}
+	plan := &rollout.Plan{
+		Nodes: []rollout.Node{node("a", changes, nil), node("b", edited, nil), node("d", api.BundlePlan{}, errors.New("down"))},
+		Members: []api.Member{
+			{ID: "a", Role: api.RoleLeader}, {ID: "b", Role: api.RoleVoter}, {ID: "c", Raft: "c.example.com:5226", Role: api.RoleVoter},
+		},
+		Steps: []rollout.Step{{Action: rollout.Update, Node: "a"}, {Action: rollout.Update, Node: "b"}, {Action: rollout.Restart, Node: "b"}},
+	}
+	golden(t, "apply-plan", planText(plan))
+}

@@ -1,0 +1,204 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+const (
+	// poll is the time between two attempts.
+	poll = 500 * time.Millisecond
+	// patience is how long a request is repeated that should succeed at once. It covers an election, and the
+	// first start of a cluster.
+	patience = 15 * time.Second
+)
+
+// Rollout brings one bundle to one cluster.
+type Rollout struct {
+	Bundle  Bundle
+	Cluster Cluster
+	// SkipSteps allows replacing a token or the service CA at once.
+	SkipSteps bool
+	// Timeout limits each wait for a node that restarts or catches up.
+	Timeout time.Duration
+	// Done is called after each step. skipped means that a restart has turned out to be unnecessary.
+	Done func(step Step, skipped bool)
+	// Waiting is called when a step has a new reason to wait.
+	Waiting func(reason string)
+}
+
+// Node is a node of the bundle, as Prepare found it.
+type Node struct {
+	config.Member
+	State   api.Bundle
+	Err     error          // why it didn't answer
+	Changes api.BundlePlan // empty for a node that is not a member yet
+}
+
+// Revision returns the node's revision, or the zero value if it has none or didn't answer.
+func (n *Node) Revision() revision.Revision {
+	if n.State.Revision == nil {
+		return revision.Revision{}
+	}
+	return *n.State.Revision
+}
+
+// Prepare asks all nodes, lets them validate their files, and returns the plan. It changes nothing.
+func (r *Rollout) Prepare(ctx context.Context) *Plan {
+	p := &Plan{Nodes: r.survey(ctx)}
+	p.Refusals = r.checkNodes(p.Nodes)
+	if p.Refusals != nil || p.Reachable() == 0 {
+		p.Obstacles = r.Bundle.unreachable(p)
+		return p
+	}
+
+	p.Members, p.noLeader = r.awaitLeader(ctx, p)
+	p.Refusals = r.validate(ctx, p)
+	if p.Refusals == nil && !r.SkipSteps {
+		p.Refusals = r.skippedSteps(ctx, p)
+	}
+	if p.Refusals == nil {
+		p.chooseSteps(&r.Bundle)
+	}
+	return p
+}
+
+// survey asks all nodes of the bundle at once. The result is ordered by ID.
+func (r *Rollout) survey(ctx context.Context) []Node {
+	nodes := make([]Node, len(r.Bundle.Nodes))
+	var wg sync.WaitGroup
+	for i, member := range r.Bundle.Nodes {
+		wg.Go(func() {
+			state, err := r.Cluster.State(ctx, member.ID)
+			nodes[i] = Node{Member: member, State: state, Err: err}
+		})
+	}
+	wg.Wait()
+
+	slices.SortFunc(nodes, func(a, b Node) int { return strings.Compare(a.ID, b.ID) })
+	return nodes
+}
+
+// awaitLeader returns the members. It waits for an election unless most nodes are down.
+func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, err error) {
+	limit := patience
+	if 2*p.Reachable() <= len(p.Nodes) {
+		limit = 0
+	}
+	err = r.retry(ctx, limit, func() error {
+		list, err = r.Cluster.Members(ctx)
+		return err
+	})
+	return list, err
+}
+
+// checkNodes returns the reasons for which nodes can't accept this bundle, whatever its files are.
+func (r *Rollout) checkNodes(nodes []Node) (refusals []Problem) {
+	for i := range nodes {
+		message, hint := r.Bundle.objection(&nodes[i])
+		if message != "" {
+			refusals = append(refusals, Problem{Node: nodes[i].ID, Message: "node " + nodes[i].ID + " " + message, Hint: hint})
+		}
+	}
+	return refusals
+}
+
+// objection returns why a node can't accept the bundle and what to do, or empty texts.
+func (b *Bundle) objection(n *Node) (message, hint string) {
+	has := n.Revision()
+	switch {
+	case errors.Is(n.Err, ErrOldRelease):
+		return "runs a release before 0.3.0, which can't receive a bundle",
+			"Upgrade and install each such node once, one at a time: " + b.installer(n.Member)
+	case n.Err != nil:
+		return "", ""
+	case !n.State.Allowed:
+		return "doesn't allow apply: cluster.allow_apply is off",
+			"Install this change on its machine: " + b.installer(n.Member)
+	case has.IsZero():
+		return "was not installed from a bundle with revisions",
+			"Install it once more: " + b.installer(n.Member)
+	case b.Revision.Descends(has):
+		return "", ""
+	case has.Cluster != b.Revision.Cluster:
+		return "was installed from another bundle",
+			"Use the bundle that this node was installed from."
+	case has.Number > b.Revision.Number:
+		return fmt.Sprintf("has revision %s, which is newer than this bundle", has),
+			"This copy is outdated, and could bring back revoked credentials. Get the current bundle, and make your change there."
+	}
+	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
+		"Both copies were changed. Get the copy that was applied, and make your change there again."
+}
+
+// validate lets all reachable members check their files. A new node has no contact with the cluster yet,
+// so it checks them after it has joined.
+func (r *Rollout) validate(ctx context.Context, p *Plan) (refusals []Problem) {
+	errs := make([]error, len(p.Nodes))
+	var wg sync.WaitGroup
+	for i := range p.Nodes {
+		n := &p.Nodes[i]
+		if n.Err == nil && !p.IsNew(n.ID) {
+			wg.Go(func() { n.Changes, errs[i] = r.Cluster.Send(ctx, n.ID, true) })
+		}
+	}
+	wg.Wait()
+
+	for i, err := range errs {
+		n := &p.Nodes[i]
+		refusal, refused := errors.AsType[*answer.Problem](err)
+		switch {
+		case refused:
+			message := fmt.Sprintf("node %s rejects its files: %s", n.ID, refusal.Message)
+			refusals = append(refusals, Problem{Node: n.ID, Message: message, Hint: hintOf(refusal)})
+		case err != nil:
+			n.Err = err
+		}
+	}
+	return refusals
+}
+
+// hintOf returns a node's advice without its claim that nothing was changed, which holds only for that node.
+func hintOf(p *answer.Problem) string {
+	return strings.TrimSpace(strings.TrimPrefix(p.Hint, "Nothing was changed."))
+}
+
+// unreachable returns a problem for each node that didn't answer.
+func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
+	for _, n := range p.Nodes {
+		if n.Err == nil || errors.Is(n.Err, ErrOldRelease) {
+			continue
+		}
+		problems = append(problems, Problem{Node: n.ID, Message: n.Err.Error(), Hint: b.reachAdvice(p, &n), Err: n.Err})
+	}
+	return problems
+}
+
+func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
+	switch {
+	case errors.Is(n.Err, certs.ErrExpired):
+		return fmt.Sprintf("Check the clocks. If they are right, run \"ticketing generate renew %s\", and install each node again: %s",
+			b.Dir, b.installer(n.Member))
+	case errors.Is(n.Err, link.ErrRefused), errors.Is(n.Err, link.ErrUntrusted):
+		return "The node and this bundle don't trust the same cluster CA. Check that this is the cluster's current bundle. " +
+			"If the node missed a step of rotate-ca, install it again: " + b.installer(n.Member)
+	case p.IsNew(n.ID):
+		return "No member is changed until this new node runs. Install it: " + b.installer(n.Member)
+	case p.Reachable() == 0:
+		return "Check that the node runs, and that this machine may connect to its port. To install it: " + b.installer(n.Member)
+	}
+	return fmt.Sprintf("It keeps its old tokens and users. Start it, and apply again. If it is lost, replace it: "+
+		"ticketing generate add-node %s --id NEW --replace %s", b.Dir, n.ID)
+}

@@ -1,0 +1,73 @@
+// Package rollout brings a bundle to a running cluster: new files, restarts and changes of members.
+//
+// Prepare asks the nodes and returns a Plan. Run carries it out. Neither keeps any state, and each step first
+// checks whether it is still needed. So a rollout can be repeated after an interruption, and can run twice at once.
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+// Bundle is what the cluster should become.
+type Bundle struct {
+	Dir      string // as the operator named it, for advice
+	Revision revision.Revision
+	Nodes    []config.Member
+	Removed  []string // IDs of former nodes
+}
+
+// has reports whether a node is part of the bundle.
+func (b *Bundle) has(id string) bool {
+	return slices.ContainsFunc(b.Nodes, func(n config.Member) bool { return n.ID == id })
+}
+
+// Cluster is the admin API of the nodes. A refusal is an *answer.Problem. The methods may be called concurrently.
+type Cluster interface {
+	// State asks a node of the bundle about itself. It returns ErrOldRelease if the node can't answer that.
+	State(ctx context.Context, id string) (api.Bundle, error)
+	// Send gives a node its files. With dryRun, the node only validates them.
+	Send(ctx context.Context, id string, dryRun bool) (api.BundlePlan, error)
+	// HasForeignCA reports whether a node is known to serve clients with a certificate of a CA that the bundle lacks.
+	HasForeignCA(ctx context.Context, id string) bool
+	// Restart asks a node to restart. It doesn't wait for that.
+	Restart(ctx context.Context, id string) error
+
+	// Members returns the members as the leader sees them.
+	Members(ctx context.Context) ([]api.Member, error)
+	// TakeTurn returns nil if the cluster can do without a node, and no other node may restart for some seconds.
+	TakeTurn(ctx context.Context, id string) error
+	// Act requests an action from the leader.
+	Act(ctx context.Context, action string, fields map[string]string) error
+}
+
+// ErrOldRelease means that a node runs a release that can't receive bundles.
+var ErrOldRelease = errors.New("it runs a release before 0.3.0")
+
+// Problem says why a rollout is refused or can't be completed, and what to do.
+type Problem struct {
+	Node    string `json:"node,omitempty"`
+	Message string `json:"message"`
+	Hint    string `json:"hint"`
+	Err     error  `json:"-"` // the cause, if a request failed
+}
+
+// Error returns the message.
+func (p *Problem) Error() string { return p.Message }
+
+// installer returns the command that installs a node without apply.
+func (b *Bundle) installer(n config.Member) string {
+	return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh", b.Dir, n.ID, hostOf(n))
+}
+
+func hostOf(n config.Member) string {
+	host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
+	return host
+}

@@ -1,0 +1,74 @@
+package deploy
+
+import (
+	"errors"
+	"path"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/config"
+)
+
+// Contents is what "ticketing apply" needs from a bundle. It describes the last render.
+type Contents struct {
+	Name       string
+	Kubernetes bool // the nodes get their files from a Secret
+	Members    []config.Member
+	Removed    []string // IDs of former nodes
+	// Files are the files of each node, by its ID and by their paths in its directory.
+	Files map[string]map[string][]byte
+	// Operators are the users whose certificate and key are in the bundle, in the order of cluster.toml.
+	Operators []Operator
+	// ClusterCA is the path of the file with the CAs that the nodes trust.
+	ClusterCA string
+	// ServiceCA has the CAs that clients trust, in PEM form. It is nil unless the bundle signs the servers' certificates.
+	ServiceCA []byte
+}
+
+// Operator is a user with the paths of a certificate and its key in the bundle.
+type Operator struct{ Name, Cert, Key string }
+
+// Contents returns what the bundle has for a running cluster.
+func (b *Bundle) Contents() (*Contents, error) {
+	m, err := parseManifest(b.File(manifestFile))
+	if err != nil {
+		return nil, err
+	}
+	s := m.Cluster.withDefaults()
+	if len(s.Nodes) == 0 {
+		return nil, errors.New(manifestFile + " lists no nodes: render the bundle again")
+	}
+
+	c := &Contents{
+		Name: s.Name, Kubernetes: s.has(TargetKubernetes), Removed: m.Removed,
+		Files: map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
+	}
+	if s.ClientTLS.Mode == TLSGenerated {
+		for _, suffix := range []string{"", "-next", "-old"} {
+			c.ServiceCA = append(c.ServiceCA, b.text(caFile(ServiceCA, suffix))...)
+		}
+	}
+	for i, n := range s.Nodes {
+		raft, client, admin := s.addresses(i)
+		c.Members = append(c.Members, config.Member{ID: n.ID, Raft: raft, Client: client, Admin: admin})
+		c.Files[n.ID] = b.filesToSend(n.ID, &m)
+	}
+	for _, a := range s.Admins {
+		o := Operator{a.Name, adminDir(a.Name) + "/operator.pem", adminDir(a.Name) + "/operator-key.pem"}
+		if b.File(o.Cert) != nil && b.File(o.Key) != nil {
+			c.Operators = append(c.Operators, o)
+		}
+	}
+	return c, nil
+}
+
+// filesToSend returns the rendered files of a node. It leaves out cloud-init.yaml, which repeats the others.
+func (b *Bundle) filesToSend(id string, m *manifest) map[string][]byte {
+	files := map[string][]byte{}
+	for _, f := range b.Files {
+		name, ours := strings.CutPrefix(f.Path, nodeDir(id)+"/")
+		if ours && m.hash(f.Path) != "" && name != cloudInitFile {
+			files[name] = f.Data
+		}
+	}
+	return files
+}
