@@ -387,6 +387,7 @@ tests:
       - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="c", use="admin"}', values: 7776000x40}
       - {series: 'ticketing_certificate_lifetime_seconds{job="ticketing", instance="c", use="cluster_ca"}', values: 165888000x40}
     alert_rule_test:
+      - {eval_time: 5m, alertname: TicketingCertificateRenewalDue, exp_alerts: []}
       - eval_time: 20m
         alertname: TicketingCertificateRenewalDue
         exp_alerts:
