@@ -335,6 +335,7 @@ func TestClusterPassesTheLifeOfItsCertificates(t *testing.T) {
 	for _, step := range []struct{ id, missed string }{{"a", "nodes b, c"}, {"b", "node c"}, {"c", ""}} {
 		c.install(renewed.Bundle, "nodes/"+step.id)
 		c.check(c.nodes[step.id].Reload(c.config(step.id)))
+		c.nodes[step.id].PublishFacts()
 		if step.missed != "" {
 			c.expect(c.statusOn("a"), exitDegraded, "a certificate of "+step.missed+" expired at")
 		}
