@@ -99,7 +99,7 @@ func render(ctx context.Context, p *program, source specSource, out string, f *c
 	}
 	if isNew := err != nil || len(kept.Files) == 0; isNew {
 		if source.marked {
-			return secondClusterFault(fmt.Errorf("%s comes from a bundle, but %s is none", source.file, dir))
+			return secondClusterFault(fmt.Errorf("%s belongs to an existing bundle, which is not in %s", source.file, dir))
 		}
 		if f.apply {
 			return errors.New("--apply needs running nodes, and this bundle is new: leave it out")
