@@ -26,16 +26,33 @@ func rerender(b *Bundle, o Options, change change) (*Bundle, error) {
 	return Render(s, o)
 }
 
-// applyStep is the step that brings the new files to nodes that accept "ticketing apply".
-const applyStep = "Bring the change to the nodes: ticketing apply DIR"
+const applyCommand = "Bring the change to the nodes: ticketing apply DIR"
 
-// clientsStep is the step after a change of what all clients have.
-const clientsStep = "Give the clients their new client.json. For each of their machines: " +
-	"ticketing generate installer DIR --client NAME | ssh root@HOST sh"
+// applyStep returns the step that brings the new files to nodes that accept "ticketing apply".
+func (s *Spec) applyStep() string {
+	if !s.has(TargetCompose) {
+		return applyCommand
+	}
+	const inNetwork = `docker compose -f DIR/compose.yaml run --rm --no-deps -v "$(realpath DIR):/bundle:ro" %s apply /bundle`
+	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, s.Nodes[0].ID)
+}
+
+// clientsStep returns the step after a change of what all clients have.
+func (s *Spec) clientsStep() string {
+	return "Give the clients their new " + clientfile.Name + "." + s.installerHint("NAME")
+}
+
+// installerHint returns a sentence on installing a client, unless the clients are likely to be containers.
+func (s *Spec) installerHint(client string) string {
+	if s.has(TargetCompose, TargetKubernetes) {
+		return ""
+	}
+	return " For each machine: ticketing generate installer DIR --client " + client + " | ssh root@HOST sh"
+}
 
 // StartsWithApply reports whether the first step is "ticketing apply".
 func (c Change) StartsWithApply() bool {
-	return len(c.Steps) > 0 && strings.HasPrefix(c.Steps[0], applyStep)
+	return len(c.Steps) > 0 && strings.HasPrefix(c.Steps[0], applyCommand)
 }
 
 // canApply reports whether "ticketing apply" can bring a rendered bundle to its nodes. The earlier
@@ -52,14 +69,17 @@ func (b *Bundle) canApply(s *Spec) bool {
 // contain new private keys.
 func installStep(b *Bundle, keys bool) (string, error) {
 	s, err := b.Spec()
-	step := applyStep
+	if err != nil {
+		return "", err
+	}
+	step := s.applyStep()
 	if !b.canApply(&s) {
 		step = s.installStep(keys)
 	}
 	for _, other := range s.otherTargets() {
 		step += "\n     Or: " + other.installStep(keys)
 	}
-	return step, err
+	return step, nil
 }
 
 // installStep returns the step that brings the new files to the nodes without "ticketing apply".
@@ -108,7 +128,7 @@ func Update(b *Bundle, s Spec, o Options) (Change, error) {
 		c.Steps = nil
 	}
 	if b.clientFilesDiffer(c.Bundle) {
-		c.Steps = append(c.Steps, clientsStep)
+		c.Steps = append(c.Steps, s.clientsStep())
 	}
 	return c, err
 }

@@ -23,7 +23,7 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 
 	i := len(s.Nodes) - 1
 	start := s.startStep(i)
-	return withNodes(b, s, o, []string{start, applyStep}, append([]string{start}, s.joinSteps(i)...))
+	return withNodes(b, s, o, []string{start, s.applyStep()}, append([]string{start}, s.joinSteps(i)...))
 }
 
 // inherit fills in the ports and the data directory of another node.
@@ -46,9 +46,12 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: to replace node %s, use add-node with --replace", id)
 	}
 	o.change.remove = id
+	if len(s.Nodes) == 1 {
+		return Change{}, fmt.Errorf("node %s is the only one: add another first", id)
+	}
 	byHand := s.removeSteps(i)
 	s.Nodes = slices.Delete(s.Nodes, i, i+1)
-	return withNodes(b, s, o, []string{applyStep, stopStep(id)}, byHand)
+	return withNodes(b, s, o, []string{s.applyStep(), stopStep(id)}, byHand)
 }
 
 // ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
@@ -70,9 +73,9 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID
 	s = s.withDefaults()
 
-	withApply := []string{s.startStep(i), applyStep, stopStep(id)}
+	withApply := []string{s.startStep(i), s.applyStep(), stopStep(id)}
 	if s.Nodes[i].raftAddr() == old.raftAddr() {
-		withApply = []string{stopStep(id) + " If its machine is used again, delete its configuration and data there.", s.startStep(i), applyStep}
+		withApply = []string{stopStep(id) + " If its machine is used again, delete its configuration and data there.", s.startStep(i), s.applyStep()}
 	}
 	if !s.has(TargetKubernetes) {
 		byHand = append(byHand, s.startStep(i))
@@ -144,7 +147,7 @@ func withNodes(b *Bundle, s Spec, o Options, withApply, byHand []string) (Change
 	if !out.canApply(&s) {
 		steps = append(byHand, "When it suits you, give the other nodes the new list of members. "+s.installStep(false))
 	}
-	steps = append(steps, clientsStep)
+	steps = append(steps, s.clientsStep())
 	if s.metrics() && !s.has(TargetKubernetes) {
 		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, and reload it.")
 	}

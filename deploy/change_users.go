@@ -30,11 +30,7 @@ func AddClient(b *Bundle, c Client, prefixes []string, o Options) (Change, error
 
 // deliverStep returns the step that brings a client its file.
 func (s *Spec) deliverStep(client string) string {
-	file := fmt.Sprintf("DIR/%s/%s", clientDir(client), clientfile.Name)
-	if s.has(TargetCompose, TargetKubernetes) {
-		return "Give the client " + file + "."
-	}
-	return fmt.Sprintf("Give the client %s. For each of its machines: ticketing generate installer DIR --client %s | ssh root@HOST sh", file, client)
+	return fmt.Sprintf("Give the client DIR/%s/%s.%s", clientDir(client), clientfile.Name, s.installerHint(client))
 }
 
 // namespaceTables returns the tables [[settings.namespace]]. A change of a table changes the Spec.

@@ -23,7 +23,7 @@ secrets, which only its owner can read. The command works offline, and needs no 
 
 To create it in a browser instead, use --web.
 
-The other commands change a bundle, and apply brings the change to the nodes.
+The other commands change a bundle, and "ticketing apply" brings the change to the nodes.
 `, newGenerateInit(p), newGenerateRender(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
 		newGenerateAddClient(p), newGenerateRemoveClient(p), newGenerateAddAdmin(p), newGenerateRemoveAdmin(p),
 		newGenerateAddNode(p), newGenerateRemoveNode(p), newGenerateRenew(p), newGenerateRotateToken(p), newGenerateRotateCA(p),

@@ -80,10 +80,10 @@ func newGenerateRotateToken(p *program) *cobra.Command {
 		Long: `Creates a new token for a client and adds it to the nodes. When all nodes have it, run the command
 again with --finish: the client then gets the new token, and the nodes lose the old one. In between,
 the console shows connections that use the new token as CLIENT.new.`,
-		Example: `  ticketing generate rotate-token orders web
+		Example: `  ticketing generate rotate-token orders web --apply
   ticketing generate rotate-token orders web --finish
   ticketing generate installer orders --client web | ssh root@web1 sh
-  ticketing generate verify orders`,
+  ticketing apply orders`,
 		Args: exactArgs("DIR", "CLIENT"),
 	}
 	cmd.Flags().BoolVar(&finish, "finish", false, "give the client its new token, and invalidate the old one")

@@ -55,7 +55,7 @@ func leaderOf(text string) (leader string, healthy int) {
 // Runs a generated cluster on three machines, and a client with mutual TLS on a fourth one:
 //
 //  1. The leader is killed and restarted.
-//  2. The first node is lost and replaced, with the steps in the bundle's README.md.
+//  2. The first node is lost and replaced, with the steps that the commands print.
 //  3. All nodes lose their data. They start a new cluster from the bundle, with all voters.
 func TestBundleOnSeparateMachines(t *testing.T) {
 	for name, addr := range map[string]func(i int) string{
@@ -88,9 +88,8 @@ func TestBundleOnSeparateMachines(t *testing.T) {
 			nodes[leader] = m.start(leader, "ticketing serve --config shop/nodes/"+leader+"/ticketing.toml")
 			m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
 			nodes["a"].end(syscall.SIGKILL)
-			addNode(t, m, nodes, "d", addr(4), listCmd, 3)
-			m.eventually("w", strings.TrimSuffix(listCmd, "members list")+"members remove a", func(string) bool { return true })
 			m.run("w", "ticketing generate remove-node shop a")
+			addNode(t, m, nodes, "d", addr(4), listCmd, 3)
 			delete(nodes, "a")
 			listCmd = membersListCommand(t, m)
 			addNode(t, m, nodes, "e", addr(5), listCmd, 4)
@@ -136,32 +135,16 @@ func tokenIn(t *testing.T, text string) (n uint64) {
 	return n
 }
 
-// addNode adds a node to the cluster. It follows the steps in the bundle's README.md.
+// addNode adds a node to the cluster, with the steps that add-node prints.
 func addNode(t *testing.T, m *machines, nodes map[string]*machineProcess, id, addr, listCmd string, voters int) {
 	t.Helper()
-	m.run("w", fmt.Sprintf("ticketing generate add-node shop --id %s --host %s", id, addr))
-	readme, err := os.ReadFile(filepath.Join(m.dir, "shop/README.md"))
-	if err != nil {
-		t.Fatal(err)
+	printed := m.run("w", fmt.Sprintf("ticketing generate add-node shop --id %s --host %s", id, addr))
+	start := "ticketing serve --config shop/nodes/" + id + "/ticketing.toml"
+	if !strings.Contains(printed, start+"\n") || !strings.Contains(printed, "ticketing apply shop\n") {
+		t.Fatalf("unexpected steps:\n%s", printed)
 	}
-	operator := strings.TrimSuffix(listCmd, "cluster members list") // the function that runs the other commands
-	steps := 0
-	nodes[id] = m.start(id, "ticketing serve --config shop/nodes/"+id+"/ticketing.toml")
-	for _, command := range commandsOf(string(readme), "## Add a node\n") {
-		switch {
-		case strings.Contains(command, "generate add-node"):
-		case strings.Contains(command, "cluster status"):
-			m.eventually("w", operator+"cluster status || [ $? = 8 ]", func(out string) bool {
-				return strings.Contains(out, "node "+id+" has no vote yet")
-			})
-		default:
-			m.eventually("w", operator+command, func(string) bool { return true })
-		}
-		steps++
-	}
-	if steps != 4 {
-		t.Fatalf("README.md: got %d steps to add a node, want 4", steps)
-	}
+	nodes[id] = m.start(id, start)
+	m.eventually("w", "ticketing apply shop", func(string) bool { return true })
 	m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == voters })
 }
 

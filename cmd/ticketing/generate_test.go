@@ -199,3 +199,71 @@ func TestGeneratorForThePage(t *testing.T) {
 		t.Error("archive of an invalid cluster: got no error")
 	}
 }
+
+func (g *generated) write(name, text string) {
+	g.t.Helper()
+	if err := os.WriteFile(g.path(name), []byte(text), 0o600); err != nil {
+		g.t.Fatal(err)
+	}
+}
+
+// Runs the commands that need no edit of a file, with the CA keys outside the bundle.
+func TestGenerateShortWays(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.write("hook", "https://hooks.example.com/secret\n")
+	g.golden("init-bundle",
+		g.run("init @locks --webhook-url-file https://hooks.example.com/secret"),
+		g.run("init @locks --ca-keys @locks/keys"),
+		g.mustRun("init @locks --host 192.0.2.10 --target systemd --ca-keys @keys --webhook-url-file @hook"),
+		g.run("init @locks"))
+	g.write("locks/cluster.toml", g.read("locks/cluster.toml")+"# mine\n")
+	g.golden("users",
+		g.mustRun("add-client @locks billing --prefix billing/"), g.run("add-client @locks billing"),
+		g.mustRun("add-admin @locks alice --role viewer --manages billing/"), g.run("add-admin @locks bob"),
+		g.mustRun("add-admin @locks bob --role admin"), g.mustRun("remove-admin @locks alice"),
+		g.mustRun("remove-client @locks billing"), g.run("remove-client @locks app"),
+		g.run("renew @locks"), g.run("renew @locks --ca-keys @elsewhere"), g.mustRun("renew @locks --ca-keys @keys"))
+	g.mustRun("verify @locks")
+	for name, want := range map[string]string{
+		"cluster.toml": "# mine\n", "nodes/a/webhook-url": "/secret\n", "clients/app/client.json": "https://192.0.2.10:5227",
+		"nodes/a/ticketing.toml": "allow_apply = true",
+	} {
+		if !strings.Contains(g.read("locks/"+name), want) {
+			t.Errorf("%s lacks %q", name, want)
+		}
+	}
+
+	g.mustRun("installer @locks a --no-program --out @install.sh")
+	if info, err := os.Stat(g.path("install.sh")); err != nil || info.Mode() != installerMode {
+		t.Errorf("got %v, %v", info, err)
+	}
+}
+
+func TestGenerateNeverMakesASecondClusterOrDeletesASecret(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init --nodes 1 --out @cluster.toml")
+	g.mustRun("render @cluster.toml")
+	g.write("cluster.toml", g.read("cluster.toml")+"[[client]]\nname = 'web'\n")
+	g.mustRun("render @cluster.toml")
+	g.mustRun("add-client @locks billing")
+	g.write("copy.toml", g.read("locks/cluster.toml"))
+	manifest := g.read("locks/MANIFEST.json")
+
+	g.golden("one-file",
+		g.run("render @cluster.toml"), g.mustRun("render @locks/cluster.toml"), g.mustRun("render @locks"),
+		g.run("render @locks/cluster.toml --out @locks/locks"), g.run("render @copy.toml --out @other"), g.run("init @locks/inner"))
+	for _, name := range []string{"locks/locks", "locks/inner", "other"} {
+		if _, err := os.Stat(g.path(name)); err == nil {
+			t.Errorf("%s exists", name)
+		}
+	}
+	if g.read("locks/MANIFEST.json") != manifest {
+		t.Error("the bundle has changed")
+	}
+}
+
+func TestGenerateAddsAPodWithoutAHost(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @locks --nodes 1 --target kubernetes")
+	g.golden("add-pod", g.run("add-node @locks --id b --apply"), g.mustRun("add-node @locks --id b"))
+}

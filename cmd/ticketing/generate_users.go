@@ -18,7 +18,7 @@ func newGenerateAddClient(p *program) *cobra.Command {
 With --prefix, the client may use the namespace with that prefix. If there is none, it is created,
 and then no other client can acquire these keys. This also works for a client that exists.`,
 		Example: `  ticketing generate add-client orders billing --prefix billing/
-  ticketing generate verify orders`,
+  ticketing apply orders`,
 		Args: exactArgs("DIR", "NAME"),
 	}
 	cmd.Flags().Var(listFlag{&prefixes, "PREFIX"}, "prefix", "start of the keys that the client may use; repeatable")
@@ -49,10 +49,10 @@ func newGenerateAddAdmin(p *program) *cobra.Command {
 		Short: "Add a console user to a bundle",
 		Long: `Adds a user of the console to the bundle's cluster.toml, and creates the user's token.
 
-A user with the role admin also gets an operator certificate, for apply. Only that
+A user with the role admin also gets an operator certificate, for "ticketing apply". Only that
 needs the CA keys. Without them, the user gets the token alone.`,
 		Example: `  ticketing generate add-admin orders alice --role viewer
-  ticketing generate verify orders`,
+  ticketing apply orders`,
 		Args: exactArgs("DIR", "NAME"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if a.Role == "" {

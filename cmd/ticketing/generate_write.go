@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -104,7 +105,7 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 		return err
 	}
 
-	printNotes(p, c.Bundle.Notes)
+	printNotes(p, newNotes(before, c.Bundle))
 	printChanges(p, dir, list)
 	if f.caKeys != "" && before.HasCAKeys() {
 		fmt.Fprintf(p.stdout, "The keys of the CAs have moved to %s.\n", printable(f.caKeys))
@@ -117,12 +118,23 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 	if f.apply {
 		fmt.Fprintln(p.stdout)
 		if err := applyBundle(ctx, p, dir); err != nil {
+			fmt.Fprintf(p.stderr, "The bundle has the change. To continue, run: %s apply %s\n", programName(), printable(dir))
 			return err
 		}
 		steps = steps[min(1, len(steps)):]
 	}
 	f.printSteps(p, dir, steps)
 	return nil
+}
+
+// newNotes returns the notes of a changed bundle. It leaves out the one on the number of nodes, unless that has changed.
+func newNotes(before, after *deploy.Bundle) []deploy.Note {
+	was, errBefore := before.Contents()
+	is, errAfter := after.Contents()
+	if errBefore != nil || errAfter != nil || len(was.Members) != len(is.Members) {
+		return after.Notes
+	}
+	return slices.DeleteFunc(slices.Clone(after.Notes), func(n deploy.Note) bool { return n.Field == "node" })
 }
 
 func printChanges(p *program, dir string, list []deploy.Difference) {

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
@@ -187,6 +188,57 @@ func TestBegunRotationsFinish(t *testing.T) {
 // install runs today's install.sh on the machine that the release's script has set up.
 func install(t *testing.T) {
 	execute(t, ".", "env", "DESTDIR="+must(filepath.Abs("machine")), "changing/nodes/a/install.sh", "--replace-keys")
+}
+
+func TestOneLastInstallationMovesABundleToApply(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		const installed = "machine/etc/ticketing/ticketing.toml"
+		key := read(t, "machine/etc/ticketing/tls/node-key.pem")
+		c := change(t, "changing", render)
+		if c.StartsWithApply() || !strings.Contains(c.Steps[0], "generate installer") {
+			t.Errorf("got the steps %q", c.Steps)
+		}
+		check(t, os.WriteFile("install.sh", must(c.Bundle.NodeInstaller("a", nil)), 0o600))
+		execute(t, ".", "env", "DESTDIR="+must(filepath.Abs("machine")), "sh", "install.sh", "--replace-keys")
+
+		loaded, _, err := config.Load(config.Sources{File: installed})
+		if err != nil || !loaded.Cluster.AllowApply || loaded.MaxWaiters != 77 || read(t, "machine/etc/ticketing/tls/node-key.pem") != key {
+			t.Errorf("got %+v, %v", loaded.Cluster, err)
+		}
+		next := change(t, "changing", deploy.Renew)
+		onNode := must(revision.Parse([]byte(read(t, "machine/etc/ticketing/"+revision.File))))
+		if !next.StartsWithApply() || !must(next.Bundle.Revision()).Descends(onNode) {
+			t.Errorf("got the steps %q, and the revision %v on the node", next.Steps, onNode)
+		}
+	})
+}
+
+// The configuration was edited both in the bundle and on the machine.
+func TestEditedConfigurationsAllowApplyToo(t *testing.T) {
+	withFiles(t, released.Third, func(t *testing.T) {
+		for _, file := range []string{"changing/nodes/a/ticketing.toml", "machine/etc/ticketing/ticketing.toml"} {
+			check(t, os.WriteFile(file, []byte("# "+file+"\nlog_level = 'debug'\n"+read(t, file)), 0o644))
+		}
+		change(t, "changing", render)
+		install(t)
+		for _, text := range []string{"# machine", "allow_apply = true"} {
+			contains(t, "machine/etc/ticketing/ticketing.toml", text, true)
+		}
+	})
+}
+
+func TestAnOutdatedCopyKeepsTheClientsOfAnOldBundle(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		b := must(deploy.Load("changing"))
+		s := must(b.Spec())
+		if _, err := deploy.UpdateFromCopy(b, s, deploy.Options{}); err != nil {
+			t.Errorf("a current copy: %v", err)
+		}
+		s.Clients = s.Clients[:1]
+		if _, err := deploy.UpdateFromCopy(b, s, deploy.Options{}); err == nil || !strings.Contains(err.Error(), "is missing here") {
+			t.Errorf("an outdated copy: got %v", err)
+		}
+	})
 }
 
 func TestRemovedClientsAndUsersLoseTheirAccess(t *testing.T) {

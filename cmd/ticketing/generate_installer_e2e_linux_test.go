@@ -1,0 +1,62 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/released"
+)
+
+// A server that 0.2.0 has generated and installed moves to "ticketing apply" with the steps of docs/upgrade.md.
+// Later installers tell the truth about restarts and about older revisions.
+func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
+	const server, web = "ssh root@a.example.com ", "ssh root@web.example.com "
+	h := newHosts(t, "a.example.com", "web.example.com")
+	h.installProgram()
+	want := func(out, text string, isThere bool) {
+		t.Helper()
+		if strings.Contains(out, text) != isThere {
+			t.Errorf("contains %q: want %v in\n%s", text, isThere, out)
+		}
+	}
+	fails := func(line, text string) {
+		t.Helper()
+		out, err := h.try(line)
+		if err == nil {
+			t.Errorf("%s: no error", line)
+		}
+		want(out, text, true)
+	}
+
+	h.run("cp " + released.Program(t, released.Third) + ` old
+		./old generate init --host a.example.com --target systemd --client app --client gone
+		./old generate render cluster.toml
+		cp -r locks/nodes/a node && cp old node/ticketing
+		tar -c node | ` + server + `'tar -x && node/install.sh --start && rm -r node'`)
+	h.eventually("locks/clients/app/acquire.sh k -- echo works", "works")
+	h.run("ticketing acquire held --lease 250s --addr a.example.com:5225 --ca locks/clients/app/ca.pem --token-file locks/clients/app/token")
+
+	want(h.run("ticketing generate render locks"), "installer locks ID | ssh root@HOST sh -s -- --restart", true)
+	fails("ticketing generate installer locks a --no-program | "+server+"sh", "older than this bundle: nothing was changed")
+	h.run("ticketing generate installer locks a | " + server + "sh -s -- --restart")
+	h.eventually("ticketing apply locks", "up to date")
+
+	h.run("ticketing generate installer locks --client app --out web.sh")
+	fails(web+"setarch linux32 sh < web.sh", "but this machine is")
+	h.run(web + "sh < web.sh")
+	fails(web+"ticketing acquire held --try --client-file /etc/ticketing-client/app.json", "held")
+	want(h.run("env -i PATH=/usr/bin:/bin locks/clients/app/acquire.sh k -- echo as under cron"), "as under cron", true)
+
+	h.run("cp -rp locks older && ticketing generate remove-client locks gone --apply")
+	want(h.run("ticketing generate installer older a --no-program | "+server+"sh"), "becomes valid: the token of the client gone", true)
+	h.eventually("older/clients/gone/acquire.sh k -- echo works", "works")
+
+	const install = "ticketing generate installer locks a --no-program | " + server + "sh"
+	h.run("ticketing generate add-client locks billing --prefix billing/")
+	want(h.run(install), "restart", false)
+	h.eventually("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
+	h.run("printf '[node.settings]\\nmax_waiters = 7\\n' > setting && sed -i -e '/^hosts/r setting' locks/cluster.toml && ticketing generate render locks")
+	want(h.run(install), "A restart is due", true)
+}
