@@ -99,6 +99,7 @@ func (c *checker) all() {
 		c.settings()
 		c.namespaces()
 		c.receivers()
+		c.oidc()
 	}
 	c.count()
 	for i := range c.s.Nodes {

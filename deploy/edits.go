@@ -85,6 +85,7 @@ func (m *maker) putNotedEdit(name string, generated, edit []byte) {
 // that have changed in the Spec, and keeps all others. A replacement starts from the file of the old node.
 func (m *maker) putConfig(name string, i int) error {
 	id, settings := m.s.Nodes[i].ID, withWebhook(m.s.settings(i), m.out.File(webhookFile) != nil, m.s.Name)
+	settings = withOIDCFiles(settings, func(file string) bool { return m.out.File(file) != nil })
 	generated, err := m.nodeConfig(id, settings)
 	if err != nil {
 		return err
@@ -113,7 +114,8 @@ func (m *maker) putConfig(name string, i int) error {
 		if slices.Contains(before.Targets, m.s.Target) {
 			before.Target = m.s.Target
 		}
-		applyChanges(merged, withWebhook(before.settings(j), m.before.hash(webhookFile) != "", before.Name), settings)
+		had := func(file string) bool { return m.before.hash(file) != "" }
+		applyChanges(merged, withOIDCFiles(withWebhook(before.settings(j), had(webhookFile), before.Name), had), settings)
 	}
 	if m.before.lacksRevision() && merged[applySetting] == nil && settings[applySetting] != nil {
 		merged[applySetting] = settings[applySetting]

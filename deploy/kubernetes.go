@@ -42,7 +42,7 @@ func (m *maker) podFiles(i int) (files []podFile) {
 	}
 	id := m.s.Nodes[i].ID
 	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs}
-	for _, name := range append(names, m.out.webhookFiles()...) {
+	for _, name := range append(names, m.addedFiles()...) {
 		// The operator may add the certificate later.
 		if m.out.File(nodeDir(id)+"/"+name) != nil || m.s.ownCertificates() && (name == serverCert || name == serverKey) {
 			files = append(files, podFile{id + "_" + strings.ReplaceAll(name, "/", "_"), nodeDir(id) + "/" + name, m.s.podName(i) + "/" + name})

@@ -25,7 +25,7 @@ func (f *File) Masked() string {
 	if !f.Secret() && !secretName(f.Path) {
 		return string(f.Data)
 	}
-	if base := originalBase(f.Path); path.Ext(base) == ".iso" || webhookSecretName.MatchString(base) {
+	if base := originalBase(f.Path); path.Ext(base) == ".iso" || isAddedSecret(base) {
 		return "(not shown)\n"
 	}
 	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")

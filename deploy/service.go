@@ -15,7 +15,7 @@ type unit struct {
 	StateDir             string   // below /var/lib, "" if the data is elsewhere
 	Own                  bool     // the operator provides the certificates for clients
 	Request              bool     // the node creates its key and a certificate request
-	WebhookFiles         []string // with its secrets
+	AddedFiles           []string // see maker.addedFiles
 	Files                []File   // of the node, by their paths below its directory
 }
 
@@ -38,7 +38,7 @@ func (m *maker) serviceFiles(n *Node) error {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
 		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
-		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, WebhookFiles: m.out.webhookFiles(),
+		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, AddedFiles: m.addedFiles(),
 	}
 	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
 	if u.FromPackage {

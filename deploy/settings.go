@@ -109,19 +109,24 @@ func withIntegers(value any) any {
 func document(set map[string]any) ([]byte, error) {
 	tree := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(set)) { // "trace" before "trace.hash_keys"
-		section, key, ok := strings.Cut(name, ".")
-		if !ok {
-			tree[name] = set[name]
-			continue
-		}
-		if tree[section] == nil {
-			tree[section] = map[string]any{}
-		}
-		if table, ok := tree[section].(map[string]any); ok {
-			table[key] = set[name]
-		}
+		insert(tree, name, set[name])
 	}
 	return toml.Marshal(tree)
+}
+
+// insert adds a setting to a table, below its sections. It does nothing if one of those has a value itself.
+func insert(table map[string]any, name string, value any) {
+	section, rest, isNested := strings.Cut(name, ".")
+	if !isNested {
+		table[name] = value
+		return
+	}
+	if table[section] == nil {
+		table[section] = map[string]any{}
+	}
+	if inner, ok := table[section].(map[string]any); ok {
+		insert(inner, rest, value)
+	}
 }
 
 // settings returns all settings of node i.
@@ -181,8 +186,9 @@ func (c *checker) settings() {
 				c.faults = append(c.faults, f)
 			}
 		}
-		delete(set, namespaceSetting) // see checker.namespaces
-		delete(set, receiverSetting)  // see checker.receivers
+		delete(set, namespaceSetting)                                                      // see checker.namespaces
+		delete(set, receiverSetting)                                                       // see checker.receivers
+		maps.DeleteFunc(set, func(name string, _ any) bool { return isOIDCSetting(name) }) // see checker.oidc
 		names := slices.Sorted(maps.Keys(set))
 		for _, name := range names {
 			if _, ok := generated[name]; ok {

@@ -155,7 +155,7 @@ func (v *verifier) modes() {
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
 	base := originalBase(name)
-	if strings.HasSuffix(base, "-key.pem") || webhookSecretName.MatchString(base) {
+	if strings.HasSuffix(base, "-key.pem") || isAddedSecret(base) {
 		return true
 	}
 	return slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", cloudInitFile, clientfile.Name, "secret.yaml", "metrics-secret.yaml"}, base)
@@ -170,6 +170,7 @@ func (v *verifier) nodes() {
 		c, warnings, err := config.Load(config.Sources{File: filepath.Join(v.dir, filepath.FromSlash(file)), Elsewhere: true})
 		v.reportConfig(file, warnings, err)
 		v.webhook(n.ID, c.Webhook.URLFile)
+		v.oidc(n.ID)
 		if err != nil {
 			continue
 		}

@@ -30,19 +30,19 @@ export function Check({ label, checked, onChange, hint, name }) {
 }
 
 /** @param {{label: string, value: string, options: {value: string, name: string}[], name: string, onChange: (value: string) => void}} props */
-function Choice({ label, value, options, name, onChange }) {
+export function Choice({ label, value, options, name, onChange }) {
   return html`<label class="field">${label}<select name=${name} value=${value} onChange=${(/** @type {Event} */ e) => onChange(/** @type {HTMLSelectElement} */ (e.target).value)}>
     ${options.map((o) => html`<option value=${o.value}>${o.name}</option>`)}</select></label>`;
 }
 
 /** The errors of a list as a whole. @param {{of: string, faults: import('./spec.js').Fault[]}} props */
-function Wrong({ of, faults }) {
+export function Wrong({ of, faults }) {
   const wrong = faults.filter((f) => f.field === of).map((f) => f.text);
   return wrong.length > 0 && html`<p class="says" role="alert">${wrong.join(' ')}</p>`;
 }
 
 /** A list in one line. A trailing separator is kept while the user types. @param {any} props */
-function ListField({ value, onChange, ...rest }) {
+export function ListField({ value, onChange, ...rest }) {
   return html`<${Field} ...${rest} value=${value.join(', ')} onChange=${(/** @type {string} */ text) => onChange(text.endsWith(',') || text.endsWith(' ') ? [...words(text), ''] : words(text))}/>`;
 }
 
@@ -118,7 +118,7 @@ export function PeopleCard({ spec, faults, set }) {
  * The namespaces that a user manages. One that was renamed or removed stays listed with its error, until it is unchecked.
  * @param {Omit<Props, 'set'> & {of: import('./spec.js').User, at: string, onChange: (prefixes: string[]) => void}} props
  */
-function Manages({ of: { role, manages = [] }, at, spec, faults, onChange }) {
+export function Manages({ of: { role, manages = [] }, at, spec, faults, onChange }) {
   /** @type {Rules[]} */
   const namespaces = role === 'admin' ? [] : (spec.settings?.namespace ?? []); // an admin may operate all of them
   const prefixes = [...new Set([...namespaces.map((n) => n.prefix), ...manages])];

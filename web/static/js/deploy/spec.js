@@ -8,6 +8,8 @@
  *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: User[]}} Spec
  * @typedef {{name: string, role: string, manages?: string[]}} User
  * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules
+ * @typedef {{group?: string, email?: string, domain?: string, subject?: string, role: string, manages?: string[]}} Grant
+ * @typedef {{issuer?: string, client_id?: string, groups_claim?: string, scopes?: string[], grant?: Grant[]}} Provider
  * @typedef {{field: string, text: string}} Fault
  */
 
@@ -56,6 +58,31 @@ export function withNodes(spec, count) {
   return { ...spec, node };
 }
 
+/** @param {Spec} spec @returns {Provider | undefined} */
+export function providerOf(spec) {
+  return spec.settings?.admin?.oidc;
+}
+
+/** @param {Spec} spec @param {Provider | undefined} oidc @returns {Spec} */
+export function withProvider(spec, oidc) {
+  return { ...spec, settings: { ...spec.settings, admin: { ...spec.settings?.admin, oidc } } };
+}
+
+/** The keys of which a grant has one. */
+export const conditions = /** @type {const} */ (['group', 'email', 'domain', 'subject']);
+
+/** @param {Grant} grant */
+export function conditionOf(grant) {
+  return conditions.find((key) => key in grant) ?? 'group';
+}
+
+/** Reports whether the form can show a provider from a link. @param {any} provider */
+function isProvider(provider) {
+  const grants = provider?.grant ?? [];
+  const isGrant = (/** @type {any} */ grant) => grant !== null && typeof grant === 'object' && Array.isArray(grant.manages ?? []);
+  return typeof provider === 'object' && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant);
+}
+
 /** Splits a text at commas and spaces. @param {string} text */
 export function words(text) {
   return text.split(/[\s,]+/).filter((w) => w !== '');
@@ -85,7 +112,8 @@ function leanRules(rules) {
  * @param {Spec} spec
  */
 export function encode(spec) {
-  const shown = { ...spec, client_tls: { ...spec.client_tls } };
+  let shown = { ...spec, client_tls: { ...spec.client_tls } };
+  if (String(providerOf(spec)?.issuer).includes('@')) shown = withProvider(shown, { ...providerOf(spec), issuer: '' });
   if (shown.client_tls.ca?.includes('PRIVATE KEY')) delete shown.client_tls.ca;
   if (shown.otlp_endpoint?.includes('@')) delete shown.otlp_endpoint;
   const bytes = new TextEncoder().encode(JSON.stringify(lean(shown)));
@@ -103,6 +131,7 @@ export function decode(text) {
     const lists = [got.node, got.client, got.admin, got.settings?.namespace];
     if (typeof got.name !== 'string' || !lists.every((l) => l === undefined || (Array.isArray(l) && l.every((x) => x !== null && typeof x === 'object')))) return null;
     if (got.settings?.namespace?.some((/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray))) return null;
+    if (providerOf(got) !== undefined && !isProvider(providerOf(got))) return null;
     return {
       ...got, target: String(got.target ?? ''), client_tls: { mode: 'generated', ...got.client_tls },
       ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),

@@ -6,6 +6,7 @@ import { post, download, Problem } from '../api.js';
 import { hasRole, currentPage, notify, replaceParams } from '../state.js';
 import { changes, decode, encode, initialSpec, lean } from '../deploy/spec.js';
 import { ClusterCard, EncryptionCard, NamespacesCard, NodesCard, PeopleCard, RestCard } from '../deploy/form.js';
+import { ProviderCard } from '../deploy/provider.js';
 import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
 
 /** The delay after the last key press before the form is checked, in ms. */
@@ -72,7 +73,7 @@ export function Deploy({ alone = false }) {
     </${Title}>
     ${problem && html`<${Trouble} of=${problem}/>`}
     <div class="deploy"><form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
-        <${ClusterCard} ...${props}/><${NodesCard} ...${props}/><${EncryptionCard} ...${props}/><${PeopleCard} ...${props}/><${NamespacesCard} ...${props}/><${RestCard} ...${props}/></form>
+        <${ClusterCard} ...${props}/><${NodesCard} ...${props}/><${EncryptionCard} ...${props}/><${PeopleCard} ...${props}/><${NamespacesCard} ...${props}/><${ProviderCard} ...${props}/><${RestCard} ...${props}/></form>
       <div class="beside"><section class="card"><header><h2>Overview</h2><span class="more">${checking ? html`<${Badge}>checking</${Badge}>` : ''}</span></header><${Picture} spec=${spec}/>
           <div aria-live="polite">${preview && html`<${Findings} faults=${faults} notes=${preview.notes}/>`}</div></section>
         <section class="card"><header><h2>Files</h2><span class="muted">${preview?.files.length ? `${preview.files.length} files; secrets are created with the bundle` : ''}</span></header><${Files} files=${preview?.files ?? []}/></section>
