@@ -94,4 +94,14 @@ namespace = [
 	w.fill(`[name="settings.namespace[0].prefix"]`, "eu/")
 	w.await("/no namespace has the prefix/.test(document.querySelector('.manages').textContent)")
 	save(t, filepath.Join(artefacts, "deploy-namespaces.png"), w.screenshot())
+
+	w.click(`[name="oidc"]`)
+	w.fill(`[name="settings.admin.oidc.issuer"]`, "https://id.example.com")
+	w.fill(`[name="settings.admin.oidc.grant[0].group"]`, "billing-oncall")
+	w.click(".provider .manages input")
+	w.await("/register the console at the provider/.test(document.querySelector('.provider').textContent)")
+	w.do(evaluate("document.querySelector('.provider').scrollIntoView({block: 'center'})"))
+	save(t, filepath.Join(artefacts, "deploy-provider.png"), w.screenshot())
+	w.button("Show cluster.toml…")
+	w.await(`/settings.admin.oidc.grant]]\s+group = 'billing-oncall'\s+manages = /.test(document.querySelector('dialog').textContent)`)
 }

@@ -69,3 +69,13 @@ test('a closed namespace stays closed in a link', () => {
   assert.deepEqual(decode(encode({ ...initialSpec(), settings: { namespace } }))?.settings, { namespace });
   assert.equal(decode(btoa('{"name":"x","settings":{"namespace":[{"clients":"a"}]}}')), null);
 });
+
+test('a link keeps the identity provider, but no password and nothing that the form cannot show', () => {
+  const linked = (oidc) => decode(encode({ ...initialSpec(), settings: { admin: { oidc } } }))?.settings.admin.oidc;
+  const provider = { issuer: 'https://id.example.com/', grant: [{ email: 'a@example.com', role: 'viewer', manages: [''] }] };
+  assert.deepEqual(linked(provider), provider);
+  assert.deepEqual(linked({ issuer: 'https://a:secret@id.example.com' }), {});
+  for (const wrong of [null, 'text', { grant: 1 }, { grant: [null] }, { scopes: 'a' }, { grant: [{ manages: 'a' }] }]) {
+    assert.equal(linked(wrong), undefined);
+  }
+});

@@ -95,10 +95,14 @@ var limitRows = map[string]string{
 
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
 
-	"the body of a request for a lock over HTTP":    "httpapi.maxBody, httpapi.maxReleaseBody",
-	"a query string in the admin API":               "api.maxQuery",
-	"the JSON of an action in the admin API":        "api.maxBody",
-	"the reason for an action":                      "api.maxReason",
+	"the body of a request for a lock over HTTP":              "httpapi.maxBody, httpapi.maxReleaseBody",
+	"a query string in the admin API":                         "api.maxQuery",
+	"the JSON of an action in the admin API":                  "api.maxBody",
+	"the reason for an action":                                "api.maxReason",
+	"console sessions of the identity provider, on each node": "access.maxSessions, access.maxProviderSessions",
+	"grants for the identity provider":                        "config.maxGrants, config.maxGrantValue, config.maxManagedBytes == access.maxManages",
+	"a sign-in at the identity provider":                      "openid.AttemptTime, openid.callTime, openid.maxResponse",
+
 	"a sign-in request":                             "access.maxSignIn",
 	"a message from the console over its WebSocket": "feed.maxRequest",
 	"keys or jobs in one page of the admin API":     "table.MaxRows",

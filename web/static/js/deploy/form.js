@@ -116,7 +116,7 @@ export function PeopleCard({ spec, faults, set }) {
 
 /**
  * The namespaces that a user manages. One that was renamed or removed stays listed with its error, until it is unchecked.
- * @param {Omit<Props, 'set'> & {of: import('./spec.js').User, at: string, onChange: (prefixes: string[]) => void}} props
+ * @param {Omit<Props, 'set'> & {of: {role: string, manages?: string[]}, at: string, onChange: (prefixes: string[]) => void}} props
  */
 export function Manages({ of: { role, manages = [] }, at, spec, faults, onChange }) {
   /** @type {Rules[]} */

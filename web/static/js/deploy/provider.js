@@ -51,7 +51,11 @@ function ProviderFields({ provider, spec, faults, set }) {
   /** @param {import('./spec.js').Provider} fields */
   const change = (fields) => set(withProvider(spec, { ...provider, ...fields }));
   /** @param {'issuer' | 'client_id' | 'groups_claim'} name @param {string} label @param {object} more */
-  const text = (name, label, more) => html`<${Field} label=${label} at="${at}.${name}" value=${provider[name]} faults=${faults}
+  const text = (
+    name,
+    label,
+    more,
+  ) => html`<${Field} label=${label} at="${at}.${name}" value=${provider[name]} faults=${faults}
     onChange=${(/** @type {string} */ value) => change({ [name]: value })} ...${more} />`;
   const grants = provider.grant ?? [];
   const grantFields = grants.map(

@@ -80,7 +80,7 @@ export function conditionOf(grant) {
 function isProvider(provider) {
   const grants = provider?.grant ?? [];
   const isGrant = (/** @type {any} */ grant) => grant !== null && typeof grant === 'object' && Array.isArray(grant.manages ?? []);
-  return typeof provider === 'object' && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant);
+  return provider instanceof Object && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant);
 }
 
 /** Splits a text at commas and spaces. @param {string} text */
