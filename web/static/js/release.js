@@ -27,7 +27,8 @@ export function ReleaseAll({ of, onClose, onDone }) {
   const which = 'prefix' in of ? html`with the prefix <${Key} of=${of.prefix} whole link=${false}/>` : html`of <b><${Name} of=${of.client} whole/></b>`;
   const excluded = data?.excluded > 0 && html`<p>Outside your namespaces, ${locks(data.excluded)} ${data.excluded === 1 ? 'stays' : 'stay'}.</p>`;
   if (!data?.total) {
-    const none = excluded ? html`<p>No locks ${which} are in your namespaces.</p>` : html`<p>No locks ${which} are held.${'prefix' in of && html` To end cooldowns, use <code>ticketing locks release-all --cooldowns</code>.`}</p>`;
+    const none = excluded ? html`<p>No locks ${which} are in your namespaces.</p>`
+      : html`<p>No locks ${which} are held.${'prefix' in of && html` To end cooldowns, use <code>ticketing locks release-all --cooldowns</code>.`}</p>`;
     return html`<${Dialog} title=${title} onClose=${onClose}>${problem ? html`<${Trouble} of=${problem}/>` : data ? none : html`<${Loading}/>`}
       <div class="buttons"><button type="button" onClick=${onClose}>Close</button></div></${Dialog}>`;
   }

@@ -137,7 +137,9 @@ export function decode(text) {
       ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
       node: (got.node ?? []).map((/** @type {any} */ n) => ({ ...n, id: String(n.id ?? ''), hosts: strings(n.hosts), ...(n.sans && { sans: strings(n.sans) }) })),
       client: (got.client ?? []).map((/** @type {any} */ c) => ({ name: String(c.name ?? '') })),
-      admin: (got.admin ?? []).map((/** @type {any} */ a) => ({ name: String(a.name ?? ''), role: String(a.role ?? 'viewer'), ...(a.manages && { manages: strings(a.manages) }) })),
+      admin: (got.admin ?? []).map((/** @type {any} */ a) => ({
+        name: String(a.name ?? ''), role: String(a.role ?? 'viewer'), ...(a.manages && { manages: strings(a.manages) }),
+      })),
     };
   } catch {
     return null;

@@ -16,8 +16,9 @@ export function ClientPage() {
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   useKeys({ Escape: () => { if (!dialog) back('/connections'); } });
+  const mayRelease = answer.data?.held.some((/** @type {Api.Row} */ row) => mayOperate(row.key));
   return html`<${Title} title=${keyText(name)} head=${html`<${Name} of=${name} whole/>`} question="Its locks, waits and connections">
-      ${answer.data?.held.some((/** @type {Api.Row} */ row) => mayOperate(row.key)) && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
+      ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => html`<div class="grid">
       <section class="card flush span-6"><header><h2>Holds</h2><span class="muted">${some(d.held.length, 'lock')}</span></header><${Held} list=${d.held} at=${answer.at}/></section>
       <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>

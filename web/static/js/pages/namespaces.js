@@ -98,5 +98,7 @@ function Largest({ what, by, of, onRelease }) {
     ${list.length > 0 && html`<table aria-label="${what} by ${by}"><tbody>${list.map((p) => html`<tr class="row" key=${p.name}>
       <td class="of-key">${clients ? html`<${Who} of=${{ client: p.name }}/>` : html`<${Prefix} of=${p.name}/>`}</td>
       <td class="wider"><${Bar} part=${p.count / of.total}/></td><td class="num">${count(p.count)}</td>
-      ${onRelease && list.some(mayRelease) && html`<td class="actions">${mayRelease(p) && html`<button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}" onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button>`}</td>`}</tr>`)}</tbody></table>`}</section>`;
+      ${onRelease && list.some(mayRelease) && html`<td class="actions">
+        ${mayRelease(p) && html`<button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}"
+          onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button>`}</td>`}</tr>`)}</tbody></table>`}</section>`;
 }
