@@ -45,6 +45,7 @@ Exit codes:
 			if isClosed(p.stdout) {
 				return &fault{exitError, errors.New("cannot print the fencing token: stdout is closed"), advice{"Nothing was acquired.", "Check where the output goes."}}
 			}
+			warnOfKey(p, args[0])
 			broker, err := flags.connect(p)
 			if err != nil {
 				return acquireFault(cmd.Context(), err)

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -191,6 +193,22 @@ func (f *clientFlags) setCertificate(p *program, cfg *client.Config) error {
 	}
 	cfg.TLS.CertFile, cfg.TLS.KeyFile = cert, key
 	return nil
+}
+
+// warnOfKey prints a warning if a key starts or ends with an invisible character. Such a key is valid, and it is
+// another lock than the one that people see.
+func warnOfKey(p *program, key string) {
+	first, _ := utf8.DecodeRuneInString(key)
+	last, _ := utf8.DecodeLastRuneInString(key)
+	invisible := func(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cf, unicode.Cc) }
+	edges := []rune{first, last}
+	at := slices.IndexFunc(edges, invisible)
+	rejectedLater := !wire.ValidKey(key) || strings.Contains(key, "\r")
+	if at < 0 || rejectedLater {
+		return
+	}
+	fmt.Fprintf(p.stderr, "warning: the key %q has an invisible character (%U) at its edge, so it is another lock than %q\n",
+		key, edges[at], strings.TrimFunc(key, invisible))
 }
 
 // inTrace returns a context whose requests belong to the trace of the calling process, if it has one.

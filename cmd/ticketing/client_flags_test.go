@@ -99,6 +99,19 @@ func TestTokenOnTheCommandLinePrintsAWarning(t *testing.T) {
 	}
 }
 
+func TestKeyWithAnInvisibleEdgeGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[string]string{"\ufeffjob": "U+FEFF", "job\u00a0": "U+00A0", "job\t": "U+0009", "jö\u200db": ""} {
+		for _, args := range [][]string{{"acquire"}, {"holder"}, {"release", "1"}, {"renew", "1"}, {"run", "--", "true"}} {
+			line := append([]string{args[0], "--client-file=missing.json", key}, args[1:]...)
+			r := ticketing(t, nil, line...)
+			if strings.Contains(r.stderr, "another lock") != (want != "") || !strings.Contains(r.stderr, want) {
+				t.Errorf("%q: %v", line, r)
+			}
+		}
+	}
+}
+
 func TestWholeSeconds(t *testing.T) {
 	for in, want := range map[time.Duration]time.Duration{
 		0: 0, 1: time.Second, time.Second: time.Second, time.Second + 1: 2 * time.Second,

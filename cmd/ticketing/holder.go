@@ -37,6 +37,7 @@ The exit code is 0 also if nobody holds the lock, and 1 if the holders are unkno
 		Args:              exactArgs("KEY"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			warnOfKey(p, args[0])
 			broker, err := flags.connect(p)
 			if err != nil {
 				return holderFault(cmd.Context(), err)

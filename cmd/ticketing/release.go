@@ -37,6 +37,7 @@ Exit codes:
 			if err != nil {
 				return usageFault(cmd, err)
 			}
+			warnOfKey(p, args[0])
 			broker, err := flags.connect(p)
 			if err != nil {
 				return releaseFault(cmd.Context(), err)

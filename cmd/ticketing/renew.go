@@ -40,6 +40,7 @@ Exit codes:
 			if err != nil {
 				return usageFault(cmd, err)
 			}
+			warnOfKey(p, args[0])
 			broker, err := flags.connect(p)
 			if err != nil {
 				return renewFault(cmd.Context(), err)

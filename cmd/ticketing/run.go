@@ -146,6 +146,7 @@ Exit codes:
 			if err := flags.check(cmd.Flags().Changed); err != nil {
 				return usageFault(cmd, err)
 			}
+			warnOfKey(p, args[0])
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
 			if err := r.findTick(); err != nil {
 				return err

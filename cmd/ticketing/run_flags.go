@@ -107,7 +107,10 @@ func (f *runFlags) setOncePer(text string) (err error) {
 	if f.oncePer, err = input.Duration(text); err != nil || period.Check(f.oncePer) != nil {
 		f.oncePer, err = period.Parse(input.Trim(text))
 	}
-	return err
+	if err != nil {
+		return fmt.Errorf("%w, in --schedule", err)
+	}
+	return nil
 }
 
 func (f *runFlags) setScheduledAt(text string) (err error) {

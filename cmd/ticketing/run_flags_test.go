@@ -8,6 +8,7 @@ import (
 func TestRunRejectsInvalidJobFlags(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--once-per 7m":                  "divide a day",
+		"--once-per month":               "--schedule",
 		"--once-per=":                    "invalid period",
 		"--scheduled-at @1772326800":     "requires --once-per",
 		"--once-per day --scheduled-at=": "with its offset",

@@ -1,4 +1,4 @@
-// Package period divides a local calendar into the periods of a job. docs/CLIENT.md has the rules, and
+// Package period divides a local calendar into the periods of a job. docs/library-behavior.md has the rules, and
 // testdata/periods.json has vectors for other languages.
 package period
 
@@ -29,7 +29,7 @@ func Parse(text string) (time.Duration, error) {
 	}
 	length, err := time.ParseDuration(text)
 	if err != nil || Check(length) != nil {
-		return 0, fmt.Errorf("invalid period %q: %s", text, advice)
+		return 0, fmt.Errorf("invalid period %q: %s; a monthly or yearly job needs a schedule, such as '0 2 1 * *'", text, advice)
 	}
 	return length, nil
 }

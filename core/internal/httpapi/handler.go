@@ -6,16 +6,30 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // All answers share these values of headers. Package http doesn't change them.
 var typeJSON, isForwarded = []string{"application/json"}, []string{"true"}
+
+// maxShownPath limits how much of an unknown path its error repeats.
+const maxShownPath = 128
+
+// unknownPath names the path, because a library or a proxy may have built it.
+func unknownPath(path string) reply {
+	advice := "use /v1/acquire, /v1/renew, /v1/release, /v1/cancel or /v1/holders"
+	if strings.HasPrefix(path, "/v1/v1/") {
+		advice = "remove /v1 from the server's URL, because the library adds it"
+	}
+	return failure(codeNotFound, "unknown path "+strconv.Quote(input.Truncate(path, maxShownPath))+": "+advice)
+}
 
 // serveHTTP answers one request.
 func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
@@ -28,7 +42,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Allow", "POST")
 		a = failure(codeMethod, "use POST with a JSON body")
 	case name != "ready":
-		name, a = "other", failure(codeNotFound, "unknown path: use /v1/acquire, /v1/renew, /v1/release, /v1/cancel or /v1/holders")
+		name, a = "other", unknownPath(req.URL.Path)
 	case req.Method != http.MethodGet && req.Method != http.MethodHead:
 		h.Set("Allow", "GET, HEAD")
 		a = failure(codeMethod, "use GET")
