@@ -134,7 +134,11 @@ func libraryConfig(addrs []string, tokenFile, caFile string) client.Config {
 }
 
 func driveGoLibrary() {
-	broker, err := client.New(libraryConfig(strings.Split(os.Getenv("TICKETING_ADDR"), ","), os.Getenv("TICKETING_TOKEN_FILE"), os.Getenv("TICKETING_CA")))
+	var cfg client.Config // the library reads TICKETING_CLIENT_FILE itself
+	if addrs := os.Getenv("TICKETING_ADDR"); addrs != "" {
+		cfg = libraryConfig(strings.Split(addrs, ","), os.Getenv("TICKETING_TOKEN_FILE"), os.Getenv("TICKETING_CA"))
+	}
+	broker, err := client.New(cfg)
 	if err != nil {
 		panic(err)
 	}

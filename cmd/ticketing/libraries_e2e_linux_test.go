@@ -67,12 +67,18 @@ type fourLibraries struct {
 // The libraries never hold a lock at the same time, whatever fails. They use TLS and client tokens.
 func TestFourLibrariesExcludeEachOther(t *testing.T) {
 	commands, bench := libraryCommands(t), rustExample(t, "bench")
-	c := startRelayedCluster(t)
-	s := &fourLibraries{c, startRivalry(t, commands, c.clientEnv("first"), c.clientEnv("second"))}
-	s.swallowedReply()
-	s.leaderKills(bench)
-	s.pause()
-	s.revokedToken()
+	t.Run("faults", func(t *testing.T) {
+		c := startRelayedCluster(t)
+		s := &fourLibraries{c, startRivalry(t, commands, c.clientEnv("first"), c.clientEnv("second"))}
+		s.swallowedReply()
+		s.leaderKills(bench)
+		s.pause()
+		s.revokedToken()
+	})
+
+	// These share the drivers, which take long to build.
+	t.Run("client file", func(t *testing.T) { clientFileInEveryLibrary(t, commands) })
+	t.Run("expired certificate", func(t *testing.T) { expiredCertificateInEveryLibrary(t, commands) })
 }
 
 // ask lets the first of each pair ask for a new key.

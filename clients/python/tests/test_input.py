@@ -1,3 +1,4 @@
+import asyncio
 import contextvars
 import json
 import math
@@ -159,6 +160,33 @@ def test_client_certificates(certificates, tmp_path, monkeypatch):
         fails(Rejected, locks.hold("a"), "valid client certificate")
         both.write_text((tmp_path / "cert2").read_text() + (tmp_path / "key2").read_text(), "utf-8-sig", newline="\r\n")
         assert locks.hold("a")(list)() == []
+
+
+@pytest.mark.parametrize("in_memory", [True, False])
+def test_a_client_file_with_tls(certificates, tmp_path, monkeypatch, in_memory):
+    def write(**more):
+        pems = {"ca": "cert", "cert": "cert2", "key": "key2"}
+        fields = {field: (tmp_path / name).read_text() for field, name in pems.items()}
+        (tmp_path / "client.json").write_text(json.dumps({"format": 1, "urls": [address], **fields, **more}))
+
+    async def work():
+        async with Locks().hold("a") as lock:
+            return lock.token
+
+    if not in_memory:
+        monkeypatch.delattr("os.memfd_create", raising=False)
+    monkeypatch.setenv("TICKETING_CLIENT_FILE", "client.json")
+    with serve(tmp_path, "--tls-cert=cert", "--tls-key=key", "--tls-client-ca=cert2") as address:
+        write(server_name="other.example")
+        locks = Locks()
+        fails(Rejected, locks.hold("a"), "other.example")
+        write()
+        assert locks.hold("a")(list)() == []
+        assert asyncio.run(work()) > 0
+
+
+def test_a_url_that_ends_in_v1_gets_a_hint(server):
+    fails(Rejected, Locks(f"http://{server}/v1").hold("a"), "/v1/v1/acquire.*remove /v1")
 
 
 def test_gevent_may_patch_after_the_client_was_created(certificates, tmp_path, monkeypatch):

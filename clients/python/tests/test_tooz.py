@@ -1,3 +1,4 @@
+import json
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -15,6 +16,13 @@ def coordinator(proxy):
     driver.start()
     yield driver
     driver.stop()
+
+
+def test_a_client_file_names_the_servers(server, tmp_path, key):
+    (tmp_path / "client.json").write_text(json.dumps({"format": 1, "urls": [server]}))
+    driver = coordination.get_coordinator(f"ticketing://?client_file={tmp_path}/client.json", b"member")
+    with driver.get_lock(key):
+        assert post(server, "acquire", key=key)[0] == 409
 
 
 def test_the_lock_tests_of_tooz(server, monkeypatch):

@@ -7,7 +7,10 @@ use tokio::sync::mpsc;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let mut builder = TicketBroker::builder().addrs(env::var("TICKETING_ADDR")?.split(','));
+    let mut builder = TicketBroker::builder();
+    if let Ok(addrs) = env::var("TICKETING_ADDR") {
+        builder = builder.addrs(addrs.split(','));
+    }
     if let Ok(file) = env::var("TICKETING_TOKEN_FILE") {
         builder = builder.token_file(file);
     }

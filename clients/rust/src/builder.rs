@@ -3,9 +3,9 @@
 use std::{fmt, io, path::PathBuf, sync::Arc};
 
 use crate::{
-    Error, ErrorKind, TicketBroker, TlsMode,
+    Error, ErrorKind, TicketBroker, TlsMode, client_file,
     config::{Config, Dial, MAX_NODES, parse_address},
-    input, trace,
+    credentials, input, trace,
     wire::{
         self,
         extension::{Trace, parse_trace_parent},
@@ -42,7 +42,9 @@ impl TicketBroker {
 /// Configures a broker. See [`TicketBroker::builder`].
 #[must_use]
 pub struct Builder {
+    client_file: Option<PathBuf>,
     addrs: Vec<String>,
+    has_token: bool,
     max_pending: usize,
     name: Option<String>,
     config: Config,
@@ -51,7 +53,9 @@ pub struct Builder {
 impl Default for Builder {
     fn default() -> Self {
         Self {
+            client_file: None,
             addrs: Vec::new(),
+            has_token: false,
             max_pending: DEFAULT_PENDING,
             name: None,
             config: Config {
@@ -65,12 +69,22 @@ impl Default for Builder {
                 server_name: None,
                 certificate: None,
                 dial: None,
+                file: None,
+                content: Arc::default(),
             },
         }
     }
 }
 
 impl Builder {
+    /// Takes the addresses, the CA and the token from a `client.json`. This excludes the calls that set them. Without
+    /// [`addrs`](Self::addrs), the default is `TICKETING_CLIENT_FILE`. Each new connection takes its credentials from
+    /// the file as it is then.
+    pub fn client_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.client_file = Some(path.into());
+        self
+    }
+
     /// Sets the address of a single server, or addresses that lead to the nodes of one cluster, also
     /// through a load balancer. The default port is 5225. For older servers, spell the addresses
     /// exactly as in their configuration.
@@ -98,6 +112,7 @@ impl Builder {
     pub fn token_fn(mut self, token: impl Fn() -> io::Result<Vec<u8>> + Send + Sync + 'static) -> Self {
         self.config.token = Arc::new(token);
         self.config.has_token_file = false;
+        self.has_token = true;
         self
     }
 
@@ -166,6 +181,7 @@ impl Builder {
     ///
     /// Panics outside of a tokio runtime.
     pub fn connect(mut self) -> Result<TicketBroker, Error> {
+        self.use_client_file().map_err(|why| Error::new(ErrorKind::Config, why))?;
         let faults = self.complete();
         if !faults.is_empty() {
             return Err(Error::new(ErrorKind::Config, faults.join("; ")));
@@ -178,6 +194,24 @@ impl Builder {
         let broker = TicketBroker::start(self.config, self.max_pending);
         broker.stop(why);
         broker
+    }
+
+    /// Takes the addresses from the client file, if the program or the environment names one.
+    fn use_client_file(&mut self) -> Result<(), String> {
+        let (source, path) = match (self.client_file.take(), path_in(client_file::VARIABLE)) {
+            (Some(path), _) => ("client_file", path),
+            (None, Some(path)) if self.addrs.is_empty() => (client_file::VARIABLE, path),
+            _ => return Ok(()),
+        };
+        let config = &self.config;
+        let has_tls = config.tls != TlsMode::Off || config.server_name.is_some() || config.certificate.is_some();
+        if !self.addrs.is_empty() || self.has_token || has_tls {
+            return Err(format!(
+                "{source} cannot be combined with addrs, a token or TLS: the client file has these settings"
+            ));
+        }
+        self.addrs = credentials::follow(&mut self.config, &path)?;
+        Ok(())
     }
 
     /// Fills in the defaults, and returns everything that is wrong.
@@ -193,7 +227,10 @@ impl Builder {
             }
         }
         if !(1..=MAX_NODES).contains(&self.addrs.len()) {
-            faults.push(format!("1 to {MAX_NODES} addresses are required, not {}", self.addrs.len()));
+            let (count, variable) = (self.addrs.len(), client_file::VARIABLE);
+            faults.push(format!(
+                "1 to {MAX_NODES} addresses are required, not {count}: use addrs, client_file or {variable}"
+            ));
         }
         if !(1..=MAX_PENDING).contains(&self.max_pending) {
             faults.push(format!("max_pending must be 1 to {MAX_PENDING}, not {}", self.max_pending));
@@ -220,6 +257,16 @@ impl Builder {
 impl fmt::Debug for Builder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Builder").field("addrs", &self.addrs).finish_non_exhaustive()
+    }
+}
+
+/// Returns the path in a variable. It is trimmed, unless a file has exactly this name.
+fn path_in(variable: &str) -> Option<PathBuf> {
+    let exact = PathBuf::from(std::env::var_os(variable)?);
+    match exact.to_str().map(input::trim) {
+        Some("") => None,
+        Some(trimmed) if !exact.exists() => Some(trimmed.into()),
+        _ => Some(exact),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Claims, which make an acquire safe to send again (docs/CLIENT.md, section 5).
+//! Claims, which make an acquire safe to send again (docs/library-behavior.md, section 5).
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -2,12 +2,15 @@ use std::{
     io,
     net::{IpAddr, Ipv6Addr},
     path::PathBuf,
-    sync::Arc,
+    sync::{Arc, Mutex},
 };
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::wire::{self, extension::Trace};
+use crate::{
+    client_file::ClientFile,
+    wire::{self, extension::Trace},
+};
 
 /// The highest number of nodes, including those that other nodes named.
 pub(crate) const MAX_NODES: usize = 32;
@@ -55,6 +58,17 @@ pub(crate) struct Config {
     pub server_name: Option<String>,
     pub certificate: Option<(PathBuf, PathBuf)>,
     pub dial: Option<Dial>,
+    pub file: Option<Arc<FollowedFile>>,
+    /// The version of that file for one connection, or empty. Its CA replaces the system's.
+    pub content: Arc<ClientFile>,
+}
+
+/// A client file that may be replaced while the broker runs.
+pub(crate) struct FollowedFile {
+    /// Absolute, because the program may change its directory.
+    pub path: PathBuf,
+    /// The last valid version.
+    pub last: Mutex<Arc<ClientFile>>,
 }
 
 /// Checks the address of a server, and adds the default port if it has none. It changes nothing else,

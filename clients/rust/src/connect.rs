@@ -14,6 +14,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use crate::{
     Error, ErrorKind, TlsMode,
     config::{Config, Stream},
+    credentials,
     input::token_hint,
     tls, wire,
 };
@@ -29,6 +30,7 @@ pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
 /// The limit of each additional attempt, so at most four are in progress.
 pub(crate) const REDIAL_TIME: Duration = Duration::from_secs(1);
 
+const OUTDATED_CLIENT_FILE: &str = "the client file may be outdated, or for another cluster";
 const EMPTY_TOKEN_FILE: &str = "its file is empty, or is a pipe that can be read only once";
 
 /// A connection after its handshake.
@@ -50,6 +52,7 @@ pub(crate) enum Ready {
 }
 
 pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
+    let config = &credentials::for_node(config, addr)?;
     let mut input = Vec::new();
     let silent = "no answer to the handshake; one side may use TLS and the other not, or this may be an HTTP port";
     let (mut stream, hint) = within(HANDSHAKE_TIME, silent, async {
@@ -62,7 +65,8 @@ pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool
         stream.write_all(answer.as_bytes()).await.map_err(|err| not_connected("handshake", &err))?;
         stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
         let empty = (token.is_empty() && config.has_token_file).then_some(EMPTY_TOKEN_FILE);
-        Ok((stream, empty.or_else(|| token_hint(&String::from_utf8_lossy(&token)))))
+        let outdated = config.file.as_ref().map(|_| OUTDATED_CLIENT_FILE);
+        Ok((stream, empty.or(outdated).or_else(|| token_hint(&String::from_utf8_lossy(&token)))))
     })
     .await?;
     let waiting = "the server is not ready: it is out of service, or a cluster node waits until it knows the leader";

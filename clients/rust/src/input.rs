@@ -16,6 +16,11 @@ fn invisible(c: char) -> bool {
     c.is_whitespace() || c == '\u{feff}' || c == '\u{200b}'
 }
 
+/// Removes white space, zero-width spaces and byte order marks around a value.
+pub(crate) fn trim(value: &str) -> &str {
+    value.trim_matches(invisible)
+}
+
 /// Returns the secret in a file, without the white space around it.
 pub(crate) fn read_token(path: &Path) -> io::Result<String> {
     Ok(read_text(path, MAX_TOKEN)?.trim_matches(invisible).to_owned())
@@ -23,12 +28,15 @@ pub(crate) fn read_token(path: &Path) -> io::Result<String> {
 
 /// Returns certificates or a key, without blank lines and the white space around each line.
 pub(crate) fn read_pem(path: &Path) -> io::Result<String> {
-    let text = read_text(path, MAX_PEM)?;
-    let lines = text.split(['\r', '\n']).map(|line| line.trim_matches(invisible));
-    Ok(lines.filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]).collect())
+    Ok(clean_pem(&read_text(path, MAX_PEM)?))
 }
 
-fn read_text(path: &Path, limit: u64) -> io::Result<String> {
+pub(crate) fn clean_pem(text: &str) -> String {
+    let lines = text.split(['\r', '\n']).map(trim);
+    lines.filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]).collect()
+}
+
+pub(crate) fn read_text(path: &Path, limit: u64) -> io::Result<String> {
     let read = || {
         let mut data = Vec::new();
         if File::open(path)?.take(limit + 1).read_to_end(&mut data)? as u64 > limit {

@@ -1,7 +1,8 @@
-//! What docs/CLIENT.md promises, against a scripted server in fake time.
+//! What docs/library-behavior.md promises, against a scripted server in fake time.
 
 mod acquire;
 mod claims;
+mod client_file;
 mod cluster;
 mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
@@ -32,11 +33,14 @@ fn modules_import_only_those_before_them() {
         "wire",
         "clock",
         "input",
+        "json",
+        "client_file",
         "intervention Pause Stop",
         "error Error ErrorKind",
         "lock Lock Token Domain",
         "config TlsMode",
         "tls",
+        "credentials",
         "connect",
         "period",
         "terms",

@@ -147,7 +147,7 @@ func (c *Cluster) Env() []string {
 func (c *Cluster) env(addrs, urls string) []string {
 	return []string{
 		"TICKETING_ADDR=" + addrs, "TICKETING_URL=" + urls,
-		"TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + c.TokenFile,
+		"TICKETING_CLIENT_FILE=", "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + c.TokenFile,
 		"TICKETING_CA=" + c.CAFile, "TICKETING_CLIENT_CERT=" + c.CertFile, "TICKETING_CLIENT_KEY=" + c.KeyFile,
 	}
 }

@@ -35,6 +35,8 @@ class Locks:
 
     Args:
         urls: One server, or the nodes of a cluster. Default: TICKETING_URL.
+        client_file: A client.json with the URLs, the CA and the token. It excludes `urls` and the next five arguments.
+            Default without `urls`: TICKETING_CLIENT_FILE.
         token: The client token. Default: TICKETING_TOKEN.
         token_file: A file with the client token, which may change. Default: TICKETING_TOKEN_FILE.
         ca: A PEM file with the CAs to trust, or a complete context. Default: TICKETING_CA.
@@ -49,6 +51,7 @@ class Locks:
         self,
         urls: str | Sequence[str] | None = None,
         *,
+        client_file: File | None = None,
         token: str | None = None,
         token_file: File | None = None,
         ca: File | ssl.SSLContext | None = None,
@@ -61,6 +64,7 @@ class Locks:
         if name and not (name.isprintable() and len(name.encode()) <= MAX_NAME):
             raise ValueError(f"invalid name: use one line of up to {MAX_NAME} bytes")
         self._arguments: dict[str, Any] = {
+            "client_file": client_file,
             "urls": urls,
             "token": token,
             "token_file": token_file,
@@ -81,7 +85,12 @@ class Locks:
             raise TypeError("cannot pickle Locks with a token, which is secret: use token_file or TICKETING_TOKEN")
         if isinstance(self._arguments["ca"], ssl.SSLContext):
             raise TypeError("cannot pickle Locks with an SSLContext: pass files as ca, client_cert and client_key")
-        arguments: dict[str, Any] = self._arguments | {"urls": [url.geturl() for url in self._real.config.urls]}
+        config = self._real.config
+        arguments = self._arguments.copy()
+        if config.client_file:
+            arguments["client_file"] = config.client_file
+        else:
+            arguments["urls"] = [url.geturl() for url in config.urls]
         return functools.partial(type(self), **arguments, name=self._name, traceparent=self._traceparent), ()
 
     def hold(

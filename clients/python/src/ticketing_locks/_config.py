@@ -6,21 +6,38 @@ import re
 import ssl
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from urllib.parse import SplitResult, urlsplit
 
+from ._client_file import read_client_file
 from ._input import File, parse_duration, read_text, token_hint, trim, variable
+from ._tls import ClientFileTls, Tls, file_version
 from ._values import Duration, seconds
 
 DEFAULT_ADDRESS = "127.0.0.1:5227"
 DEFAULT_POLL = 10  # seconds; it fits a proxy's timeout of 15 s
 MAX_TOKEN_FILE = 4 << 10
-MAX_PEM_FILE = 4 << 20
+
+CLIENT_FILE = "TICKETING_CLIENT_FILE"
+# The variables that a client file replaces.
+SEPARATE = [f"TICKETING_{name}" for name in ("URL", "ADDR", "TOKEN", "TOKEN_FILE", "CA", "CLIENT_CERT", "CLIENT_KEY")]
+
+
+@dataclass(frozen=True)
+class Credentials:
+    """What a request to one URL uses."""
+
+    token: str = field(repr=False)
+    tls: Tls
 
 
 class Config:
+    """It uses a client file or the separate settings, and never mixes them (docs/CLIENT.md, "The client file")."""
+
     def __init__(
         self,
         *,
+        client_file: File | None,
         urls: str | Sequence[str] | None,
         token: str | None,
         token_file: File | None,
@@ -29,71 +46,120 @@ class Config:
         client_key: File | None,
         poll: Duration | None,
     ) -> None:
+        self.poll = _poll(poll)
+        arguments = {
+            "urls": urls,
+            "token": token,
+            "token_file": token_file,
+            "ca": ca,
+            "client_cert": client_cert,
+            "client_key": client_key,
+        }
+        path = _chosen_client_file(client_file, [name for name, value in arguments.items() if value is not None])
+        self.source: _FromClientFile | _FromSettings
+        if path:
+            self.source = _FromClientFile(path)
+        else:
+            self.source = _FromSettings(urls, token, token_file, ca, client_cert, client_key)
+        self.client_file = path and os.path.abspath(path)
+        self.urls = self.source.urls
+
+
+def _chosen_client_file(path: File | None, others: list[str]) -> File | None:
+    """Return the client file that counts, if any. `others` are the names of the separate arguments that are set."""
+    source = "client_file"
+    if not path and "urls" not in others:
+        source, path = CLIENT_FILE, variable(CLIENT_FILE)
+        others = others + [name for name in SEPARATE if variable(name)]
+    if path and others:
+        raise ValueError(
+            f"{source} and {others[0]} cannot be used together: the client file has the URLs, the CA and the token; "
+            "remove one of the two"
+        )
+    return path or None
+
+
+class _FromClientFile:
+    """A replaced file applies to the URLs that it lists. The others keep the last version that listed them."""
+
+    def __init__(self, path: File) -> None:
+        self._path = os.path.abspath(path)
+        self._version = file_version(self._path)
+        self._problem = ""  # why the current version doesn't count
+        self.urls, credentials = _load_client_file(path)
+        self._credentials = dict.fromkeys(self.urls, credentials)
+
+    def credentials(self, url: SplitResult) -> Credentials:
+        return self._credentials[url]
+
+    def reload(self) -> None:
+        try:
+            version = file_version(self._path)
+            if version in (None, self._version):
+                return
+            urls, credentials = _load_client_file(self._path)
+        except (OSError, ValueError) as error:
+            self._problem = str(error)
+            return
+        listed = [url for url in urls if url in self._credentials]
+        self._credentials.update(dict.fromkeys(listed, credentials))
+        self._problem = "" if listed else "it has only other URLs, which count after a restart"
+        self._version = version
+
+    def explain_rejection(self, token: str) -> str:
+        if self._problem:
+            return f"the server rejects the client token from an earlier version of {self._path}: {self._problem}"
+        problem = "rejects the client token" if token else "requires a client token"
+        return f"the server {problem}: the client file {self._path} may be outdated, or for another cluster"
+
+
+def _load_client_file(path: File) -> tuple[list[SplitResult], Credentials]:
+    content = read_client_file(path)
+    try:
+        if not content.urls:
+            raise ValueError('no "urls": Python needs the HTTP API; set http = true in cluster.toml, and render again')
+        urls = _parse_urls(content.urls, needs_tls=bool(content.ca or content.tls), has_token=bool(content.token))
+        return urls, Credentials(content.token, ClientFileTls(content))
+    except ValueError as error:
+        raise ValueError(f"client file {path}: {error}") from None
+
+
+class _FromSettings:
+    def __init__(
+        self,
+        urls: str | Sequence[str] | None,
+        token: str | None,
+        token_file: File | None,
+        ca: File | ssl.SSLContext | None,
+        client_cert: File | None,
+        client_key: File | None,
+    ) -> None:
         if token is not None and token_file is not None:
             raise ValueError("pass either token or token_file")
         if token is None and token_file is None:
             token, token_file = variable("TICKETING_TOKEN"), variable("TICKETING_TOKEN_FILE")
         self._token_file = token_file and os.path.abspath(token_file)
-        self.token = _read_token(token_file) if token_file else _checked_token(token or "")
-
-        self.poll = _poll(poll)
+        token = _read_token(token_file) if token_file else _checked_token(token or "")
 
         ca = ca or variable("TICKETING_CA")
         if not client_cert and not client_key and not isinstance(ca, ssl.SSLContext):
             client_cert, client_key = variable("TICKETING_CLIENT_CERT"), variable("TICKETING_CLIENT_KEY")
-        self.urls = _parse_urls(urls, needs_tls=bool(ca or client_cert), has_token=bool(self.token))
-        self.tls = Tls(ca, client_cert, client_key)
+        self.urls = _parse_urls(urls, needs_tls=bool(ca or client_cert), has_token=bool(token))
+        self._credentials = Credentials(token, Tls(ca, client_cert, client_key))
 
-    def reload_token(self) -> None:
+    def credentials(self, url: SplitResult) -> Credentials:
+        return self._credentials
+
+    def reload(self) -> None:
         """Read the token file again. While it is being replaced, the last token stays."""
         if self._token_file and os.path.isfile(self._token_file):
             with suppress(OSError, ValueError):
-                self.token = _read_token(self._token_file)
+                self._credentials = replace(self._credentials, token=_read_token(self._token_file))
 
-
-class Tls:
-    """The source of the SSL context for each new connection."""
-
-    def __init__(self, ca: File | ssl.SSLContext | None, cert: File | None, key: File | None) -> None:
-        if key and not cert:
-            raise ValueError("the client's private key needs its certificate: set client_cert or TICKETING_CLIENT_CERT")
-        self._given = None
-        if isinstance(ca, ssl.SSLContext):
-            if cert:
-                raise ValueError("pass either client_cert or an SSLContext: call its load_cert_chain instead")
-            self._given, ca = ca, None
-        self._ca, self._cert, self._key = (os.path.abspath(path) if path else None for path in (ca, cert, key))
-        self._built: tuple[object, ssl.SSLContext] | None = None
-        if ca or cert:
-            self.context()  # reports an invalid file now
-
-    def context(self) -> ssl.SSLContext:
-        """Return a context for the current files. While they are being replaced, that is the last one."""
-        if self._given:
-            return self._given
-        try:
-            # gevent's patch replaces the class, and breaks the contexts that were created before it.
-            version = (ssl.SSLContext, [_file_version(path) for path in (self._ca, self._cert, self._key) if path])
-            if not self._built or self._built[0] != version:
-                self._built = (version, self._build())
-        except (OSError, ValueError):
-            if not self._built:
-                raise
-        return self._built[1]
-
-    def _build(self) -> ssl.SSLContext:
-        context = _read_ca(self._ca) if self._ca else ssl.create_default_context()
-        if self._cert:
-            _load_certificate(context, self._cert, self._key or self._cert)
-        return context
-
-
-def _file_version(path: str) -> object:
-    """Return a value that changes with the file. A pipe never changes, because it can be read only once."""
-    if not os.path.isfile(path):
-        return None
-    status = os.stat(path)
-    return (status.st_ino, status.st_mtime_ns, status.st_size)
+    def explain_rejection(self, token: str) -> str:
+        if not token:
+            return "the server requires a client token: set TICKETING_TOKEN_FILE, or pass token_file"
+        return f"the server rejects the client token: {token_hint(token) or 'it may be for another server, or revoked'}"
 
 
 def _poll(poll: Duration | None) -> float:
@@ -157,36 +223,3 @@ def _read_token(path: File) -> str:
         return _checked_token(text)
     except ValueError as error:
         raise ValueError(f"read {path}: {error}") from None
-
-
-def _read_ca(path: File) -> ssl.SSLContext:
-    lines = map(trim, read_text(path, MAX_PEM_FILE).splitlines())
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # the file may have an intermediate CA
-    try:
-        context.load_verify_locations(cadata="\n".join(line for line in lines if line and line.isascii()))
-    except (ssl.SSLError, ValueError) as error:
-        raise ValueError(f"read {path}: the file has no valid certificate in PEM") from error
-    return context
-
-
-def _load_certificate(context: ssl.SSLContext, cert: str, key: str) -> None:
-    def refuse_password() -> str:  # OpenSSL would ask on the terminal
-        raise ValueError(f"read {key}: the private key is encrypted: load it into an SSLContext, and pass that as ca")
-
-    try:
-        context.load_cert_chain(cert, key, refuse_password)
-        return
-    except OSError as error:
-        cause = error
-
-    # OpenSSL's errors name neither the file nor the mistake.
-    if "BEGIN CERTIFICATE" not in read_text(cert, MAX_PEM_FILE):
-        problem = f"read {cert}: the file has no certificate in PEM"
-    elif "PRIVATE KEY" not in read_text(key, MAX_PEM_FILE):
-        problem = f"read {key}: the file has no private key in PEM: set client_key or TICKETING_CLIENT_KEY"
-    elif "MISMATCH" in str(cause):
-        problem = f"read {key}: the private key doesn't belong to the certificate in {cert}"
-    else:
-        problem = f"read {cert} and {key}: {cause}: save them as PEM in UTF-8, without indentation"
-    raise ValueError(problem) from cause

@@ -17,7 +17,7 @@ from http.client import HTTPException, HTTPResponse, IncompleteRead
 from typing import cast
 from urllib.parse import SplitResult
 
-from ._config import Tls
+from ._tls import Tls
 
 MAX_ANSWER = 1 << 20
 
@@ -61,7 +61,7 @@ class Connection:
         try:
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
             if context:
-                sock = context.wrap_socket(sock, server_hostname=url.hostname)
+                sock = context.wrap_socket(sock, server_hostname=tls.server_name or url.hostname)
             sock.setblocking(False)
         except BaseException:
             sock.close()

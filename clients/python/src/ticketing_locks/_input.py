@@ -59,6 +59,8 @@ def read_text(path: File, limit: int) -> str:
         raise ValueError(f"read {path}: file too large: the limit is {limit} bytes")
     little = data[:2] == b"\xff\xfe" or data[1:2] == b"\0"
     big = data.startswith((b"\xfe\xff", b"\0"))
+    if (little or big) and len(data) % 2:
+        raise ValueError(f"read {path}: the text is neither UTF-8 nor valid UTF-16; save it as UTF-8")
     return data.decode("utf-16-le" if little else "utf-16-be" if big else "utf-8", "replace")
 
 

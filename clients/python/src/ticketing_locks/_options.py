@@ -61,7 +61,8 @@ def period_length(once_per: str | Duration | None) -> float:
     elif DAY % (length := seconds("once_per", once_per, 1, DAY)) == 0:
         return length
     raise ValueError(
-        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or a timedelta that divides a day'
+        f'invalid once_per {once_per!r}: use "minute", "hour", "day", "week", or a timedelta that divides a day; '
+        'for a monthly job, use schedule="0 2 1 * *"'
     )
 
 

@@ -17,7 +17,6 @@ from urllib.parse import SplitResult
 
 from ._config import Config
 from ._http import Connection, NotHTTP, Response, wait_readable
-from ._input import token_hint
 from ._lease import Lease
 from ._trace import Headers
 from ._values import now
@@ -37,6 +36,9 @@ MIN_ROUND = 3  # attempts that count as trying every node; one address can be a 
 REFUSALS = ("unauthorized", "certificate", "protocol")
 NODE_FAILURES = ("unreachable", "no_leader", "unknown", *REFUSALS)
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
+
+X509_EXPIRED = 10  # OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED
+RENEW = """its operator must renew it ("ticketing generate renew"), or this machine's clock is wrong"""
 
 # The field that proves a success. A proxy's page can have status 200 too.
 PROOF = {"acquire": "token", "renew": "valid_ms", "release": "released", "cancel": "released", "holders": "count"}
@@ -143,7 +145,7 @@ class Request:
         self.round = max(len(transport.config.urls), MIN_ROUND)
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._trace = op, breaker, trace
-        self._token = ""  # of the last attempt
+        self._url, self._token = transport.config.urls[0], ""  # of the last attempt
         self._silences = 0
         self._timed_out = False
         self._latest: list[Answer] = []  # the last failures, one for each address
@@ -183,15 +185,19 @@ class Request:
         tried_all = self.failures >= len(self._config.urls)
         if not (tried_all and reached and all(answer.code in REFUSALS for answer in reached)):
             return None
-        self._config.reload_token()
-        return reached[-1] if self._token == self._config.token else None
+        self._config.source.reload()
+        return reached[-1] if self._token == self._config.source.credentials(self._url).token else None
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float) -> Answer:
         self._close_pending(keep=MAX_PENDING - 1)
-        headers, node = self._headers(), self._transport.best_node()
+        if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
+            self._config.source.reload()
+        node = self._transport.best_node()
+        credentials = self._config.source.credentials(node.url)
+        self._url, self._token = node.url, credentials.token
         try:
             idle = None if self.failures else node.take_idle()
-            connection = idle or Connection(node.url, self._config.tls, max(timeout, FIRST_TIMEOUT), node.failures)
+            connection = idle or Connection(node.url, credentials.tls, max(timeout, FIRST_TIMEOUT), node.failures)
         except OSError as error:
             self._timed_out = isinstance(error, TimeoutError)
             unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
@@ -199,7 +205,7 @@ class Request:
 
         attempt = _Attempt(node, connection, now())
         try:
-            connection.post(f"/v1/{self._op}", headers, json.dumps(body).encode())
+            connection.post(f"/v1/{self._op}", self._headers(), json.dumps(body).encode())
         except (OSError, HTTPException, NotHTTP) as error:
             connection.close()
             return self._judge(node, _failure(error))
@@ -207,9 +213,6 @@ class Request:
         return self._await(attempt, now() + hold + timeout)
 
     def _headers(self) -> dict[str, str]:
-        if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
-            self._config.reload_token()
-        self._token = self._config.token
         headers = {"Content-Type": "application/json"}
         if self._token:
             headers["Authorization"] = f"Bearer {self._token}"
@@ -268,19 +271,13 @@ class Request:
         elif not self._breaker.tripped:
             node.fail()
         if answer.code == "unauthorized":
-            answer.message = _explain_unauthorized(self._token)
+            answer.message = self._config.source.explain_rejection(self._token)
         answer.message = f"{self._op} at {node.url.netloc}: {answer.message}"
         return answer
 
     def _close_pending(self, keep: int) -> None:
         while len(self._pending) > keep:
             self._pending.pop().connection.close()  # a slow server answers the oldest attempt first
-
-
-def _explain_unauthorized(token: str) -> str:
-    if not token:
-        return "the server requires a client token: set TICKETING_TOKEN_FILE, or pass token_file"
-    return f"the server rejects the client token: {token_hint(token) or 'it may be for another server, or revoked'}"
 
 
 def _failure(error: Exception) -> Answer:
@@ -292,10 +289,17 @@ def _failure(error: Exception) -> Answer:
 def _tls_refusal(error: Exception) -> Answer | None:
     """Return the answer for a TLS error that the configuration causes."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return Answer("certificate", f"{error.verify_message}: check the host name and TICKETING_CA")
+        if error.verify_code == X509_EXPIRED:
+            return Answer("certificate", f"the server's certificate or its CA has expired: {RENEW}")
+        advice = "check the host name, and the CA in the client file or TICKETING_CA"
+        return Answer("certificate", f"{error.verify_message}: {advice}")
     reason = str(getattr(error, "reason", ""))
+    if "ALERT_CERTIFICATE_EXPIRED" in reason:
+        return Answer(
+            "certificate", "the server rejected the client certificate as expired: ask its operator for a new one"
+        )
     if re.search("ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|ACCESS_DENIED)", reason):
-        advice = "check TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
+        advice = "check the client file, or TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
         return Answer("certificate", f"the server requires a valid client certificate ({reason}): {advice}")
     if re.search("WRONG_VERSION_NUMBER|UNKNOWN_PROTOCOL|UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION", reason):
         return Answer("protocol", f"the server doesn't speak this TLS ({reason}): check the port, or use http://")

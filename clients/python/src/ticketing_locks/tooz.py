@@ -29,7 +29,8 @@ class Driver(coordination.CoordinationDriver):
         options = utils.collapse(options)
         scheme = "https://" if parsed_url.scheme.endswith("+https") else ""
         urls = [scheme + host + parsed_url.path for host in parsed_url.netloc.split(",") if host]
-        locks = Locks(urls or None, token_file=options.get("token_file"), ca=options.get("ca"))
+        files: dict[str, Any] = {name: options.get(name) for name in ("client_file", "token_file", "ca")}
+        locks = Locks(urls or None, **files)
         lease = float(options.get("lock_timeout", DEFAULT_LEASE))
         self._hold = functools.partial(locks.hold, lease=lease, stoppable=False)  # tooz can't signal a lock's work
         self._prefix: bytes = options.get("prefix", "").encode()

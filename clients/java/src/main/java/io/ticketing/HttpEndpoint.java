@@ -14,6 +14,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.channels.UnresolvedAddressException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,8 +34,7 @@ final class HttpEndpoint implements Endpoint {
     private static final String CHECK_PORT = "check that this is the port of http.listen";
 
     private final Address address;
-    private final SSLContext tls;
-    private final Supplier<String> token;
+    private final Supplier<Access> source;
     private final boolean needsCluster;
     private final AtomicReference<Pool> waiters;
     /** A client has one thread for all its connections. Renewals and releases must not queue behind many waiters. */
@@ -44,11 +44,13 @@ final class HttpEndpoint implements Endpoint {
 
     /** Java's client can't close its idle connections, so it is replaced when they may be dead. */
     private static final class Pool {
+        private final SSLContext tls;
         private final HttpClient http;
         private final Deadline created = Deadline.now();
         private final AtomicBoolean mayHaveIdle = new AtomicBoolean();
 
         Pool(SSLContext tls) {
+            this.tls = tls;
             var builder = HttpClient.newBuilder()
                     .version(HttpClient.Version.HTTP_1_1)
                     .proxy(HttpClient.Builder.NO_PROXY)
@@ -58,11 +60,11 @@ final class HttpEndpoint implements Endpoint {
         }
     }
 
-    /** The TLS context and the token may be null. */
-    HttpEndpoint(Address address, SSLContext tls, Supplier<String> token, boolean needsCluster) {
+    /** The source is asked for each request. */
+    HttpEndpoint(Address address, Supplier<Access> source, boolean needsCluster) {
+        SSLContext tls = source.get().tls();
         this.address = address;
-        this.tls = tls;
-        this.token = token;
+        this.source = source;
         this.needsCluster = needsCluster;
         waiters = new AtomicReference<>(new Pool(tls));
         holders = new AtomicReference<>(new Pool(tls));
@@ -70,9 +72,9 @@ final class HttpEndpoint implements Endpoint {
 
     @Override
     public Answer exchange(String operation, String json, TraceContext trace) throws InterruptedException {
-        String secret;
+        Access access;
         try {
-            secret = token == null ? null : token.get();
+            access = source.get();
         } catch (IllegalArgumentException e) { // the file may be in the middle of a rotation
             return Answer.failure(Kind.FAILURE, Answer.UNREACHABLE, e.getMessage(), e);
         }
@@ -81,15 +83,19 @@ final class HttpEndpoint implements Endpoint {
         var bounded = BodyHandlers.ofByteArrayConsumer(
                 part -> part.filter(bytes -> text.size() < MAX_ANSWER_BYTES).ifPresent(text::writeBytes));
         boolean canWait = operation.equals("acquire") || operation.equals("holders");
-        Pool used = (canWait ? waiters : holders).get();
+        Pool used = (canWait ? waiters : holders)
+                .updateAndGet(pool -> pool.tls == access.tls() ? pool : new Pool(access.tls()));
         Deadline sent = Deadline.now();
         try {
-            int status = used.http.send(request(operation, json, secret, trace), bounded).statusCode();
+            int status = used.http.send(request(operation, json, access.token(), trace), bounded).statusCode();
             used.mayHaveIdle.set(true);
             Answer answer = read(operation, status, text.toString(UTF_8), sent);
-            boolean isRejected = answer.is("unauthorized") && secret != null;
-            return isRejected ? answer.withMessage("the client token is wrong or revoked" + Credentials.hint(secret))
-                    : answer;
+            boolean isRejected = answer.is("unauthorized") && access.token() != null;
+            if (!isRejected) {
+                return answer;
+            }
+            String message = "the client token is wrong or revoked" + access.hint();
+            return access.listed() ? answer.withMessage(message) : mismatch(message, null);
         } catch (IOException e) {
             return explain(e);
         }
@@ -106,7 +112,7 @@ final class HttpEndpoint implements Endpoint {
         boolean isSuspect = old.created.nanos() - failedSince.nanos() < 0;
         // Without idle connections, a new client would only leave a thread behind for each attempt of a long outage.
         if (isSuspect && old.mayHaveIdle.getAndSet(false)) {
-            pool.compareAndSet(old, new Pool(tls));
+            pool.compareAndSet(old, new Pool(old.tls));
         }
     }
 
@@ -156,12 +162,19 @@ final class HttpEndpoint implements Endpoint {
         if (e instanceof ConnectException || e instanceof HttpConnectTimeoutException) {
             return unreachable("can't connect; check that the server runs and has http.listen set", e);
         }
+        if (has(e, CertificateExpiredException.class)) {
+            return mismatch("the server's certificate has expired: its operator must renew it (\"ticketing generate "
+                    + "renew\"), or this machine's clock is wrong: " + reason, e);
+        }
+        if (alert.contains("certificate_expired")) {
+            return mismatch("the server rejected the client certificate as expired: ask its operator for a new one", e);
+        }
         if (has(e, CertificateException.class)) {
             return mismatch("the server's certificate is not trusted; check the CA and the host name: " + reason, e);
         }
         if (alert.matches("(?s).*fatal alert: .*(certificate|unknown_ca|decrypt_error).*")) {
-            return mismatch("the server needs a valid client certificate; check TICKETING_CLIENT_CERT and "
-                    + "TICKETING_CLIENT_KEY: " + reason, e);
+            return mismatch("the server needs a valid client certificate; check the client file, or "
+                    + "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY: " + reason, e);
         }
         if (alert.matches("(?s).*(Unrecognized (SSL message|record version)|plaintext).*")) {
             return mismatch("the port has no TLS: use http://, or " + CHECK_PORT, e);

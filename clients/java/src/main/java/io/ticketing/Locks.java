@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,7 +50,7 @@ public final class Locks {
         cronZone = settings.variable("CRON_TZ").orElse(null);
     }
 
-    /** Returns a client with the settings of the TICKETING_ variables, such as TICKETING_URL. */
+    /** Returns a client with the settings of the TICKETING_ variables, such as TICKETING_CLIENT_FILE. */
     public static Locks fromEnvironment() {
         return builder().build();
     }
@@ -120,7 +121,14 @@ public final class Locks {
         private static final Duration MIN_POLL = Duration.ofMillis(100);
         private static final Duration MAX_POLL = Duration.ofSeconds(60);
 
+        /** The variables that a client file replaces. */
+        private static final List<String> SEPARATE = List.of("TICKETING_URL", "TICKETING_ADDR", "TICKETING_TOKEN",
+                "TICKETING_TOKEN_FILE", "TICKETING_CA", "TICKETING_CLIENT_CERT", "TICKETING_CLIENT_KEY");
+
         private final Map<String, String> environment;
+        /** The methods that the program has called, and that a client file replaces. */
+        private final Set<String> separateCalls = new LinkedHashSet<>();
+        private Path clientFile;
         private List<String> urls;
         private Supplier<String> token;
         private SSLContext sslContext;
@@ -142,6 +150,7 @@ public final class Locks {
             ca = path("TICKETING_CA").orElse(null);
             certificate = path("TICKETING_CLIENT_CERT").orElse(null);
             key = path("TICKETING_CLIENT_KEY").orElse(certificate);
+            separateCalls.clear(); // so far, they came from variables
         }
 
         private Optional<String> variable(String variable) {
@@ -163,10 +172,21 @@ public final class Locks {
         }
 
         /**
+         * Takes the URLs, the CA and the token from a client.json. This excludes the methods that set them. Without
+         * {@link #urls}, the default is TICKETING_CLIENT_FILE. Each request takes its credentials from the file as it
+         * is then.
+         */
+        public Builder clientFile(Path file) {
+            clientFile = Objects.requireNonNull(file);
+            return this;
+        }
+
+        /**
          * Sets the HTTP address of one server or load balancer, or those of the nodes of one cluster. An argument can
          * have several, separated by commas.
          */
         public Builder urls(String... list) {
+            separateCalls.add("urls");
             urls = Arrays.stream(list).flatMap(part -> Arrays.stream(part.split(",")))
                     .filter(url -> !Text.trim(url).isEmpty())
                     .toList();
@@ -175,18 +195,21 @@ public final class Locks {
 
         /** Sets the client token. */
         public Builder token(String secret) {
+            separateCalls.add("token");
             token = () -> Credentials.checkToken(secret);
             return this;
         }
 
         /** Reads the client token from a file, again for each request. */
         public Builder tokenFile(Path file) {
+            separateCalls.add("tokenFile");
             token = () -> Credentials.readToken(file);
             return this;
         }
 
         /** Trusts only the CAs in this PEM file, instead of Java's. */
         public Builder ca(Path file) {
+            separateCalls.add("ca");
             ca = file;
             return this;
         }
@@ -196,6 +219,7 @@ public final class Locks {
          * {@code javax.net.ssl.keyStore}.
          */
         public Builder clientCertificate(Path certificateFile, Path keyFile) {
+            separateCalls.add("clientCertificate");
             certificate = Objects.requireNonNull(certificateFile);
             key = Objects.requireNonNull(keyFile);
             return this;
@@ -203,6 +227,7 @@ public final class Locks {
 
         /** Uses this context for TLS. It replaces {@link #ca}, {@link #clientCertificate} and their variables. */
         public Builder sslContext(SSLContext context) {
+            separateCalls.add("sslContext");
             sslContext = Objects.requireNonNull(context);
             return this;
         }
@@ -235,6 +260,37 @@ public final class Locks {
 
         /** Checks the settings and reads the files. It doesn't connect. */
         public Locks build() {
+            return build(chosenClientFile().map(Builder::endpointsOf).orElseGet(this::separateEndpoints));
+        }
+
+        /** A client file is never mixed with the separate settings, so that its token goes only to its own URLs. */
+        private Optional<Path> chosenClientFile() {
+            String source = "clientFile";
+            Optional<Path> file = Optional.ofNullable(clientFile);
+            List<String> others = new ArrayList<>(separateCalls);
+            if (file.isEmpty() && !others.contains("urls")) {
+                source = ClientFile.VARIABLE;
+                file = path(source);
+                others.addAll(SEPARATE.stream().filter(each -> variable(each).isPresent()).toList());
+            }
+            if (file.isPresent() && !others.isEmpty()) {
+                throw new IllegalArgumentException(source + " and " + others.get(0) + " cannot be used together: "
+                        + "the client file has the URLs, the CA and the token; remove one of the two");
+            }
+            return file;
+        }
+
+        private static List<Endpoint> endpointsOf(Path path) {
+            var file = new FollowedFile(path);
+            List<Address> addresses = file.addresses();
+            List<Endpoint> endpoints = new ArrayList<>();
+            for (Address address : addresses) {
+                endpoints.add(new HttpEndpoint(address, () -> file.access(address), addresses.size() > 1));
+            }
+            return endpoints;
+        }
+
+        private List<Endpoint> separateEndpoints() {
             if (urls.isEmpty()) {
                 throw new IllegalArgumentException("no URL: set TICKETING_URL to the server's HTTP API, such as "
                         + "https://HOST:5227; TICKETING_ADDR is for another protocol");
@@ -242,34 +298,26 @@ public final class Locks {
             if (key != null && certificate == null) {
                 throw new IllegalArgumentException("TICKETING_CLIENT_KEY needs TICKETING_CLIENT_CERT");
             }
-            Tls tls = new Tls(sslContext, ca, certificate, key);
+            Tls tls = new Tls(sslContext, Pem.of(ca), Pem.of(certificate), Pem.of(key), "");
             List<Address> addresses = urls.stream().map(url -> Address.parse(url, tls.isSet())).distinct().toList();
-            addresses.forEach(address -> checkSafe(address, tls));
-            if (token != null) {
-                token.get();
-            }
+            addresses.forEach(address -> Access.checkSafe(address, tls.isSet(), token != null));
+            Supplier<String> secret = token == null ? () -> null : token;
 
             List<Endpoint> endpoints = new ArrayList<>();
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
-                endpoints.add(new HttpEndpoint(address, context, token, addresses.size() > 1));
+                endpoints.add(new HttpEndpoint(address, () -> access(context, secret.get()), addresses.size() > 1));
             }
-            return build(endpoints);
+            return endpoints;
+        }
+
+        private static Access access(SSLContext context, String secret) {
+            return new Access(context, secret, secret == null ? "" : Credentials.hint(secret), true);
         }
 
         Locks build(List<Endpoint> endpoints) {
             String shown = Keys.truncate(name == null ? processName() : name, Keys.MAX_BYTES);
             return new Locks(new Transport(endpoints, shown.replaceAll("\\p{Cntrl}", "?")), this);
-        }
-
-        private void checkSafe(Address address, Tls tls) {
-            if (!address.tls() && tls.isSet()) {
-                throw new IllegalArgumentException(
-                        "a CA or a certificate is set, but " + address + " has no TLS: use https://");
-            }
-            if (!address.tls() && token != null && !address.isLoopback()) {
-                throw new IllegalArgumentException(address + " would expose the client token: use https://");
-            }
         }
 
         private Duration defaultPoll() {

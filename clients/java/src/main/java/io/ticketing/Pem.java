@@ -20,22 +20,33 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Reads certificates and private keys from PEM files. Java 17 has no parser for the keys. */
-final class Pem {
+/**
+ * Certificates or a private key in PEM. Java 17 has no parser for the keys.
+ *
+ * @param text a field of that file, or null for the whole file
+ */
+record Pem(Path file, String text) {
     private static final int MAX_BYTES = 4 << 20;
     private static final Pattern BLOCK = Pattern.compile("(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----");
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
     private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
 
-    private Pem() {
+    /** Returns the PEM in a file, or null for null. */
+    static Pem of(Path file) {
+        return file == null ? null : new Pem(file, null);
     }
 
-    static List<Certificate> certificates(String what, Path file) {
+    @Override
+    public String toString() {
+        return file.toString();
+    }
+
+    List<Certificate> certificates(String what) {
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<Certificate> certificates = new ArrayList<>();
-            for (MatchResult block : blocks(file, "CERTIFICATE")) {
+            for (MatchResult block : blocks("CERTIFICATE")) {
                 certificates.add(factory.generateCertificate(new ByteArrayInputStream(decode(block))));
             }
             return certificates;
@@ -45,9 +56,9 @@ final class Pem {
     }
 
     /** Reads the private key of a certificate, in PKCS #8 or in OpenSSL's older forms for RSA and EC. */
-    static PrivateKey key(Path file, PublicKey certified) {
+    PrivateKey key(PublicKey certified) {
         try {
-            MatchResult block = blocks(file, "PRIVATE KEY").get(0);
+            MatchResult block = blocks("PRIVATE KEY").get(0);
             if (block.group().contains("ENCRYPTED")) {
                 throw new IOException("the key is encrypted: decrypt it with openssl pkey, or pass an SSLContext");
             }
@@ -58,8 +69,8 @@ final class Pem {
         }
     }
 
-    private static List<MatchResult> blocks(Path file, String label) throws IOException {
-        List<MatchResult> blocks = BLOCK.matcher(Text.read(file, MAX_BYTES)).results()
+    private List<MatchResult> blocks(String label) throws IOException {
+        List<MatchResult> blocks = BLOCK.matcher(text == null ? Text.read(file, MAX_BYTES) : text).results()
                 .filter(block -> block.group(1).endsWith(label))
                 .toList();
         if (blocks.isEmpty()) {

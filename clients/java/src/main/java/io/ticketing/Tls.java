@@ -21,8 +21,12 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** The TLS settings of a client. Each can be null. A context replaces the files. */
-record Tls(SSLContext context, Path ca, Path certificate, Path key) {
+/**
+ * The TLS settings of a client. All but the last can be null. A context replaces the others.
+ *
+ * @param serverName replaces the host of an address in the check of its certificate, unless it is empty
+ */
+record Tls(SSLContext context, Pem ca, Pem certificate, Pem key, String serverName) {
     private static final String KEY_STORE = "javax.net.ssl.keyStore";
     private static final char[] NO_PASSWORD = {};
 
@@ -35,12 +39,14 @@ record Tls(SSLContext context, Path ca, Path certificate, Path key) {
         if (context != null) {
             return context;
         }
+        boolean javaChecksName = serverName.isEmpty() && address.isValidForJava();
+        String name = serverName.isEmpty() ? address.host() : serverName;
         try {
-            if (!isSet() && address.isValidForJava()) {
+            if (!isSet() && javaChecksName) {
                 return SSLContext.getDefault();
             }
             X509TrustManager trust = trustManager();
-            TrustManager[] managers = {address.isValidForJava() ? trust : new NameCheck(trust, address.host())};
+            TrustManager[] managers = {javaChecksName ? trust : new NameCheck(trust, name)};
             SSLContext created = SSLContext.getInstance("TLS");
             created.init(keyManagers(), managers, null);
             return created;
@@ -53,7 +59,7 @@ record Tls(SSLContext context, Path ca, Path certificate, Path key) {
         KeyStore store = null; // Java's own CAs
         if (ca != null) {
             store = emptyStore();
-            for (Certificate authority : Pem.certificates("the CA", ca)) {
+            for (Certificate authority : ca.certificates("the CA")) {
                 store.setCertificateEntry("ca-" + store.size(), authority);
             }
         }
@@ -66,9 +72,9 @@ record Tls(SSLContext context, Path ca, Path certificate, Path key) {
     private KeyManager[] keyManagers() throws IOException, GeneralSecurityException {
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         if (certificate != null) {
-            Certificate[] chain = Pem.certificates("the client certificate", certificate).toArray(Certificate[]::new);
+            Certificate[] chain = certificate.certificates("the client certificate").toArray(Certificate[]::new);
             KeyStore store = emptyStore();
-            store.setKeyEntry("client", Pem.key(key, chain[0].getPublicKey()), NO_PASSWORD, chain);
+            store.setKeyEntry("client", key.key(chain[0].getPublicKey()), NO_PASSWORD, chain);
             factory.init(store, NO_PASSWORD);
             return factory.getKeyManagers();
         }
@@ -96,9 +102,10 @@ record Tls(SSLContext context, Path ca, Path certificate, Path key) {
         return store;
     }
 
-    /** Verifies the certificate of a host whose name Java refuses to compare. The name must be listed exactly. */
+    /** Verifies a certificate for a name that Java refuses to compare, or that is not the host of the URL. */
     private static final class NameCheck extends X509ExtendedTrustManager {
         private static final Integer DNS_NAME = 2;
+        private static final Integer IP_ADDRESS = 7;
 
         private final X509TrustManager authorities;
         private final String host;
@@ -112,11 +119,18 @@ record Tls(SSLContext context, Path ca, Path certificate, Path key) {
         public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
             authorities.checkServerTrusted(chain, type);
             var names = Objects.requireNonNullElse(chain[0].getSubjectAlternativeNames(), List.<List<?>>of());
-            boolean listed = names.stream()
-                    .anyMatch(name -> name.get(0).equals(DNS_NAME) && host.equalsIgnoreCase((String) name.get(1)));
-            if (!listed) {
+            if (names.stream().noneMatch(this::matches)) {
                 throw new CertificateException("the certificate doesn't list the name " + host);
             }
+        }
+
+        private boolean matches(List<?> name) {
+            if (name.get(0).equals(IP_ADDRESS)) {
+                return host.equals(name.get(1));
+            }
+            String wildcard = host.replaceFirst("^[^.]+(?=\\.[^.]+\\.\\D)", "*");
+            return name.get(0).equals(DNS_NAME) && name.get(1) instanceof String listed
+                    && (listed.equalsIgnoreCase(host) || listed.equalsIgnoreCase(wildcard));
         }
 
         @Override

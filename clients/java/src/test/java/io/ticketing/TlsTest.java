@@ -4,15 +4,21 @@ import static io.ticketing.Checks.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.gson.Gson;
+import io.ticketing.shedlock.TicketingLockProvider;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import javax.net.ssl.SSLException;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,18 +72,42 @@ class TlsTest {
                 "TICKETING_CLIENT_CERT", saved.toString(), "TICKETING_TOKEN", System.getenv("TICKETING_TOKEN"))));
     }
 
+    private static Locks.Builder withClientFile(Path dir, String serverName) throws Exception {
+        var content = Map.of("format", 1, "urls", List.of(ADDRESS), "server_name", serverName,
+                "token", System.getenv("TICKETING_TOKEN"), "ca", Files.readString(file("server")),
+                "cert", Files.readString(file("ec")), "key", Files.readString(file("ec-key")));
+        return Locks.builder().clientFile(Files.writeString(dir.resolve("client.json"), new Gson().toJson(content)));
+    }
+
+    @Test
+    void clientFileServesShedLock(@TempDir Path dir) throws Exception {
+        var provider = new TicketingLockProvider(withClientFile(dir, "").build());
+        var lock = provider.lock(new LockConfiguration(Instant.now(), key, Duration.ofMinutes(1), Duration.ZERO));
+        assertThat(lock).isPresent();
+        lock.get().unlock();
+    }
+
+    @Test
+    void serverNameReplacesTheHost(@TempDir Path dir) throws Exception {
+        assertWorks(withClientFile(dir, "lock_server"));
+        assertWorks(withClientFile(dir, "127.0.0.1"));
+        assertFailsAtOnce(withClientFile(dir, "other"), "doesn't list the name other");
+    }
+
     @Test
     void contextWorks() throws Exception {
-        var context = new Tls(null, file("server"), file("ec"), file("ec-key")).contextFor(Address.parse("a", true));
+        var tls = new Tls(null, Pem.of(file("server")), Pem.of(file("ec")), Pem.of(file("ec-key")), "");
+        var context = tls.contextFor(Address.parse("a", true));
         assertWorks(Locks.builder().urls(ADDRESS).sslContext(context));
     }
 
     @Test
     void keyStoreWorksBesideACa(@TempDir Path dir) throws Exception {
-        Certificate[] chain = Pem.certificates("it", file("ec")).toArray(Certificate[]::new);
+        Certificate[] chain = Pem.of(file("ec")).certificates("it").toArray(Certificate[]::new);
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
-        store.setKeyEntry("a", Pem.key(file("ec-key"), chain[0].getPublicKey()), "secret".toCharArray(), chain);
+        var privateKey = Pem.of(file("ec-key")).key(chain[0].getPublicKey());
+        store.setKeyEntry("a", privateKey, "secret".toCharArray(), chain);
         try (OutputStream out = Files.newOutputStream(dir.resolve("a.p12"))) {
             store.store(out, "secret".toCharArray());
         }

@@ -1,0 +1,139 @@
+//! client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
+
+use std::{fs, path::PathBuf};
+
+use serde_json::{Value, json};
+
+use super::lab::{HERE, Net, secs};
+use crate::{ErrorKind, TicketBroker, TlsMode, client_file::ClientFile, json};
+
+struct TempFile(PathBuf);
+
+impl TempFile {
+    fn new(content: impl AsRef<[u8]>) -> Self {
+        let path = std::env::temp_dir().join(format!("ticketing-{}", fastrand::u64(..)));
+        fs::write(&path, content).unwrap();
+        Self(path)
+    }
+}
+
+impl Drop for TempFile {
+    fn drop(&mut self) {
+        fs::remove_file(&self.0).unwrap();
+    }
+}
+
+fn file_for(addresses: &[&str], token: &str) -> String {
+    json!({"format": 1, "addresses": addresses, "token": token}).to_string()
+}
+
+fn shared_cases() -> Vec<Value> {
+    serde_json::from_str(include_str!("../../../../internal/clientfile/testdata/cases.json")).unwrap()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+#[test]
+fn files_mean_the_same_as_in_go() {
+    for case in shared_cases() {
+        let (name, hex, error) = (&case["name"], text(&case["hex"]), text(&case["error"]));
+        let mut data: Vec<_> =
+            (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect();
+        data.extend(text(&case["text"]).bytes());
+        data.extend(text(&case["repeat"]).repeat(case["times"].as_u64().unwrap_or(0) as usize).bytes());
+        let file = TempFile::new(data);
+        match ClientFile::read(&file.0) {
+            Ok(got) => {
+                let want = &case["want"];
+                assert_eq!(error, "", "{name}");
+                assert_eq!(
+                    got.addresses,
+                    want["addresses"].as_array().into_iter().flatten().map(text).collect::<Vec<_>>()
+                );
+                assert_eq!(got.tls, want["tls"] == true, "{name}");
+                let texts = ["server_name", "ca", "token", "cert", "key"].map(|field| text(&want[field]));
+                assert_eq!([got.server_name, got.ca, got.token, got.cert, got.key], texts, "{name}");
+            }
+            Err(why) => {
+                assert!(!error.is_empty() && why.contains(error), "{name}: {why}");
+                assert!(why.contains(file.0.to_str().unwrap()) && !why.contains("s3cret"), "{name}: {why}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_json_reader_agrees_with_serde_on_damaged_documents() {
+    let sample = r#" {"a": [-1.5e+3, 0, true, false, null, {}], "b\u0041\n": "ä\\\"\/\b\f\r\t", "": []} "#;
+    let spare: Vec<char> = "{}[],:\"\\-+.01eu \n\0ä".chars().collect();
+    let mut random = fastrand::Rng::with_seed(1);
+    for _ in 0..5000 {
+        let mut chars: Vec<char> = sample.chars().collect();
+        for _ in 0..random.usize(..3) {
+            let at = random.usize(..chars.len());
+            let inserted = random.choice(&spare).copied().filter(|_| random.bool());
+            chars.splice(at..at + random.usize(..2), inserted);
+        }
+        let document = String::from_iter(chars);
+        assert_eq!(json::parse(&document).is_ok(), serde_json::from_str::<Value>(&document).is_ok(), "{document}");
+    }
+    let Ok(json::Value::Text(got)) = json::parse(r#""\ud83d\ude00ä\"\\\/\b\f\n\r\t""#) else { panic!("no text") };
+    assert_eq!(got, "😀ä\"\\/\x08\x0c\n\r\t");
+}
+
+#[tokio::test]
+async fn a_file_excludes_other_settings_and_must_be_usable() {
+    let file = TempFile::new(file_for(&[HERE], "s3cret"));
+    let builder = || Net::default().builder(&[]).client_file(&file.0);
+    for mixed in [builder().addrs([HERE]), builder().token("t"), builder().tls(TlsMode::InsecureSkipVerify)] {
+        assert!(mixed.connect().unwrap_err().to_string().contains("cannot be combined"));
+    }
+    for (fields, want) in [
+        (r#""urls": ["https://a:1"]"#, r#"no "addresses""#),
+        (r#""addresses": ["a:s3cret"]"#, r#"entry 1 of "addresses""#),
+        (r#""addresses": ["a:1"], "ca": "s3cret""#, "no PEM certificate"),
+        (r#""addresses": ["a:1"], "tls": true, "cert": "c", "key": "-----BEGIN s3cret-----""#, "client key"),
+    ] {
+        fs::write(&file.0, format!(r#"{{"format": 1, {fields}}}"#)).unwrap();
+        let err = builder().connect().unwrap_err();
+        assert!(err.is(ErrorKind::Config) && err.to_string().contains(want), "{err}");
+        assert!(!format!("{err:?}").contains("s3cret") && !err.to_string().contains("115, 51"), "{err}");
+    }
+    let missing = TicketBroker::builder().client_file("~/client.json").connect().unwrap_err();
+    assert!(missing.to_string().contains("~ is not expanded"), "{missing}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_outside_a_plain_file_gets_no_token_until_it_is_listed() {
+    let file = TempFile::new(file_for(&[HERE], "s3cret"));
+    let net = Net::default();
+    let (mut follower, mut leader) = (net.node(HERE), net.node("new:1"));
+    let broker = net.builder(&[]).client_file(&file.0).connect().unwrap();
+    let mut peer = follower.accept().await;
+    peer.raw(b"SHA-256 abcdefgh\nLnew:1\n").await;
+    leader.quiet(secs(1)).await;
+    let why = broker.ready().unwrap_err().to_string();
+    assert!(why.contains("not in the client file"), "{why}");
+
+    fs::write(&file.0, file_for(&[HERE, "new:1"], "s3cret")).unwrap();
+    leader.accept().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_damaged_file_keeps_the_last_version_and_that_of_another_cluster_ends_the_dials() {
+    let file = TempFile::new(file_for(&[HERE], ""));
+    let net = Net::default();
+    let mut node = net.node(HERE);
+    let _broker = net.builder(&[]).client_file(&file.0).connect().unwrap();
+    let first = node.session("\n").await;
+
+    fs::write(&file.0, "{").unwrap();
+    drop(first);
+    let second = node.session("\n").await;
+
+    fs::write(&file.0, file_for(&["other:1"], "s3cret")).unwrap();
+    drop(second);
+    node.quiet(secs(60)).await;
+}

@@ -1,0 +1,175 @@
+//go:build e2e
+
+package main
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+)
+
+func fileText(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func replaceClientFile(t *testing.T, path string, content clientfile.File) {
+	t.Helper()
+	if err := errors.Join(os.WriteFile(path+".new", content.Encode(), 0o600), os.Rename(path+".new", path)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// clientFileEnv returns an environment in which only a new client file names the servers.
+func clientFileEnv(t *testing.T, content clientfile.File) (env []string, path string) {
+	path = filepath.Join(t.TempDir(), clientfile.Name)
+	replaceClientFile(t, path, content)
+	return []string{"PATH=" + os.Getenv("PATH"), clientfile.Env + "=" + path}, path
+}
+
+// clientFileInEveryLibrary uses a file that lacks the leader, as an old one does after a node was replaced.
+func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
+	c := testcluster.Start(t, testcluster.Options{TLS: true, ClientCertificates: true})
+	content := clientfile.File{Token: c.Token(), CA: fileText(t, c.CAFile), Cert: fileText(t, c.CertFile), Key: fileText(t, c.KeyFile)}
+	leader := c.Leader()
+	for _, n := range c.Nodes {
+		if n != leader {
+			content.Addresses, content.URLs = append(content.Addresses, n.Addr), append(content.URLs, n.URL)
+		}
+	}
+	env, path := clientFileEnv(t, content)
+	oldEnv, _ := clientFileEnv(t, content)
+
+	nested := programResult(t, env, "run", "outer", "--", c.Program, "run", "inner", "--", "printenv", "TICKETING_KEY")
+	if nested.code != exitOK || nested.stdout != "inner\n" {
+		t.Errorf("nested run: %v", nested)
+	}
+
+	t.Log("step: the system's CAs don't vouch for a leader outside the file")
+	public := content
+	public.CA, public.TLS = "", true
+	publicEnv, _ := clientFileEnv(t, public)
+	r := programResult(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--wait", "1s")
+	if r.code == exitOK && c.Leader() == leader {
+		t.Errorf("a leader outside the file was used: %v", r)
+	}
+
+	t.Log("step: the token is rotated while each library holds a lock")
+	var drivers []*libraryDriver
+	for name, command := range commands {
+		d := startLibraryDriver(t, name, command, env)
+		d.send("hold", name, scenarioLongLease)
+		drivers = append(drivers, d)
+	}
+	for _, d := range drivers {
+		d.held(0)
+	}
+	rotated := content
+	rotated.Token = rand.Text()
+	newEnv, _ := clientFileEnv(t, rotated)
+	setTokens(t, c, "app "+content.Token+"\napp.new "+rotated.Token+"\n")
+	awaitTokens(t, c, rotated, true)
+	replaceClientFile(t, path, rotated)
+	setTokens(t, c, "app "+rotated.Token+"\n")
+	awaitTokens(t, c, content, false)
+	for _, d := range drivers {
+		d.release()
+	}
+	if r := programResult(t, oldEnv, "acquire", "old"); !strings.Contains(r.stderr, "client.json may be outdated") {
+		t.Errorf("the old file: %v", r)
+	}
+	acquireToken(t, newEnv, "new")
+}
+
+func setTokens(t *testing.T, c *testcluster.Cluster, text string) {
+	for _, n := range c.Nodes {
+		err := os.WriteFile(filepath.Join(n.Dir, "tokens"), []byte(text), 0o600)
+		if err := errors.Join(err, syscall.Kill(n.PID(), syscall.SIGHUP)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// awaitTokens waits until every node accepts the file's token, or until every node rejects it.
+func awaitTokens(t *testing.T, c *testcluster.Cluster, content clientfile.File, accepted bool) {
+	for _, n := range c.Nodes {
+		content.Addresses = []string{n.Addr}
+		env, _ := clientFileEnv(t, content)
+		eventually(t, "the tokens of "+n.ID, func() bool {
+			r := programResult(t, env, "holder", "any")
+			return strings.Contains(r.stderr, "may be outdated") != accepted
+		})
+	}
+}
+
+func expiredCertificateInEveryLibrary(t *testing.T, commands map[string][]string) {
+	addr, ca := serveExpired(t)
+	env, _ := clientFileEnv(t, clientfile.File{Addresses: []string{addr}, URLs: []string{"https://" + addr}, CA: ca})
+	for name, command := range commands {
+		d := startLibraryDriver(t, name, command, env)
+		d.send("hold", "any", scenarioLongLease)
+		select {
+		case line := <-d.lines:
+			if !strings.Contains(line, "expired") || !strings.Contains(line, "ticketing generate renew") {
+				t.Errorf("%s printed %q", name, line)
+			}
+		case <-time.After(timeout):
+			t.Errorf("%s printed nothing", name)
+		}
+	}
+}
+
+// serveExpired answers handshakes with an expired certificate. It returns its address, and its CA, which is valid.
+func serveExpired(t *testing.T) (addr, caPEM string) {
+	caKey, caErr := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, keyErr := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err := errors.Join(caErr, keyErr); err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	ca := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "CA"}, NotBefore: now.AddDate(-1, 0, 0), NotAfter: now.AddDate(1, 0, 0),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
+	leaf := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "server"}, NotBefore: ca.NotBefore, NotAfter: now.Add(-time.Hour),
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	caDER, caErr := x509.CreateCertificate(rand.Reader, ca, ca, caKey.Public(), caKey)
+	leafDER, leafErr := x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), caKey)
+	pair := tls.Certificate{Certificate: [][]byte{leafDER}, PrivateKey: key}
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}})
+	if err := errors.Join(caErr, leafErr, err); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go func() {
+				defer conn.Close()
+				io.Copy(io.Discard, conn)
+			}()
+		}
+	}()
+	return listener.Addr().String(), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: caDER}))
+}
