@@ -79,6 +79,6 @@
 //
 // # More
 //
-// docs/CLIENT.md specifies the behavior of the library, and docs/PROTOCOL.md the protocol.
+// docs/library-behavior.md specifies the behavior of the library, and docs/PROTOCOL.md the protocol.
 // DESIGN.md in this directory explains the design.
 package client

@@ -6,7 +6,7 @@ import (
 )
 
 // handleLeader handles an L that arrived on s. Unless its node leads, the address is a hint where to
-// find the leader (docs/CLIENT.md, section 6). Callers hold b.mu, as for all functions below.
+// find the leader (docs/library-behavior.md, section 6). Callers hold b.mu, as for all functions below.
 func (b *Broker) handleLeader(s *session, addr string, now time.Duration) {
 	s.durable, s.namedLeaderAt, s.leader = true, 0, addr
 	if addr != b.namedLeader {

@@ -135,7 +135,7 @@ func stopService(_ *testing.T, main int) {
 const underFlock, underRun = "flock KEY", "ticketing run KEY --"
 
 // comparison is a line with its result under flock. If the result under run differs, why is the first
-// column of the row that explains it in docs/running-jobs.md.
+// column of the row that explains it in docs/run-reference.md.
 type comparison struct {
 	name, line, flock, run, why string
 	act                         func(*testing.T, int)
@@ -230,7 +230,7 @@ func (o overlapping) wait() {
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
-	doc, err := os.ReadFile("../../docs/running-jobs.md")
+	doc, err := os.ReadFile("../../docs/run-reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 				}
 			}
 			if c.run != "" && !strings.Contains(string(doc), "\n| "+c.why+" |") {
-				t.Errorf("running-jobs.md doesn't explain the difference %q", c.why)
+				t.Errorf("run-reference.md doesn't explain the difference %q", c.why)
 			}
 		})
 	}
