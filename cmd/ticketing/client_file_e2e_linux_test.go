@@ -15,6 +15,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,15 +24,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
-
-func fileText(t *testing.T, path string) string {
-	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
-}
 
 func replaceClientFile(t *testing.T, path string, content clientfile.File) {
 	t.Helper()
@@ -47,15 +39,18 @@ func clientFileEnv(t *testing.T, content clientfile.File) (env []string, path st
 	return []string{"PATH=" + os.Getenv("PATH"), clientfile.Env + "=" + path}, path
 }
 
-// clientFileInEveryLibrary uses a file that lacks the leader, as an old one does after a node was replaced.
+// clientFileInEveryLibrary uses the bundle's file without the leader, like an old one after a node was replaced.
 func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
 	c := testcluster.Start(t, testcluster.Options{TLS: true, ClientCertificates: true})
-	content := clientfile.File{Token: c.Token(), CA: fileText(t, c.CAFile), Cert: fileText(t, c.CertFile), Key: fileText(t, c.KeyFile)}
+	content, err := clientfile.Read(filepath.Join(filepath.Dir(c.TokenFile), clientfile.Name))
+	if err != nil {
+		t.Fatal(err)
+	}
 	leader := c.Leader()
-	for _, n := range c.Nodes {
-		if n != leader {
-			content.Addresses, content.URLs = append(content.Addresses, n.Addr), append(content.URLs, n.URL)
-		}
+	content.Addresses = slices.DeleteFunc(content.Addresses, func(addr string) bool { return addr == leader.Addr })
+	content.URLs = slices.DeleteFunc(content.URLs, func(url string) bool { return url == leader.URL })
+	if len(content.Addresses) != 2 || len(content.URLs) != 2 {
+		t.Fatalf("the followers are %q and %q", content.Addresses, content.URLs)
 	}
 	env, path := clientFileEnv(t, content)
 	oldEnv, _ := clientFileEnv(t, content)
@@ -74,7 +69,7 @@ func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
 		t.Errorf("a leader outside the file was used: %v", r)
 	}
 
-	t.Log("step: the token is rotated while each library holds a lock")
+	t.Log("step: each library holds a lock")
 	var drivers []*libraryDriver
 	for name, command := range commands {
 		d := startLibraryDriver(t, name, command, env)
@@ -84,6 +79,7 @@ func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
 	for _, d := range drivers {
 		d.held(0)
 	}
+	t.Log("step: the token is rotated")
 	rotated := content
 	rotated.Token = rand.Text()
 	newEnv, _ := clientFileEnv(t, rotated)
@@ -92,6 +88,7 @@ func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
 	replaceClientFile(t, path, rotated)
 	setTokens(t, c, "app "+rotated.Token+"\n")
 	awaitTokens(t, c, content, false)
+	t.Log("step: the locks are released with the new token")
 	for _, d := range drivers {
 		d.release()
 	}
