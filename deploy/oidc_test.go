@@ -97,6 +97,10 @@ func TestTheProvidersSettingsFollowTheBundle(t *testing.T) {
 		t.Errorf("no note asks for the secret: %v", b.Notes)
 	}
 
+	b.put(oidcSecretFile, modeSecret, []byte(clientSecret))
+	if !b.Unrendered() {
+		t.Error("the new secret needs no render")
+	}
 	b.put(edited, modeOpen, append([]byte("log_level = 'warn'\n"), b.File(edited)...))
 	b = withProviderFiles(t, s, b)
 	want(strings.TrimSpace(clientSecret), 1)

@@ -118,8 +118,11 @@ func (b *Bundle) Unrendered() bool {
 
 // hasUnrenderedSecret reports whether a secret in the bundle's directory was added, changed or removed.
 func (b *Bundle) hasUnrenderedSecret(m *manifest) bool {
-	if b.lookup(webhookFile) != nil && m.hash(webhookFile) == "" {
-		return true
+	for _, name := range []string{webhookFile, oidcSecretFile, oidcCAFile} { // each of them turns a setting on
+		isPresent, wasRendered := b.lookup(name) != nil, m.hash(name) != ""
+		if isPresent != wasRendered {
+			return true
+		}
 	}
 	for _, n := range m.Cluster.Nodes {
 		for _, item := range m.Files {

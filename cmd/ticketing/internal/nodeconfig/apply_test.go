@@ -160,6 +160,18 @@ func TestNewMembersAndWebhooksNeedNoRestart(t *testing.T) {
 	}
 }
 
+func TestAnIdentityProviderNeedsNoRestart(t *testing.T) {
+	const settings = "[admin.oidc]\nissuer = 'https://localhost'\nclient_id = 'locks'\nclient_secret_file = 'oidc-secret'\n" +
+		"[[admin.oidc.grant]]\ngroup = 'ops'\nrole = 'admin'\n"
+	m := running(t)
+	plan := m.apply(m.first.add(SettingsFile, settings).add("oidc-secret", "s3cret\n"))
+	wantText(t, plan.Settings, "admin.oidc.issuer", "admin.oidc.grant")
+	files, err := m.config.OIDCFiles()
+	if len(plan.NeedRestart) > 0 || err != nil || files.ClientSecret != "s3cret" || strings.Contains(fmt.Sprint(plan), "s3cret") {
+		t.Errorf("got %+v, %+v, %v", plan, files, err)
+	}
+}
+
 func TestPlanComparesSecrets(t *testing.T) {
 	m := running(t)
 	next := m.first.edit(tokensFile, "\nold ", "\nrenamed ").edit(tokensFile, "\napp ", "\napp x").

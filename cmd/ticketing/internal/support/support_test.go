@@ -127,6 +127,18 @@ func TestFilter(t *testing.T) {
 	}
 }
 
+func TestFilterRemovesTheClientSecretOfTheProvider(t *testing.T) {
+	var c config.Config
+	c.Admin.OIDC.ClientSecretFile = filepath.Join(t.TempDir(), "oidc-secret")
+	if err := os.WriteFile(c.Admin.OIDC.ClientSecretFile, []byte("of-the-console\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f := NewFilter(&c)
+	if got := string(f.Apply([]byte("a of-the-console b"))); got != "a (removed) b" {
+		t.Errorf("got %q", got)
+	}
+}
+
 // A server can send the files about its machine, without its client tokens.
 func TestHandler(t *testing.T) {
 	const secret = "a-client-token"

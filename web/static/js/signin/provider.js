@@ -1,7 +1,7 @@
 // The sign-in through an identity provider: the way there, and the way back to the page that the user wanted.
 import { signal } from '../../vendor/signals.mjs';
 import { post, Problem } from '../api.js';
-import { route, session } from '../state.js';
+import { loadSession, route, session } from '../state.js';
 import { maySignInAutomatically, recentAutomatic } from './automatic.js';
 
 /** @typedef {import('./automatic.js').Trip} Trip */
@@ -83,9 +83,13 @@ export async function goToProvider(prompt) {
   progress.value = { leaving: true };
   try {
     const { url } = await post('/session/provider/start', { console: new URL('.', location.href).href, prompt });
+    if (prompt === 'silent') {
+      // Another tab may have signed in by now. A new session would end its one, and the tabs would take turns.
+      await loadSession();
+      if (session.value) return;
+    }
     changeTrip({ page: route.value === '/signin' ? '' : location.hash, unfinished: true });
-    const hasChosenCredential = prompt === 'silent' && session.value;
-    if (!hasChosenCredential) location.assign(url);
+    location.assign(url);
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
     progress.value = { problem };
