@@ -218,9 +218,12 @@ func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
 	return ignored(http.NewResponseController(w).Flush())
 }
 
-// checkSpare returns an error if the cluster has a majority only with this node. A cluster of one voter
-// restarts like a single server.
+// checkSpare returns an error if this node knows that the cluster has a majority only with it. A cluster of one
+// voter restarts like a single server.
 func checkSpare(self string, members []Member) error {
+	if slices.ContainsFunc(members, func(m Member) bool { return m.Health == Unheard }) {
+		return nil // the sender has asked the leader, who knows more
+	}
 	healthy, voters := healthyVoters(members)
 	others := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.ID == self })
 	healthyOthers, _ := healthyVoters(others)

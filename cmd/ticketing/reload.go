@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -34,10 +36,12 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 		Args:    exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file := flags.configFile(p)
-			loaded, err := loadAsService(p, config.Sources{File: file, Env: p.lookupEnv}, "")
+			sources := config.Sources{File: file, Env: p.lookupEnv}
+			loaded, err := nodeconfig.Load(sources)
 			if err != nil {
 				return configFault(err, advice{"Nothing was reloaded.", "Correct the errors listed above."})
 			}
+			warnIfUnreadable(p, sources)
 			_, port, _ := net.SplitHostPort(loaded.Config.Admin.Listen) // it is valid
 			server := &localServer{p: p, port: port}
 			if used, other := usesOtherFile(cmd.Context(), server, file); other && flags.config != "" {
@@ -58,6 +62,15 @@ In Docker, use it instead of "docker kill -s HUP", after which a container doesn
 	}
 	textVar(cmd.Flags(), &flags.config, "config", "FILE", "configuration file of the server (default "+installedConfig+")")
 	return cmd
+}
+
+// warnIfUnreadable warns about files that the service's user can't read. They don't prevent the signal, because
+// the server may run with other rights.
+func warnIfUnreadable(p *program, sources config.Sources) {
+	_, err := loadAsService(p, sources, "")
+	if faults, ok := errors.AsType[config.Faults](err); ok {
+		printWarnings(p.stderr, config.Warnings(faults))
+	}
 }
 
 // socketClient returns a client that asks a server over its socket.

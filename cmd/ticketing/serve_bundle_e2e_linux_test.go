@@ -96,7 +96,9 @@ func (b *bundleOfOne) ask(certificate, path string, body any) string {
 	l, err := link.Listen(b.t.Context(), link.Config{TLS: files})
 	noErrors(b.t, err)
 	defer l.Close()
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return l.Dial(ctx, link.Admin, b.addrs[1], "a") }
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return l.Dial(ctx, link.Admin, b.addrs[1], "a")
+	}
 	c := http.Client{Timeout: timeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 
 	data, _ := json.Marshal(body)
@@ -197,6 +199,24 @@ func TestNodeTakesABundleAndRestartsByItself(t *testing.T) {
 	if r := ticketing(t, nil, "status", "--config", b.path("nodes/a/ticketing.toml")); strings.Contains(r.stdout, "revoked") {
 		t.Error(r)
 	}
+}
+
+func TestAppliedBundleSurvivesAPowerCut(t *testing.T) {
+	t.Parallel()
+	ownMounts(t)
+	disk := newExt4Disk(t, filepath.Join(t.TempDir(), "disk"), 256<<20)
+	b := newBundleOfOne(t)
+	noErrors(t, os.Symlink(disk.dir, b.path("nodes/a/data")))
+	b.start()
+	b.edit("tokens", "\nold ", "\n# ")
+	b.want(b.apply(operatorCertificate), `"done":true`)
+
+	disk.cutPower()
+	b.server.signal(syscall.SIGKILL)
+	b.server.wait()
+	disk.remount()
+	r := programResult(t, nil, "check-config", b.path("nodes/a/ticketing.toml"))
+	b.want(r.stdout, "Revision 2 (", "client tokens    1\n")
 }
 
 func TestRootChecksTheFilesWithTheRightsOfTheService(t *testing.T) {

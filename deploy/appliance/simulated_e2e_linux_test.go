@@ -67,6 +67,11 @@ func (s *simulated) attach(bundle string) {
 
 func (s *simulated) boot() {
 	s.t.Helper()
+	s.bootUntil("as ops status")
+}
+
+func (s *simulated) bootUntil(script string) {
+	s.t.Helper()
 	s.powerOff()
 	setup, _ := filepath.Abs("files/usr/lib/appliance/setup")
 	s.must(inside + "rm -rf calls run/systemd run/*.conf; '" + setup + "'")
@@ -76,7 +81,7 @@ func (s *simulated) boot() {
 		s.t.Fatal(err)
 	}
 	s.powerOff = func() { cancel(); server.Wait() }
-	s.await("cat server.log; as ops status")
+	s.await("cat server.log; " + script)
 }
 
 func TestManageSimulated(t *testing.T) {
@@ -122,6 +127,11 @@ func TestManageSimulated(t *testing.T) {
 	s.boot()
 	s.must("for file in tokens ticketing.toml webhook-url; do cmp locks/nodes/a/$file etc/ticketing/$file; done")
 
+	t.Log("apply stores its files like an upload, and restarts the server for a setting")
+	s.must("ticketing generate add-client locks billing; edit 's/max_waiters = 9/max_waiters = 8/'; ticketing apply locks", "billing", "done")
+	s.boot()
+	s.must("cmp locks/nodes/a/tokens etc/ticketing/tokens; ls var/lib/ticketing/.bundle | grep -c . | grep -x 1; ticketing apply locks", "up to date")
+
 	s.must("! as ops appliance download copy", "no backups yet")
 	s.must("as ops snapshot save var/lib/ticketing-backup/monday.snapshot; as ops appliance backups", "\nmonday ")
 	s.must("as ops appliance download copy; echo damaged > var/lib/ticketing-backup/friday.snapshot; ! as ops appliance download copy", "invalid snapshot")
@@ -129,6 +139,13 @@ func TestManageSimulated(t *testing.T) {
 	s.must(unpackSupport+"cat support/kernel.txt support/log.txt", "_TRANSPORT=kernel", "--unit=systemd-timesyncd")
 	s.rejectsUnfinishedUpdate()
 	s.must("head -c 20M /dev/zero > zeros; ! as ops appliance update zeros", "invalid update")
+
+	t.Log("after a factory reset, the attached volume is in doubt until an apply")
+	s.powerOff()
+	s.must("rm -r etc/ticketing; find var/lib/ticketing -mindepth 1 ! -name .granted -delete")
+	for range 2 {
+		s.bootUntil("as ops status | grep 'may accept credentials that were revoked'")
+	}
 }
 
 // postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
 
@@ -33,8 +34,6 @@ const (
 	installedDir   = nodeconfig.CopiesDir + "/"
 	currentFile    = installedDir + "volume"     // ID of the volume that is in effect
 	supersededFile = installedDir + "superseded" // IDs of the volumes that setup ignores, one per line
-	// resetFile exists while the files are those that a factory reset has taken from the attached volume.
-	resetFile = installedDir + "reset"
 )
 
 // path returns where a file of the appliance is. As for its scripts, DESTDIR replaces the root directory.
@@ -84,7 +83,6 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 			files[installedDir+name] = data
 		}
 	}
-	delete(files, resetFile)
 	files[currentFile], files[supersededFile] = []byte(v.ID+"\n"), superseded(old, v.ID)
 
 	next := dir + ".new"
@@ -98,7 +96,8 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 	all := maps.Clone(old)
 	maps.Copy(all, files)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if nodeconfig.Accepted(name) && !bytes.Equal(old[name], files[name]) {
+		isListed := nodeconfig.Accepted(name) && name != revision.File // that changes with every other file
+		if isListed && !bytes.Equal(old[name], files[name]) {
 			changed = append(changed, name)
 		}
 	}

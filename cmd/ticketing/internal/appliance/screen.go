@@ -3,7 +3,6 @@ package appliance
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -82,11 +82,11 @@ func Fingerprint(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	block, _ := pem.Decode(data)
-	if block == nil {
-		return "", fmt.Errorf("no PEM certificate in file: %s", file)
+	series, err := certs.Parse(data)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
 	}
-	sum := sha256.Sum256(block.Bytes)
+	sum := sha256.Sum256(series.At(certs.Now()).Raw)
 	return "SHA-256 " + strings.ReplaceAll(fmt.Sprintf("% X", sum[:]), " ", ":"), nil
 }
 

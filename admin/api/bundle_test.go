@@ -1,0 +1,95 @@
+package api
+
+import (
+	"context"
+	"crypto/x509"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/internal/facts"
+)
+
+// fakeBundles revokes more tokens than one line of the audit log can name.
+type fakeBundles struct {
+	applied  int
+	answered <-chan struct{}
+}
+
+func (*fakeBundles) Status() Bundle { return Bundle{} }
+func (*fakeBundles) Restored()      {}
+
+func (f *fakeBundles) Restart(answered <-chan struct{}) error {
+	f.answered = answered
+	return nil
+}
+
+func (f *fakeBundles) Apply(context.Context, BundleRequest, []*x509.Certificate) (plan BundlePlan, err error) {
+	f.applied++
+	for range 256 {
+		plan.Revoked = append(plan.Revoked, BundleCredential{ClientCredential, strings.Repeat("n", 64)})
+	}
+	return plan, nil
+}
+
+func TestApplyNeedsAnOperatorAndTheAuditLog(t *testing.T) {
+	w, node := newWorld(t), &fakeBundles{}
+	var chain []*x509.Certificate
+	w.api.Bundles, w.api.Operator = node, func(context.Context) []*x509.Certificate { return chain }
+	send := func(action, body string, want int) {
+		t.Helper()
+		if status, code := w.act(action, body); status != want {
+			t.Errorf("%s: got %d %s, want %d", action, status, code, want)
+		}
+	}
+	const request, dryRun = `{"reason":"test"}`, `{"reason":"test","dry_run":true}`
+	send("apply-bundle", request, http.StatusForbidden)
+	send("apply-bundle", dryRun, http.StatusForbidden)
+
+	chain = []*x509.Certificate{{}}
+	send("apply-bundle", dryRun, http.StatusOK)
+	send("apply-bundle", request, http.StatusOK)
+	send("apply-bundle", strings.Repeat(" ", MaxBundleRequest+1), http.StatusRequestEntityTooLarge)
+	lines := w.auditLines()
+	if len(lines) != 4 || lines[1].Outcome != audit.Rejected || !strings.HasSuffix(lines[3].Target["revoked"], "and 244 more") {
+		t.Errorf("audit log: %v", lines)
+	}
+
+	send("restart-node", request, http.StatusOK)
+	<-node.answered
+	w.api.Audit = nil
+	send("apply-bundle", request, http.StatusInternalServerError)
+	if node.applied != 2 {
+		t.Errorf("the node got %d requests, want 2", node.applied)
+	}
+}
+
+func TestRestartKeepsTheMajority(t *testing.T) {
+	for healths, allowed := range map[string]bool{
+		"healthy":                         true,
+		"healthy healthy":                 false,
+		"healthy healthy healthy":         true,
+		"healthy healthy unreachable":     false,
+		"healthy unreachable unreachable": true, // there is no majority to lose
+		"behind healthy healthy":          true,
+	} {
+		var members []Member
+		for i, health := range strings.Fields(healths) {
+			members = append(members, Member{ID: string(rune('a' + i)), Role: "voter", Health: health})
+		}
+		if err := checkSpare("a", members); (err == nil) != allowed {
+			t.Errorf("%s: got %v", healths, err)
+		}
+	}
+}
+
+func TestBundleProblemsDegradeHealthButAllowRestarts(t *testing.T) {
+	w := newWorld(t)
+	w.node.state.Facts = &facts.Facts{Returned: "port in use", Unconfirmed: "no data"}
+	h := Health{State: StateHealthy}
+	w.api.addBundleProblems(&h)
+	if h.State != StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
+		t.Errorf("got %+v", h)
+	}
+}
