@@ -84,14 +84,15 @@ var limitRows = map[string]string{
 
 	"a file with one client token or admin credential": "input.MaxToken",
 	"client.json": "clientfile.MaxSize",
-	"any other PEM file of a command or library":       "input.MaxPEM",
-	"the server's admin credentials":                   "access.maxFile",
-	"cluster.toml":                                     "deploy.MaxSpec, api.maxSpec",
-	"a bundle":                                         "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
-	"the peers file of a recovery":                     "replica.maxPeersFile",
-	"a backup":                                         "lock.MaxBackup",
-	"an update of the appliance":                       "api.MaxUpdate",
-	"the configuration of an appliance, appliance.iso": "volume.MaxSize",
+	"any other PEM file of a command or library":          "input.MaxPEM",
+	"the server's admin credentials":                      "access.maxFile",
+	"cluster.toml":                                        "deploy.MaxSpec, api.maxSpec",
+	"a bundle":                                            "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
+	"the peers file of a recovery":                        "replica.maxPeersFile",
+	"a backup":                                            "lock.MaxBackup",
+	"an update of the appliance":                          "api.MaxUpdate",
+	"the configuration of an appliance, appliance.iso":    "volume.MaxSize",
+	"the request with which apply sends a node its files": "api.MaxBundleRequest",
 
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
 
