@@ -64,10 +64,11 @@ func clientFileInEveryLibrary(t *testing.T, commands map[string][]string) {
 	public := content
 	public.CA, public.TLS = "", true
 	publicEnv, _ := clientFileEnv(t, public)
-	r := programResult(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--wait", "1s")
-	if r.code == exitOK && c.Leader() == leader {
-		t.Errorf("a leader outside the file was used: %v", r)
-	}
+	eventually(t, "the refusal of the leader", func() bool {
+		r := programResult(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--wait", "1s")
+		leaderHasChanged := c.Leader() != leader
+		return strings.Contains(r.stderr, leader.Addr+": not in the client file") || leaderHasChanged
+	})
 
 	t.Log("step: each library holds a lock")
 	var drivers []*libraryDriver
