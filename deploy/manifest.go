@@ -35,10 +35,12 @@ type manifest struct {
 	Copy     *Spec             `json:"copy,omitempty"`
 	Revision revision.Revision `json:"revision,omitzero"`
 	// Removed has the IDs of former nodes.
-	Removed []string       `json:"removed_nodes,omitempty"`
-	Made    time.Time      `json:"created"`
-	By      string         `json:"created_by"`
-	Files   []manifestItem `json:"files"`
+	Removed []string `json:"removed_nodes,omitempty"`
+	// Newcomers is the result of maker.trackNewcomers.
+	Newcomers []string       `json:"newcomers,omitempty"`
+	Made      time.Time      `json:"created"`
+	By        string         `json:"created_by"`
+	Files     []manifestItem `json:"files"`
 	// Certificates lists the certificates in Files.
 	Certificates []manifestCert `json:"certificates"`
 
@@ -79,6 +81,7 @@ func sum(data []byte) string {
 func (m *maker) manifest(version string) error {
 	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.before.Removed}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
+	doc.Newcomers = m.newcomers
 	if id := m.change.remove; id != "" && !slices.Contains(doc.Removed, id) {
 		doc.Removed = append(doc.Removed, id)
 	}

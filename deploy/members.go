@@ -1,8 +1,10 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // checkNodes compares the nodes of a Spec with those that the bundle has and had. Only the node with the
@@ -24,4 +26,42 @@ func (m *manifest) checkNodes(s *Spec, removing string) (faults Faults) {
 		}
 	}
 	return faults
+}
+
+// errSecondCluster means that a removal leaves only nodes that may never have joined the cluster.
+var errSecondCluster = errors.New("the remaining nodes could start a second cluster, which would grant the same locks")
+
+// trackNewcomers updates the list of nodes that were added after the first render, and may not have joined.
+//
+// Nodes without data start a new cluster if all their listed members are without data. So each bundle must list a
+// node that is known to have joined. Only the operator can know that of a newcomer.
+func (m *maker) trackNewcomers(confirmed bool) error {
+	if len(m.before.Cluster.Nodes) == 0 {
+		return nil
+	}
+
+	var earlier, added []string
+	for _, n := range m.s.Nodes {
+		switch {
+		case m.before.Cluster.index(n.ID) < 0:
+			added = append(added, n.ID)
+		case slices.Contains(m.before.Newcomers, n.ID):
+			earlier = append(earlier, n.ID)
+		}
+	}
+
+	onlyNewcomers := len(earlier)+len(added) == len(m.s.Nodes)
+	switch {
+	case !onlyNewcomers:
+		m.newcomers = slices.Concat(earlier, added)
+	case !confirmed && earlier == nil:
+		return fmt.Errorf("%w. Add the new node without --replace, apply, and then remove %[2]s. "+
+			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster", errSecondCluster, m.change.remove)
+	case !confirmed:
+		return fmt.Errorf(`%w. When "ticketing status" lists %s as voting, repeat this with --confirm-members`,
+			errSecondCluster, strings.Join(earlier, " and "))
+	case earlier != nil:
+		m.newcomers = added
+	}
+	return nil
 }

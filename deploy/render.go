@@ -31,6 +31,9 @@ type Options struct {
 	CAKeys string
 	// WebhookURL becomes the bundle's file webhook-url, if it is set.
 	WebhookURL string
+	// MembersConfirmed allows the removal of the last node that is known to have joined the cluster. It
+	// states that the nodes that were added earlier are voters, or that the old cluster is lost for good.
+	MembersConfirmed bool
 
 	change change
 }
@@ -79,6 +82,9 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	if faults := m.checkCopy(); faults != nil {
 		return nil, faults
 	}
+	if err := m.trackNewcomers(o.MembersConfirmed); err != nil {
+		return nil, err
+	}
 	m.noteRemoved()
 	for _, step := range []func() error{
 		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.webhook, m.oidc, m.nodes, m.clients, m.admins,
@@ -114,6 +120,7 @@ type maker struct {
 
 	webhookURL string
 	revision   revision.Revision
+	newcomers  []string
 
 	cluster, service *trust
 	clientTokens     []clientToken

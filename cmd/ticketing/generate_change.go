@@ -33,12 +33,18 @@ It needs the CA keys: in the bundle, or in the directory of --ca-keys.`,
 	fs.IntVar(&n.RaftPort, "raft-port", 0, "listen on `PORT` for the other nodes")
 	fs.IntVar(&n.AdminPort, "admin-port", 0, "listen on `PORT` for the console and metrics")
 	fs.IntVar(&n.HTTPPort, "http-port", 0, "listen on `PORT` for the HTTP API, if that is on")
+	confirmed := confirmMembersFlag(cmd)
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, _ []string, o deploy.Options) (deploy.Change, error) {
+		o.MembersConfirmed = *confirmed
 		if replace != "" {
 			return deploy.ReplaceNode(b, replace, n, o)
 		}
 		return deploy.AddNode(b, n, o)
 	})
+}
+
+func confirmMembersFlag(cmd *cobra.Command) *bool {
+	return cmd.Flags().Bool("confirm-members", false, "confirm that the nodes added earlier are voters, or that the old cluster is lost")
 }
 
 func newGenerateRemoveNode(p *program) *cobra.Command {
@@ -50,7 +56,9 @@ prints the steps that remove it from the running cluster.`,
 		Example: "  ticketing generate remove-node orders c",
 		Args:    exactArgs("DIR", "ID"),
 	}
+	confirmed := confirmMembersFlag(cmd)
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		o.MembersConfirmed = *confirmed
 		return deploy.RemoveNode(b, args[0], o)
 	})
 }
