@@ -22,6 +22,11 @@ func planText(plan *rollout.Plan) string {
 	var b strings.Builder
 	printPlanNodes(&b, plan)
 	printPlanChanges(&b, plan)
+
+	restarts := slices.ContainsFunc(plan.Steps, func(s rollout.Step) bool { return s.Action == rollout.Restart })
+	if restarts && len(plan.Nodes) == 1 && len(plan.Members) == 1 {
+		b.WriteString("\nThe only node grants no locks while it restarts. Held locks stay held.\n")
+	}
 	return b.String()
 }
 
@@ -54,6 +59,8 @@ func revisionCell(n *rollout.Node) string {
 	switch {
 	case errors.Is(n.Err, rollout.ErrOldRelease):
 		return "OLD RELEASE"
+	case n.Distrusts():
+		return "OTHER CA"
 	case n.Err != nil:
 		return "UNREACHABLE"
 	case n.Revision().IsZero():
@@ -129,7 +136,9 @@ func changesOf(n *rollout.Node) (list []planChange) {
 	credentials("change", n.Changes.Changed)
 
 	for _, s := range n.Changes.Settings {
-		list = append(list, planChange{"set", settingText(s)})
+		if s.Key != "cluster.members" { // the table of nodes shows that better
+			list = append(list, planChange{"set", settingText(s)})
+		}
 	}
 	if len(n.Changes.NeedRestart) > 0 {
 		list = append(list, planChange{"restart", "for " + strings.Join(n.Changes.NeedRestart, ", ")})

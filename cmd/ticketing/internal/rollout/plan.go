@@ -77,7 +77,7 @@ func (p *Plan) chooseSteps(b *Bundle) {
 			p.Obstacles = append(p.Obstacles, Problem{
 				Node:    n.ID,
 				Message: fmt.Sprintf("node %s has another version of %s, which apply can't replace", n.ID, strings.Join(files, ", ")),
-				Hint:    "Install the node again: " + b.installer(n.Member),
+				Hint:    "Install the node again:\n" + b.installer(n.Member),
 			})
 		}
 	}

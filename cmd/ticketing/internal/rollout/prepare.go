@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -55,6 +56,13 @@ func (n *Node) Revision() revision.Revision {
 	return *n.State.Revision
 }
 
+// Distrusts reports whether the node and the operator have different cluster CAs.
+func (n *Node) Distrusts() bool {
+	// Package tls has no type for the alert with which the node rejects the operator.
+	rejected := errors.Is(n.Err, link.ErrRefused) && strings.Contains(n.Err.Error(), "unknown certificate authority")
+	return rejected || errors.As(n.Err, new(x509.UnknownAuthorityError))
+}
+
 // Prepare asks all nodes, lets them validate their files, and returns the plan. It changes nothing.
 func (r *Rollout) Prepare(ctx context.Context) *Plan {
 	p := &Plan{Nodes: r.survey(ctx)}
@@ -106,6 +114,14 @@ func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, 
 
 // checkNodes returns the reasons for which nodes can't accept this bundle, whatever its files are.
 func (r *Rollout) checkNodes(nodes []Node) (refusals []Problem) {
+	if !slices.ContainsFunc(nodes, func(n Node) bool { return !n.Distrusts() }) {
+		return []Problem{{
+			Message: "the nodes and this bundle don't trust the same cluster CA",
+			Hint: "Either this is not the cluster's current bundle, or a step of rotate-ca was skipped. In that case, install each node again:\n" +
+				r.Bundle.installer(nodes[0].Member),
+		}}
+	}
+
 	for i := range nodes {
 		message, hint := r.Bundle.objection(&nodes[i])
 		if message != "" {
@@ -121,15 +137,15 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	switch {
 	case errors.Is(n.Err, ErrOldRelease):
 		return "runs a release before 0.3.0, which can't receive a bundle",
-			"Upgrade and install each such node once, one at a time: " + b.installer(n.Member)
+			"Upgrade and install each such node once, one at a time:\n" + b.installer(n.Member)
 	case n.Err != nil:
 		return "", ""
 	case !n.State.Allowed:
 		return "doesn't allow apply: cluster.allow_apply is off",
-			"Install this change on its machine: " + b.installer(n.Member)
+			"Install this change on its machine:\n" + b.installer(n.Member)
 	case has.IsZero():
 		return "was not installed from a bundle with revisions",
-			"Install it once more: " + b.installer(n.Member)
+			"Install it once more:\n" + b.installer(n.Member)
 	case b.Revision.Descends(has):
 		return "", ""
 	case has.Cluster != b.Revision.Cluster:
@@ -181,24 +197,23 @@ func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
 		if n.Err == nil || errors.Is(n.Err, ErrOldRelease) {
 			continue
 		}
-		problems = append(problems, Problem{Node: n.ID, Message: n.Err.Error(), Hint: b.reachAdvice(p, &n), Err: n.Err})
+		problems = append(problems, Problem{Node: n.ID, Message: n.Err.Error(), Hint: b.reachAdvice(p, &n)})
 	}
 	return problems
 }
 
 func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
+	install := "\n" + b.installer(n.Member)
 	switch {
 	case errors.Is(n.Err, certs.ErrExpired):
-		return fmt.Sprintf("Check the clocks. If they are right, run \"ticketing generate renew %s\", and install each node again: %s",
-			b.Dir, b.installer(n.Member))
-	case errors.Is(n.Err, link.ErrRefused), errors.Is(n.Err, link.ErrUntrusted):
-		return "The node and this bundle don't trust the same cluster CA. Check that this is the cluster's current bundle. " +
-			"If the node missed a step of rotate-ca, install it again: " + b.installer(n.Member)
+		return `Check the clocks. If they are right, run "ticketing generate renew", and install each node again:` + install
+	case n.Distrusts():
+		return "It doesn't trust the same cluster CA as this bundle. If it has missed a step of rotate-ca, install it again:" + install
 	case p.IsNew(n.ID):
-		return "No member is changed until this new node runs. Install it: " + b.installer(n.Member)
+		return "No member is changed until this new node runs. Install it, and apply again:" + install
 	case p.Reachable() == 0:
-		return "Check that the node runs, and that this machine may connect to its port. To install it: " + b.installer(n.Member)
+		return "Check that the node runs, and that this machine may connect to its port. To install it:" + install
 	}
-	return fmt.Sprintf("It keeps its old tokens and users. Start it, and apply again. If it is lost, replace it: "+
+	return fmt.Sprintf("It keeps its old tokens and users. Start it, and apply again. If it is lost, replace it:\n"+
 		"ticketing generate add-node %s --id NEW --replace %s", b.Dir, n.ID)
 }

@@ -16,29 +16,38 @@ var errNoRestartNeeded = errors.New("no setting waits for a restart")
 
 // restart restarts a node if it has settings that wait for that, and returns when it is healthy again.
 func (r *Rollout) restart(ctx context.Context, n *Node) error {
-	var stopped string // the Start of the process that has agreed to stop
 	err := r.retry(ctx, r.Timeout, func() error {
 		state, err := r.Cluster.State(ctx, n.ID)
 		switch {
 		case err != nil:
 			return err
-		case state.Start == stopped:
-			return fmt.Errorf("node %s has not stopped yet", n.ID)
-		case state.Returned != "" && state.Start != n.State.Start:
-			return final{r.Bundle.returned(n.ID, state)}
-		case stopped != "":
-			return nil
-		case len(state.NeedRestart) == 0 && state.Start == n.State.Start:
+		case len(state.NeedRestart) > 0:
+			n.State.Start = state.Start
+			return r.beginRestart(ctx, n.ID, state.Start)
+		case state.Start == n.State.Start:
 			return final{errNoRestartNeeded}
-		case len(state.NeedRestart) == 0:
-			return nil // another operator has restarted it
 		}
+		return nil // another operator has restarted it, or an earlier attempt whose answer was lost
+	})
+	if err != nil {
+		return err
+	}
+	return r.awaitRestart(ctx, n)
+}
 
-		if err := r.beginRestart(ctx, n.ID, state.Start); err != nil {
+// awaitRestart returns when a node runs in a new process with its new settings, and has caught up.
+func (r *Rollout) awaitRestart(ctx context.Context, n *Node) error {
+	err := r.retry(ctx, r.Timeout, func() error {
+		state, err := r.Cluster.State(ctx, n.ID)
+		switch {
+		case err != nil:
 			return err
+		case state.Start == n.State.Start:
+			return fmt.Errorf("node %s has not stopped yet", n.ID)
+		case state.Returned != "":
+			return final{r.Bundle.returned(n.ID, state)}
 		}
-		stopped = state.Start
-		return fmt.Errorf("node %s has not stopped yet", n.ID)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -85,7 +94,7 @@ func (b *Bundle) returned(id string, state api.Bundle) *Problem {
 	return &Problem{
 		Node:    id,
 		Message: fmt.Sprintf("node %s could not start with the new settings, and returned to its previous ones: %s", id, state.Returned),
-		Hint: fmt.Sprintf("No other node was restarted after it. Correct %[1]s/cluster.toml, and run: ticketing generate render %[1]s --apply",
-			b.Dir),
+		Hint: fmt.Sprintf("Remove the cause, and apply again. Or correct %[1]s/cluster.toml, and run:\n"+
+			"ticketing generate render %[1]s --apply", b.Dir),
 	}
 }

@@ -56,7 +56,6 @@ type Problem struct {
 	Node    string `json:"node,omitempty"`
 	Message string `json:"message"`
 	Hint    string `json:"hint"`
-	Err     error  `json:"-"` // the cause, if a request failed
 }
 
 // Error returns the message.

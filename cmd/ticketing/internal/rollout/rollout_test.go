@@ -106,9 +106,9 @@ var failures = []scenario{
 		return w.bundle("a", "")
 	}, "", "a step of rotate-ca was skipped"},
 	{"a skipped step of the cluster CA", "a", func(w *world) *files {
-		w.nodes["a"].err = link.ErrRefused
+		w.nodes["a"].err = fmt.Errorf("%w: tls: unknown certificate authority", link.ErrRefused)
 		return w.bundle("a", "")
-	}, "", "missed a step of rotate-ca"},
+	}, "", "a step of rotate-ca was skipped"},
 	{"a node is down", "a b c", func(w *world) *files {
 		w.nodes["a"].err, w.leader = errDown, "b"
 		return withSetting(w.bundle("a b c", ""), "9")

@@ -58,7 +58,7 @@ func stepProblem(step Step, err error) Problem {
 		return *p
 	}
 
-	p := Problem{Node: step.Node, Message: fmt.Sprintf("cannot %s node %s: %v", step.Action, step.Node, err), Err: err}
+	p := Problem{Node: step.Node, Message: fmt.Sprintf("cannot %s node %s: %v", step.Action, step.Node, err)}
 	if refusal, ok := errors.AsType[*answer.Problem](err); ok {
 		p.Hint = hintOf(refusal)
 	}

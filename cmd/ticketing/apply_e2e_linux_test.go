@@ -1,0 +1,235 @@
+//go:build e2e
+
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+)
+
+const (
+	deployGuide  = "../../docs/deploy-a-cluster.md"
+	operateGuide = "../../docs/operate-a-cluster.md"
+)
+
+// firstCommands returns the commands in the first code block of a guide's section.
+func firstCommands(t *testing.T, guide, heading string) []string {
+	t.Helper()
+	section := sectionOf(document(t, guide), "## "+heading+"\n")
+	_, block, found := strings.Cut(section, "\n\n    ")
+	if strings.HasPrefix(section, "\n    ") {
+		block, found = strings.TrimSpace(section), true
+	}
+	if !found {
+		t.Fatalf("%s has no commands under %q", guide, heading)
+	}
+	block, _, _ = strings.Cut(block, "\n\n")
+	return commandsOf("    "+block, "")
+}
+
+// task runs the commands of a guide's section, and returns their output. It fails the test unless they are that many.
+func (h *hosts) task(guide, heading string, count int) string {
+	h.t.Helper()
+	commands := firstCommands(h.t, guide, heading)
+	if len(commands) != count {
+		h.t.Errorf("%s: got %d commands, want %d: %q", heading, len(commands), count, commands)
+	}
+
+	var all strings.Builder
+	for _, command := range commands {
+		if strings.ContainsAny(command, ";&") {
+			h.t.Errorf("%s: more than one command in the line %q", heading, command)
+		}
+		fmt.Fprintf(&all, "$ %s\n%s", command, h.run(command))
+	}
+	h.t.Log("\n" + all.String())
+	return all.String()
+}
+
+// exits runs a line, and fails the test unless it has this exit code and its output has all parts.
+func (h *hosts) exits(code int, line string, parts ...string) {
+	h.t.Helper()
+	out, err := h.try(line)
+	got := 0
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		got = exit.ExitCode()
+	} else if err != nil {
+		h.t.Fatal(err)
+	}
+	h.t.Logf("\n$ %s\n%s", line, out)
+	if got != code {
+		h.t.Fatalf("%s: got exit code %d, want %d", line, got, code)
+	}
+	wantParts(h.t, out, parts...)
+}
+
+func wantParts(t *testing.T, out string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(out, part) {
+			t.Errorf("missing %q in:\n%s", part, out)
+		}
+	}
+}
+
+// startJob runs a job that holds the key "job". The returned function fails the test unless
+// the job has kept this one grant, can still renew it, and ends well. prefix is the beginning of the command line.
+func (h *hosts) startJob(prefix string) (finish func(node string)) {
+	h.t.Helper()
+	var out bytes.Buffer
+	job := h.command(h.t.Context(), prefix+" run job --lease 24s -- cat")
+	job.Stdout, job.Stderr = &out, &out
+	input, err := job.StdinPipe()
+	if err == nil {
+		err = job.Start()
+	}
+	if err != nil {
+		h.t.Fatal(err)
+	}
+
+	grant := h.eventually(prefix+` holder job --json | grep -o '"token":"[0-9]*"'`, "token")
+	return func(node string) {
+		h.t.Helper()
+		show := "ssh root@" + node + " ticketing locks show job --json"
+		renewals := h.run(show + ` | grep -o '"renewals":[0-9]*,' | sed -n 1p`)
+		h.eventually(show+" | grep -v -F '"+strings.TrimSpace(renewals)+"'", strings.TrimSpace(grant))
+
+		input.Close()
+		if err := job.Wait(); err != nil {
+			h.t.Errorf("the job has failed: %v\n%s", err, &out)
+		}
+	}
+}
+
+// Performs an operator's tasks with the commands in the guides, and counts them. A job keeps its lock throughout.
+func TestTasksOfAnOperator(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, "a.example.com", "b.example.com", "c.example.com", "d.example.com", "web1.example.com")
+	h.installProgram()
+	const (
+		onWeb    = "ssh root@web1.example.com TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json ticketing"
+		status   = "ssh root@a.example.com ticketing status --strict"
+		nodeKeys = "for n in a b c; do ssh root@$n.example.com ticketing status > /dev/null; " +
+			"openssl s_client -connect $n.example.com:5225 < /dev/null 2> /dev/null | openssl x509 -noout -pubkey | sha256sum; done"
+	)
+	need.Tool(t, "openssl")
+	need.Tool(t, "curl")
+	// askAll returns the HTTP status with which each node answers a token.
+	askAll := func(token string) string {
+		return h.run(`for n in a b c; do curl -sS -o /dev/null -w '%{http_code} ' --cacert locks/clients/app/ca.pem ` +
+			`-H "Authorization: Bearer $(cat ` + token + `)" -d '{"key": "other", "wait": "0s", "lease": "1s"}' https://$n.example.com:5227/v1/acquire; done`)
+	}
+
+	wantParts(t, h.task(deployGuide, "Generate a cluster for your own machines", 5), "up to date: all 3 nodes have revision 1")
+	h.exits(1, "ls locks/ca | grep key.pem")
+
+	h.task(operateGuide, "Connect a machine", 1)
+	if files := h.run("ssh root@web1.example.com ls /etc/ticketing-client"); files != "app.json\n" {
+		t.Errorf("got the files %q, want one", files)
+	}
+	finishJob := h.startJob(onWeb)
+
+	wantParts(t, h.task(operateGuide, "Add a team", 2), "add      client token billing", "done: all 3 nodes")
+	h.run("ticketing run billing/invoices --client-file locks/clients/billing/client.json -- true")
+
+	h.task(operateGuide, "Add a console user", 2)
+	h.run("for n in a b c; do ticketing locks list --admin https://$n.example.com:5280 " +
+		"--credential-file locks/admins/alice/admin-token --ca locks/admins/alice/ca.pem; done")
+
+	h.run("cp locks/clients/app/token old-token")
+	wantParts(t, h.task(operateGuide, "Rotate a token", 4), "REVOKE   client token app\n")
+	if got := askAll("old-token"); got != "401 401 401 " {
+		t.Errorf("got the statuses %s with the old token", got)
+	}
+	if got := askAll("locks/clients/app/token"); strings.Contains(got, "401") {
+		t.Errorf("got the statuses %s with the new token", got)
+	}
+
+	before := h.run(nodeKeys)
+	h.task(operateGuide, "Renew certificates", 2)
+	after := h.run(nodeKeys)
+	for key := range strings.Lines(before) {
+		if strings.Contains(after, key) {
+			t.Errorf("a node still serves with its old key: got\n%safter\n%s", after, before)
+		}
+	}
+	h.eventually(status, "healthy voters: 3 of 3")
+
+	h.powerOff("c.example.com")
+	wantParts(t, h.task(operateGuide, "Replace a node", 3), "removed node c", "promoted node d")
+	wantParts(t, h.eventually(status, "healthy voters: 3 of 3"), "d.example.com:5226")
+
+	finishJob("a.example.com")
+	for _, node := range []string{"a", "b"} {
+		if strings.Contains(h.log(node+".example.com"), "stopping") {
+			t.Errorf("node %s has restarted, although none of these tasks needs that", node)
+		}
+	}
+	h.exits(0, "ssh root@a.example.com cat /var/lib/ticketing/audit.jsonl", "apply-bundle", "client token billing")
+}
+
+// Takes a cluster through the changes that restart nodes or can fail. A job keeps its lock throughout.
+func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, "a", "b", "c", "d")
+	h.installProgram()
+	install := func(id string) { h.run("ticketing generate installer locks " + id + " | ssh root@" + id + " sh") }
+
+	h.run("ticketing generate init locks --host a --target systemd")
+	h.exits(exitError, "ticketing apply locks", "FAILED: no node is reachable", "generate installer locks a")
+	install("a")
+	h.exits(0, "ticketing apply locks", "up to date: the node has revision 1")
+	h.exits(exitError, "ticketing generate add-node locks --id b --host b --replace a", "could start a second cluster")
+	finishJob := h.startJob("TICKETING_CLIENT_FILE=locks/clients/app/client.json ticketing")
+
+	t.Log("the node can't start with a setting")
+	defer h.listen("a", 5300).Close()
+	h.exits(exitDegraded, `sed -i '/^id = /a http_port = 5300' locks/cluster.toml; ticketing generate render locks --apply`,
+		"The only node grants no locks", "INCOMPLETE: stopped at step 2 of 2", "returned to its previous ones", "address already in use")
+	h.exits(0, `sed -i '/^http_port/d' locks/cluster.toml; ticketing generate render locks --apply`, "done: the node has revision 3")
+
+	t.Log("one node grows to three")
+	h.run("ticketing generate add-node locks --id b --host b; ticketing generate add-node locks --id c --host c")
+	install("b")
+	h.exits(exitDegraded, "ticketing apply locks", "No member is changed until this new node runs")
+	install("c")
+	h.exits(0, "ticketing apply locks", "promoted node b", "promoted node c")
+
+	t.Log("a node misses a change")
+	h.run("cp -a locks outdated; ssh root@c systemctl stop ticketing")
+	h.exits(exitDegraded, "ticketing generate add-client locks web --apply", "updated node b", "INCOMPLETE", "node c at c:5226 is unreachable")
+	h.run("ssh root@c systemctl start ticketing")
+	h.eventually("ssh root@a ticketing status", "WARNING: node c is behind")
+	h.exits(0, "ticketing apply locks --dry-run", "add      client token web (on c)")
+	h.exits(0, "ticketing apply locks --json", `"result":"done"`, `"steps":[{"action":"update","node":"c","done":true}]`)
+
+	t.Log("other copies, and skipped steps")
+	h.exits(exitRefused, "ticketing apply outdated", "newer than this bundle")
+	h.exits(exitRefused, "ticketing generate add-client outdated other --apply", "from another copy of this bundle")
+	h.run("cp -a locks hasty; ticketing generate rotate-token hasty web; ticketing generate rotate-token hasty web --finish")
+	h.exits(exitRefused, "ticketing apply hasty", "a step of rotate-token was skipped")
+	h.run("for step in begin switch finish; do ticketing generate rotate-ca hasty service --step $step; done")
+	h.exits(exitRefused, "ticketing apply hasty", "a step of rotate-ca was skipped")
+	h.run("ticketing generate rotate-ca hasty cluster; ticketing generate rotate-ca hasty cluster --step switch")
+	h.exits(exitRefused, "ticketing apply hasty", "don't trust the same cluster CA")
+	for _, ca := range []string{"cluster", "service"} {
+		for _, step := range []string{"begin", "switch", "finish"} {
+			h.exits(0, "ticketing generate rotate-ca locks "+ca+" --step "+step+" > /dev/null; ticketing apply locks")
+		}
+	}
+
+	t.Log("a setting that needs a restart, and a replacement of the leader")
+	h.run("sed -i '1i settings = {max_waiters = 99}' locks/cluster.toml; ticketing generate render locks")
+	h.run("ticketing generate add-node locks --id d --host d --replace a --confirm-members")
+	install("d")
+	h.run("ssh root@a ticketing members transfer-leader a")
+	h.exits(0, "ticketing apply locks", "restart  for max_waiters", "restarted node b", "restarted node c", "removed node a")
+	h.exits(0, "ticketing apply locks", "up to date: all 3 nodes")
+	finishJob("b")
+}
