@@ -122,6 +122,7 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 		if !restart {
 			return err
 		}
+		systemd.Restarting(s.log)
 	}
 }
 

@@ -237,6 +237,30 @@ func TestMistakeOnTheMachineNamesItsLine(t *testing.T) {
 	}
 }
 
+func TestOwnFileOfTokensIsReported(t *testing.T) {
+	m := running(t)
+	m.write(filepath.Join(m.etc, "own"), []byte(byHand))
+	m.editHere(SettingsFile, "'tokens'", "'own'")
+	m.reload()
+	wantText(t, m.apply(m.first.revoke("old")).Kept, "tokens (not used, so nothing is revoked")
+	m.wantClients("by-hand")
+
+	m.editHere(SettingsFile, "'own'", "'tokens'")
+	m.reload()
+	m.wantClients("app")
+}
+
+func TestMissingListRevokesNothing(t *testing.T) {
+	m := running(t)
+	next := m.first.revoke("old")
+	m.apply(next)
+	os.Remove(filepath.Join(m.etc, credentialsFile))
+	_, err := m.Reload(t.Context())
+	wantText(t, err, "no such file")
+	_, err = m.send(next.add(tokensFile, billing), false)
+	wantText(t, err, "admin-credentials on the machine")
+}
+
 func TestCertificateThatIsReplacedOnTheMachineWins(t *testing.T) {
 	m := running(t)
 	next := m.first.revoke("old")

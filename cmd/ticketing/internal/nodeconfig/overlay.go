@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 const allowKey = "cluster.allow_apply"
@@ -36,12 +37,21 @@ func newOverlay(l *Loaded) *overlay {
 		switch {
 		case isMerged(f.Name):
 		case !replaced[pairOf(f.Name)]:
-			o.paths[f.Name], _ = filepath.Abs(l.store.path(f.Stored)) // the file has just been read
+			o.paths[f.Name] = absolute(l.store.path(f.Stored))
 		case sumOf(l.installation.content(f.Name)) != f.Sum:
 			l.Kept = append(l.Kept, f.Name+" (replaced)")
 		}
 	}
 	return o
+}
+
+// absolute returns one spelling for each path.
+func absolute(path string) string {
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return filepath.Clean(path) // the working directory is gone
+	}
+	return abs
 }
 
 // pairOf returns the same name for a certificate and its key.
@@ -57,7 +67,7 @@ func (o *overlay) Origin(key string) string {
 
 // Content returns a merged list.
 func (o *overlay) Content(file string) ([]byte, bool) {
-	text, ok := o.lists[filepath.Clean(file)]
+	text, ok := o.lists[absolute(file)]
 	return text, ok
 }
 
@@ -131,14 +141,14 @@ func (l *Loaded) addReceived(installed []entry, path string) ([]entry, error) {
 func (l *Loaded) mergeLists() {
 	for _, name := range []string{tokensFile, credentialsFile} {
 		list, ok := l.record.Lists[name]
-		if !ok || !l.listIsValid(name) {
-			continue
+		if !ok || l.checkList(name) != nil {
+			continue // config.Load then reads the installed file, and reports the error with its line
 		}
 		merged, err := mergeList(name, list.Merged, list.Installed, l.installation.content(name))
 		if err != nil {
-			continue // listIsValid has parsed the only version that can change
+			continue // checkList has parsed the only version that can change
 		}
-		l.overlay.lists[filepath.Clean(l.installation.path(name))] = merged
+		l.overlay.lists[absolute(l.installation.path(name))] = merged
 
 		ours, _ := parseList(name, merged)
 		theirs, _ := parseList(name, l.received[name])
@@ -146,23 +156,33 @@ func (l *Loaded) mergeLists() {
 	}
 }
 
-// listIsValid reports whether an installed list has no error. One with errors is not merged, so that loading
-// fails, and names the lines of that file.
-func (l *Loaded) listIsValid(name string) bool {
-	data, err := readOptional(l.installation.path(name))
+// noteOwnLists adds to Kept the lists that the machine reads from files of its own, which no bundle can change.
+func (l *Loaded) noteOwnLists() {
+	paths := map[string]string{tokensFile: l.Config.ClientTokensFile, credentialsFile: l.Config.Admin.CredentialsFile}
+	for _, name := range []string{tokensFile, credentialsFile} {
+		if absolute(paths[name]) != absolute(l.installation.path(name)) {
+			l.Kept = append(l.Kept, fmt.Sprintf("%s (not used, so nothing is revoked: the node reads %q)", name, paths[name]))
+		}
+	}
+}
+
+// checkList returns an error if an installed list can't be merged. A missing file is a mistake, and not an edit
+// that revokes everything.
+func (l *Loaded) checkList(name string) error {
+	data, err := input.ReadBytes(l.installation.path(name), maxFile)
 	if err != nil {
-		return false
+		return err
 	}
 	if name == tokensFile {
-		return data == nil || checkTokens(data) == nil
+		return checkTokens(data)
 	}
 	_, err = parseList(name, data)
-	return err == nil
+	return err
 }
 
 // checkTokens returns the errors in the content of a file of tokens.
 func checkTokens(data []byte) error {
-	only := &overlay{lists: map[string][]byte{tokensFile: data}}
+	only := &overlay{lists: map[string][]byte{absolute(tokensFile): data}}
 	_, _, err := config.Load(config.Sources{Data: []byte("client_tokens_file = '" + tokensFile + "'"), Merged: only})
 	return err
 }

@@ -79,14 +79,13 @@ func (l *Loaded) isInstalled(files map[string][]byte) (bool, error) {
 func (l *Loaded) stageLists(files map[string][]byte) (map[string]storedList, error) {
 	lists := map[string]storedList{}
 	for _, name := range []string{tokensFile, credentialsFile} {
+		if err := l.checkList(name); err != nil {
+			return nil, fmt.Errorf("correct %s on the machine: %w", l.installation.path(name), err)
+		}
 		installed := l.installation.content(name)
 		inEffect := installed
-		var err error
 		if earlier, ok := l.record.Lists[name]; ok {
-			inEffect, err = mergeList(name, earlier.Merged, earlier.Installed, installed)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", l.installation.path(name), err)
+			inEffect, _ = mergeList(name, earlier.Merged, earlier.Installed, installed) // checkList has parsed the new part
 		}
 
 		merged, err := mergeList(name, inEffect, l.contents[name], files[name])

@@ -35,8 +35,7 @@ type Server interface {
 // asks for, until the context ends. A cluster's first node is ready before the others run. Without systemd,
 // Supervise does nothing.
 func Supervise(ctx context.Context, s Server, log *slog.Logger) {
-	extend := func() { notify(log, fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startSilence.Microseconds())) }
-	if !awaitOpened(ctx, s, extend) {
+	if !awaitOpened(ctx, s, func() { extend(log) }) {
 		return
 	}
 	if sent, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
@@ -56,6 +55,16 @@ func Supervise(ctx context.Context, s Server, log *slog.Logger) {
 		s.Ping()
 		notify(log, daemon.SdNotifyWatchdog)
 	}
+}
+
+// Restarting gives a server that starts again within its process time for that. The watchdog stays on meanwhile.
+func Restarting(log *slog.Logger) {
+	notify(log, daemon.SdNotifyWatchdog)
+	extend(log)
+}
+
+func extend(log *slog.Logger) {
+	notify(log, fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startSilence.Microseconds()))
 }
 
 // awaitOpened waits until the server's data is open, and returns false if the context ends first. It calls
