@@ -141,6 +141,21 @@ func TestAClientsInstallerKeepsTheModeOfItsFileAndTheProgramOfANode(t *testing.T
 	}
 }
 
+func TestAnInstallerInstallsItsPackageFirst(t *testing.T) {
+	const deb = "!<arch>\ndebian-binary"
+	m, tools := newTestMachine(t), t.TempDir()
+	const dpkg = "#!/bin/sh\n[ \"$1 $2\" = \"--root=$DESTDIR --install\" ] && ! [ -e \"$DESTDIR/etc\" ] && cp \"$3\" \"$DESTDIR/package\"\n"
+	if err := os.WriteFile(filepath.Join(tools, "dpkg"), []byte(dpkg), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+
+	m.mustRun(nodeInstaller(t, render(t, specOf("a", TargetDeb), Options{}), []byte(deb)), "sh")
+	if _, err := os.Stat(filepath.Join(m.root, "usr/local")); err == nil || readFile(t, m.root, "package") != deb {
+		t.Error("want the package, and no other program")
+	}
+}
+
 func TestInstallersPassShellcheckOrSayWhyThereIsNone(t *testing.T) {
 	check := need.Tool(t, "shellcheck")
 	program, deb, rpm := programFor(elf.EM_AARCH64), []byte("!<arch>\ndebian-binary"), []byte("\xed\xab\xee\xdb")

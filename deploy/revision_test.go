@@ -37,6 +37,7 @@ func TestExactlyTheChangesOfNodesMakeARevision(t *testing.T) {
 		edit  func()
 		isNew bool
 	}{
+		{"a node's setting", func() { appendTo(SpecFile, "[node.settings]\nmax_connections = 9\n") }, true},
 		{"a comment", func() { appendTo(SpecFile, "# mine\n") }, false},
 		{"a client's example", func() { appendTo("clients/web/acquire.sh", "# mine\n") }, false},
 		{"a setting", func() { appendTo(SpecFile, "[settings]\nmax_waiters = 7\n") }, true},

@@ -229,6 +229,7 @@ func (s Spec) withDefaults() Spec {
 	s.Nodes = append([]Node(nil), s.Nodes...)
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
+		n.Settings = withIntegers(n.Settings).(map[string]any)
 		fill(&n.DataDir, defaultDataDir)
 		fill(&n.ClientPort, wire.DefaultPort)
 		fill(&n.RaftPort, config.DefaultClusterPort)

@@ -100,6 +100,13 @@ func initBundle(cmd *cobra.Command, p *program, f initFlags, dir string) error {
 	if err == nil {
 		err = createBundle(p, s, dir, o)
 	}
+
+	faults, _ := errors.AsType[deploy.Faults](err)
+	for i := range faults {
+		if faults[i].Field == "name" && !cmd.Flags().Changed("name") {
+			faults[i].Text += "; it comes from DIR unless you set --name"
+		}
+	}
 	return generateFault("the configuration", err)
 }
 

@@ -43,7 +43,8 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	h.run("ticketing generate installer locks a | " + server + "sh -s -- --restart")
 	h.eventually("ticketing apply locks", "up to date")
 
-	h.run("ticketing generate installer locks --client app --out web.sh")
+	fails("script -qec 'ticketing generate installer locks a' /dev/null < /dev/null", "not printed on a terminal")
+	want(h.run("umask 022; ticketing generate installer locks --client app > web.sh; stat -c %a web.sh"), "600", true)
 	fails(web+"setarch linux32 sh < web.sh", "but this machine is")
 	h.run(web + "sh < web.sh")
 	fails(web+"ticketing acquire held --try --client-file /etc/ticketing-client/app.json", "held")

@@ -213,7 +213,7 @@ func TestGenerateShortWays(t *testing.T) {
 	g.write("hook", "https://hooks.example.com/secret\n")
 	g.golden("init-bundle",
 		g.run("init @locks --webhook-url-file https://hooks.example.com/secret"),
-		g.run("init @locks --ca-keys @locks/keys"),
+		g.run("init @locks --ca-keys @locks/keys"), g.run("init @My_Locks"),
 		g.mustRun("init @locks --host 192.0.2.10 --target systemd --ca-keys @keys --webhook-url-file @hook"),
 		g.run("init @locks"))
 	g.write("locks/cluster.toml", g.read("locks/cluster.toml")+"# mine\n")
