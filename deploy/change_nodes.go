@@ -43,7 +43,8 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 		return Change{}, err
 	}
 	if s.inPods() && i < len(s.Nodes)-1 {
-		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: to replace node %s, use add-node with --replace", id)
+		return Change{}, fmt.Errorf("only the last node can be removed, because Kubernetes numbers the pods in this order: "+
+			"to replace node %s, use add-node with --replace", id)
 	}
 	o.change.remove = id
 	if len(s.Nodes) == 1 {
@@ -75,7 +76,8 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 
 	withApply := []string{s.startStep(i), s.applyStep(), stopStep(id)}
 	if s.Nodes[i].raftAddr() == old.raftAddr() {
-		withApply = []string{stopStep(id) + " If its machine is used again, delete its configuration and data there.", s.startStep(i), s.applyStep()}
+		retire := stopStep(id) + " If its machine is used again, delete its configuration and data there."
+		withApply = []string{retire, s.startStep(i), s.applyStep()}
 	}
 	if !s.has(TargetKubernetes) {
 		byHand = append(byHand, s.startStep(i))
@@ -103,7 +105,8 @@ func (s *Spec) startStep(i int) string {
 func (s *Spec) joinSteps(i int) []string {
 	id := s.Nodes[i].ID
 	raft, client, admin := s.addresses(i)
-	add := fmt.Sprintf("cluster members add %s --raft %s --client %s --admin %s", id, shellQuoted(raft), shellQuoted(client), shellQuoted(admin))
+	add := fmt.Sprintf("cluster members add %s --raft %s --client %s --admin %s",
+		id, shellQuoted(raft), shellQuoted(client), shellQuoted(admin))
 	return []string{
 		fmt.Sprintf("When node %s runs, add it: %s", id, add),
 		fmt.Sprintf("When \"cluster status\" says that it has no vote yet: cluster members promote %s", id),
@@ -127,7 +130,9 @@ func (b *Bundle) specWith(id string) (Spec, int, error) {
 // removeSteps returns the steps that remove node i from the running cluster.
 func (s *Spec) removeSteps(i int) []string {
 	id := s.Nodes[i].ID
-	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\". DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
+	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. "+
+		"Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\". "+
+		"DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
 	if s.has(TargetKubernetes) {
 		return append(steps, s.podSteps(i)...)
 	}

@@ -104,11 +104,12 @@ func AddAdmin(b *Bundle, a Admin, o Options) (Change, error) {
 		return Change{}, err
 	}
 	if s.adminIndex(a.Name) >= 0 {
-		return Change{}, fmt.Errorf("the bundle already has the user %q: to change the role, edit the bundle's %s and render it", a.Name, SpecFile)
+		return Change{}, fmt.Errorf("the bundle already has the user %q: to change the role, edit its %s and render it", a.Name, SpecFile)
 	}
 
 	s.Admins = append(s.Admins, a)
-	return updateSpec(b, s, o, fmt.Sprintf("Give %s the directory DIR/%s. The token in admin-token signs in to the console.", a.Name, adminDir(a.Name)))
+	step := fmt.Sprintf("Give %s the directory DIR/%s. The token in admin-token signs in to the console.", a.Name, adminDir(a.Name))
+	return updateSpec(b, s, o, step)
 }
 
 // RemoveAdmin removes a user of the console from a bundle.

@@ -39,10 +39,12 @@ func TestTheClientFileHasAllThatAClientNeeds(t *testing.T) {
 	file := b.lookup("clients/web/client.json")
 	f, err := clientfile.Parse(file.Data)
 	text := func(name string) string { return string(b.File("clients/web/" + name)) }
-	if err != nil || !file.Secret() || f.Token+"\n" != text("token") || f.CA != text("ca.pem") || f.Cert != text("client.pem") || f.Key != text("client-key.pem") {
+	if err != nil || !file.Secret() || f.Token+"\n" != text("token") ||
+		f.CA != text("ca.pem") || f.Cert != text("client.pem") || f.Key != text("client-key.pem") {
 		t.Errorf("got %v, %v", f, err)
 	}
-	if !slices.Equal(f.Addresses, []string{"a.example.com:5225", "b.example.com:5225"}) || !slices.Equal(f.URLs, []string{"https://a.example.com:5227", "https://b.example.com:5227"}) {
+	if !slices.Equal(f.Addresses, []string{"a.example.com:5225", "b.example.com:5225"}) ||
+		!slices.Equal(f.URLs, []string{"https://a.example.com:5227", "https://b.example.com:5227"}) {
 		t.Errorf("got %q and %q", f.Addresses, f.URLs)
 	}
 	if masked := file.Masked(); strings.Contains(masked, f.Token) || strings.Contains(masked, "PRIVATE") {

@@ -84,7 +84,8 @@ func (m *maker) checkCopy() (faults Faults) {
 		} else if inBundle[name] == nil {
 			what = "was removed from"
 		}
-		faults = append(faults, Fault{name, fmt.Sprintf("%s the bundle's own %s, which this outdated copy would overwrite: make your change in that file, and render it", what, SpecFile)})
+		const cure = "which this outdated copy would overwrite: make your change in that file, and render it"
+		faults = append(faults, Fault{name, fmt.Sprintf("%s the bundle's own %s, %s", what, SpecFile, cure)})
 	}
 	return faults
 }

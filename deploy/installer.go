@@ -65,7 +65,8 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 	isPackage := in.Program == debFile || in.Program == rpmFile
 	switch {
 	case !s.has(TargetSystemd, TargetDeb):
-		return nil, fmt.Errorf("only the targets %s and %s have installers for nodes: the bundle's %s says how to start this cluster", TargetSystemd, TargetDeb, guideFile)
+		return nil, fmt.Errorf("only the targets %s and %s have installers for nodes: the bundle's %s says how to start this cluster",
+			TargetSystemd, TargetDeb, guideFile)
 	case s.index(id) < 0:
 		return nil, fmt.Errorf("no node %q in the bundle: it has %s", id, strings.Join(b.below("nodes"), ", "))
 	case b.lookup(dir+"install.sh") == nil:
@@ -187,7 +188,8 @@ func tarOf(files []File) ([]byte, error) {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for _, f := range files {
-		if err := w.WriteHeader(&tar.Header{Name: f.Path, Mode: int64(f.Mode.Perm()), Size: int64(len(f.Data)), Typeflag: tar.TypeReg}); err != nil {
+		header := tar.Header{Name: f.Path, Mode: int64(f.Mode.Perm()), Size: int64(len(f.Data)), Typeflag: tar.TypeReg}
+		if err := w.WriteHeader(&header); err != nil {
 			return nil, fmt.Errorf("pack %s: %w", f.Path, err)
 		}
 		if _, err := w.Write(f.Data); err != nil {

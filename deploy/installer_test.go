@@ -81,7 +81,8 @@ func TestAnInstallerWorksFromAPipeAndFromAFile(t *testing.T) {
 	for _, command := range [][]string{{"sh"}, {"bash"}, {"sh", "-c", "sh < " + file}, {"sh", file}} {
 		m = newTestMachine(t)
 		m.mustRun(script, command...)
-		if readFile(t, m.root, "usr/local/bin/ticketing") != string(program) || readFile(t, m.root, "etc/ticketing", nodeKey) != string(b.File("nodes/a/"+nodeKey)) {
+		if readFile(t, m.root, "usr/local/bin/ticketing") != string(program) ||
+			readFile(t, m.root, "etc/ticketing", nodeKey) != string(b.File("nodes/a/"+nodeKey)) {
 			t.Errorf("%v: wrong program or key", command)
 		}
 	}

@@ -58,6 +58,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	h.run("ticketing generate add-client locks billing --prefix billing/")
 	want(h.run(install), "restart", false)
 	h.eventually("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
-	h.run("printf '[node.settings]\\nmax_waiters = 7\\n' > setting && sed -i -e '/^hosts/r setting' locks/cluster.toml && ticketing generate render locks")
+	h.run("printf '[node.settings]\\nmax_waiters = 7\\n' > setting && sed -i -e '/^hosts/r setting' locks/cluster.toml")
+	h.run("ticketing generate render locks")
 	want(h.run(install), "A restart is due", true)
 }

@@ -218,7 +218,8 @@ func printManualStart(w io.Writer, b *deploy.Bundle, s deploy.Spec, dir string) 
 	}
 	fmt.Fprintf(w, "  %s order-42 -- echo it works\n", filepath.Join(dir, "clients", s.Clients[0].Name, "acquire.sh"))
 	user := s.Admins[0].Name
-	fmt.Fprintf(w, "\nOpen the console at %s/ and sign in as %s with the token in %s.\n", s.Console(), user, filepath.Join(dir, "admins", user, "admin-token"))
+	fmt.Fprintf(w, "\nOpen the console at %s/ and sign in as %s with the token in %s.\n",
+		s.Console(), user, filepath.Join(dir, "admins", user, "admin-token"))
 	if b.File("monitoring/metrics-token") == nil {
 		return
 	}
