@@ -87,6 +87,7 @@ var limitRows = map[string]string{
 	"any other PEM file of a command or library":          "input.MaxPEM",
 	"the server's admin credentials":                      "access.maxFile",
 	"cluster.toml":                                        "deploy.MaxSpec, api.maxSpec",
+	"the program in an installer":                         "deploy.MaxProgram",
 	"a bundle":                                            "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
 	"the peers file of a recovery":                        "replica.maxPeersFile",
 	"a backup":                                            "lock.MaxBackup",
