@@ -74,7 +74,8 @@ func (c *checker) oidc() {
 		flatten(own, "", n.Settings)
 		for name := range own {
 			if isOIDCSetting(name) {
-				c.fault(fmt.Sprintf("node[%d].settings.%s", i, oidcSection), "the nodes share their sessions: set it for all nodes, below [settings]")
+				field := fmt.Sprintf("node[%d].settings.%s", i, oidcSection)
+				c.fault(field, "the nodes share their sessions: set it for all nodes, below [settings]")
 				break
 			}
 		}

@@ -171,7 +171,8 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		a.refuseSignIn(w, r, &answer.Problem{
-			Status: http.StatusUnauthorized, Code: answer.Unauthenticated, Message: "sign-in failed: " + err.Error(), Hint: providerHint,
+			Status: http.StatusUnauthorized, Code: answer.Unauthenticated, Message: "sign-in failed: " + err.Error(),
+			Hint: providerHint,
 		})
 		return
 	}

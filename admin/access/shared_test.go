@@ -56,7 +56,7 @@ func (c *testCluster) Send(ctx context.Context, node, method, path string, query
 	return json.Unmarshal(answer.Body.Bytes(), into)
 }
 
-// admit starts a session as if the provider had signed in a member of billing. It returns nil if there is no room.
+// admit starts a session as if the provider had signed in a member of billing. It returns nil at the limit.
 func (w *testServer) admit(subject string) *http.Cookie {
 	p := w.access.currentProvider()
 	who := p.personOf(&openid.User{Subject: subject, Name: "alice", Groups: []string{"billing"}})

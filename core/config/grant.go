@@ -141,7 +141,8 @@ func (c *checker) grants() {
 		for _, prefix := range g.Manages {
 			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })
 			if !isConfigured {
-				c.warn(at+".manages", "no namespace has the prefix %.80q, so it gives no rights; correct it, or add a [[namespace]]", prefix)
+				c.warn(at+".manages", "no namespace has the prefix %.80q, so it gives no rights; "+
+					"correct it, or add a [[namespace]]", prefix)
 			}
 		}
 		managed = append(managed, g.Manages...)
@@ -153,6 +154,7 @@ func (c *checker) grants() {
 		size += len(prefix) + 1
 	}
 	if size > maxManagedBytes {
-		c.fault(grantKey, "the grants manage too many namespaces: their prefixes have %d bytes; the maximum is %d", size, maxManagedBytes)
+		c.fault(grantKey, "the grants manage too many namespaces: their prefixes have %d bytes; the maximum is %d",
+			size, maxManagedBytes)
 	}
 }

@@ -88,7 +88,8 @@ func (c *checker) oidc(read bool) {
 	if o.Issuer == "" {
 		isInUse := o.ClientID != "" || o.ClientSecretFile != "" || o.CA != "" || len(o.Grants) > 0
 		if isInUse {
-			c.fault(oidcSection+".issuer", "not set; use the provider's issuer, such as https://id.example.com, or remove [%s]", oidcSection)
+			c.fault(oidcSection+".issuer", "not set; use the provider's issuer, such as https://id.example.com, or remove [%s]",
+				oidcSection)
 		}
 		return
 	}

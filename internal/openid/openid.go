@@ -55,7 +55,10 @@ type Client struct {
 
 // New returns a Client.
 func New(c Config) *Client {
-	return &Client{config: c, web: newWebClient(c.CA), finishing: make(chan struct{}, maxFinishing), discovering: make(chan struct{}, 1)}
+	return &Client{
+		config: c, web: newWebClient(c.CA),
+		finishing: make(chan struct{}, maxFinishing), discovering: make(chan struct{}, 1),
+	}
 }
 
 // Issuer returns the configured issuer.

@@ -93,8 +93,12 @@ func startProvider(t *testing.T, issuer, dir string, consoles ...string) (stop f
 		"issuer": issuer, "secret": clientSecret, "redirects": redirects,
 		"cert": filepath.Join(dir, "oidc-ca.pem"), "key": filepath.Join(dir, "key.pem"),
 		"accounts": claims{
-			"u-17": claims{"preferred_username": "alice", "email": "alice@example.com", "email_verified": true, "groups": []string{"billing-oncall"}},
-			"u-42": claims{"preferred_username": "bob", "email": "alice@example.com", "groups": []string{"sales", "everyone", markupGroup}},
+			"u-17": claims{
+				"preferred_username": "alice", "email": "alice@example.com", "email_verified": true, "groups": []string{"billing-oncall"},
+			},
+			"u-42": claims{
+				"preferred_username": "bob", "email": "alice@example.com", "groups": []string{"sales", "everyone", markupGroup},
+			},
 		},
 	})
 	if err != nil {

@@ -34,7 +34,8 @@ func providerOf(cfg *config.Config) (*access.Provider, error) {
 		if err != nil {
 			return nil, fmt.Errorf("admin.oidc.grant: %w", err)
 		}
-		grants = append(grants, access.Grant{Condition: access.Condition{Kind: g.Condition, Value: g.Value}, Role: role, Manages: manages})
+		condition := access.Condition{Kind: g.Condition, Value: g.Value}
+		grants = append(grants, access.Grant{Condition: condition, Role: role, Manages: manages})
 		client.NeedsGroups = client.NeedsGroups || g.Condition == access.ByGroup
 		client.NeedsEmail = client.NeedsEmail || g.Condition == access.ByEmail
 	}

@@ -73,7 +73,8 @@ export function Deploy({ alone = false }) {
     </${Title}>
     ${problem && html`<${Trouble} of=${problem}/>`}
     <div class="deploy"><form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
-        <${ClusterCard} ...${props}/><${NodesCard} ...${props}/><${EncryptionCard} ...${props}/><${PeopleCard} ...${props}/><${NamespacesCard} ...${props}/><${ProviderCard} ...${props}/><${RestCard} ...${props}/></form>
+        <${ClusterCard} ...${props}/><${NodesCard} ...${props}/><${EncryptionCard} ...${props}/><${PeopleCard} ...${props}/>
+        <${NamespacesCard} ...${props}/><${ProviderCard} ...${props}/><${RestCard} ...${props}/></form>
       <div class="beside"><section class="card"><header><h2>Overview</h2><span class="more">${checking ? html`<${Badge}>checking</${Badge}>` : ''}</span></header><${Picture} spec=${spec}/>
           <div aria-live="polite">${preview && html`<${Findings} faults=${faults} notes=${preview.notes}/>`}</div></section>
         <section class="card"><header><h2>Files</h2><span class="muted">${preview?.files.length ? `${preview.files.length} files; secrets are created with the bundle` : ''}</span></header><${Files} files=${preview?.files ?? []}/></section>
