@@ -18,10 +18,10 @@ type managed struct {
 }
 
 const (
-	bundleDir   = "/root/shop"
+	bundleDir   = "/srv/shop"
 	packageFile = "/srv/ticketing.deb"
 	asApp       = "TICKETING_CLIENT_FILE=" + bundleDir + "/clients/app/client.json ticketing "
-	asBilling   = "TICKETING_CLIENT_FILE=/root/billing.json ticketing "
+	asBilling   = "TICKETING_CLIENT_FILE=/srv/billing.json ticketing "
 )
 
 var nodeIDs = []string{"a", "b", "c"}
@@ -29,7 +29,7 @@ var nodeIDs = []string{"a", "b", "c"}
 // An operator changes a cluster under real systemd from another machine. A job keeps its lock throughout.
 func TestApplyOnPackages(t *testing.T) {
 	c := setUp(t)
-	job := c.desk.command(asApp + "run job --lease 30s -- sh -c 'touch /root/started; read -r end'")
+	job := c.desk.command(asApp + "run job --lease 30s -- sh -c 'touch /srv/started; read -r end'")
 	var output bytes.Buffer
 	job.Stdout, job.Stderr = &output, &output
 	end, err := job.StdinPipe()
@@ -39,11 +39,11 @@ func TestApplyOnPackages(t *testing.T) {
 	if err := job.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the job", func() bool { return c.desk.command("test -e /root/started").Run() == nil })
+	eventually(t, "the job", func() bool { return c.desk.command("test -e /srv/started").Run() == nil })
 
 	c.addTeam()
 	c.restartForSetting()
-	c.desk.run("ticketing generate renew " + bundleDir + " --ca-keys /root/offline --apply")
+	c.desk.run("ticketing generate renew " + bundleDir + " --ca-keys /srv/offline --apply")
 	c.revokeTeam()
 	c.installAgain()
 
@@ -52,7 +52,7 @@ func TestApplyOnPackages(t *testing.T) {
 		t.Errorf("the job: %v\n%s", err, &output)
 	}
 	c.nodes[0].run("dpkg --purge ticketing")
-	if left := c.nodes[0].run("grep -rls 'PRIVATE KEY' /etc/ticketing /var/lib/ticketing /root /tmp || true"); left != "" {
+	if left := c.nodes[0].run("grep -rls 'PRIVATE KEY' /etc/ticketing /var/lib/ticketing ~ /tmp || true"); left != "" {
 		t.Errorf("keys are left after the purge:\n%s", left)
 	}
 }
@@ -62,7 +62,7 @@ func setUp(t *testing.T) *managed {
 	c := &managed{t: t, desk: boot(t, "desk", "10.78.0.20")}
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), c.desk.root+packageFile)
 	c.desk.run("dpkg --install " + packageFile)
-	c.desk.run("ticketing generate init " + bundleDir + " --target deb --ca-keys /root/offline" +
+	c.desk.run("ticketing generate init " + bundleDir + " --target deb --ca-keys /srv/offline" +
 		" --host 10.78.0.21 --host 10.78.0.22 --host 10.78.0.23")
 	for i, id := range nodeIDs {
 		c.nodes = append(c.nodes, boot(t, "node-"+id, fmt.Sprintf("10.78.0.%d", 21+i)))
@@ -99,7 +99,7 @@ const countStarts = "journalctl --unit ticketing | grep -c 'serving console'"
 
 func (c *managed) addTeam() {
 	c.desk.run("ticketing generate add-client " + bundleDir + " billing --prefix billing/ --apply")
-	c.desk.run("cp " + bundleDir + "/clients/billing/client.json /root/billing.json")
+	c.desk.run("cp " + bundleDir + "/clients/billing/client.json /srv/billing.json")
 	c.desk.run(asBilling + "run billing/report -- true")
 	for _, m := range c.nodes {
 		m.says(countStarts, "1\n")
