@@ -10,10 +10,10 @@ import (
 
 // Contents is what "ticketing apply" needs from a bundle. It describes the last render.
 type Contents struct {
-	Name       string
-	Kubernetes bool // the nodes get their files from a Secret
-	Members    []config.Member
-	Removed    []string // IDs of former nodes
+	Name    string
+	Target  string
+	Members []config.Member
+	Removed []string // IDs of former nodes
 	// Files are the files of each node, by its ID and by their paths in its directory.
 	Files map[string]map[string][]byte
 	// Operators are the users whose certificate and key are in the bundle, in the order of cluster.toml.
@@ -39,7 +39,7 @@ func (b *Bundle) Contents() (*Contents, error) {
 	}
 
 	c := &Contents{
-		Name: s.Name, Kubernetes: s.has(TargetKubernetes), Removed: m.Removed,
+		Name: s.Name, Target: s.Target, Removed: m.Removed,
 		Files: map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
 	}
 	if s.ClientTLS.Mode == TLSGenerated {

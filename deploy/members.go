@@ -56,7 +56,8 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 		m.newcomers = slices.Concat(earlier, added)
 	case !confirmed && earlier == nil:
 		return fmt.Errorf("%w. Add the new node without --replace, apply, and then remove %[2]s. "+
-			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster", errSecondCluster, m.change.remove)
+			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
+			errSecondCluster, m.change.remove)
 	case !confirmed:
 		return fmt.Errorf(`%w. When "ticketing status" lists %s as voting, repeat this with --confirm-members`,
 			errSecondCluster, strings.Join(earlier, " and "))

@@ -38,7 +38,8 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 			Hint:    "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE",
 		}
 		if has.Number == newest.Number {
-			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s", newestNode, n.id, newest, has)
+			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
+				newestNode, n.id, newest, has)
 			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it."
 		}
 		warnings = append(warnings, w)

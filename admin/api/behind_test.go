@@ -17,9 +17,10 @@ func TestNodesThatAreBehind(t *testing.T) {
 		revisions []*revision.Revision // of the nodes a, b and c
 		want      []string
 	}{
-		"no bundle":     {[]*revision.Revision{nil, nil}, nil},
-		"all the same":  {[]*revision.Revision{second, second, second}, nil},
-		"older or none": {[]*revision.Revision{first, second, nil}, []string{fmt.Sprintf(behind, "a", "1 (one)"), fmt.Sprintf(behind, "c", "none")}},
+		"no bundle":    {[]*revision.Revision{nil, nil}, nil},
+		"all the same": {[]*revision.Revision{second, second, second}, nil},
+		"older or none": {[]*revision.Revision{first, second, nil},
+			[]string{fmt.Sprintf(behind, "a", "1 (one)"), fmt.Sprintf(behind, "c", "none")}},
 		"two copies": {[]*revision.Revision{second, diverged},
 			[]string{"nodes a and b have files from different copies of the bundle: revisions 2 (two) and 2 (other)"}},
 	} {

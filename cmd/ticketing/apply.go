@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/rollout"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 )
 
@@ -91,7 +93,7 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 	if err != nil {
 		return generateFault(dir, err)
 	}
-	if contents.Kubernetes {
+	if contents.Target == deploy.TargetKubernetes {
 		return f.printKubectl(p, dir)
 	}
 
@@ -116,6 +118,8 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 	switch {
 	case plan.Refusals != nil:
 		return out.finish(ctx, applyRefused, plan.Refusals)
+	case plan.Reachable() == 0 && contents.Target == deploy.TargetCompose:
+		return out.finish(ctx, applyFailed, append(plan.Obstacles, outsideCompose(dir, bundle.Nodes[0].ID)))
 	case plan.Reachable() == 0:
 		return out.finish(ctx, applyFailed, plan.Obstacles)
 	}
@@ -156,7 +160,33 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 		return nil, rollout.Bundle{}, &fault{exitRefused, fmt.Errorf("%s was edited after it was last rendered", dir),
 			advice{"Nothing was changed.", "Render the edits and apply them: " + render + " --apply"}}
 	}
-	return contents, rollout.Bundle{Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed}, nil
+	return contents, rollout.Bundle{
+		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed,
+		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n) },
+	}, nil
+}
+
+// installAdvice returns how a node of a target gets its files without apply.
+func installAdvice(target, dir string, n config.Member) string {
+	switch target {
+	case deploy.TargetSystemd, deploy.TargetDeb:
+		host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
+		return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh", dir, n.ID, host)
+	case deploy.TargetAppliance:
+		return fmt.Sprintf("attach %s/nodes/%s/appliance.iso to its machine, and start or restart that", dir, n.ID)
+	case deploy.TargetCompose:
+		return fmt.Sprintf("docker compose -f %s/compose.yaml up -d --no-deps --force-recreate %s", dir, n.ID)
+	}
+	return fmt.Sprintf("ticketing serve --config %s/nodes/%s/ticketing.toml", dir, n.ID)
+}
+
+// outsideCompose is the likely reason why no node of a Compose project is reachable.
+func outsideCompose(dir, id string) rollout.Problem {
+	return rollout.Problem{
+		Message: "Compose doesn't publish the cluster's port",
+		Hint: "If the nodes run, apply from inside their network:\n" +
+			fmt.Sprintf(`docker compose -f %[1]s/compose.yaml run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro" %s apply /bundle`, dir, id),
+	}
 }
 
 // printKubectl prints the command that brings a bundle to Kubernetes.

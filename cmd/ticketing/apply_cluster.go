@@ -69,8 +69,10 @@ func chooseOperator(operators []deploy.Operator, wanted, login string) (deploy.O
 	case i >= 0:
 		return operators[i], nil
 	case len(operators) == 0:
-		return deploy.Operator{}, &fault{exitError, errors.New("the bundle has no operator's certificate with its key"), advice{"Nothing was changed.",
-			"If yours was handed out, name it with --cert and --key. To create one: ticketing generate add-admin DIR NAME --role admin"}}
+		return deploy.Operator{}, &fault{exitError, errors.New("the bundle has no operator's certificate with its key"), advice{
+			"Nothing was changed.",
+			"If yours was handed out, name it with --cert and --key.\nTo create one: ticketing generate add-admin DIR NAME --role admin",
+		}}
 	case wanted != "":
 		return deploy.Operator{}, &fault{exitError, fmt.Errorf("the bundle has no certificate and key of the operator %q", wanted),
 			advice{"Nothing was changed.", "Use --cert and --key, or one of: " + strings.Join(names, ", ")}}

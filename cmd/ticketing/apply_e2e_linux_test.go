@@ -3,14 +3,17 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 const (
@@ -69,6 +72,32 @@ func (h *hosts) exits(code int, line string, parts ...string) {
 	wantParts(h.t, out, parts...)
 }
 
+// interrupt runs a command, and sends it SIGINT after a line that begins with a text. It returns the output.
+func (h *hosts) interrupt(command, after string) string {
+	h.t.Helper()
+	cmd := h.command(h.t.Context(), "exec "+command+" 2>&1")
+	output, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		h.t.Fatal(err)
+	}
+
+	var all strings.Builder
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		fmt.Fprintln(&all, lines.Text())
+		if strings.HasPrefix(lines.Text(), after) {
+			cmd.Process.Signal(os.Interrupt)
+		}
+	}
+	cmd.Wait()
+	if code := cmd.ProcessState.ExitCode(); code != 130 {
+		h.t.Fatalf("%s: got exit code %d, want 130\n%s", command, code, &all)
+	}
+	return all.String()
+}
+
 func wantParts(t *testing.T, out string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -123,7 +152,8 @@ func TestTasksOfAnOperator(t *testing.T) {
 	// askAll returns the HTTP status with which each node answers a token.
 	askAll := func(token string) string {
 		return h.run(`for n in a b c; do curl -sS -o /dev/null -w '%{http_code} ' --cacert locks/clients/app/ca.pem ` +
-			`-H "Authorization: Bearer $(cat ` + token + `)" -d '{"key": "other", "wait": "0s", "lease": "1s"}' https://$n.example.com:5227/v1/acquire; done`)
+			`-H "Authorization: Bearer $(cat ` + token + `)" -H 'Content-Type: application/json' ` +
+			`-d '{"key": "other-'$n'", "wait": "10s"}' https://$n.example.com:5227/v1/acquire; done`)
 	}
 
 	wantParts(t, h.task(deployGuide, "Generate a cluster for your own machines", 5), "up to date: all 3 nodes have revision 1")
@@ -147,7 +177,7 @@ func TestTasksOfAnOperator(t *testing.T) {
 	if got := askAll("old-token"); got != "401 401 401 " {
 		t.Errorf("got the statuses %s with the old token", got)
 	}
-	if got := askAll("locks/clients/app/token"); strings.Contains(got, "401") {
+	if got := askAll("locks/clients/app/token"); got != "200 200 200 " {
 		t.Errorf("got the statuses %s with the new token", got)
 	}
 
@@ -179,7 +209,10 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	t.Parallel()
 	h := newHosts(t, "a", "b", "c", "d")
 	h.installProgram()
-	install := func(id string) { h.run("ticketing generate installer locks " + id + " | ssh root@" + id + " sh") }
+	install := func(id string) { // copying the program is cheaper than packing it
+		h.run(fmt.Sprintf("scp /usr/local/bin/ticketing root@%s:/usr/local/bin/ticketing", id))
+		h.run(fmt.Sprintf("ticketing generate installer locks %[1]s --no-program | ssh root@%[1]s sh", id))
+	}
 
 	h.run("ticketing generate init locks --host a --target systemd")
 	h.exits(exitError, "ticketing apply locks", "FAILED: no node is reachable", "generate installer locks a")
@@ -229,7 +262,27 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.run("ticketing generate add-node locks --id d --host d --replace a --confirm-members")
 	install("d")
 	h.run("ssh root@a ticketing members transfer-leader a")
-	h.exits(0, "ticketing apply locks", "restart  for max_waiters", "restarted node b", "restarted node c", "removed node a")
+	wantParts(t, h.interrupt("ticketing apply locks", "[1/7]"), "restart  for max_waiters", "INTERRUPTED")
+	h.exits(0, "ticketing apply locks", "restarted node b", "restarted node c", "removed node a")
 	h.exits(0, "ticketing apply locks", "up to date: all 3 nodes")
+
+	t.Log("two operators apply diverged copies at once")
+	h.run("for copy in one two; do cp -a locks $copy; ticketing generate add-client $copy $copy; done")
+	winners := h.run("for copy in one two; do (ticketing apply $copy > $copy.out 2>&1 && echo $copy) & done; wait")
+	if winners != "one\n" && winners != "two\n" {
+		t.Fatalf("got the successes %q, want one:\n%s", winners, h.run("cat one.out two.out"))
+	}
+	h.exits(0, "ticketing apply "+winners, "up to date: all 3 nodes")
 	finishJob("b")
+}
+
+func TestApplyRecognizesANodeOfAnEarlierRelease(t *testing.T) {
+	t.Parallel()
+	m := newMachines(t)
+	m.add("x")
+	m.run("x", "ticketing generate init locks --nodes 1 && cp -a locks/nodes/a old && sed -i /allow_apply/d old/ticketing.toml")
+	m.start("x", released.Program(t, released.Third)+" serve --config old/ticketing.toml")
+	m.eventually("x", fmt.Sprintf("ticketing apply locks; [ $? = %d ]", exitRefused), func(out string) bool {
+		return strings.Contains(out, "node a runs a release before 0.3.0")
+	})
 }

@@ -71,6 +71,26 @@ func TestApplyChecksTheBundleBeforeItConnects(t *testing.T) {
 	}
 }
 
+func TestApplySaysHowToReachTheNodesOfEachTarget(t *testing.T) {
+	for target, want := range map[string]string{
+		deploy.TargetSystemd: "generate installer", deploy.TargetAppliance: "appliance.iso", deploy.TargetCompose: "apply /bundle",
+	} {
+		dir := filepath.Join(t.TempDir(), "locks")
+		if r := ticketing(t, nil, "generate", "init", dir, "--host", "a.example.com", "--target", target); r.code != exitOK {
+			t.Fatal(r)
+		}
+
+		var out strings.Builder
+		p := newTestProgram()
+		p.stdout, p.stderr = &out, &out
+		p.dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+		code := p.execute(t.Context(), []string{"apply", dir})
+		if code != exitError || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: got exit code %d and %q, want 1 and %q", target, code, &out, want)
+		}
+	}
+}
+
 func TestApplyPrefersTheOperatorWithTheLoginName(t *testing.T) {
 	operators := []deploy.Operator{{Name: "admin"}, {Name: "alice"}, {Name: "bob"}}
 	for _, test := range [][3]string{{"", "root", "admin"}, {"", "alice", "alice"}, {"bob", "alice", "bob"}} {

@@ -2,11 +2,11 @@ package rollout
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/core/config"
 )
 
 // Action is the kind of a Step.
@@ -77,7 +77,7 @@ func (p *Plan) chooseSteps(b *Bundle) {
 			p.Obstacles = append(p.Obstacles, Problem{
 				Node:    n.ID,
 				Message: fmt.Sprintf("node %s has another version of %s, which apply can't replace", n.ID, strings.Join(files, ", ")),
-				Hint:    "Install the node again:\n" + b.installer(n.Member),
+				Hint:    "Install the node again:\n" + b.Install(n.Member),
 			})
 		}
 	}
@@ -211,12 +211,12 @@ func (p *Plan) noteStrangers(b *Bundle) {
 		if b.has(m.ID) || slices.Contains(b.Removed, m.ID) {
 			continue
 		}
-		host := hostOf(config.Member{Raft: m.Raft})
+		host, _, _ := net.SplitHostPort(m.Raft) // the cluster has checked it
 		p.Obstacles = append(p.Obstacles, Problem{
 			Node:    m.ID,
 			Message: fmt.Sprintf("node %s is a member, but not in the bundle: it keeps its own tokens and users", m.ID),
-			Hint: fmt.Sprintf("Add it to the bundle: ticketing generate add-node %s --id %s --host %s\nOr remove it, on a node: ticketing members remove %[2]s",
-				b.Dir, m.ID, host),
+			Hint: fmt.Sprintf("Add it to the bundle: ticketing generate add-node %s --id %s --host %s\n"+
+				"Or remove it, on a node: ticketing members remove %[2]s", b.Dir, m.ID, host),
 		})
 	}
 }

@@ -118,7 +118,7 @@ func (r *Rollout) checkNodes(nodes []Node) (refusals []Problem) {
 		return []Problem{{
 			Message: "the nodes and this bundle don't trust the same cluster CA",
 			Hint: "Either this is not the cluster's current bundle, or a step of rotate-ca was skipped. In that case, install each node again:\n" +
-				r.Bundle.installer(nodes[0].Member),
+				r.Bundle.Install(nodes[0].Member),
 		}}
 	}
 
@@ -137,15 +137,15 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	switch {
 	case errors.Is(n.Err, ErrOldRelease):
 		return "runs a release before 0.3.0, which can't receive a bundle",
-			"Upgrade and install each such node once, one at a time:\n" + b.installer(n.Member)
+			"Upgrade and install each such node once, one at a time:\n" + b.Install(n.Member)
 	case n.Err != nil:
 		return "", ""
 	case !n.State.Allowed:
 		return "doesn't allow apply: cluster.allow_apply is off",
-			"Install this change on its machine:\n" + b.installer(n.Member)
+			"Install this change on its machine:\n" + b.Install(n.Member)
 	case has.IsZero():
 		return "was not installed from a bundle with revisions",
-			"Install it once more:\n" + b.installer(n.Member)
+			"Install it once more:\n" + b.Install(n.Member)
 	case b.Revision.Descends(has):
 		return "", ""
 	case has.Cluster != b.Revision.Cluster:
@@ -203,7 +203,7 @@ func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
 }
 
 func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
-	install := "\n" + b.installer(n.Member)
+	install := "\n" + b.Install(n.Member)
 	switch {
 	case errors.Is(n.Err, certs.ErrExpired):
 		return `Check the clocks. If they are right, run "ticketing generate renew", and install each node again:` + install

@@ -7,8 +7,6 @@ package rollout
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -22,6 +20,8 @@ type Bundle struct {
 	Revision revision.Revision
 	Nodes    []config.Member
 	Removed  []string // IDs of former nodes
+	// Install returns how to give a node its files without apply, for advice.
+	Install func(config.Member) string
 }
 
 // has reports whether a node is part of the bundle.
@@ -60,13 +60,3 @@ type Problem struct {
 
 // Error returns the message.
 func (p *Problem) Error() string { return p.Message }
-
-// installer returns the command that installs a node without apply.
-func (b *Bundle) installer(n config.Member) string {
-	return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh", b.Dir, n.ID, hostOf(n))
-}
-
-func hostOf(n config.Member) string {
-	host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
-	return host
-}

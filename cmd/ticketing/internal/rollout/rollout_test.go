@@ -90,7 +90,7 @@ func spoil(name, problem string, change func(w *world, c *fakeNode)) scenario {
 
 var failures = []scenario{
 	spoil("invalid files", "node c rejects its files: rejected\nAsk the node.", func(_ *world, c *fakeNode) { c.rejects = true }),
-	spoil("an earlier release", "generate installer locks c | ssh root@c sh", func(_ *world, c *fakeNode) { c.err = ErrOldRelease }),
+	spoil("an earlier release", "one at a time:\ninstall c", func(_ *world, c *fakeNode) { c.err = ErrOldRelease }),
 	spoil("not allowed", "cluster.allow_apply is off", func(_ *world, c *fakeNode) { c.state.Allowed = false }),
 	spoil("no revision", "not installed from a bundle", func(_ *world, c *fakeNode) { c.state.Revision = nil }),
 	spoil("another cluster", "from another bundle", func(_ *world, c *fakeNode) { c.state.Revision = new(revision.First()) }),
@@ -121,7 +121,7 @@ var failures = []scenario{
 		f := w.bundle("a b d", "c")
 		w.nodes["c"].err, w.nodes["d"].err = errDown, errDown
 		return f
-	}, "update a, update b", "generate installer locks d"},
+	}, "update a, update b", "apply again:\ninstall d"},
 	{"only one of two new nodes runs", "a", func(w *world) *files {
 		f := w.bundle("a b c", "")
 		w.nodes["c"].err = errDown

@@ -59,11 +59,9 @@ func stepProblem(step Step, err error) Problem {
 	}
 
 	p := Problem{Node: step.Node, Message: fmt.Sprintf("cannot %s node %s: %v", step.Action, step.Node, err)}
+	p.Hint = `Run "ticketing status" on a node, and follow its advice. Then apply again.`
 	if refusal, ok := errors.AsType[*answer.Problem](err); ok {
 		p.Hint = hintOf(refusal)
-	}
-	if p.Hint == "" {
-		p.Hint = `Run "ticketing status" on a node, and follow its advice. Then apply again.`
 	}
 	return p
 }

@@ -92,6 +92,7 @@ func (w *world) install(id string, r revision.Revision) {
 // bundle returns the next revision with these nodes, and installs those that are new.
 func (w *world) bundle(ids, removed string) *files {
 	f := &files{Bundle: Bundle{Dir: "locks", Revision: w.base.Next(), Removed: strings.Fields(removed)}}
+	f.Install = func(n config.Member) string { return "install " + n.ID }
 	for id := range strings.FieldsSeq(ids) {
 		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226"})
 		if w.nodes[id] == nil {
