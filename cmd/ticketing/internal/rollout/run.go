@@ -44,7 +44,7 @@ func (r *Rollout) perform(ctx context.Context, p *Plan, step Step) error {
 	return r.remove(ctx, step.Node)
 }
 
-// update sends a node its files. Sending them again is harmless, so an unknown result is no reason to stop.
+// update sends a node its files. Sending them again is harmless, so it retries after an unknown result.
 func (r *Rollout) update(ctx context.Context, id string) error {
 	return r.retry(ctx, patience, func() error {
 		_, err := r.Cluster.Send(ctx, id, false)
