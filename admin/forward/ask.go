@@ -49,6 +49,8 @@ func (f *Forwarder) Send(ctx context.Context, to replica.Member, method, path st
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
+		// A stranger's cookie can cause a refusal. Unless it is read, each would cost a new stream and its handshake.
+		_, _ = io.CopyN(io.Discard, res.Body, maxBody)
 		return errors.New("status " + res.Status)
 	}
 	if err := bounded.Records.ReadJSON(res.Body, maxAnswer, into); err != nil {

@@ -18,6 +18,9 @@ func TestAskAnotherNode(t *testing.T) {
 			if r.URL.Path == "/api/v1/x/slow" {
 				<-r.Context().Done()
 			}
+			if r.URL.Path == "/api/v1/x/missing" {
+				w.WriteHeader(http.StatusNotFound)
+			}
 			io.WriteString(w, `{"node":"n3"}`)
 		}
 		for range 3 {
@@ -31,8 +34,13 @@ func TestAskAnotherNode(t *testing.T) {
 		if who := list[0].who; len(list) != 3 || list[0].path != "/api/v1/x/y?limit=7&local=1" || who.Name != "server@n2" || who.Role != RoleAdmin {
 			t.Errorf("requests to n3: got %+v", list)
 		}
+		for range 3 {
+			if err := c["n2"].forward.Ask(t.Context(), peerOf("n3"), "/x/missing", nil, new(any)); err == nil {
+				t.Error("a refusal counts as an answer")
+			}
+		}
 		if n := c["n2"].dialled(); n != 1 {
-			t.Errorf("got %d dials for three requests, want 1", n)
+			t.Errorf("got %d dials for three answers and three refusals, want 1", n)
 		}
 		if err := c["n2"].forward.Ask(t.Context(), peerOf("n9"), "/x/y", nil, new(any)); err == nil {
 			t.Error("an unknown node answered")
