@@ -69,16 +69,16 @@ type Access struct {
 	cancel     context.CancelFunc
 	confirming sync.WaitGroup // see confirm
 
-	mu       sync.Mutex
-	holders  []*holder // the current credentials
-	provider *Provider
-	sessions map[sessionKey]*session
-	misses   map[sessionKey]time.Time // see noteMiss
-	lookUps  map[string]chan struct{} // by node; has one element for each question about an unknown cookie
-	code     string                   // of the one-time link; "" if there is none
-	codeEnds time.Time                // when the one-time link expires
-	screen   screenCode
-	closed   bool
+	mu        sync.Mutex
+	holders   []*holder // the current credentials
+	provider  *Provider
+	sessions  map[sessionKey]*session
+	misses    map[sessionKey]time.Time // see noteMiss
+	questions map[lane]chan struct{}   // each has one element for each open question
+	code      string                   // of the one-time link; "" if there is none
+	codeEnds  time.Time                // when the one-time link expires
+	screen    screenCode
+	closed    bool
 }
 
 // holder is a credential in use.
@@ -95,7 +95,7 @@ func New(c Config) *Access {
 	a := &Access{
 		config: c, log: c.Logger, limiter: newLimiter(), cross: http.NewCrossOriginProtection(),
 		provider: c.Provider, sessions: make(map[sessionKey]*session),
-		misses: make(map[sessionKey]time.Time), lookUps: make(map[string]chan struct{}),
+		misses: make(map[sessionKey]time.Time), questions: make(map[lane]chan struct{}),
 	}
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	if a.log == nil {

@@ -73,12 +73,17 @@ type person struct {
 	ClientID string `json:"client_id"`
 	Subject  string `json:"subject"`
 	Name     string `json:"name"`
+	// GroupsClaim is where the groups in Meets came from. They no longer count if the setting names another claim.
+	GroupsClaim string `json:"groups_claim"`
 	// Meets has the conditions of the grants that matched at the sign-in. Unlike the user's groups, they are few.
 	Meets []Condition `json:"meets"`
 }
 
 func (p *Provider) personOf(u *openid.User) *person {
-	who := &person{Issuer: p.Client.Issuer(), ClientID: p.Client.ClientID(), Subject: u.Subject, Name: plainName(u.Name)}
+	who := &person{
+		Issuer: p.Client.Issuer(), ClientID: p.Client.ClientID(), GroupsClaim: p.Client.GroupsClaim(),
+		Subject: u.Subject, Name: plainName(u.Name),
+	}
 	for _, g := range p.Grants {
 		if g.Condition.metBy(u) {
 			who.Meets = append(who.Meets, g.Condition)
@@ -106,7 +111,8 @@ func (p *Provider) userOf(who *person) User {
 	user := User{Name: who.Name + providerSuffix, Identity: who.Issuer + " " + who.Subject}
 	var prefixes []string
 	for _, g := range p.Grants {
-		if slices.Contains(who.Meets, g.Condition) {
+		isOutdated := g.Condition.Kind == ByGroup && who.GroupsClaim != p.Client.GroupsClaim()
+		if !isOutdated && slices.Contains(who.Meets, g.Condition) {
 			user.Role = max(user.Role, g.Role)
 			prefixes = append(prefixes, g.Manages.Prefixes()...)
 		}

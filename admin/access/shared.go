@@ -26,8 +26,8 @@ const (
 	confirmTime = 5 * time.Second
 	// homeTime is how long the home has to answer.
 	homeTime = 2 * time.Second
-	// maxLookUps limits the questions to one home about unknown cookies. Anybody can send such cookies.
-	maxLookUps = 4
+	// maxQuestions limits the open questions of one lane. A home accepts few streams, and forwarded requests need them too.
+	maxQuestions = 4
 	// maxMisses limits the cookies that are remembered as invalid, each for confirmTime. At the limit, all are forgotten.
 	maxMisses = 1024
 )
@@ -38,6 +38,13 @@ type Cluster interface {
 	Has(node string) bool
 	// Send sends a request of the API to a member, and decodes its answer.
 	Send(ctx context.Context, node, method, path string, query url.Values, into any) error
+}
+
+// lane is a kind of questions to one home. Anybody can send cookies, so the questions about them never delay the
+// confirmation of a copy.
+type lane struct {
+	home     string
+	confirms bool
 }
 
 // sharedForm is a session as its home describes it.
@@ -98,19 +105,17 @@ func (a *Access) copySession(cookie foreignCookie) {
 	}
 	ctx, cancel := context.WithTimeout(a.ctx, homeTime)
 	defer cancel()
-	lookUps := a.lookUpsAt(cookie.home)
-	select {
-	case lookUps <- struct{}{}:
-		defer func() { <-lookUps }()
-	case <-ctx.Done():
+	leave, err := a.enter(ctx, lane{home: cookie.home})
+	if err != nil {
 		return
 	}
+	defer leave()
 	if !a.isUnknown(cookie.key) {
 		return // another request of the same page has asked in the meantime
 	}
 
 	var form sharedForm
-	err := a.askHome(ctx, http.MethodGet, cookie.home, cookie.key, &form)
+	err = a.send(ctx, http.MethodGet, cookie.home, cookie.key, &form)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -159,19 +164,37 @@ func (a *Access) noteMiss(key sessionKey) {
 	a.misses[key] = time.Now()
 }
 
-func (a *Access) lookUpsAt(home string) chan struct{} {
+// enter waits until a lane has room for a question. Call leave after the answer.
+func (a *Access) enter(ctx context.Context, l lane) (leave func(), err error) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.lookUps[home] == nil {
-		a.lookUps[home] = make(chan struct{}, maxLookUps)
+	if a.questions[l] == nil {
+		a.questions[l] = make(chan struct{}, maxQuestions)
 	}
-	return a.lookUps[home]
+	open := a.questions[l]
+	a.mu.Unlock()
+
+	select {
+	case open <- struct{}{}:
+		return func() { <-open }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
-// askHome names the session by its key, so the cookie itself stays on this node.
-func (a *Access) askHome(ctx context.Context, method, home string, key sessionKey, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, homeTime)
+// askHome sends a request in a lane, and reports only whether it has succeeded.
+func (a *Access) askHome(l lane, method string, key sessionKey) error {
+	ctx, cancel := context.WithTimeout(a.ctx, homeTime)
 	defer cancel()
+	leave, err := a.enter(ctx, l)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return a.send(ctx, method, l.home, key, &struct{}{})
+}
+
+// send names the session by its key, so the cookie itself stays on this node.
+func (a *Access) send(ctx context.Context, method, home string, key sessionKey, into any) error {
 	return a.config.Cluster.Send(ctx, home, method, sharedPath, url.Values{"session": {hex.EncodeToString(key[:])}}, into)
 }
 
@@ -181,7 +204,7 @@ func (a *Access) confirm(key sessionKey, s *session) {
 		return
 	}
 	defer a.confirming.Done()
-	err := a.askHome(a.ctx, http.MethodGet, s.home, key, &sharedForm{})
+	err := a.askHome(lane{home: s.home, confirms: true}, http.MethodGet, key)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -208,19 +231,18 @@ func (a *Access) startConfirming(key sessionKey, s *session) bool {
 	return true
 }
 
-// endForeignSessions ends a request's sessions on other nodes, and deletes their cookies.
+// endForeignSessions ends a request's sessions on other nodes, and deletes their cookies. It also tells the home about a
+// cookie that this node rejects, because the home may have other grants, or may just have been slow.
 func (a *Access) endForeignSessions(w http.ResponseWriter, r *http.Request) {
 	for _, cookie := range a.foreignCookies(r) {
 		a.deleteCookie(w, cookie.name)
-		// Only the look-up is limited, so an unknown cookie must pass it first.
-		a.copySession(cookie)
-		if !a.endByKey(cookie.key, cookie.home) {
-			continue
-		}
 		a.mu.Lock()
 		a.noteMiss(cookie.key)
 		a.mu.Unlock()
-		if err := a.askHome(a.ctx, http.MethodDelete, cookie.home, cookie.key, &struct{}{}); err != nil {
+		hadCopy := a.endByKey(cookie.key, cookie.home)
+
+		err := a.askHome(lane{home: cookie.home}, http.MethodDelete, cookie.key)
+		if err != nil && hadCopy { // otherwise strangers could flood the log
 			a.log.Warn("cannot end a console session on its node; it ends there when it is idle", "node", cookie.home, "error", err)
 		}
 	}

@@ -192,8 +192,8 @@ func TestUnknownCookiesCostLittle(t *testing.T) {
 			go b.signedIn(&http.Cookie{Name: "ticketing-a", Value: fmt.Sprint("new", i)})
 		}
 		synctest.Wait()
-		if asked := c.asked.Load(); asked != maxLookUps {
-			t.Errorf("got %d questions at once, want %d", asked, maxLookUps)
+		if asked := c.asked.Load(); asked != maxQuestions {
+			t.Errorf("got %d questions at once, want %d", asked, maxQuestions)
 		}
 		pass(homeTime)
 
@@ -218,6 +218,61 @@ func TestAUserOfTheProviderDisplacesOnlyOwnSessions(t *testing.T) {
 		}
 		if a.admit("late") != nil || !a.signedIn(a.signIn(Admin)) {
 			t.Error("the limit must stop users of the provider, and only them")
+		}
+	})
+}
+
+func TestASignOutReachesTheHomeFromANodeThatRejectsTheSession(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
+		afterStall := a.admit("1")
+		c.frozen.Store(true)
+		b.signedIn(afterStall)
+		c.frozen.Store(false)
+		b.ask("DELETE", "/api/v1/session", "", withCookie(afterStall))
+		if a.signedIn(afterStall) {
+			t.Error("a session survived its sign-out, because its home had just been slow")
+		}
+
+		withoutGrant := a.admit("2")
+		b.access.SetProvider(providerWith())
+		b.ask("DELETE", "/api/v1/session", "", withCookie(withoutGrant))
+		if a.signedIn(withoutGrant) {
+			t.Error("a session survived its sign-out on a node without its grant")
+		}
+	})
+}
+
+// A node accepts few streams from the others, and forwarded actions need them too.
+func TestManyCopiesTakeFewStreams(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
+		for i := range 100 {
+			b.ask("GET", "/watch", "", withCookie(a.admit(fmt.Sprint(i))))
+		}
+		c.asked.Store(0)
+		c.frozen.Store(true)
+		pass(confirmTime)
+		if asked := c.asked.Load(); asked != maxQuestions {
+			t.Errorf("got %d questions at once, want %d", asked, maxQuestions)
+		}
+		pass(homeTime)
+		if left := len(b.access.sessions); left > 0 {
+			t.Errorf("%d copies outlive their home", left)
+		}
+	})
+}
+
+func TestGroupsFromAnotherClaimGiveNoRights(t *testing.T) {
+	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
+		member, root := a.admit("1"), a.admit("root") // both are in the group billing
+		corrected := &Provider{Client: openid.New(openid.Config{Issuer: "https://localhost", GroupsClaim: "roles"}), Grants: grants}
+		for _, node := range []*testServer{b, a} {
+			node.access.SetProvider(corrected)
+			if got := node.rights(member); got != "none" {
+				t.Errorf("%s: a group from the old claim still gives %s", node.access.config.Suffix, got)
+			}
+			if node == b && b.rights(root) != "admin" {
+				t.Errorf("a subject has only the rights %s", b.rights(root))
+			}
 		}
 	})
 }

@@ -67,6 +67,9 @@ func (c *Client) Issuer() string { return c.config.Issuer }
 // ClientID returns the configured client ID.
 func (c *Client) ClientID() string { return c.config.ClientID }
 
+// GroupsClaim returns the configured claim for groups.
+func (c *Client) GroupsClaim() string { return c.config.GroupsClaim }
+
 // Prompt says whether the provider shows pages to the user.
 type Prompt string
 

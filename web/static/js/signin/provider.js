@@ -40,6 +40,7 @@ function changeTrip(change) {
 }
 
 // The choice is a cookie, because it must apply wherever the session does. Cookies ignore ports, unlike localStorage.
+// It is not strict, because it must be readable in a page that the provider or a notification has opened.
 const choiceCookie = 'ticketing.automatic=';
 const choiceSeconds = 365 * 24 * 3600;
 
@@ -50,7 +51,7 @@ function readChoice() {
 
 /** @param {'on' | 'off'} choice */
 function choose(choice) {
-  document.cookie = `${choiceCookie}${choice}; path=/; max-age=${choiceSeconds}; samesite=strict`;
+  document.cookie = `${choiceCookie}${choice}; path=/; max-age=${choiceSeconds}; samesite=lax`;
 }
 
 /** Keeps all tabs from signing in by themselves, until the user chooses the provider again. */
