@@ -215,7 +215,7 @@ func (a *API) routes() []route {
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),
-		get("/contention", a.contention, "since", "from", "to").with(needsHistory),
+		get("/contention", a.contention, "since", "from", "to", "mine").with(needsHistory),
 		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
 		get("/cluster", a.cluster).with(needsNothing),

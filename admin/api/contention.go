@@ -88,7 +88,11 @@ func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	answer.JSON(w, contentionOf(new(a.Contention.Report(from, to))))
+	within, err := a.listedKeys(r)
+	if err != nil {
+		return err
+	}
+	answer.JSON(w, contentionOf(new(a.Contention.Report(from, to, within))))
 	return nil
 }
 

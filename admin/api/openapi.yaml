@@ -242,6 +242,7 @@ paths:
         - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "a duration such as 90m, up to 30d"}
         - {name: from, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds; with to, instead of since"}
         - {name: to, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Contention"}}}}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 )
 
 // asTeam sends a request of a viewer who manages some namespaces. With a body, it is a POST.
@@ -156,13 +157,14 @@ func TestListsHaveAllKeysUnlessTheUserAsksForItsOwn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.setNamespaces("billing/", "billing/eu/")
+		w.service.SetNamespaces([]service.Namespace{{Prefix: "billing/"}, {Prefix: "billing/eu/"}})
 		for _, key := range []string{"billing/own", "billing/eu/foreign"} {
 			w.runJob(key, lock.Failed)
 			withWaiter(w, key)
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()
-		for _, path := range []string{"/keys", "/jobs", "/activity"} {
+		for _, path := range []string{"/keys", "/jobs", "/activity", "/contention"} {
 			all, mine := w.asTeam(billing, path, "").Body.String(), w.asTeam(billing, path+"?mine=1", "").Body.String()
 			if !strings.Contains(all, "foreign") || strings.Contains(mine, "foreign") || !strings.Contains(mine, "billing/own") {
 				t.Errorf("%s is %s, and with mine=1 %s", path, all, mine)

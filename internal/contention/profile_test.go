@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // node is a Profile with a ledger of its own. Its service time begins when it starts.
@@ -127,16 +128,16 @@ func TestAWaitShowsInTheMinutesInWhichItHappens(t *testing.T) {
 		pass(45 * time.Second)
 		n.block("k")
 		pass(95 * time.Second)
-		if got, want := n.Report(start, time.Now()).Series, []int64{15e6, 60e6, 20e6}; !slices.Equal(got, want) {
+		if got, want := n.Report(start, time.Now(), scope.Scope{}).Series, []int64{15e6, 60e6, 20e6}; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 
 		n.stop() // as if the process were frozen
 		pass(2 * time.Minute)
-		if got, want := n.Report(start, time.Now()).Series, []int64{15e6, 60e6, 60e6, 60e6, 20e6}; !slices.Equal(got, want) {
+		if got, want := n.Report(start, time.Now(), scope.Scope{}).Series, []int64{15e6, 60e6, 60e6, 60e6, 20e6}; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
-		r := n.Report(start.Add(70*time.Second), start.Add(80*time.Second))
+		r := n.Report(start.Add(70*time.Second), start.Add(80*time.Second), scope.Scope{})
 		if r.From.Sub(start) != time.Minute || r.To.Sub(start) != 2*time.Minute {
 			t.Errorf("got the range %v to %v, want the second minute", r.From, r.To)
 		}
@@ -155,13 +156,15 @@ func TestMinutesAreKeptForADayAndHoursForThirtyDays(t *testing.T) {
 		end := n.block("k")
 		pass(5*time.Hour + 30*time.Minute)
 		end()
-		ask := func() Report { return n.Report(start.Add(10*time.Minute), start.Add(5*time.Hour+20*time.Minute)) }
+		ask := func() Report {
+			return n.Report(start.Add(10*time.Minute), start.Add(5*time.Hour+20*time.Minute), scope.Scope{})
+		}
 		wantCauses(t, ask(), map[Cause]time.Duration{Held: 5*time.Hour + 10*time.Minute})
 		pass(MinuteSpan)
 		wantCauses(t, ask(), map[Cause]time.Duration{Held: 5*time.Hour + 30*time.Minute})
 		pass(HourSpan - MinuteSpan - 3*time.Hour)
 		wantCauses(t, ask(), map[Cause]time.Duration{Held: 3*time.Hour + 30*time.Minute})
-		wantCauses(t, n.Report(time.UnixMilli(1), time.Now().AddDate(5, 0, 0)), map[Cause]time.Duration{Held: 210 * time.Minute})
+		wantCauses(t, n.Report(time.UnixMilli(1), time.Now().AddDate(5, 0, 0), scope.Scope{}), map[Cause]time.Duration{Held: 210 * time.Minute})
 		pass(4 * time.Hour)
 		wantCauses(t, ask(), map[Cause]time.Duration{})
 
@@ -194,15 +197,15 @@ func TestAFailOverCountsEachMomentOnce(t *testing.T) {
 		pass(10 * time.Second)
 		end()
 		want := map[Cause]time.Duration{Held: 69400 * time.Millisecond, Election: 3100 * time.Millisecond}
-		wantCauses(t, next.Report(start, time.Now()), want)
+		wantCauses(t, next.Report(start, time.Now(), scope.Scope{}), want)
 
 		for range 2 {
 			copyStore(t, old.store, next.store)
 			copyStore(t, next.store, old.store)
 		}
 		for _, s := range []*Store{old.store, next.store} {
-			wantCauses(t, s.report(start, time.Now(), time.Now()), want)
-			wantCauses(t, s.report(start.Add(-HourSpan), time.Now(), time.Now()), want)
+			wantCauses(t, s.report(start, time.Now(), time.Now(), scope.Scope{}), want)
+			wantCauses(t, s.report(start.Add(-HourSpan), time.Now(), time.Now(), scope.Scope{}), want)
 		}
 	})
 }
@@ -224,8 +227,8 @@ func TestARestartChargesOnlyTheTimeThatItKnowsOf(t *testing.T) {
 		pass(2 * time.Second)
 		copyStore(t, old.store, withFile.store)
 		pass(8 * time.Second)
-		wantCauses(t, withFile.Report(start, time.Now()), map[Cause]time.Duration{Held: 30 * time.Second, Election: 2 * time.Minute})
-		wantCauses(t, inMemory.Report(start, time.Now()), map[Cause]time.Duration{Held: 10 * time.Second})
+		wantCauses(t, withFile.Report(start, time.Now(), scope.Scope{}), map[Cause]time.Duration{Held: 30 * time.Second, Election: 2 * time.Minute})
+		wantCauses(t, inMemory.Report(start, time.Now(), scope.Scope{}), map[Cause]time.Duration{Held: 10 * time.Second})
 	})
 }
 
@@ -237,7 +240,7 @@ func TestAClockThatIsSetBackLosesNothing(t *testing.T) {
 			p.add(b, time.Duration(now.Add(-ago).UnixNano()))
 			p.term.publish()
 		}
-		wantCauses(t, p.store.report(now.Add(-time.Hour), now, now), map[Cause]time.Duration{Held: 4 * time.Second})
+		wantCauses(t, p.store.report(now.Add(-time.Hour), now, now, scope.Scope{}), map[Cause]time.Duration{Held: 4 * time.Second})
 	})
 }
 
@@ -270,7 +273,7 @@ func TestAMillionKeysStayBelowTheCap(t *testing.T) {
 			t.Errorf("the heap has grown by %d bytes", grown)
 		}
 
-		r := n.Report(start, time.Now())
+		r := n.Report(start, time.Now(), scope.Scope{})
 		sum := table{}
 		sum.addRows(r.Rows, keys)
 		if got := sum.total(); got != (Counts{Wait: 50 * keys, Waits: keys, Timeouts: keys}) {
@@ -317,7 +320,7 @@ func TestAFullStoreKeepsItsCapAndItsTotals(t *testing.T) {
 			t.Errorf("the store has %d bytes, and the heap has grown by %d", s.bytes, grown)
 		}
 		for _, from := range []time.Time{now.Add(-MinuteSpan), now.Add(-HourSpan)} {
-			r := s.report(from, from.Add(2*time.Hour), now)
+			r := s.report(from, from.Add(2*time.Hour), now, scope.Scope{})
 			if want := 2 * perBucket * int64(len(r.Series)); waitOf(r.Rows) != want || want == 0 {
 				t.Errorf("from %v: got %d µs, want %d", from, waitOf(r.Rows), want)
 			}
@@ -331,7 +334,7 @@ func BenchmarkReportOfAFullStore(b *testing.B) {
 	for _, span := range []time.Duration{time.Hour, MinuteSpan, HourSpan} {
 		b.Run(span.String(), func(b *testing.B) {
 			for b.Loop() {
-				s.report(now.Add(-span), now, now)
+				s.report(now.Add(-span), now, now, scope.Scope{})
 			}
 		})
 	}
@@ -371,7 +374,7 @@ func FuzzMerge(f *testing.F) {
 		if err := s.Merge(data); (err == nil) != (len(s.buckets) == 1) {
 			t.Fatalf("got %v and %d buckets", err, len(s.buckets))
 		}
-		s.report(now.Add(-time.Hour), now, now)
+		s.report(now.Add(-time.Hour), now, now, scope.Scope{})
 		_, _ = unpackBuckets(keys) // it must not panic
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (
@@ -59,10 +61,11 @@ func (w window) hasHourOf(b *bucket) bool {
 	return w.to-w.from > maxSteps*minute && w.from <= start && start+hour <= w.to
 }
 
-// Report returns the waiting between two times.
-func (p *Profile) Report(from, to time.Time) Report {
+// Report returns the waiting between two times, for the keys in a scope. A row that has lost its namespace in a full
+// table counts as one of the keys without a namespace.
+func (p *Profile) Report(from, to time.Time, within scope.Scope) Report {
 	p.collect(freshTime)
-	r := p.store.report(from, to, time.Now())
+	r := p.store.report(from, to, time.Now(), within)
 	r.KnownSince = time.UnixMicro(min(p.store.first(), p.started.UnixMicro()))
 	return r
 }
@@ -94,7 +97,7 @@ func (r *Report) Top() (top Row) {
 	return top
 }
 
-func (s *Store) report(from, to, now time.Time) Report {
+func (s *Store) report(from, to, now time.Time, within scope.Scope) Report {
 	w := newWindow(from, to, now)
 	step := seriesStep(w)
 	r := Report{
@@ -104,6 +107,7 @@ func (s *Store) report(from, to, now time.Time) Report {
 	sum := table{}
 	wanted := func(b *bucket) bool { return w.has(b) || b.Step == hour && w.hasHourOf(b) }
 	eachBucket(s.matching(wanted), func(b *bucket, rows []Row) {
+		rows = slices.DeleteFunc(rows, func(row Row) bool { return !within.Contains(row.Namespace) })
 		if w.has(b) {
 			r.Series[(b.Start-w.from)/step] += waitOf(rows)
 		}
@@ -113,7 +117,7 @@ func (s *Store) report(from, to, now time.Time) Report {
 	})
 	r.Rows = sum.folded(MaxReportRows).ranked()
 
-	keys, keysFrom := s.keys(w.from, w.to, now, func(*KeyUse) bool { return true })
+	keys, keysFrom := s.keys(w.from, w.to, now, func(k *KeyUse) bool { return within.Contains(k.Key) })
 	r.Keys = slices.DeleteFunc(rankKeys(keys), func(k *KeyUse) bool { return k.Wait == 0 })
 	r.Keys, r.KeysFrom = r.Keys[:min(len(r.Keys), maxReportKeys)], keysFrom
 	return r

@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // pastWaiting is a contention.Source with the rows of some minutes, by their age.
@@ -29,7 +30,7 @@ func (*pastWaiting) MeasureKey(string) {}
 // startWithProfile starts a server whose data directory has a profile of the past.
 func startWithProfile(t testing.TB, past *pastWaiting) (*server, credentials) {
 	dir, store := t.TempDir(), new(contention.Store)
-	contention.New(store, past, func() time.Time { return time.Time{} }).Report(time.Now(), time.Now())
+	contention.New(store, past, func() time.Time { return time.Time{} }).Report(time.Now(), time.Now(), scope.Scope{})
 	spec := kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
 	kept.OpenTable(store, spec, dir, slog.Default()).Close(t.Context())
 	return startSingle(t, "--data-dir", dir)

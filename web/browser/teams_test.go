@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,6 +60,36 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 		w.button("My namespaces")
 		w.await(onlyOwn)
 	}
+
+	const rankings = "document.querySelector('.rankings')?.textContent"
+	w.to("/contention")
+	w.await(rankings + ".includes('billing/ledger') && " + onlyOwn)
+	save(t, filepath.Join(artefacts, "team-contention.png"), w.screenshot())
+	w.button("All")
+	w.await(rankings + ".includes('billing/eu/ledger')")
+	w.button("My namespaces")
+
+	// Events arrive in order, so the other team's would be there by the time of the own one.
+	w.to("/live")
+	w.awaitText("No events yet")
+	round := 0
+	showsEvent := func(key string) bool {
+		round++
+		for _, prefix := range []string{"billing/eu/", "billing/"} {
+			ticket := acquire(t, b, fmt.Sprint(prefix, "live-", round), time.Minute)
+			if err := ticket.Release(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return strings.Contains(eval[string](w, "document.querySelector('main').textContent"), key)
+	}
+	eventually(t, "Live shows the team's events", func() bool { return showsEvent("billing/live-") })
+	if showsEvent("billing/eu/live-") {
+		t.Error("Live shows the events of another team")
+	}
+	w.button("All")
+	eventually(t, "Live shows all events", func() bool { return showsEvent("billing/eu/live-") })
+	w.button("My namespaces")
 
 	// Links to the keys of another team work, but offer no actions.
 	w.to("/keys?q=billing/eu/&match=prefix")

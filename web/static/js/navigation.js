@@ -66,7 +66,11 @@ const sections = [
       { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },
     ],
   },
-  { name: 'Contention', icon: 'M2 3h12M2 8h7M2 13h3', pages: [{ path: '/contention', show: Contention }] },
+  {
+    name: 'Contention',
+    icon: 'M2 3h12M2 8h7M2 13h3',
+    pages: [{ path: '/contention', show: Contention, filtered: true }],
+  },
   {
     name: 'Clients',
     icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2',

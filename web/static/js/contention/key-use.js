@@ -2,6 +2,7 @@
 import { html } from '../ui.js';
 import { count, duration, rate } from '../format.js';
 import { href } from '../state.js';
+import { chosenTeam } from '../team.js';
 import { useApi } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
@@ -29,7 +30,8 @@ export function KeyUse({ of: key }) {
 
 /** @param {{of: Api.KeyUse}} props */
 function Figures({ of: use }) {
-  const link = html`<a href=${href('/contention', { pattern: use.pattern })}>who caused it</a>`;
+  const key = chosenTeam() ? use.key : ''; // a link that names a key also finds that of another team
+  const link = html`<a href=${href('/contention', { pattern: use.pattern, key })}>who caused it</a>`;
   const shared = use.mean_holders > use.utilization + 0.005;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [

@@ -2,6 +2,7 @@
 import { html, Empty, Key, Title } from '../ui.js';
 import { duration, moment } from '../format.js';
 import { currentPage, href, replaceParams } from '../state.js';
+import { mineParameter, onlyMine } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, rangeParams } from '../parts/range.js';
 import { pageRange, RangePicker } from '../parts/range-picker.js';
@@ -22,7 +23,8 @@ export function Contention() {
   useNoFeed();
   const range = pageRange('1h');
   const every = range.to - range.from <= hour ? 3000 : 30000;
-  const polled = useApi('/contention', rangeParams(range), range.to > Date.now() - hour ? every : 0);
+  const query = { ...rangeParams(range), ...mineParameter() };
+  const polled = useApi('/contention', query, range.to > Date.now() - hour ? every : 0);
   return html`<${Title} title="Contention" question="Who makes whom wait"><${RangePicker} range=${range} /><//>
     ${answered(polled, (profile) => html`<div class="stack"><${Summary} of=${profile} /><${Rankings} of=${profile} /></div>`)}`;
 }
@@ -39,7 +41,8 @@ function Summary({ of: profile }) {
   const time = (/** @type {number} */ ms) => moment(new Date(ms), new Date());
   const ended = `${counted(waiting.waits, 'wait')} ended, ${counted(waiting.timeouts, 'timeout')}`;
   const totals = `${span(waiting.wait_ms)} of waiting, ${ended}`;
-  const nothing = known < to ? 'Nobody had to wait for a lock.' : 'Nothing is known about this time.';
+  const nobody = `Nobody had to wait for a lock${onlyMine() ? ' in your namespaces' : ''}.`;
+  const nothing = known < to ? nobody : 'Nothing is known about this time.';
   return html`<section class="card blame">
     <p class="sentence">${top ? sentence(top) : nothing}</p>
     <p class="muted">
