@@ -5,6 +5,7 @@ package openid
 import (
 	"context"
 	"crypto/x509"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -209,14 +210,18 @@ func (c *Client) verify(ctx context.Context, p *provider, raw, nonce string) (cl
 	return sent, nil
 }
 
-// printable returns an error that is safe for logs and pages: one short line without the client secret.
+// printable returns an error that is safe for logs and pages: one short line without the client secret, in any
+// form in which the provider has received it.
 func (c *Client) printable(err error) error {
 	if err == nil || errors.Is(err, ErrNeedsUser) {
 		return err
 	}
 	text := err.Error()
 	if secret := c.config.ClientSecret; secret != "" {
-		text = strings.NewReplacer(secret, "(hidden)", url.QueryEscape(secret), "(hidden)").Replace(text)
+		const hidden = "(hidden)"
+		inBody := url.QueryEscape(secret)
+		inHeader := base64.RawStdEncoding.EncodeToString([]byte(url.QueryEscape(c.config.ClientID) + ":" + inBody))
+		text = strings.NewReplacer(secret, hidden, inBody, hidden, inHeader, hidden).Replace(text)
 	}
 	text = strings.Join(strings.Fields(text), " ")
 	return errors.New(input.Truncate(text, maxErrorText))

@@ -185,6 +185,13 @@ func TestTheSecretIsSentAsTheProviderWantsAndNeverShown(t *testing.T) {
 		t.Errorf("the code was sent %d times", calls)
 	}
 
+	p.Handlers = map[string]http.HandlerFunc{"/token": func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"error":"invalid_client","error_description":%q}`, r.Header.Get("Authorization"))
+	}}
+	_, err = signIn(t, p, c, nil)
+	wantError(t, err, "invalid_client Basic (hidden)")
+
 	p.Discovery = claims{"token_endpoint_auth_methods_supported": []string{"client_secret_post"}}
 	p.Handlers = map[string]http.HandlerFunc{"/token": func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("client_secret") != c.ClientSecret {
