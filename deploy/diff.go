@@ -3,8 +3,11 @@ package deploy
 import (
 	"bytes"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // Difference is a file that differs between two bundles.
@@ -61,6 +64,8 @@ func differ(before, after *Bundle, name string) (d Difference, ok bool) {
 		d.Lines = []string{fmt.Sprintf("- mode %04o", a.Mode), fmt.Sprintf("+ mode %04o", b.Mode)}
 	case strings.HasSuffix(name, ".pem") && !secretName(name):
 		d.Lines = append(certLines("- ", a.Data), certLines("+ ", b.Data)...)
+	case path.Base(name) == revision.File:
+		d.Lines = []string{revisionLine("- ", a.Data), revisionLine("+ ", b.Data)}
 	default:
 		d.Lines = lineDiff(a.Masked(), b.Masked())
 	}
@@ -87,6 +92,15 @@ func certLines(before string, data []byte) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s%s, until %s, %s", before, c.Subject.CommonName, c.NotAfter.Format("2006-01-02"), pin(c)))
 	}
 	return lines
+}
+
+// revisionLine describes a revision by its number, because its IDs mean nothing to people.
+func revisionLine(before string, data []byte) string {
+	r, err := revision.Parse(data)
+	if err != nil {
+		return before + err.Error()
+	}
+	return fmt.Sprintf("%srevision %d", before, r.Number)
 }
 
 // lineDiff returns the lines that only one of the texts has, with the prefix "- " for before and
