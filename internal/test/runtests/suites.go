@@ -38,8 +38,9 @@ var longest = []string{"internal/test/librarytest", "internal/test/pythontest", 
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
-	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo",
-	"cmd/ticketing":             "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus, cargo, python3, mvn, nginx with its stream module, haproxy",
+	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
+	"cmd/ticketing": "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus, cargo, python3, mvn, " +
+		"nginx with its stream module, haproxy",
 	"core/internal/lint":        "shellcheck",
 	"core/node":                 "python3-venv",
 	"dashboards":                "prometheus, npm",
