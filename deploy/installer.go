@@ -159,28 +159,35 @@ func (in *installer) addProgram(program []byte) error {
 
 // script returns the whole installer: the script, the padding, and the files as a .tar.gz in base64.
 func (in *installer) script() ([]byte, error) {
-	archive, err := tarOf(in.files)
+	packed, err := pack(in.files, gzip.BestSpeed)
 	if err != nil {
 		return nil, err
 	}
-	var packed bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // the level is valid
-	_, err = w.Write(archive)
-	if err := errors.Join(err, w.Close()); err != nil {
-		return nil, err
-	}
 
-	in.Sum = sum(packed.Bytes())
+	in.Sum = sum(packed)
 	text, err := expand("installer.sh", in)
 	if err != nil {
 		return nil, err
 	}
 	padding := strings.Repeat("#", base64Line) + "\n"
 	text = append(text, strings.Repeat(padding, installerPadding/base64Line)+installerMark+"\n"...)
-	for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, packed.Bytes()), base64Line) {
+	for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, packed), base64Line) {
 		text = append(append(text, line...), '\n')
 	}
 	return text, nil
+}
+
+// pack returns a .tar.gz with some files. level is a constant of package gzip.
+func pack(files []File, level int) ([]byte, error) {
+	archive, err := tarOf(files)
+	if err != nil {
+		return nil, err
+	}
+	var packed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&packed, level) // the level is valid
+	_, err = w.Write(archive)
+	err = errors.Join(err, w.Close())
+	return packed.Bytes(), err
 }
 
 // tarOf returns a tar archive with some files.

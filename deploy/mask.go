@@ -15,7 +15,7 @@ import (
 var (
 	tokenText = regexp.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
 	longText  = regexp.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
-	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`)                   // a file in cloud-init.yaml
+	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`)                   // the files in cloud-init.yaml
 	inJSON    = regexp.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`) // of client.json
 	keyBody   = regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
 )

@@ -55,7 +55,7 @@ func withProviderFiles(t *testing.T, s Spec, b *Bundle) *Bundle {
 func TestTheProvidersFilesReachTheNodesAndTheSecretStaysHidden(t *testing.T) {
 	encoded := base64.StdEncoding.EncodeToString([]byte(clientSecret))
 	for _, c := range []struct{ target, carrier, want string }{
-		{TargetSystemd, "nodes/b/cloud-init.yaml", encoded},
+		{TargetSystemd, "nodes/b/cloud-init.yaml", clientSecret},
 		{TargetDeb, "nodes/b/install.sh", oidcCAFile},
 		{TargetAppliance, "nodes/b/" + volumeFile, clientSecret},
 		{TargetCompose, "nodes/b/" + oidcSecretFile, clientSecret},
@@ -63,7 +63,7 @@ func TestTheProvidersFilesReachTheNodesAndTheSecretStaysHidden(t *testing.T) {
 	} {
 		s := specWithProvider(t, c.target, oidcSettings)
 		b := withProviderFiles(t, s, render(t, s, Options{}))
-		if !strings.Contains(string(b.File(c.carrier)), c.want) {
+		if !strings.Contains(unpacked(t, b, c.carrier), c.want) {
 			t.Errorf("%s: %s lacks the file", c.target, c.carrier)
 		}
 		for _, f := range b.Files {

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"compress/gzip"
 	"io/fs"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ type unit struct {
 	Own                  bool     // the operator provides the certificates for clients
 	Request              bool     // the node creates its key and a certificate request
 	AddedFiles           []string // see maker.addedFiles
-	Files                []File   // of the node, by their paths below its directory
+	Archive              []byte   // the node's files, as a .tar.gz
 }
 
 // PackagedService returns the systemd unit and the system user of the Debian and RPM packages. They suit
@@ -83,17 +84,22 @@ func (m *maker) firstBootFile(n *Node) error {
 	if m.out.File(dir+nodeKey) == nil {
 		return nil // the keys were handed out
 	}
-	u := unit{Cluster: m.s.Name, ID: n.ID, Own: m.s.ownCertificates()}
+	var files []File
 	for _, f := range m.out.Files {
 		if name, ok := strings.CutPrefix(f.Path, dir); ok {
-			u.Files = append(u.Files, File{name, f.Mode, f.Data})
+			files = append(files, File{name, f.Mode, f.Data})
 		}
 	}
 	if m.s.has(TargetAppliance) {
-		return m.applianceVolume(n, u.Files)
+		return m.applianceVolume(n, files)
 	}
 
-	text, err := expand(cloudInitFile, u)
+	// EC2 accepts 16 KiB of user data. Files that are compressed one by one don't fit.
+	archive, err := pack(files, gzip.BestCompression)
+	if err != nil {
+		return err
+	}
+	text, err := expand(cloudInitFile, unit{Cluster: m.s.Name, ID: n.ID, Own: m.s.ownCertificates(), Archive: archive})
 	m.putText(dir+cloudInitFile, modeSecret, text)
 	return err
 }

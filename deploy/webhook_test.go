@@ -35,7 +35,7 @@ const secretURL = "https://x.example/s3cret\n"
 func TestTheWebhookFileReachesTheNodesAndStaysSecret(t *testing.T) {
 	encoded := base64.StdEncoding.EncodeToString([]byte(secretURL))
 	for _, c := range []struct{ target, carrier, want string }{
-		{TargetSystemd, "nodes/b/cloud-init.yaml", encoded},
+		{TargetSystemd, "nodes/b/cloud-init.yaml", secretURL},
 		{TargetAppliance, "nodes/b/" + volumeFile, secretURL},
 		{TargetCompose, "nodes/b/" + webhookFile, secretURL},
 		{TargetKubernetes, "kubernetes.yaml", "orders-1/" + webhookFile},
@@ -44,7 +44,7 @@ func TestTheWebhookFileReachesTheNodesAndStaysSecret(t *testing.T) {
 		b := render(t, s, Options{})
 		b.put(webhookFile, modeOpen, []byte(secretURL))
 		b = render(t, s, Options{Keep: b})
-		if !strings.Contains(string(b.File(c.carrier)), c.want) {
+		if !strings.Contains(unpacked(t, b, c.carrier), c.want) {
 			t.Errorf("%s lacks the file", c.carrier)
 		}
 		for _, f := range b.Files {
