@@ -23,7 +23,25 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 
 	i := len(s.Nodes) - 1
 	start := s.startStep(i)
-	return withNodes(b, s, o, []string{start, s.applyStep()}, append([]string{start}, s.joinSteps(i)...))
+	first := []string{start}
+	if i == 1 {
+		first = append(first, s.growSteps()...)
+	}
+	return withNodes(b, s, o, append(slices.Clone(first), s.applyStep()), append(first, s.joinSteps(i)...))
+}
+
+// growSteps returns what the only node needs before others join. If it lost its data while its installed files
+// list only itself, it would start a second cluster.
+func (s *Spec) growSteps() []string {
+	n := &s.Nodes[0]
+	switch s.Target {
+	case TargetSystemd, TargetDeb:
+		const step = "Install node %[1]s again, so that it knows the others: ticketing generate installer DIR %[1]s | ssh root@%s sh"
+		return []string{fmt.Sprintf(step, n.ID, n.host())}
+	case "":
+		return []string{fmt.Sprintf("If node %s runs from a copy of DIR/%s, copy that directory again.", n.ID, nodeDir(n.ID))}
+	}
+	return nil
 }
 
 // inherit fills in the ports and the data directory of another node.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -188,4 +189,35 @@ func TestInstallersPassShellcheckOrSayWhyThereIsNone(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+}
+
+func TestAnInstallerRefusesWhatWouldBreakTheNode(t *testing.T) {
+	s := specOf("a", TargetSystemd)
+	b, m := render(t, s, Options{}), newTestMachine(t)
+	m.mustRun(nodeInstaller(t, b, nil), "sh")
+	data := filepath.Join(m.root, "var/lib/ticketing")
+	if err := errors.Join(os.MkdirAll(data, 0o700), os.WriteFile(filepath.Join(data, "node.json"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+
+	renewed, err := Renew(b, Options{Now: testTime})
+	if err != nil {
+		t.Fatal(err)
+	}
+	keyless := renewed.Bundle
+	keyless.Files = slices.DeleteFunc(keyless.Files, func(f File) bool { return f.Path == "nodes/a/"+nodeKey })
+	s.Nodes[0].DataDir = "/var/lib/locks"
+	moved := render(t, s, Options{Keep: b})
+
+	before := tree(t, m.root)
+	for want, next := range map[string]*Bundle{"its key is missing": keyless, "would forget its locks": moved} {
+		if out, err := m.run(nodeInstaller(t, next, nil), "sh"); err == nil || !strings.Contains(out, want) || tree(t, m.root) != before {
+			t.Errorf("got %v, want %q\n%s", err, want, out)
+		}
+	}
+
+	if err := os.Rename(data, filepath.Join(m.root, "var/lib/locks")); err != nil {
+		t.Fatal(err)
+	}
+	m.mustRun(nodeInstaller(t, moved, nil), "sh")
 }

@@ -55,7 +55,7 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	case !onlyNewcomers:
 		m.newcomers = slices.Concat(earlier, added)
 	case !confirmed && earlier == nil:
-		return fmt.Errorf("%w. Add the new node without --replace, apply, and then remove %[2]s. "+
+		return fmt.Errorf("%w. Add the new node without --replace, follow the steps, and then remove %[2]s. "+
 			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
 			errSecondCluster, m.change.remove)
 	case !confirmed:
@@ -65,4 +65,19 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 		m.newcomers = added
 	}
 	return nil
+}
+
+// noteMove adds a note if all nodes get other hosts at once. The generator can't tell new names from new machines.
+func (m *maker) noteMove() {
+	moved := 0
+	for _, n := range m.before.Cluster.Nodes {
+		i := m.s.index(n.ID)
+		if i >= 0 && len(n.Hosts) > 0 && !slices.Contains(m.s.Nodes[i].Hosts, n.Hosts[0]) {
+			moved++
+		}
+	}
+	if moved > 0 && moved == len(m.before.Cluster.Nodes) {
+		m.out.Notes = append(m.out.Notes, Note{"hosts", "all nodes have other hosts. If these are other machines, stop the nodes and move their data. " +
+			"Nodes without data start a second cluster, which grants the same locks. To move without a pause, use ticketing generate add-node"})
+	}
 }

@@ -2,6 +2,8 @@ package deploy
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -60,4 +62,22 @@ func specIn(t *testing.T, b *Bundle) Spec {
 		t.Fatal(err)
 	}
 	return s
+}
+
+func TestTheOnlyNodeIsInstalledAgainBeforeOthersJoin(t *testing.T) {
+	c, err := AddNode(render(t, specOf("a", TargetSystemd), Options{}), Node{ID: "b", Hosts: []string{"b.example.com"}}, Options{Now: testTime})
+	if err != nil || !strings.Contains(c.Steps[1], "installer DIR a ") || c.Steps[2] != applyCommand {
+		t.Errorf("got %q, %v", c.Steps, err)
+	}
+}
+
+func TestOtherHostsForAllNodesGetAWarning(t *testing.T) {
+	b, s := render(t, specOf("abc"), Options{}), specOf("abc")
+	for i := range s.Nodes {
+		s.Nodes[i].Hosts = []string{s.Nodes[i].ID + ".new.example.com"}
+		notes := fmt.Sprint(render(t, s, Options{Keep: b}).Notes)
+		if isLast := i == len(s.Nodes)-1; strings.Contains(notes, "second cluster") != isLast {
+			t.Errorf("%d nodes have moved: got %s", i+1, notes)
+		}
+	}
 }

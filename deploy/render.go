@@ -86,6 +86,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		return nil, err
 	}
 	m.noteRemoved()
+	m.noteMove()
 	for _, step := range []func() error{
 		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.webhook, m.oidc, m.nodes, m.clients, m.admins,
 		m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,

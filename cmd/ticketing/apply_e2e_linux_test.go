@@ -230,6 +230,8 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	t.Log("one node grows to three")
 	h.run("ticketing generate add-node locks --id b --host b; ticketing generate add-node locks --id c --host c")
 	install("b")
+	h.exits(exitRefused, "ticketing apply locks", "installed as a cluster of one")
+	install("a")
 	h.exits(exitDegraded, "ticketing apply locks", "No member is changed until this new node runs")
 	install("c")
 	h.exits(0, "ticketing apply locks", "promoted node b", "promoted node c")

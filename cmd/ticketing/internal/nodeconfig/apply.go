@@ -103,6 +103,8 @@ func (m *Manager) check(stored, next *Loaded, loadErr error, operator []*x509.Ce
 	more := []string{insecureKey}
 	if m.appliance != nil {
 		more = append(more, membersKey) // as in CheckUpload, which has the last word
+	} else if err := checkGrowth(next); err != nil {
+		return err
 	}
 	running := m.running.Load()
 	return cmp.Or(

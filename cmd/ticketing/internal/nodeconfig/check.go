@@ -90,6 +90,19 @@ func checkFixed(started, next *config.Config, more ...string) error {
 	return nil
 }
 
+// checkGrowth returns an error if a node would get other members, while its installed files list only itself.
+//
+// The received list is lost with the data directory. A node without data that lists only itself asks nobody,
+// and starts a new cluster beside the running one.
+func checkGrowth(next *Loaded) error {
+	installed, _ := LoadInstalled(next.sources) // the new files may cure its errors
+	if len(installed.Config.Cluster.Members) != 1 || len(next.Config.Cluster.Members) == 1 {
+		return nil
+	}
+	return errors.New("it was installed as a cluster of one, and would start a second cluster if it lost its data: " +
+		"install it once more from this bundle, which needs no restart, and apply again")
+}
+
 // checkCertificates returns an error if new certificates would cut the node off. Its old files stand in for
 // those of the nodes that are configured after it.
 func checkCertificates(old, next *Loaded, now time.Time) error {
