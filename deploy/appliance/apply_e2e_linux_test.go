@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What apply has sent is in effect at once, and after a power cut with the first bundle still attached.
+// Applied files take effect at once. They survive a power cut, although the first bundle is still attached.
 func TestApplyOnAnAppliance(t *testing.T) {
 	m := newMachine(t, "4G")
 	connect(t, []*machine{m})
