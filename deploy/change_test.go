@@ -90,18 +90,6 @@ func TestAddAndRemoveNodeUpdateAllMemberLists(t *testing.T) {
 	}
 }
 
-// A former operator still has a valid certificate. The notes must say so.
-func TestFormerOperatorIsNoted(t *testing.T) {
-	s := specOf("abc")
-	s.Admins = append(s.Admins, Admin{Name: "mallory", Role: "admin"})
-	first := render(t, s, Options{})
-	s.Admins = s.Admins[:2]
-	b := render(t, s, Options{Keep: first})
-	if want := "mallory no longer has the role admin"; !strings.Contains(fmt.Sprint(b.Notes), want) || !strings.Contains(string(b.File(guideFile)), want) {
-		t.Errorf("%q is not told: %v", want, b.Notes)
-	}
-}
-
 func TestRotateCANamesTheMissingKey(t *testing.T) {
 	c, err := RotateCA(render(t, specOf("a"), Options{}), ClusterCA, CABegin, Options{Now: testTime})
 	if err != nil {

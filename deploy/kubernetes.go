@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // podName returns the name of a node's pod. In Kubernetes, nodes reach each other at their pods behind
@@ -42,9 +44,13 @@ func (m *maker) podFiles(i int) (files []podFile) {
 	}
 	id := m.s.Nodes[i].ID
 	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs}
+	if len(m.withdrawn) > 0 { // a pod needs nothing else of its revision
+		names = append(names, revision.File)
+	}
 	for _, name := range append(names, m.addedFiles()...) {
-		// The operator may add the certificate later.
-		if m.out.File(nodeDir(id)+"/"+name) != nil || m.s.ownCertificates() && (name == serverCert || name == serverKey) {
+		isProvided := m.s.ownCertificates() && (name == serverCert || name == serverKey)
+		comesLater := isProvided || name == revision.File
+		if m.out.File(nodeDir(id)+"/"+name) != nil || comesLater {
 			files = append(files, podFile{id + "_" + strings.ReplaceAll(name, "/", "_"), nodeDir(id) + "/" + name, m.s.podName(i) + "/" + name})
 		}
 	}

@@ -85,11 +85,12 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	if err := m.trackNewcomers(o.MembersConfirmed); err != nil {
 		return nil, err
 	}
+	m.revision = m.lastRevision()
 	m.noteRemoved()
 	m.noteMove()
 	for _, step := range []func() error{
-		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.webhook, m.oidc, m.nodes, m.clients, m.admins,
-		m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
+		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.withdrawOperators, m.webhook, m.oidc,
+		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -120,7 +121,8 @@ type maker struct {
 	change change
 
 	webhookURL string
-	revision   revision.Revision
+	revision   revision.Revision // that of the earlier bundle, until revise
+	withdrawn  revision.Withdrawals
 	newcomers  []string
 
 	cluster, service *trust

@@ -62,9 +62,10 @@ func (m *maker) revise() error {
 		}
 	}
 
-	m.revision = m.lastRevision()
-	if m.revision.IsZero() || !maps.Equal(hashes, m.before.revisedHashes()) {
+	isSame := maps.Equal(hashes, m.before.revisedHashes()) && slices.Equal(m.withdrawn, m.revision.Withdrawn)
+	if m.revision.IsZero() || !isSame {
 		m.revision = m.revision.Next()
+		m.revision.Withdrawn = m.withdrawn
 	}
 	for _, n := range m.s.Nodes {
 		m.out.put(nodeDir(n.ID)+"/"+revision.File, modeOpen, m.revision.Encode())

@@ -156,7 +156,9 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 		// The key may be missing, because the operator has handed it out.
 		_, mismatch := tls.X509KeyPair(kept, m.keep.text(keyFile))
 		usable := mismatch == nil || m.keep.lookup(keyFile) == nil
-		if series, err := certs.Parse(kept); err == nil && usable && want.fits(series.At(m.now), poolOf(t.file), m.now) {
+		series, err := certs.Parse(kept)
+		usable = usable && err == nil && !m.isWithdrawn(want.uri, series.Start())
+		if usable && want.fits(series.At(m.now), poolOf(t.file), m.now) {
 			m.noteLife(t, series)
 			m.keepFile(certFile)
 			m.keepFile(keyFile)
@@ -170,7 +172,7 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 	case t.signer == nil:
 		return fmt.Errorf("sign %s: %w (%s)", certFile, ErrNoCAKey, caFile(t.name, "-key"))
 	}
-	cert, key, err := t.signer.issue(want, m.now)
+	cert, key, err := t.signer.issue(want, m.issueTime(want.uri))
 	if err != nil {
 		return err
 	}

@@ -60,8 +60,6 @@ func (m *maker) credentials() error {
 	for _, name := range slices.Sorted(maps.Keys(existing)) {
 		if name != metricsUser && !isOf(m.before.Cluster.Admins, name) && !isOf(users, name) {
 			m.credentialList = append(m.credentialList, existing[name]) // manually added
-		} else if existing[name].Role == "admin" && !m.s.isAdmin(name) {
-			m.out.Notes = append(m.out.Notes, Note{"admin", fmt.Sprintf("%s no longer has the role admin, but can still manage the cluster with the operator certificate until it expires: to prevent that, replace the cluster CA (ticketing generate rotate-ca)", name)})
 		}
 	}
 	for _, user := range users {

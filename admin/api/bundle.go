@@ -29,6 +29,8 @@ const (
 	ClientCredential = "client token"
 	AdminCredential  = "admin credential"
 	CACredential     = "CA" // it stands for all certificates that the CA has signed
+	// OperatorCredential stands for all certificates that an operator has had so far.
+	OperatorCredential = "operator certificate"
 )
 
 // Bundles is the side of a node that takes its files from a bundle. Its errors are *answer.Problem.

@@ -7,18 +7,21 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // fakeBundles revokes more tokens than one line of the audit log can name.
 type fakeBundles struct {
 	applied  int
 	answered <-chan struct{}
+	revision *revision.Revision
 }
 
-func (*fakeBundles) Status() Bundle { return Bundle{} }
-func (*fakeBundles) Restored()      {}
+func (f *fakeBundles) Status() Bundle { return Bundle{Revision: f.revision} }
+func (*fakeBundles) Restored()        {}
 
 func (f *fakeBundles) Restart(answered <-chan struct{}) error {
 	f.answered = answered
@@ -91,5 +94,14 @@ func TestBundleProblemsDegradeHealthButAllowRestarts(t *testing.T) {
 	w.api.addBundleProblems(&h)
 	if h.State != StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
 		t.Errorf("got %+v", h)
+	}
+}
+
+func TestARestoreNamesTheRevisionInEffect(t *testing.T) {
+	w := newWorld(t)
+	w.api.Bundles = &fakeBundles{revision: &revision.Revision{Number: 7}}
+	got := w.as(access.Admin, http.MethodPost, "/actions/restore-snapshot?reason=test", "the file")
+	if !strings.Contains(got.Body.String(), `"revision":7`) {
+		t.Errorf("got %s", got.Body)
 	}
 }

@@ -782,7 +782,10 @@ components:
       type: object
       additionalProperties: false
       required: [done]
-      properties: {done: {type: boolean}, rollback_ended: {type: boolean, description: "a restore has raised the feature level"}}
+      properties:
+        done: {type: boolean}
+        rollback_ended: {type: boolean, description: "a restore has raised the feature level"}
+        revision: {type: integer, description: "after a restore: the revision of the bundle whose credentials the leader uses"}
     Configured:
       type: object
       additionalProperties: false
@@ -809,6 +812,14 @@ components:
             number: {type: integer}
             id: {type: string}
             ancestors: {type: array, items: {type: string}}
+            withdrawn:
+              type: array
+              description: "operators whose certificates the node rejects, unless they start after the time in through"
+              items:
+                type: object
+                additionalProperties: false
+                required: [name, through]
+                properties: {name: {type: string}, through: {type: string, format: date-time}}
         source: {type: string, enum: [installed, received]}
         need_restart: {type: array, items: {type: string}, description: "settings that wait for a restart"}
         returned: {type: string, description: "why the node has returned to its previous settings"}
@@ -839,7 +850,7 @@ components:
       additionalProperties: false
       required: [kind, name]
       properties:
-        kind: {type: string, enum: [client token, admin credential, CA]}
+        kind: {type: string, enum: [client token, admin credential, operator certificate, CA]}
         name: {type: string}
     Backups:
       type: object

@@ -46,10 +46,14 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	result := Restored{Done: true, RollbackEnded: a.Node.State().Level > level}
 	if a.Bundles != nil {
 		a.Bundles.Restored()
+		if inEffect := a.Bundles.Status().Revision; inEffect != nil {
+			result.Revision = inEffect.Number
+		}
 	}
-	answer.JSON(t, Restored{Done: true, RollbackEnded: a.Node.State().Level > level})
+	answer.JSON(t, result)
 	return nil
 }
 
@@ -57,6 +61,8 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 type Restored struct {
 	Done          bool `json:"done"`
 	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the feature level
+	// Revision is the number of the revision whose credentials the leader uses, or 0 without a bundle.
+	Revision int `json:"revision,omitempty"`
 }
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file

@@ -99,13 +99,15 @@ func (f *Forwarder) streamHandler(local http.Handler) http.Handler {
 			if k != feed && setDeadlines(w, time.Now().Add(answerTime)) != nil {
 				return // the connection has ended
 			}
+			stop := f.closeIfWithdrawn(r.Context())
+			defer stop()
 			own.ServeHTTP(w, r.WithContext(f.config.WithUser(r.Context(), who)))
 			return
 		}
 		answeredBy(w, st.ID)
 		switch {
 		case problem != nil:
-			f.log.Warn("rejected a request from another node", "remote", r.RemoteAddr, "reason", problem.Message)
+			f.log.Warn("rejected a request from another node or an operator", "remote", r.RemoteAddr, "reason", problem.Message)
 			refuse(w, problem)
 		case k == localKind:
 			refuse(w, &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "this request cannot be forwarded", Hint: "Send it to the node itself."})
@@ -128,6 +130,8 @@ func (f *Forwarder) userOf(r *http.Request) (User, *answer.Problem) {
 		peer = c.Peer()
 	}
 	switch {
+	case peer.Operator && f.isWithdrawn(r.Context()):
+		return User{}, withdrawnProblem(peer.ID)
 	case peer.Operator:
 		return User{Name: cmp.Or(peer.ID, "operator"), Role: RoleAdmin, Address: hostOf(r.RemoteAddr), Via: ViaCertificate}, nil
 	case peer.ID == "":

@@ -84,8 +84,10 @@ type Config struct {
 	CheckOrigin func(*http.Request) bool
 	// Ended returns a channel that is closed when the user's session ends. That ends the user's
 	// feeds. Ended and the channel may be nil.
-	Ended  func(*http.Request) <-chan struct{}
-	Logger *slog.Logger // nil discards the log
+	Ended func(*http.Request) <-chan struct{}
+	// Withdrawn reports whether the certificate of the operator who sent a request no longer counts. It may be nil.
+	Withdrawn func(context.Context) bool
+	Logger    *slog.Logger // nil discards the log
 }
 
 // Forwarder forwards requests to the leader, and answers those of other nodes.

@@ -259,6 +259,15 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 		}
 	}
 
+	t.Log("a former admin")
+	const asEve = " --cert eve/operator.pem --key eve/operator-key.pem"
+	h.run("ticketing generate add-admin locks eve --role admin; cp -a locks/admins/eve eve; ticketing apply locks" + asEve)
+	h.run("ticketing generate remove-admin locks eve")
+	h.exits(exitRefused, "ticketing apply locks"+asEve, "lock out its operator eve")
+	h.exits(0, "ticketing apply locks", "REVOKE   operator certificate eve")
+	h.run("ticketing generate add-admin locks eve --role admin; ticketing apply locks --operator eve")
+	h.exits(exitRefused, "ticketing apply locks"+asEve, "node c refuses: the certificate of the operator eve was withdrawn")
+
 	t.Log("a setting that needs a restart, and a replacement of the leader")
 	h.run("sed -i '1i settings = {max_waiters = 99}' locks/cluster.toml; ticketing generate render locks")
 	h.run("ticketing generate add-node locks --id d --host d --replace a --confirm-members")

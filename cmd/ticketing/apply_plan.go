@@ -61,6 +61,8 @@ func revisionCell(n *rollout.Node) string {
 		return "OLD RELEASE"
 	case n.Distrusts():
 		return "OTHER CA"
+	case n.Forbidden() != nil:
+		return "FORBIDDEN"
 	case n.Err != nil:
 		return "UNREACHABLE"
 	case n.Revision().IsZero():

@@ -74,9 +74,10 @@ needs the CA keys. Without them, the user gets the token alone.`,
 
 func newGenerateRemoveAdmin(p *program) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "remove-admin DIR NAME",
-		Short:   "Remove a console user from a bundle",
-		Long:    `Removes a user of the console from the bundle's cluster.toml, and deletes the user's directory.`,
+		Use:   "remove-admin DIR NAME",
+		Short: "Remove a console user from a bundle",
+		Long: `Removes a user of the console from the bundle's cluster.toml, and deletes the user's directory.
+The operator certificates of an admin are withdrawn. That needs no CA keys.`,
 		Example: "  ticketing generate remove-admin orders alice",
 		Args:    exactArgs("DIR", "NAME"),
 	}

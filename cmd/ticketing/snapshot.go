@@ -271,14 +271,25 @@ feature level if necessary, which ends the rollback of an upgrade.`,
 		if result.RollbackEnded {
 			fmt.Fprintln(p.stderr, "ticketing: the restore raised the feature level. "+rollbackEnded)
 		}
-		return c.show(restoredJSON{file, waive}, fmt.Sprintf("restored %s: locks held: %d%s\n%s", printable(file.File), file.Held, coolingText(file.Cooling), gracePeriodText(waive)))
+		if result.Revision > 0 {
+			fmt.Fprintf(p.stderr, restoredCredentials, result.Revision)
+		}
+		text := fmt.Sprintf("restored %s: locks held: %d%s", printable(file.File), file.Held, coolingText(file.Cooling))
+		return c.show(restoredJSON{file, waive, result.Revision}, text+"\n"+gracePeriodText(waive))
 	})
 }
+
+// restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
+const restoredCredentials = `ticketing: a snapshot has no credentials: those of revision %d of the bundle are in effect.
+  If the bundle has a later revision, the credentials that it has revoked work again.
+  Run "ticketing apply" with the newest bundle before the clients return.
+`
 
 // restoredJSON is the output of snapshot restore --json.
 type restoredJSON struct {
 	snapshotJSON
-	Waived bool `json:"grace_period_waived"`
+	Waived   bool `json:"grace_period_waived"`
+	Revision int  `json:"revision,omitempty"`
 }
 
 // readSnapshot reads a snapshot file into memory. So the file can't change between the check and the

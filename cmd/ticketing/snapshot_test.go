@@ -168,6 +168,7 @@ func TestSnapshotRestore(t *testing.T) {
 	}{
 		{"plain", nil, false},
 		{"json", []string{"--json"}, false},
+		{"bundle", nil, false},
 		{"waived", []string{"--without-grace-period", waiver}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -179,9 +180,12 @@ func TestSnapshotRestore(t *testing.T) {
 				if err := os.WriteFile(file, whole, 0o600); err != nil {
 					t.Fatal(err)
 				}
+				want := "restore-snapshot?reason=ticketing+snapshot+restore"
+				if c.name == "bundle" {
+					n.answers[want] = []byte(`{"done":true,"revision":7}`)
+				}
 				r := f.run(append([]string{"snapshot", "restore", file, "--node", "a.example:5226"}, c.more...)...)
 				golden(t, "cluster/snapshot-restore-"+c.name, show(r))
-				want := "restore-snapshot?reason=ticketing+snapshot+restore"
 				if c.waived {
 					want += "&without_grace_period=1"
 				}

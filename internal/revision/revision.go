@@ -1,5 +1,5 @@
 // Package revision identifies the versions of a bundle, so that a node can tell a newer one from an
-// outdated copy, without clocks.
+// outdated copy, without clocks. A revision also lists the operator certificates that the bundle has withdrawn.
 package revision
 
 import (
@@ -44,6 +44,8 @@ type Revision struct {
 	ID     string `json:"id"`
 	// Ancestors are the IDs of the earlier revisions, newest first.
 	Ancestors []string `json:"ancestors"`
+	// Withdrawn are the operator certificates that a node with this revision rejects.
+	Withdrawn Withdrawals `json:"withdrawn,omitempty"`
 }
 
 // First returns the first revision of a new cluster.
@@ -59,7 +61,7 @@ func (r Revision) Next() Revision {
 
 	ancestors := append([]string{r.ID}, r.Ancestors...)
 	ancestors = ancestors[:min(len(ancestors), MaxAncestors)]
-	return Revision{Format: Format, Cluster: r.Cluster, Number: r.Number + 1, ID: newID(), Ancestors: ancestors}
+	return Revision{Format: Format, Cluster: r.Cluster, Number: r.Number + 1, ID: newID(), Ancestors: ancestors, Withdrawn: r.Withdrawn}
 }
 
 func newID() string {
@@ -136,5 +138,5 @@ func (r Revision) Check() error {
 			return errors.New("invalid ID: an ID has 1 to 32 letters, digits, hyphens and underscores")
 		}
 	}
-	return nil
+	return r.Withdrawn.check()
 }

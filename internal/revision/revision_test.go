@@ -1,9 +1,11 @@
 package revision
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestOnlyLaterRevisionsOfTheSameCopyDescend(t *testing.T) {
@@ -70,4 +72,30 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("got %v, %v", again, err)
 		}
 	})
+}
+
+func TestTheMostWithdrawalsFitIntoTheFile(t *testing.T) {
+	r := First()
+	for i := range MaxWithdrawn {
+		r.Withdrawn = append(r.Withdrawn, Withdrawal{fmt.Sprintf("%064d", i), time.Unix(1e9, 0)})
+	}
+	for range MaxAncestors {
+		r = r.Next()
+	}
+	if got, err := Parse(r.Encode()); err != nil || len(got.Withdrawn) != MaxWithdrawn {
+		t.Fatalf("got %d withdrawals, %v", len(got.Withdrawn), err)
+	}
+
+	first := r.Withdrawn[0]
+	for name, list := range map[string]Withdrawals{
+		"too many":     append(r.Withdrawn, Withdrawal{"eve", first.Through}),
+		"twice":        {first, first},
+		"no time":      {{Name: "eve"}},
+		"invalid name": {{"eve\n", first.Through}},
+	} {
+		r.Withdrawn = list
+		if _, err := Parse(r.Encode()); err == nil {
+			t.Errorf("%s: accepted", name)
+		}
+	}
 }

@@ -17,7 +17,7 @@ var constantPackages = []string{
 	"client", "cmd/ticketing", "cmd/ticketing/internal/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
 	"core/node", "cmd/ticketing/internal/systemd", "internal/kept", "internal/clientfile",
-	"cmd/ticketing/internal/webhook", "internal/openid",
+	"cmd/ticketing/internal/webhook", "internal/openid", "internal/revision",
 }
 
 var timeUnits = map[string]time.Duration{

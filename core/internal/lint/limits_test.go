@@ -95,6 +95,8 @@ var limitRows = map[string]string{
 	"the configuration of an appliance, appliance.iso":    "volume.MaxSize",
 	"the request with which apply sends a node its files": "api.MaxBundleRequest",
 
+	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
+
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
 
 	"the body of a request for a lock over HTTP":              "httpapi.maxBody, httpapi.maxReleaseBody",

@@ -178,6 +178,7 @@ func (c *console) build(i *Instance) {
 	c.api.Feed = c.hub
 	c.forward = forward.New(forward.Config{
 		Node: n, User: forwardedUser, WithUser: withForwardedUser, LocalUser: access.LocalUser, CheckOrigin: c.access.CheckOrigin, Logger: i.Logger,
+		Withdrawn: i.isWithdrawn,
 		Ended: func(r *http.Request) <-chan struct{} {
 			ended, leave := c.access.Attend(r.Context())
 			context.AfterFunc(r.Context(), leave)
@@ -189,6 +190,12 @@ func (c *console) build(i *Instance) {
 	c.stopWatching = cancel
 	c.copyHistory(ctx, n, memory)
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
+}
+
+// isWithdrawn reports whether a request is from an operator whose certificate the bundle has withdrawn.
+func (i *Instance) isWithdrawn(ctx context.Context) bool {
+	chain := forward.Operator(ctx)
+	return i.Files != nil && len(chain) > 0 && i.Files.Withdrawn(chain[0])
 }
 
 // copyHistory copies the history of the other nodes until the context ends. It also records outages, the

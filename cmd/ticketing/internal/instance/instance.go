@@ -4,6 +4,7 @@ package instance
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"io"
 	"log/slog"
@@ -53,6 +54,7 @@ type Config struct {
 type Files interface {
 	api.Bundles
 	Describe(*facts.Facts)
+	Withdrawn(operator *x509.Certificate) bool
 }
 
 // EnvironmentError reports an invalid variable of OpenTelemetry.

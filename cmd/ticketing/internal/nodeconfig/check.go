@@ -145,6 +145,9 @@ func (l *Loaded) pem(path string) []byte {
 // checkOperator returns an error if the operator with a certificate chain would lose access.
 func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {
 	name := operatorName(chain[0])
+	if old.withdraws(chain[0]) { // while the request was on its way
+		return fmt.Errorf("the certificate of the operator %s was withdrawn", name)
+	}
 	if !next.hasSigned(chain) {
 		return fmt.Errorf("the bundle would lock out its operator %s: it no longer trusts the CA of that certificate; "+
 			"use the certificate from the new bundle", name)
@@ -153,7 +156,14 @@ func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {
 	if slices.ContainsFunc(old.Credentials, isOwn) && !slices.ContainsFunc(next.Credentials, isOwn) {
 		return fmt.Errorf("the bundle would lock out its operator %s, who loses the role admin: let another admin apply it", name)
 	}
+	if next.withdraws(chain[0]) {
+		return fmt.Errorf("the bundle would lock out its operator %s, whose certificate it withdraws: let another admin apply it", name)
+	}
 	return nil
+}
+
+func (l *Loaded) withdraws(operator *x509.Certificate) bool {
+	return l.Revision.Withdrawn.Covers(operatorName(operator), operator.NotBefore)
 }
 
 func operatorName(c *x509.Certificate) string {

@@ -85,7 +85,11 @@ func LoadInstalled(sources config.Sources) (*Loaded, error) {
 	err := l.load(sources)
 	l.store = store(l.Config.Cluster.DataDir)
 	if l.Config.Clustered() && sources.File != "" {
-		l.installation, _ = readInstallation(sources.File) // Load reports the error where it matters
+		var unreadable error
+		l.installation, unreadable = readInstallation(sources.File)
+		if unreadable != nil { // with allow_apply, Load fails too
+			l.warn("the node would accept operator certificates that the bundle has withdrawn: %v", unreadable)
+		}
 		l.Revision = l.installation.revision
 	}
 	return l, err

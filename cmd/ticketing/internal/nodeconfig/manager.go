@@ -2,6 +2,7 @@ package nodeconfig
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"log/slog"
 	"os"
@@ -176,7 +177,7 @@ func save(l *Loaded) error {
 		}
 	}
 
-	err := l.store.sweep(l.record)
+	err := errors.Join(l.store.sweep(l.record), l.store.markReceived(l.Received()))
 	if l.installation.hasTwin(l.store) {
 		err = errors.Join(err, os.Remove(filepath.Join(string(l.store), twinFile)))
 	}
@@ -220,9 +221,14 @@ func (m *Manager) Describe(f *facts.Facts) {
 	f.Returned, f.Unconfirmed = l.Returned(), l.Unconfirmed()
 	if !l.Revision.IsZero() {
 		short := l.Revision
-		short.Ancestors = nil
+		short.Ancestors, short.Withdrawn = nil, nil
 		f.Revision = &short
 	}
+}
+
+// Withdrawn reports whether the revision in effect has withdrawn an operator's certificate.
+func (m *Manager) Withdrawn(operator *x509.Certificate) bool {
+	return m.running.Load().withdraws(operator)
 }
 
 // Restored makes a node doubt its credentials if it took its empty data directory for a first start: a cluster that

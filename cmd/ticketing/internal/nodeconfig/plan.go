@@ -33,7 +33,19 @@ func planOf(old, next *Loaded) api.BundlePlan {
 			plan.Changed = append(plan.Changed, s.BundleCredential)
 		}
 	}
+	plan.Revoked = append(plan.Revoked, withdrawnSince(old, next)...)
+	plan.Added = append(plan.Added, withdrawnSince(next, old)...)
 	return plan
+}
+
+// withdrawnSince returns the operators who have a certificate that only the second configuration withdraws.
+func withdrawnSince(first, second *Loaded) (list []api.BundleCredential) {
+	for _, w := range second.Revision.Withdrawn {
+		if !first.Revision.Withdrawn.Covers(w.Name, w.Through) {
+			list = append(list, api.BundleCredential{Kind: api.OperatorCredential, Name: w.Name})
+		}
+	}
+	return list
 }
 
 func changedFiles(old, next *Loaded) []string {

@@ -22,6 +22,8 @@ const (
 	recordFile = "state.json" // in storeDir
 	// twinFile is install.sh's copy of its stamp. The server deletes it when its record has the stamp.
 	twinFile = ".installed"
+	// receivedFile exists while received files are in effect. It shows the loss of the whole storeDir.
+	receivedFile = ".received"
 )
 
 const (
@@ -175,6 +177,19 @@ func (s store) write(name string, data []byte) error {
 	}
 	return durable.WriteFile(s.path(name), data)
 }
+
+// markReceived creates or deletes receivedFile.
+func (s store) markReceived(received bool) error {
+	switch {
+	case received == s.hadReceived():
+		return nil
+	case received:
+		return durable.WriteFile(filepath.Join(string(s), receivedFile), nil)
+	}
+	return os.Remove(filepath.Join(string(s), receivedFile))
+}
+
+func (s store) hadReceived() bool { return exists(filepath.Join(string(s), receivedFile)) }
 
 // sweep deletes the files that none of the records names: old keys and tokens, and what a dry run or a
 // power failure has left.

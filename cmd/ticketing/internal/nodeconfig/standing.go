@@ -45,6 +45,8 @@ func (in installation) current(s store, found *record) *record {
 		r.Unconfirmed = dataDiscarded
 	case found != nil:
 		// The same, with an installer that can't reach the data directory.
+	case s.hadReceived():
+		r.Unconfirmed = filesLost
 	case s.wasDiscarded():
 		r.Unconfirmed = dataDiscarded
 	default:

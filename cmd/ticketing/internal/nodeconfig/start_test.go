@@ -229,3 +229,20 @@ func TestServerWithoutABundleRecordsNothing(t *testing.T) {
 		t.Error("it has a record")
 	}
 }
+
+func TestWithoutInstallScriptADeletedStoreIsReported(t *testing.T) {
+	m := newMachine(t)
+	m.mount(m.first)
+	m.start()
+	next := m.first.revoke("old")
+	m.apply(next)
+
+	os.RemoveAll(filepath.Join(m.data, storeDir))
+	for range 2 {
+		m.start()
+		m.wantUnconfirmed(filesLost)
+	}
+	m.apply(next)
+	m.start()
+	m.wantUnconfirmed("")
+}

@@ -63,6 +63,14 @@ func (n *Node) Distrusts() bool {
 	return rejected || errors.As(n.Err, new(x509.UnknownAuthorityError))
 }
 
+// Forbidden returns the answer with which the node has rejected the operator's certificate, or nil.
+func (n *Node) Forbidden() *answer.Problem {
+	if p, ok := errors.AsType[*answer.Problem](n.Err); ok && p.Code == answer.Forbidden {
+		return p
+	}
+	return nil
+}
+
 // Prepare asks all nodes, lets them validate their files, and returns the plan. It changes nothing.
 func (r *Rollout) Prepare(ctx context.Context) *Plan {
 	p := &Plan{Nodes: r.survey(ctx)}
@@ -138,6 +146,8 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	case errors.Is(n.Err, ErrOldRelease):
 		return "runs a release before 0.3.0, which can't receive a bundle",
 			"Upgrade and install each such node once, one at a time:\n" + b.Install(n.Member)
+	case n.Forbidden() != nil:
+		return "refuses: " + n.Forbidden().Message, n.Forbidden().Hint
 	case n.Err != nil:
 		return "", ""
 	case !n.State.Allowed:
@@ -194,7 +204,7 @@ func hintOf(p *answer.Problem) string {
 // unreachable returns a problem for each node that didn't answer.
 func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
 	for _, n := range p.Nodes {
-		if n.Err == nil || errors.Is(n.Err, ErrOldRelease) {
+		if n.Err == nil || errors.Is(n.Err, ErrOldRelease) || n.Forbidden() != nil {
 			continue
 		}
 		problems = append(problems, Problem{Node: n.ID, Message: n.Err.Error(), Hint: b.reachAdvice(p, &n)})
