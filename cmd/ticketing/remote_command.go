@@ -18,6 +18,8 @@ type remote struct {
 	adminclient.Client
 	check string // advice if no server is reachable
 	close func() error
+	// ownNode is the ID of the node on this machine, if the command uses its certificate.
+	ownNode string
 }
 
 // call is one execution of a command that manages a server or a cluster.

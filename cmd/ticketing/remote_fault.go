@@ -57,6 +57,10 @@ func (r *remote) fault(ctx context.Context, err error) error {
 			break
 		}
 	}
+	if r.ownNode != "" && errors.Is(err, link.ErrRemoved) {
+		f.err = fmt.Errorf("node %s of this machine was removed from the cluster", r.ownNode)
+		f.todo = removedTodo
+	}
 	if f.exit == exitIndeterminate {
 		f.means = "The result is unknown: the change may have been made, or may still be made."
 		return f

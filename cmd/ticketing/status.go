@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -137,6 +138,14 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 		return nil, err
 	}
 	o = views[0]
+	if wasRemoved(&o, err) { // its view of the others is outdated, and would blame healthy nodes
+		o.Members = nil
+		o.Node.Outage = link.ErrRemoved.Error()
+		o.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{
+			{Message: "node " + o.Node.ID + " was removed from the cluster", Hint: removedTodo},
+		}}
+		return &o, nil
+	}
 	// With an expired certificate, the node can't forward a request although it has a leader. Otherwise it has not
 	// yet noticed that its leader failed.
 	expired := slices.ContainsFunc(o.Health.Problems, func(p api.Notice) bool { return p.Kind == api.KindCertificateExpired })
@@ -151,6 +160,18 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 		}
 	}
 	return &o, nil
+}
+
+// removedTodo is the advice on the machine of a node that was removed.
+const removedTodo = `Stop this node, and disable its service. To see the cluster, run "ticketing status" on one of its members.`
+
+// wasRemoved reports whether the other nodes reject the node of a local view as removed. forwarding is the error
+// of its request to the leader. Only the texts tell this from other failed connections.
+func wasRemoved(view *api.Overview, forwarding error) bool {
+	saysRemoved := func(text string) bool { return strings.Contains(text, link.ErrRemoved.Error()) }
+	rejects := func(m api.Member) bool { return m.Health == api.Unreachable && saysRemoved(m.Reason) }
+	leaderRejects := saysRemoved(forwarding.Error()) && strings.Contains(forwarding.Error(), " from node "+view.Node.ID+": ")
+	return leaderRejects || slices.ContainsFunc(view.Members, rejects)
 }
 
 // addLocalNode adds a problem if the node of this machine is not a member of the cluster. Its status is

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/link"
 )
 
 var exampleMembers = []api.Member{
@@ -99,6 +100,45 @@ func TestStatusWhenTheLeaderHasJustFailed(t *testing.T) {
 		if r.code != exitError || !strings.HasPrefix(r.stdout, "UNAVAILABLE") || !strings.Contains(r.stdout, "leader a is unreachable") {
 			t.Error(r)
 		}
+	})
+}
+
+// A removed node can't reach the others. status must not blame them, whether the node still runs or has exited.
+func TestStatusOnARemovedNode(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		f.installed = writeFile(t, "ticketing.toml", `[cluster]
+node_id = "c"
+data_dir = "."
+listen = "127.0.0.1:5226"
+members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { id = "c", raft = "c.example:5226", client = "c.example:5225" }]
+`)
+		f.unreachable = link.ErrRemoved
+		check := func(want string) {
+			t.Helper()
+			r := f.run("status")
+			text := r.stdout + r.stderr
+			explains := strings.Contains(text, want) && strings.Contains(text, removedTodo)
+			blames := strings.Contains(text, "unreachable") || strings.Contains(text, "Wait.")
+			if r.code != exitError || !explains || blames {
+				t.Error(r)
+			}
+		}
+		check("node c of this machine was removed from the cluster")
+
+		view := exampleOverview()
+		view.Node.ID = "c"
+		view.Health.Problems = []api.Notice{{Message: "node a is unreachable", Hint: "Start the node."}}
+		own := f.node("c")
+		own.answers["/overview?local=1"] = view
+		own.fail(&answer.Problem{
+			Status: http.StatusServiceUnavailable, Code: answer.Unavailable,
+			Message: "leader a is unreachable from node c: " + link.ErrRemoved.Error(),
+		})
+		check("node c was removed from the cluster")
+
+		view.Members = []api.Member{{ID: "a", Health: api.Unreachable, Reason: link.ErrRemoved.Error()}}
+		own.fail(noLeader)
+		check("node c was removed from the cluster")
 	})
 }
 
