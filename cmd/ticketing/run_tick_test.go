@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -62,6 +63,29 @@ func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
 		got := r.tickLine()
 		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// A reader starts the first examples by hand, at any hour.
+func TestTheFirstExamplesAreNeverLate(t *testing.T) {
+	daily := regexp.MustCompile(`--schedule '(0 2 [^']*)' --late-after (\S+) -- `)
+	tick := time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
+	for _, name := range []string{"../../README.md", "../../docs/getting-started.md"} {
+		match := daily.FindStringSubmatch(document(t, name))
+		if match == nil {
+			t.Fatalf("%s lacks its daily example with --late-after", name)
+		}
+		lateAfter, err := time.ParseDuration(match[2])
+		if err != nil {
+			t.Fatal(err)
+		}
+		for delay := time.Duration(0); delay < 24*time.Hour; delay += 10 * time.Minute {
+			flags := runFlags{schedule: match[1], zone: time.UTC, lateAfter: lateAfter}
+			r := &runner{p: &program{}, key: "k", flags: flags, startedAt: tick.Add(delay)}
+			if err := r.findTick(); err != nil || r.tickLine() != "" {
+				t.Errorf("%s, %s after the tick: got %q, %v", name, delay, r.tickLine(), err)
+			}
 		}
 	}
 }
