@@ -114,8 +114,8 @@ var outcomes = []outcome{
 		advice{"The server rejected the client token. Nothing was acquired.", tokenTodo},
 		advice{"The server rejected the client token. Nothing was released.", tokenTodo}},
 	{client.ErrNotConnected, "not_connected", exitError, runUnavailable,
-		advice{"No server is reachable. Nothing was acquired.", `Check --addr, --tls and --ca. "ticketing status" on the server shows whether it runs and is in service.`},
-		advice{"No server is reachable. The lock was not released; it is free when its lease expires.", `Check --addr, --tls and --ca. "ticketing status" on the server shows whether it runs and is in service.`}},
+		advice{"No server is reachable. Nothing was acquired.", unreachableTodo},
+		advice{"No server is reachable. The lock was not released; it is free when its lease expires.", unreachableTodo}},
 	{client.ErrBusy, "busy", exitBusy, runUnavailable,
 		advice{"The server is at a limit, stopping, or in its grace period after a restore. Nothing was acquired.", "Try again in a few seconds."},
 		advice{"The server is at a limit or stopping. Nothing was released.", "Try again in a few seconds."}},
@@ -207,6 +207,12 @@ var outcomes = []outcome{
 		advice{"Nothing was acquired.", "Try again."},
 		advice{"Nothing was released.", "Try again."}},
 }
+
+// unreachableTodo is the advice if no server is reachable. adviseOnSource replaces it if no address was given.
+const (
+	unreachableTodo  = "Check --addr, --tls and --ca. " + serverStatusTodo
+	serverStatusTodo = `"ticketing status" on the server shows whether it runs and is in service.`
+)
 
 // tokenTodo is the advice for a rejected client token.
 const tokenTodo = "Use a current client.json. Or set the server's token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN: " +

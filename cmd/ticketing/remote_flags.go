@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -159,8 +160,15 @@ func loadConfig(p *program, file string) (config.Config, error) {
 func (f *remoteFlags) connectLocal(p *program, port string, portNamed bool) (*remote, error) {
 	addr := net.JoinHostPort("127.0.0.1", port)
 	r := &remote{check: "Check that the server is running. To choose another one, use --config, --admin or --node."}
-	if p.getenv("TICKETING_ADDR") != "" {
-		r.check += " TICKETING_ADDR is only for locks: this command reads TICKETING_ADMIN."
+	if !portNamed && f.configFile(p) == "" { // probably a client's machine
+		r.check = "This command manages the server on this machine, and none answers. Run it on the server, or name that:\n" +
+			"--admin https://HOST:5280 --credential-file admin-token --ca ca.pem. A bundle has these files in admins/NAME.\n" +
+			"For a server here with another admin port, use --config."
+	}
+	for _, variable := range []string{"TICKETING_ADDR", clientfile.Env} {
+		if p.getenv(variable) != "" {
+			r.check += " " + variable + " is only for locks: this command reads TICKETING_ADMIN."
+		}
 	}
 	local := &localServer{p: p, port: port}
 	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {

@@ -72,6 +72,7 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	if tokenRejected && inJobWithoutToken {
 		f.todo = jobTokenTodo
 	}
+	adviseOnSource(p, cmd, f)
 	f.print(p.stderr, name)
 	return f.exit
 }
