@@ -108,8 +108,33 @@ func AddAdmin(b *Bundle, a Admin, o Options) (Change, error) {
 	}
 
 	s.Admins = append(s.Admins, a)
-	step := fmt.Sprintf("Give %s the directory DIR/%s. The token in admin-token signs in to the console.", a.Name, adminDir(a.Name))
-	return updateSpec(b, s, o, step)
+	c, err := updateSpec(b, s, o)
+	if err != nil {
+		return Change{}, err
+	}
+	hasCA := c.Bundle.lookup(adminDir(a.Name)+"/ca.pem") != nil
+	c.Steps = append(c.Steps, s.withDefaults().userSteps(a, hasCA)...)
+	return c, nil
+}
+
+// userSteps returns the steps that give a new user the console and the commands.
+func (s Spec) userSteps(a Admin, hasCA bool) []string {
+	_, _, address := s.addresses(0)
+	console := s.scheme() + "://" + address
+	flags := "--admin " + shellQuoted(console) + " --credential-file admin-token"
+	if hasCA {
+		flags += " --ca ca.pem"
+	}
+
+	purpose, command := "list the jobs", "jobs"
+	managesJobs := a.Manages != nil && len(*a.Manages) > 0
+	if managesJobs {
+		purpose, command = "stop a job", "locks stop KEY"
+	}
+	return []string{
+		fmt.Sprintf("Give %s the directory DIR/%s. The token in admin-token signs in to the console at %s/", a.Name, adminDir(a.Name), console),
+		fmt.Sprintf("In that directory, %s can %s: ticketing %s %s", a.Name, purpose, command, flags),
+	}
 }
 
 // RemoveAdmin removes a user of the console from a bundle.
