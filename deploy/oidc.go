@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -61,6 +62,24 @@ func withOIDCFiles(set map[string]any, has func(name string) bool) map[string]an
 		}
 	}
 	return set
+}
+
+// redirectURLs returns the URLs to which the provider may send a user back, or nil without a provider.
+func (s *Spec) redirectURLs() (urls []string) {
+	const callback = "/signin/callback"
+	for i := range s.Nodes {
+		set := s.chosen(&s.Nodes[i])
+		if set[issuerSetting] == nil {
+			return nil
+		}
+		if public, _ := set["admin.public_url"].(string); public != "" {
+			urls = append(urls, strings.TrimSuffix(public, "/")+callback)
+		}
+		_, _, console := s.addresses(i)
+		urls = append(urls, s.scheme()+"://"+console+callback)
+	}
+	slices.Sort(urls)
+	return slices.Compact(urls)
 }
 
 func isOIDCSetting(name string) bool {

@@ -134,3 +134,16 @@ func TestWrongSettingsOfTheProviderAreReportedOnceAtTheirField(t *testing.T) {
 		}
 	}
 }
+
+func TestTheGuideListsTheRedirectURLs(t *testing.T) {
+	s := specWithProvider(t, TargetSystemd, oidcSettings)
+	guide := string(render(t, s, Options{}).File("README.md"))
+	for _, console := range []string{"https://locks.example.com", s.withDefaults().Console()} {
+		if !strings.Contains(guide, "    "+console+"/signin/callback\n") {
+			t.Errorf("the guide lacks the redirect URL of %s:\n%s", console, guide)
+		}
+	}
+	if got := strings.Count(guide, "/signin/callback"); got != len(s.Nodes)+1 {
+		t.Errorf("got %d redirect URLs, want one for each node and the public one", got)
+	}
+}

@@ -52,6 +52,7 @@ type view struct {
 	Notes        []Note
 	Scheme       string   // of the consoles' URLs
 	HTTPURLs     []string // of the HTTP API, if that is on
+	RedirectURLs []string // to register at the identity provider, if there is one
 	Applies      bool     // the nodes accept "ticketing apply"
 	PodJob       string   // Prometheus' job in Kubernetes
 	Operator     string   // the first user with the role admin
@@ -84,7 +85,7 @@ func (m *maker) view() *view {
 	v := &view{
 		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
-		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(),
+		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(), RedirectURLs: s.redirectURLs(),
 	}
 	namespaces, _, _ := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
