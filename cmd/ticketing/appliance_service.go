@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/appliance"
 )
@@ -138,7 +140,7 @@ func serverStatus(cmd *cobra.Command, p *program) appliance.Status {
 	}
 	o, err := overview(ctx, r)
 	if err != nil {
-		s.Problems = []string{err.Error()}
+		s.Problems = []string{screenProblem(err)}
 		return s
 	}
 	s.Health = verdicts[o.Health.State]
@@ -158,4 +160,15 @@ func serverStatus(cmd *cobra.Command, p *program) appliance.Status {
 		}
 	}
 	return s
+}
+
+// screenProblem returns why the server gave no overview. Until a starting server has opened its local socket, the
+// request goes to the console's port, whose TLS rejects it without an error code.
+func screenProblem(err error) string {
+	p, answered := errors.AsType[*answer.Problem](err)
+	rejectedByTLS := answered && p.Status == http.StatusBadRequest && p.Code == ""
+	if rejectedByTLS {
+		return "the server is starting: its local socket is not open yet"
+	}
+	return err.Error()
 }

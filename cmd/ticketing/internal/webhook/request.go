@@ -45,7 +45,7 @@ func post(ctx context.Context, transport http.RoundTripper, address string, body
 	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	res, err := client.Do(req)
 	if e, ok := errors.AsType[*url.Error](err); ok {
-		err = errors.New(strings.ReplaceAll(e.Err.Error(), req.URL.Hostname(), "HOST")) // some services have the secret there
+		err = withoutHost(e.Err, req.URL.Hostname())
 	}
 	if err != nil {
 		return Answer{}, err
@@ -58,4 +58,13 @@ func post(ctx context.Context, transport http.RoundTripper, address string, body
 		return answer, fmt.Errorf("HTTP status %d", res.StatusCode)
 	}
 	return answer, nil
+}
+
+// withoutHost hides the host in an error, because some services have the secret there.
+func withoutHost(err error, host string) error {
+	text := err.Error()
+	if host != "" && strings.Contains(text, host) {
+		text = strings.ReplaceAll(text, host, "***") + " (the host is hidden, because the URL is a secret)"
+	}
+	return errors.New(text)
 }
