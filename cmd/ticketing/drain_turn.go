@@ -63,8 +63,10 @@ func (t *restartTurn) await(ctx context.Context, c *call, reason string) error {
 			if ctx.Err() != nil {
 				return err
 			}
+			const todo = `When "ticketing status --can-restart" succeeds, ` +
+				`run "ticketing drain --in-turn" and then restart the node.`
 			return &fault{exitError, fmt.Errorf("no turn to restart within %s: %s", t.timeout, cmp.Or(last, err.Error())),
-				advice{"The node was not drained. It still has to be restarted.", `When "ticketing status --can-restart" succeeds, run "ticketing drain --in-turn" and then restart the node.`}}
+				advice{"The node was not drained. It still has to be restarted.", todo}}
 		}
 	}
 }

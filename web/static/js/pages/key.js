@@ -40,11 +40,17 @@ export function KeyPage() {
     return () => { eventListeners.delete(on); clearTimeout(timer); };
   }, [key]);
   useKeys({ Escape: () => { if (!dialog) back('/keys'); } });
+  const row = answer.data?.row;
+  const hasOneHolder = row?.held && !row.holders;
+  const canRelease = mayOperate(key) && hasOneHolder;
+  const canEndCooldown = mayOperate(key) && Boolean(row?.cooldown_ms);
+  const askToRelease = () => setDialog(release(key, answer.data));
+  const askToEndCooldown = () => setDialog(endCooldown(key, answer.data));
   return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
       ${answer.data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
-      <${StopButton} of=${answer.data?.row.held && !answer.data.row.holders ? stopTarget(answer.data, answer.data.row) : undefined} onDone=${answer.reload}/>
-      ${mayOperate(key) && answer.data?.row.held && !answer.data.row.holders && html`<button type="button" class="danger" onClick=${() => setDialog(release(key, answer.data))}>Force release…</button>`}
-      ${mayOperate(key) && answer.data?.row.cooldown_ms && html`<button type="button" class="danger" onClick=${() => setDialog(endCooldown(key, answer.data))}>End cooldown…</button>`}
+      <${StopButton} of=${hasOneHolder ? stopTarget(answer.data, row) : undefined} onDone=${answer.reload}/>
+      ${canRelease && html`<button type="button" class="danger" onClick=${askToRelease}>Force release…</button>`}
+      ${canEndCooldown && html`<button type="button" class="danger" onClick=${askToEndCooldown}>End cooldown…</button>`}
     </${Title}>
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
