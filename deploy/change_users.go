@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
 )
@@ -25,7 +27,20 @@ func AddClient(b *Bundle, c Client, prefixes []string, o Options) (Change, error
 	for _, prefix := range prefixes {
 		s.admit(c.Name, prefix)
 	}
-	return updateSpec(b, s, o, s.deliverStep(c.Name))
+	change, err := updateSpec(b, s, o, s.deliverStep(c.Name))
+	if err != nil {
+		return Change{}, err
+	}
+
+	for _, prefix := range prefixes {
+		last, _ := utf8.DecodeLastRuneInString(prefix)
+		if unicode.IsLetter(last) || unicode.IsDigit(last) {
+			text := fmt.Sprintf("%q doesn't end with a separator, so it also covers keys such as %q. If you meant %q, change it in %s",
+				prefix, prefix+"2/job", prefix+"/", SpecFile)
+			change.Bundle.Notes = append(change.Bundle.Notes, Note{"prefix", text})
+		}
+	}
+	return change, nil
 }
 
 // deliverStep returns the step that brings a client its file.
@@ -91,6 +106,21 @@ func RemoveClient(b *Bundle, name string, o Options) (Change, error) {
 		removeName(table, "observers", name)
 	}
 	return updateSpec(b, s, o)
+}
+
+// RemovedTokens returns the names that nodes can have for the tokens of the clients that a later bundle lacks.
+func (b *Bundle) RemovedTokens(later *Bundle) (names []string) {
+	was, errWas := parseManifest(b.File(manifestFile))
+	is, errIs := parseManifest(later.File(manifestFile))
+	if errWas != nil || errIs != nil {
+		return nil
+	}
+	for _, c := range was.Cluster.Clients {
+		if !slices.Contains(is.Cluster.Clients, c) {
+			names = append(names, c.Name, c.Name+newSuffix, c.Name+oldSuffix)
+		}
+	}
+	return names
 }
 
 func (s *Spec) adminIndex(name string) int {

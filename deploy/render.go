@@ -264,4 +264,4 @@ func (m *maker) spec() error {
 }
 
 // ErrNoCAKey means that a certificate must be signed, but the CA key is not in the bundle.
-var ErrNoCAKey = errors.New("the CA key is not in the bundle: name the directory that has it with --ca-keys")
+var ErrNoCAKey = errors.New("the CA key is not in the bundle: add --ca-keys DIR, with the directory that has it")

@@ -100,7 +100,10 @@ func TestInstallingAnOlderRevisionNamesWhatComesBack(t *testing.T) {
 	}
 	wantWarning := func(out string) {
 		t.Helper()
-		for _, want := range []string{"has revision 3, and this is revision 1", "the client batch\n", "user 'viktor' with the role 'viewer'"} {
+		for _, want := range []string{
+			"has revision 3 from a newer copy of this bundle. Revision 1 replaces it", `run "ticketing apply"`,
+			"the client batch\n", "user 'viktor' with the role 'viewer'",
+		} {
 			if !strings.Contains(out, want) || strings.Count(out, "becomes valid") != 2 || strings.Contains(out, "tkc_") {
 				t.Errorf("want %q and two credentials in\n%s", want, out)
 			}
@@ -111,4 +114,11 @@ func TestInstallingAnOlderRevisionNamesWhatComesBack(t *testing.T) {
 		t.Errorf("a warning for a newer revision:\n%s", out)
 	}
 	wantWarning(install(older))
+
+	diverged := &editedBundle{t: t, dir: older}
+	diverged.apply(AddClient(diverged.load(), Client{Name: "other"}, nil, o))
+	install(diverged.dir)
+	if out := install(e.dir); !strings.Contains(out, "a copy with other changes") || strings.Contains(out, `run "ticketing apply"`) {
+		t.Errorf("after a diverged copy:\n%s", out)
+	}
 }

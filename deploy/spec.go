@@ -184,7 +184,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	}
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		row, _ := decode.Position()
-		return Spec{}, Faults{{line(row), strings.TrimPrefix(decode.Error(), "toml: ") + input.LineHint(data, row)}}
+		return Spec{}, Faults{{line(row), strings.TrimPrefix(decode.Error(), "toml: ") + input.TOMLHint(data, row)}}
 	}
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}

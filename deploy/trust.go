@@ -82,7 +82,7 @@ func (c *caState) advance(step CAStep, name string, fresh func() (cert, key []by
 			return fmt.Errorf("no new %s CA yet: run the step %s first", name, CABegin)
 		}
 		if c.nextKey == nil {
-			return fmt.Errorf("%w (%s)", ErrNoCAKey, caFile(name, "-next-key"))
+			return fmt.Errorf("switch to %s: %w", caFile(name, "-next-key"), ErrNoCAKey)
 		}
 		*c = caState{cert: c.next, key: c.nextKey, old: c.cert}
 	case CAFinish:
@@ -170,7 +170,7 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 		m.out.Notes = append(m.out.Notes, Note{certFile, "is no longer in the bundle, and can't be created again without the CA key"})
 		return nil
 	case t.signer == nil:
-		return fmt.Errorf("sign %s: %w (%s)", certFile, ErrNoCAKey, caFile(t.name, "-key"))
+		return fmt.Errorf("sign %s with %s: %w", certFile, caFile(t.name, "-key"), ErrNoCAKey)
 	}
 	cert, key, err := t.signer.issue(want, m.issueTime(want.uri))
 	if err != nil {

@@ -106,7 +106,7 @@ func Parse(data []byte) ([]Credential, error) {
 	unknown, err := bounded.Settings.StrictTOML(data, &file)
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		row, _ := decode.Position()
-		return nil, fmt.Errorf("line %d: %w%s", row, err, input.LineHint(data, row))
+		return nil, fmt.Errorf("line %d: %w%s", row, err, input.TOMLHint(data, row))
 	}
 	if err != nil {
 		return nil, err

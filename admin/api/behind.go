@@ -35,12 +35,14 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 		w := Notice{
 			Kind:    KindBehind,
 			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
-			Hint:    "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE",
+			Hint: "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE. " +
+				"If that finds a node with files from another copy of the bundle, install that node again from the right one.",
 		}
 		if has.Number == newest.Number {
 			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
 				newestNode, n.id, newest, has)
-			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it."
+			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it, because apply refuses them: " +
+				"ticketing generate installer BUNDLE ID | ssh root@HOST sh"
 		}
 		warnings = append(warnings, w)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,6 +34,7 @@ type applyFlags struct {
 	operator, cert, key, ca   string
 	reason                    string
 	timeout                   time.Duration
+	mayRevoke                 func(token string) bool // see rollout.Rollout
 }
 
 func newApply(p *program) *cobra.Command {
@@ -83,9 +85,11 @@ Exit codes:
 	return cmd
 }
 
-// applyBundle is "ticketing apply DIR" without flags.
-func applyBundle(ctx context.Context, p *program, dir string) error {
-	return (&applyFlags{timeout: defaultApplyTimeout}).apply(ctx, p, dir)
+// applyChange is "ticketing apply DIR" for the flag --apply. It revokes no other client tokens than the removed ones.
+func applyChange(ctx context.Context, p *program, dir string, removed []string) error {
+	f := applyFlags{timeout: defaultApplyTimeout}
+	f.mayRevoke = func(token string) bool { return slices.Contains(removed, token) }
+	return f.apply(ctx, p, dir)
 }
 
 func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
@@ -107,7 +111,8 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 
 	out := newApplyOutput(p, f, &bundle, contents.Name, cluster.operator)
 	r := &rollout.Rollout{
-		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, Timeout: f.timeout, Done: out.step, Waiting: out.waiting,
+		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, MayRevoke: f.mayRevoke,
+		Timeout: f.timeout, Done: out.step, Waiting: out.waiting,
 	}
 	plan := r.Prepare(ctx)
 	if ctx.Err() != nil {
@@ -161,9 +166,20 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 			advice{"Nothing was changed.", "Render the edits and apply them: " + render + " --apply"}}
 	}
 	return contents, rollout.Bundle{
-		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed,
+		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
 		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n) },
 	}, nil
+}
+
+// addNodeFlags returns the flags that "generate add-node" needs for a new machine, apart from the IDs.
+func addNodeFlags(b *deploy.Bundle, target string) (flags string) {
+	if target != deploy.TargetCompose {
+		flags += " --host HOST"
+	}
+	if !b.HasCAKeys() {
+		flags += " --ca-keys DIR"
+	}
+	return flags
 }
 
 // installAdvice returns how a node of a target gets its files without apply.

@@ -149,6 +149,22 @@ func (c *bundleCluster) Members(ctx context.Context) ([]api.Member, error) {
 	return cluster.Members, nil
 }
 
+// Connections returns the leader's open client connections. A failure only makes the list incomplete, because it
+// must not keep a token from being revoked.
+func (c *bundleCluster) Connections(ctx context.Context) (open []rollout.Connection, complete bool) {
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	var list api.ConnectionList
+	if err := c.leader.Get(ctx, "/connections", nil, &list); err != nil {
+		return nil, false
+	}
+
+	for _, o := range list.Open {
+		open = append(open, rollout.Connection{Token: o.Token, Client: o.Client, Address: o.Address})
+	}
+	return open, len(open) == list.Total
+}
+
 // TakeTurn takes the same turn as "drain --in-turn".
 func (c *bundleCluster) TakeTurn(ctx context.Context, id string) error {
 	return takeTurn(ctx, &call{remote: c.leader}, id, c.reason)

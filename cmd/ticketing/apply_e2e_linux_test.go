@@ -173,7 +173,7 @@ func TestTasksOfAnOperator(t *testing.T) {
 		"--credential-file locks/admins/alice/admin-token --ca locks/admins/alice/ca.pem; done")
 
 	h.run("cp locks/clients/app/token old-token")
-	wantParts(t, h.task(operateGuide, "Rotate a token", 4), "REVOKE   client token app\n")
+	wantParts(t, h.task(operateGuide, "Rotate a token", 4), "REVOKE   client token app\n", ", with the token app\n")
 	if got := askAll("old-token"); got != "401 401 401 " {
 		t.Errorf("got the statuses %s with the old token", got)
 	}
@@ -244,10 +244,15 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.exits(0, "ticketing apply locks --dry-run", "add      client token web (on c)")
 	h.exits(0, "ticketing apply locks --json", `"result":"done"`, `"steps":[{"action":"update","node":"c","done":true}]`)
 
+	t.Log("an unrelated change doesn't end a rotation")
+	h.run("ticketing generate rotate-token locks web --apply && ticketing generate rotate-token locks web --finish")
+	h.exits(exitRefused, "ticketing generate add-admin locks carol --role viewer --apply", "would also revoke the client token web")
+	h.exits(0, "ticketing generate remove-client locks web --apply", "REVOKE   client token web.new")
+
 	t.Log("other copies, and skipped steps")
 	h.exits(exitRefused, "ticketing apply outdated", "newer than this bundle")
 	h.exits(exitRefused, "ticketing generate add-client outdated other --apply", "from another copy of this bundle")
-	h.run("cp -a locks hasty; ticketing generate rotate-token hasty web; ticketing generate rotate-token hasty web --finish")
+	h.run("cp -a locks hasty; ticketing generate rotate-token hasty app; ticketing generate rotate-token hasty app --finish")
 	h.exits(exitRefused, "ticketing apply hasty", "a step of rotate-token was skipped")
 	h.run("for step in begin switch finish; do ticketing generate rotate-ca hasty service --step $step; done")
 	h.exits(exitRefused, "ticketing apply hasty", "a step of rotate-ca was skipped")

@@ -32,6 +32,8 @@ type applyReport struct {
 	Nodes    []applyNode       `json:"nodes"`
 	Steps    []applyStep       `json:"steps"`
 	Problems []rollout.Problem `json:"problems"`
+	// Affected are the connections whose token the bundle revokes.
+	Affected []rollout.Connection `json:"affected_connections,omitempty"`
 }
 
 type applyRevision struct {
@@ -83,6 +85,7 @@ func (o *applyOutput) plan(plan *rollout.Plan) {
 		}
 		o.report.Nodes = append(o.report.Nodes, node)
 	}
+	o.report.Affected = plan.Affected
 	for _, step := range plan.Steps {
 		o.report.Steps = append(o.report.Steps, applyStep{Step: step})
 	}

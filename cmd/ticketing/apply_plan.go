@@ -17,11 +17,15 @@ import (
 // maxShownValue is the width in characters of a setting's value in a plan.
 const maxShownValue = 60
 
+// maxShownConnections is the number of connections that a plan lists.
+const maxShownConnections = 10
+
 // planText returns the nodes of a plan with their steps, and what changes on them.
 func planText(plan *rollout.Plan) string {
 	var b strings.Builder
 	printPlanNodes(&b, plan)
 	printPlanChanges(&b, plan)
+	printAffected(&b, plan)
 
 	restarts := slices.ContainsFunc(plan.Steps, func(s rollout.Step) bool { return s.Action == rollout.Restart })
 	if restarts && len(plan.Nodes) == 1 && len(plan.Members) == 1 {
@@ -124,6 +128,23 @@ func printPlanChanges(b *strings.Builder, plan *rollout.Plan) {
 			where = " (on " + strings.Join(nodes[c], ", ") + ")"
 		}
 		fmt.Fprintf(b, "  %-8s %s%s\n", c.verb, c.what, where)
+	}
+}
+
+// printAffected prints the connections that end because their token is revoked.
+func printAffected(b *strings.Builder, plan *rollout.Plan) {
+	if len(plan.Affected) > 0 {
+		b.WriteString("\nThese clients are connected with a token to be revoked. Each loses its locks, unless its file has a new token:\n")
+	}
+	for i, c := range plan.Affected {
+		if i == maxShownConnections {
+			fmt.Fprintf(b, "  and %d more\n", len(plan.Affected)-i)
+			break
+		}
+		fmt.Fprintf(b, "  %s from %s, with the token %s\n", shortened(c.Client, maxClient), c.Address, c.Token)
+	}
+	if plan.AffectedUnknown {
+		b.WriteString("\nThe leader has not listed all connections. Clients that are not named here may use a token to be revoked.\n")
 	}
 }
 

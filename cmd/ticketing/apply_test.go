@@ -91,6 +91,35 @@ func TestApplySaysHowToReachTheNodesOfEachTarget(t *testing.T) {
 	}
 }
 
+func TestApplyInsideTheBundleSaysHowToNameIt(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @locks --nodes 1")
+	t.Chdir(g.path("locks"))
+	if r := ticketing(t, nil, "apply", "locks"); !strings.Contains(r.stderr, "inside that bundle: name it as "+g.path("locks")) {
+		t.Error(r)
+	}
+}
+
+func TestAdviceToReplaceANodeHasAllFlags(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--host a.example.com --ca-keys @keys": " --host HOST --ca-keys DIR", "--nodes 1 --target compose": "",
+	} {
+		g := &generated{t, t.TempDir()}
+		g.mustRun("init @locks " + flags)
+		if _, b, err := loadRendered(g.path("locks")); err != nil || b.AddNodeFlags != want {
+			t.Errorf("%s: got %q and %v, want %q", flags, b.AddNodeFlags, err, want)
+		}
+	}
+}
+
+func TestARefusedChangeIsNotToldToContinue(t *testing.T) {
+	for code, want := range map[int]bool{exitRefused: false, exitDegraded: true} {
+		if got := afterFailedApply("locks", &exitCodeError{code: code}); strings.Contains(got, "To continue") != want {
+			t.Errorf("exit code %d: got %q", code, got)
+		}
+	}
+}
+
 func TestApplyPrefersTheOperatorWithTheLoginName(t *testing.T) {
 	operators := []deploy.Operator{{Name: "admin"}, {Name: "alice"}, {Name: "bob"}}
 	for _, test := range [][3]string{{"", "root", "admin"}, {"", "alice", "alice"}, {"bob", "alice", "bob"}} {
@@ -120,7 +149,8 @@ func TestPlanOfApply(t *testing.T) {
 		Members: []api.Member{
 			{ID: "a", Role: api.RoleLeader}, {ID: "b", Role: api.RoleVoter}, {ID: "c", Raft: "c.example.com:5226", Role: api.RoleVoter},
 		},
-		Steps: []rollout.Step{{Action: rollout.Update, Node: "a"}, {Action: rollout.Update, Node: "b"}, {Action: rollout.Restart, Node: "b"}},
+		Steps:    []rollout.Step{{Action: rollout.Update, Node: "a"}, {Action: rollout.Update, Node: "b"}, {Action: rollout.Restart, Node: "b"}},
+		Affected: []rollout.Connection{{Token: "app", Client: "web1:4711", Address: "192.0.2.7:40112"}},
 	}
 	golden(t, "apply-plan", planText(plan))
 }

@@ -48,7 +48,7 @@ func (p *program) unknownEnv() (warnings config.Warnings) {
 		if !strings.HasPrefix(meant, envPrefix) || value == "" || slices.Contains(known, name) || foreignEnv.MatchString(entry) {
 			continue
 		}
-		nearest := slices.MinFunc(known, func(a, b string) int { return editDistance(meant, a) - editDistance(meant, b) })
+		nearest := slices.MinFunc(known, func(a, b string) int { return input.EditDistance(meant, a) - input.EditDistance(meant, b) })
 		warnings = append(warnings, config.Note{Source: "environment " + name, Text: "unknown variable is ignored; the nearest name is " + nearest})
 	}
 	return warnings
@@ -68,19 +68,4 @@ func printWarnings(to io.Writer, warnings config.Warnings) {
 	for _, w := range warnings {
 		fmt.Fprintln(to, "warning:", printable(w.String()))
 	}
-}
-
-// editDistance returns how many bytes must be inserted and deleted to turn a into b.
-func editDistance(a, b string) int {
-	common := make([]int, len(b)+1) // longest common subsequence with each prefix of b
-	for i := range len(a) {
-		diagonal := 0
-		for j := range len(b) {
-			if a[i] == b[j] {
-				diagonal++
-			}
-			diagonal, common[j+1] = common[j+1], max(diagonal, common[j], common[j+1])
-		}
-	}
-	return len(a) + len(b) - 2*common[len(b)]
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -58,9 +59,21 @@ func generateFault(what string, err error) error {
 	case errors.Is(err, deploy.ErrNotABundle):
 		a.todo = "Use the directory of a bundle. For a new bundle, use a new or empty one."
 	case errors.Is(err, fs.ErrNotExist):
-		a.todo = "Check the path."
+		a.todo = "Check the path." + insideBundleHint(what)
+	}
+	if missing, ok := errors.AsType[*fs.PathError](err); ok && missing.Op == "lstat" {
+		err = fmt.Errorf("%s: %w", missing.Path, missing.Err)
 	}
 	return &fault{exitError, err, a}
+}
+
+// insideBundleHint returns a sentence for a user who has named the bundle that the current directory is in, or "".
+func insideBundleHint(name string) string {
+	bundle := enclosingBundle(filepath.Base(name))
+	if bundle == "" || filepath.Base(bundle) != filepath.Base(name) {
+		return ""
+	}
+	return " You are inside that bundle: name it as " + bundle
 }
 
 func renderOptions() deploy.Options { return deploy.Options{Version: thisVersion().Version} }

@@ -223,6 +223,9 @@ func TestGenerateShortWays(t *testing.T) {
 		g.mustRun("add-admin @locks bob --role admin"), g.mustRun("remove-admin @locks alice"),
 		g.mustRun("remove-client @locks billing"), g.run("remove-client @locks app"),
 		g.run("renew @locks"), g.run("renew @locks --ca-keys @elsewhere"), g.mustRun("renew @locks --ca-keys @keys"))
+	if r := g.mustRun("add-client @locks shop --prefix shop"); !strings.Contains(r.stderr, `If you meant "shop/"`) {
+		t.Errorf("want a note about the prefix: %v", r)
+	}
 	g.mustRun("verify @locks")
 	for name, want := range map[string]string{
 		"cluster.toml": "# mine\n", "nodes/a/webhook-url": "/secret\n", "clients/app/client.json": "https://192.0.2.10:5227",

@@ -117,14 +117,22 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 	}
 	if f.apply {
 		fmt.Fprintln(p.stdout)
-		if err := applyBundle(ctx, p, dir); err != nil {
-			fmt.Fprintf(p.stderr, "The bundle has the change. To continue, run: %s apply %s\n", programName(), printable(dir))
+		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle)); err != nil {
+			fmt.Fprintln(p.stderr, afterFailedApply(dir, err))
 			return err
 		}
 		steps = steps[min(1, len(steps)):]
 	}
 	f.printSteps(p, dir, steps)
 	return nil
+}
+
+// afterFailedApply says where a change is that --apply could not complete. A refusal has its own advice.
+func afterFailedApply(dir string, err error) string {
+	if exit, ok := errors.AsType[*exitCodeError](err); ok && exit.code == exitRefused {
+		return fmt.Sprintf("The change is in %s, but not on the nodes.", printable(dir))
+	}
+	return fmt.Sprintf("The bundle has the change. To continue, run: %s apply %s", programName(), printable(dir))
 }
 
 // newNotes returns the notes of a changed bundle. It leaves out the one on the number of nodes, unless that has changed.

@@ -49,13 +49,21 @@ func (c *checker) loadTable(table map[string]any, prefix, file string, lines map
 			}
 			c.set(c.keys[i], at, value)
 		case c.validKeys(key+".") == "":
-			c.fault(key, "unknown key; valid keys: %s", c.validKeys(prefix))
+			c.fault(key, "%s", unknownKey(name, c.validKeys(prefix)))
 		case !isTable:
 			c.fault(key, "must be a section: use [%s]", key)
 		default:
 			c.loadTable(section, key+".", file, lines)
 		}
 	}
+}
+
+// unknownKey returns the fault for a name that is not in a list from validKeys.
+func unknownKey(name, valid string) string {
+	if meant := input.Misspelled(name, strings.Split(valid, ", ")); meant != "" {
+		return fmt.Sprintf("unknown key; did you mean %s? Valid keys: %s", meant, valid)
+	}
+	return "unknown key; valid keys: " + valid
 }
 
 // validKeys lists the keys and sections with a prefix.
@@ -95,7 +103,7 @@ func (c *checker) syntaxError(file string, data []byte, err error) {
 		line, _ = e.Position()
 	}
 	c.sources[""] = source{file, line}
-	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted.ReplaceAllString(err.Error(), ""), "toml: "), input.LineHint(data, line))
+	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted.ReplaceAllString(err.Error(), ""), "toml: "), input.TOMLHint(data, line))
 }
 
 // keyLine matches a section header, or a key and its equals sign.

@@ -32,6 +32,8 @@ type Rollout struct {
 	Cluster Cluster
 	// SkipSteps allows replacing a token or the service CA at once.
 	SkipSteps bool
+	// MayRevoke reports whether the client token with a name may be revoked. If it is nil, all may.
+	MayRevoke func(token string) bool
 	// Timeout limits each wait for a node that restarts or catches up.
 	Timeout time.Duration
 	// Done is called after each step. skipped means that a restart has turned out to be unnecessary.
@@ -82,8 +84,16 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 
 	p.Members, p.noLeader = r.awaitLeader(ctx, p)
 	p.Refusals = r.validate(ctx, p)
-	if p.Refusals == nil && !r.SkipSteps {
+	if p.Refusals != nil {
+		return p
+	}
+
+	r.findAffected(ctx, p)
+	if !r.SkipSteps {
 		p.Refusals = r.skippedSteps(ctx, p)
+	}
+	if p.Refusals == nil {
+		p.Refusals = r.unintendedRevocations(p)
 	}
 	if p.Refusals == nil {
 		p.chooseSteps(&r.Bundle)
@@ -160,13 +170,16 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 		return "", ""
 	case has.Cluster != b.Revision.Cluster:
 		return "was installed from another bundle",
-			"Use the bundle that this node was installed from."
-	case has.Number > b.Revision.Number:
+			"If this is the wrong bundle, use the one that the node was installed from.\n" +
+				"If the node got the wrong installer, install it again:\n" + b.Install(n.Member)
+	case has.Descends(b.Revision):
 		return fmt.Sprintf("has revision %s, which is newer than this bundle", has),
 			"This copy is outdated, and could bring back revoked credentials. Get the current bundle, and make your change there."
 	}
 	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
-		"Both copies were changed. Get the copy that was applied, and make your change there again."
+		"Each copy has changes that the other lacks. If the other one is right, make your change there.\n" +
+			"If this one is right, install the node again. That undoes the other copy's changes, also its revocations:\n" +
+			b.Install(n.Member)
 }
 
 // validate lets all reachable members check their files. A new node has no contact with the cluster yet,
@@ -225,5 +238,5 @@ func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
 		return "Check that the node runs, and that this machine may connect to its port. To install it:" + install
 	}
 	return fmt.Sprintf("It keeps its old tokens and users. Start it, and apply again. If it is lost, replace it:\n"+
-		"ticketing generate add-node %s --id NEW --replace %s", b.Dir, n.ID)
+		"ticketing generate add-node %s --id NEW --replace %s%s", b.Dir, n.ID, b.AddNodeFlags)
 }

@@ -22,6 +22,8 @@ type Bundle struct {
 	Removed  []string // IDs of former nodes
 	// Install returns how to give a node its files without apply, for advice.
 	Install func(config.Member) string
+	// AddNodeFlags are the further flags that "generate add-node" needs, each after a space, for advice.
+	AddNodeFlags string
 }
 
 // has reports whether a node is part of the bundle.
@@ -42,6 +44,8 @@ type Cluster interface {
 
 	// Members returns the members as the leader sees them.
 	Members(ctx context.Context) ([]api.Member, error)
+	// Connections returns the leader's open client connections, and whether these are all of them.
+	Connections(ctx context.Context) (open []Connection, complete bool)
 	// TakeTurn returns nil if the cluster can do without a node, and no other node may restart for some seconds.
 	TakeTurn(ctx context.Context, id string) error
 	// Act requests an action from the leader.

@@ -95,7 +95,14 @@ var failures = []scenario{
 	spoil("no revision", "not installed from a bundle", func(_ *world, c *fakeNode) { c.state.Revision = nil }),
 	spoil("another cluster", "from another bundle", func(_ *world, c *fakeNode) { c.state.Revision = new(revision.First()) }),
 	spoil("a diverged copy", "from another copy", func(w *world, c *fakeNode) { c.state.Revision = new(w.base.Next()) }),
-	spoil("an outdated copy", "newer than this bundle", func(w *world, c *fakeNode) { c.state.Revision = new(w.base.Next().Next()) }),
+	spoil("a diverged copy with more changes", "revocations:\ninstall c", func(w *world, c *fakeNode) {
+		c.state.Revision = new(w.base.Next().Next())
+	}),
+	{"an outdated copy", "a b c", func(w *world) *files {
+		f := w.bundle("a b c", "")
+		w.nodes["c"].state.Revision = new(f.Revision.Next())
+		return f
+	}, "", "newer than this bundle"},
 	{"a skipped step of rotate-token", "a b c", func(w *world) *files {
 		f := w.bundle("a b c", "")
 		f.token = "new"
@@ -297,6 +304,28 @@ func TestSkipStepsReplacesATokenAtOnce(t *testing.T) {
 		if problems := w.apply(t.Context(), f, true); problems != nil || w.nodes["a"].token != "new" {
 			t.Errorf("got the token %q and %v", w.nodes["a"].token, problems)
 		}
+	})
+}
+
+func TestOnlyAnIntendedRevocationGoesThroughAndNamesItsConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "a b c")
+		w.open = []Connection{{Token: "old", Client: "web1"}, {Token: "app", Client: "web2"}}
+		f := w.bundle("a b c", "")
+		f.revokes = true
+		check := func(name string, mayRevoke func(string) bool, refusals, affected int) {
+			p := (&Rollout{Bundle: f.Bundle, Cluster: operator{w, f}, MayRevoke: mayRevoke}).Prepare(t.Context())
+			if len(p.Refusals) != refusals || !slices.Equal(p.Affected, w.open[:affected]) {
+				t.Errorf("%s: got the refusals %v and the connections %v", name, p.Refusals, p.Affected)
+			}
+		}
+		none := func(string) bool { return false }
+
+		check("apply", nil, 0, 1)
+		check("the change removes the client", func(token string) bool { return token == "old" }, 0, 1)
+		check("an unrelated change", none, 1, 1)
+		w.nodes["a"].revoked = true
+		check("followers catch up", none, 0, 0)
 	})
 }
 

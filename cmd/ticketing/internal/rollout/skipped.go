@@ -15,7 +15,7 @@ const serverCertificate = "tls/server.pem"
 //
 // The nodes themselves refuse a skipped step of the cluster CA.
 func (r *Rollout) skippedSteps(ctx context.Context, p *Plan) (refusals []Problem) {
-	nodes := slices.DeleteFunc(slices.Clone(p.Nodes), func(n Node) bool { return n.Err != nil || p.IsNew(n.ID) })
+	nodes := p.validated()
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -25,8 +25,9 @@ func (r *Rollout) skippedSteps(ctx context.Context, p *Plan) (refusals []Problem
 		knowsNewToken := func(n Node) bool { return !n.replacesToken(c) }
 		if !slices.ContainsFunc(nodes, knowsNewToken) {
 			refusals = append(refusals, Problem{
-				Message: "a step of rotate-token was skipped: the nodes never received the new token of " + c.Name,
-				Hint:    "They would reject its clients until these have the new token.\n" + override,
+				Message: "the nodes never received the new token of " + c.Name +
+					": a step of rotate-token was skipped, or the client was removed and added again",
+				Hint: "They would reject its clients until these have the new token.\n" + override,
 			})
 		}
 	}

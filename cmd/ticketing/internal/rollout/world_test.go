@@ -35,6 +35,8 @@ type world struct {
 	leader    string
 	turnUntil time.Time
 	changes   []string // such as "update a", in their order
+	// open are the leader's client connections.
+	open []Connection
 	// after is called after each request. Its error replaces the answer.
 	after func() error
 }
@@ -47,6 +49,7 @@ type fakeNode struct {
 	wanted   string
 	token    string
 	oldCA    bool
+	revoked  bool // the token with the name old
 	rejects  bool
 	restarts int
 }
@@ -62,6 +65,7 @@ type files struct {
 	Bundle
 	setting string // "bad" lets no node start
 	token   string // of the client app
+	revokes bool   // the token with the name old
 }
 
 var errDown = errors.New("connection refused")
@@ -223,6 +227,9 @@ func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan api.Bu
 			plan.Added = []api.BundleCredential{{Kind: api.ClientCredential, Name: "app"}}
 			plan.Revoked = plan.Added
 		}
+		if f.revokes && !n.revoked {
+			plan.Revoked = []api.BundleCredential{{Kind: api.ClientCredential, Name: "old"}}
+		}
 		if n.oldCA {
 			plan.Files = []string{serverCertificate}
 		}
@@ -263,6 +270,10 @@ func (o operator) Members(ctx context.Context) ([]api.Member, error) {
 		return nil, err
 	}
 	return list, nil
+}
+
+func (o operator) Connections(context.Context) ([]Connection, bool) {
+	return slices.Clone(o.open), true
 }
 
 func (o operator) TakeTurn(ctx context.Context, id string) error {
