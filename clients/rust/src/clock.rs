@@ -36,7 +36,7 @@ impl Moment {
 /// still, and the timers' clock decides.
 fn awake() -> Duration {
     #[cfg(test)]
-    return system() + tests::SLEPT.get();
+    return tests::awake();
     #[cfg(not(test))]
     system()
 }
@@ -58,10 +58,23 @@ fn system() -> Duration {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use std::{cell::Cell, time::Duration};
+    use std::{cell::Cell, sync::LazyLock, time::Duration};
+    use tokio::time::Instant;
 
     thread_local! {
         /// How long the machine has slept, as far as the tests of this thread are concerned.
         pub static SLEPT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    }
+
+    /// The second clock of the tests. It follows their fake timers, so that a slow machine doesn't look like sleep.
+    pub fn awake() -> Duration {
+        static BOOT: LazyLock<Instant> = LazyLock::new(|| (std::time::Instant::now() - Duration::from_secs(60)).into());
+        BOOT.elapsed() + SLEPT.get()
+    }
+
+    #[test]
+    fn the_clock_of_the_system_runs_where_there_is_one() {
+        let exists = cfg!(any(target_os = "linux", target_os = "android", target_vendor = "apple"));
+        assert_eq!(!super::system().is_zero(), exists);
     }
 }
