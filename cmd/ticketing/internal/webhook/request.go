@@ -64,7 +64,7 @@ func post(ctx context.Context, transport http.RoundTripper, address string, body
 func withoutHost(err error, host string) error {
 	text := err.Error()
 	if host != "" && strings.Contains(text, host) {
-		text = strings.ReplaceAll(text, host, "***") + " (the host is hidden, because the URL is a secret)"
+		text = strings.ReplaceAll(text, host, "***") + " (the host is hidden, because the URL is confidential)"
 	}
 	return errors.New(text)
 }
