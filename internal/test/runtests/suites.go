@@ -44,7 +44,7 @@ var needs = map[string]string{
 	"core/internal/lint":        "shellcheck",
 	"core/node":                 "python3-venv",
 	"dashboards":                "prometheus, npm",
-	"deploy":                    "cargo",
+	"deploy":                    "cargo, shellcheck",
 	"deploy/packaging":          "root, podman, runc, gcc",
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
 	"internal/test/librarytest": "a JDK, Maven, cargo, PostgreSQL, MariaDB",
