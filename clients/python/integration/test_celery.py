@@ -3,6 +3,7 @@
 import runpy
 from contextlib import closing
 from datetime import UTC, datetime
+from functools import partial
 from unittest import mock
 
 import pytest
@@ -17,7 +18,7 @@ from ticketing_locks import LockLost, Stopped
 @pytest.fixture(scope="module")
 def worker(locks, tmp_path_factory):
     directory = tmp_path_factory.mktemp("celery")
-    for name in ("queue", "results"):
+    for name in ("outbox", "queue", "results"):
         (directory / name).mkdir()
     noon = f"Etc/GMT{datetime.now(UTC).hour - 12:+}"  # so that the day doesn't end during the test
     with (
@@ -27,8 +28,16 @@ def worker(locks, tmp_path_factory):
         worker.run("celery --app celery_tasks worker --pool prefork --concurrency 3 --without-mingle --without-gossip")
         with mock.patch.dict("os.environ", APP_DIRECTORY=str(directory)):
             client = Celery(config_source=runpy.run_path(APPS / "celeryconfig.py"))
-        worker.db, worker.send = db, lambda name, *args: client.send_task(f"celery_tasks.{name}", args)
+        worker.db, worker.send = db, partial(send, client, directory)
         yield worker
+
+
+def send(client, directory, name, *args):
+    """Queue a task. The broker doesn't write its files atomically, and a worker that reads an empty one exits."""
+    task = client.send_task(f"celery_tasks.{name}", args)
+    for message in (directory / "outbox").iterdir():
+        message.rename(directory / "queue" / message.name)
+    return task
 
 
 def result(task):

@@ -7,7 +7,7 @@ _directory = os.environ["APP_DIRECTORY"]
 broker_url = "filesystem://"
 broker_transport_options = {
     "data_folder_in": f"{_directory}/queue",
-    "data_folder_out": f"{_directory}/queue",
+    "data_folder_out": f"{_directory}/outbox",  # the test moves each complete message to the queue
     "control_folder": f"{_directory}/control",
     "polling_interval": 0.05,
 }
