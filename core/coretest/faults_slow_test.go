@@ -36,7 +36,7 @@ func TestAKilledLeaderIsReplacedOnSlowDisks(t *testing.T) {
 				inClusterWith(t, Config{Nodes: nodes, Timers: replica.DefaultTimers()}, func(t *testing.T, c *Cluster) {
 					slowAll(c, sync)
 					for range 3 {
-						t.Log("slow:", timeFailOver(t, c, 30*time.Second))
+						t.Log("slow:", timeFailOver(t, c, time.Minute)) // each split vote costs another timeout
 					}
 					slowAll(c, 0)
 					t.Log("fast:", timeFailOver(t, c, 4*time.Second)) // an adapted timeout would be 5 s
