@@ -56,7 +56,8 @@ func (m *machine) signIn() (cookies string) {
 	m.t.Helper()
 	var code string
 	m.await("a code on the screen", func() bool {
-		found := regexp.MustCompile(`with the code ([A-Z2-7]{4}-[A-Z2-7]{4})`).FindAllStringSubmatch(m.screen.text(), -1)
+		boots := strings.Split(m.screen.text(), "BdsDxe: starting") // from the firmware; a restart ends all codes
+		found := regexp.MustCompile(`with the code ([A-Z2-7]{4}-[A-Z2-7]{4})`).FindAllStringSubmatch(boots[len(boots)-1], -1)
 		if found == nil {
 			return false
 		}
