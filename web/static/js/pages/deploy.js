@@ -17,13 +17,15 @@ const pause = 250;
 /**
  * Lets the server check a spec, shortly after its last change.
  * @param {import('../deploy/spec.js').Spec} spec
+ * @param {boolean} allowed whether the user may use the generator
  * @returns {{preview: Preview | null, problem: Problem | null, checking: boolean}}
  */
-function useCheck(spec) {
+function useCheck(spec, allowed) {
   const [state, setState] = useState({ preview: /** @type {Preview | null} */ (null), problem: /** @type {Problem | null} */ (null), of: /** @type {any} */ (null) });
   const newest = useRef(spec);
   newest.current = spec;
   useEffect(() => {
+    if (!allowed) return undefined;
     const timer = setTimeout(async () => {
       try {
         const preview = await post('/deploy/check', { spec: lean(spec) });
@@ -34,7 +36,7 @@ function useCheck(spec) {
       }
     }, pause);
     return () => clearTimeout(timer);
-  }, [spec]);
+  }, [spec, allowed]);
   return { preview: state.preview, problem: state.problem, checking: state.of !== spec };
 }
 
@@ -44,10 +46,15 @@ export function Deploy({ alone = false }) {
   const [spec, setSpec] = useState(() => (given && decode(given)) || initialSpec());
   const [dialog, setDialog] = useState('');
   const [made, setMade] = useState(false);
-  const { preview, problem, checking } = useCheck(spec);
-  useEffect(() => replaceParams('/deploy', { spec: encode(spec) }), [spec]);
+  const allowed = alone || hasRole('admin');
+  const { preview, problem, checking } = useCheck(spec, allowed);
+  useEffect(() => {
+    // An effect runs after the next frame. It must not bring back a user who has left by then.
+    const isOpen = alone || location.hash.startsWith('#/deploy');
+    if (isOpen) replaceParams('/deploy', { spec: encode(spec) });
+  }, [spec]);
   useEffect(() => { if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true); }, []);
-  if (!alone && !hasRole('admin')) return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/><div class="banner" role="alert">Only users with the role admin can create keys and tokens.</div>`;
+  if (!allowed) return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/><div class="banner" role="alert">Only users with the role admin can create keys and tokens.</div>`;
 
   const set = (/** @type {object} */ change) => setSpec((s) => ({ ...s, ...change }));
   const faults = preview?.faults ?? [];
