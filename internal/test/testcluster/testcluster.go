@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -251,18 +250,19 @@ func run(t testing.TB, name string, cmd *exec.Cmd) {
 	})
 }
 
-// usedPorts are never returned again, because their servers may be down or not yet up.
-var usedPorts sync.Map
-
 // FreeAddr returns an unused address on loopback.
 func FreeAddr(t testing.TB) string { return loopback(freePort(t)) }
 
+// freePort returns a TCP port that stays reserved while its server is down or not yet up. The UDP port with the same
+// number is the reservation, so it also holds against the tests in other processes.
 func freePort(t testing.TB) int {
 	for range highestPort - lowestPort {
 		port := lowestPort + rand.IntN(highestPort-lowestPort)
-		if _, used := usedPorts.LoadOrStore(port, true); used {
+		reservation, err := net.ListenPacket("udp", loopback(port))
+		if err != nil {
 			continue
 		}
+		t.Cleanup(func() { reservation.Close() })
 		if listener, err := net.Listen("tcp", loopback(port)); err == nil {
 			listener.Close()
 			return port
