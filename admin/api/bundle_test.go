@@ -74,7 +74,7 @@ func TestRestartKeepsTheMajority(t *testing.T) {
 		"healthy healthy":                 false,
 		"healthy healthy healthy":         true,
 		"healthy healthy unreachable":     false,
-		"healthy unreachable unreachable": true, // there is no majority to lose
+		"healthy unreachable unreachable": true, // the majority is already lost
 		"behind healthy healthy":          true,
 	} {
 		var members []Member

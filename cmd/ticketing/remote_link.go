@@ -85,7 +85,7 @@ func overOwnLink(ctx context.Context, p *program, cfg *config.Config) (*remote, 
 		return nil, err
 	}
 	r.ownNode = one.NodeID
-	_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // without a port, there is no socket
+	_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // an empty port matches no socket
 	local := &localServer{p: p, port: port}
 	r.addNodes(targetsOf(cfg), func(ctx context.Context, addr, id string) (net.Conn, error) {
 		c, err := dial(ctx, addr, id)

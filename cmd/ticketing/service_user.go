@@ -33,7 +33,7 @@ func loadAsService(p *program, sources config.Sources, name string) (*nodeconfig
 
 	account, err := user.Lookup(cmp.Or(name, serviceUser))
 	if err != nil && !chosen {
-		return loaded, nil // there is no service
+		return loaded, nil // the service is not installed
 	}
 	var theirs *nodeconfig.Loaded
 	var loadErr error
