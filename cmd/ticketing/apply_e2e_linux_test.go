@@ -228,6 +228,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.exits(0, `sed -i '/^http_port/d' locks/cluster.toml; ticketing generate render locks --apply`, "done: the node has revision 3")
 
 	t.Log("one node grows to three")
+	h.run("ssh root@a cp -a /etc/ticketing /etc/first-files")
 	h.run("ticketing generate add-node locks --id b --host b; ticketing generate add-node locks --id c --host c")
 	install("b")
 	h.exits(exitRefused, "ticketing apply locks", "installed as a cluster of one")
@@ -235,6 +236,13 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.exits(exitDegraded, "ticketing apply locks", "No member is changed until this new node runs")
 	install("c")
 	h.exits(0, "ticketing apply locks", "promoted node b", "promoted node c")
+
+	t.Log("its first files start no second cluster on an empty machine")
+	h.run("ssh root@a systemctl stop ticketing")
+	h.exits(exitError, "ssh root@a ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/empty-disk",
+		"its data is missing: reported by")
+	h.run("ssh root@a systemctl start ticketing")
+	h.eventually("ssh root@a ticketing status --can-restart", "")
 
 	t.Log("a node misses a change")
 	h.run("cp -a locks outdated; ssh root@c systemctl stop ticketing")

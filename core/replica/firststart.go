@@ -67,6 +67,11 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if r.hadState() {
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)
 	}
+	if r.foundsAlone() {
+		if err := g.listenForCluster(); err != nil {
+			return err
+		}
+	}
 	began := time.Now()
 	reminded := began.Add(askGrace - askReminder)
 	for {
@@ -106,6 +111,18 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			return errStopped
 		}
 	}
+}
+
+// foundsAlone reports whether this node would start a cluster without asking anybody, although others may call it.
+func (r *Replica) foundsAlone() bool {
+	members := r.opts.Members
+	listsOnlyItself := len(members) == 1 && members[0].ID == r.opts.NodeID
+	return listsOnlyItself && !r.opts.Single
+}
+
+// emptied returns the error for a node without data that another one knows as a voter.
+func (r *Replica) emptied(reporter string) error {
+	return fmt.Errorf("%w: reported by %s; remove %q from the cluster, then add this node with a new ID", ErrEmptied, reporter, r.opts.NodeID)
 }
 
 // setWaiting sets what the first start is waiting for, for Status.
@@ -169,7 +186,7 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		// one may be down by now, and the cluster may need this node's vote.
 		return stepBootstrap, nil
 	case countedBy != "":
-		return stepWait, fmt.Errorf("%w: reported by %s; remove %q from the cluster, then add this node with a new ID", ErrEmptied, countedBy, self)
+		return stepWait, r.emptied(countedBy)
 	case !prepared && (2*notVoter > len(answers) || quorumAnswered(answers) || len(answers) == 0 && !listed):
 		// If this node had been made a voter, one member of any majority would know it.
 		return stepJoin, nil

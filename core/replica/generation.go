@@ -148,7 +148,7 @@ func (g *generation) open() error {
 	g.log = &parallelLog{
 		LogStore: recent, leads: g.leadsOthers, stalled: func() { g.fail(errStalled) }, stop: g.stop,
 	}
-	if g.transport, err = g.openTransport(); err != nil {
+	if g.transport, err = g.openTransport(g); err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
 	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
@@ -189,14 +189,14 @@ func (g *generation) stableFailed(err error) {
 	}
 }
 
-func (g *generation) openTransport() (Transport, error) {
+func (g *generation) openTransport(guard Guard) (Transport, error) {
 	if g.r.opts.Transport != nil {
-		return g.r.opts.Transport(g)
+		return g.r.opts.Transport(guard)
 	}
 	if g.r.opts.Single {
 		return newSingleTransport(), nil
 	}
-	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, g, newRaftLogger(g.r.log)), nil
+	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, guard, newRaftLogger(g.r.log)), nil
 }
 
 // MayVote implements Guard: a node without a configuration or an intact tail may not vote.
