@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/core/loopback"
 )
 
 // checkNodes compares the nodes of a Spec with those that the bundle has and had. Only the node with the
@@ -28,10 +30,11 @@ func (m *manifest) checkNodes(s *Spec, removing string) (faults Faults) {
 	return faults
 }
 
-// errSecondCluster means that a removal leaves only nodes that may never have joined the cluster.
-var errSecondCluster = errors.New("the remaining nodes could start a second cluster, which would grant the same locks")
+// errSecondCluster means that a change leaves only nodes that may never have joined the cluster.
+var errSecondCluster = errors.New("the nodes of the changed bundle could start a second cluster, which would grant the same locks")
 
-// trackNewcomers updates the list of nodes that were added after the first render, and may not have joined.
+// trackNewcomers updates the list of nodes that may not have joined: those that were added after the first render,
+// or got other hosts. The generator can't tell a new name from a new machine.
 //
 // Nodes without data start a new cluster if all their listed members are without data. So each bundle must list a
 // node that is known to have joined. Only the operator can know that of a newcomer.
@@ -43,7 +46,7 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	var earlier, added []string
 	for _, n := range m.s.Nodes {
 		switch {
-		case m.before.Cluster.index(n.ID) < 0:
+		case m.before.Cluster.index(n.ID) < 0, m.moved(n):
 			added = append(added, n.ID)
 		case slices.Contains(m.before.Newcomers, n.ID):
 			earlier = append(earlier, n.ID)
@@ -54,30 +57,35 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	switch {
 	case !onlyNewcomers:
 		m.newcomers = slices.Concat(earlier, added)
-	case !confirmed && earlier == nil:
-		return fmt.Errorf("%w. Add the new node without --replace, follow the steps, and then remove %[2]s. "+
-			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
-			errSecondCluster, m.change.remove)
 	case !confirmed:
-		return fmt.Errorf(`%w. When "ticketing status" lists %s as voting, repeat this with --confirm-members`,
-			errSecondCluster, strings.Join(earlier, " and "))
+		return fmt.Errorf("%w. %s", errSecondCluster, m.howToConfirm(earlier))
 	case earlier != nil:
 		m.newcomers = added
 	}
 	return nil
 }
 
-// noteMove adds a note if all nodes get other hosts at once. The generator can't tell new names from new machines.
-func (m *maker) noteMove() {
-	moved := 0
-	for _, n := range m.before.Cluster.Nodes {
-		i := m.s.index(n.ID)
-		if i >= 0 && len(n.Hosts) > 0 && !slices.Contains(m.s.Nodes[i].Hosts, n.Hosts[0]) {
-			moved++
-		}
+// moved reports whether a node of the earlier bundle no longer has the host under which it was reached.
+// A loopback address doesn't count: it is the default of a new file, which operators then edit.
+func (m *maker) moved(n Node) bool {
+	i := m.before.Cluster.index(n.ID)
+	if i < 0 {
+		return false
 	}
-	if moved > 0 && moved == len(m.before.Cluster.Nodes) {
-		m.out.Notes = append(m.out.Notes, Note{"hosts", "all nodes have other hosts. If these are other machines, stop the nodes and move their data. " +
-			"Nodes without data start a second cluster, which grants the same locks. To move without a pause, use ticketing generate add-node"})
+	hosts := m.before.Cluster.Nodes[i].Hosts
+	wasReachable := len(hosts) > 0 && !loopback.Is(hosts[0])
+	return wasReachable && !slices.Contains(n.Hosts, hosts[0])
+}
+
+// howToConfirm says what to do about errSecondCluster. earlier has the newcomers of previous changes.
+func (m *maker) howToConfirm(earlier []string) string {
+	switch {
+	case m.change.remove == "":
+		return "Each node is new or has another host. If the machines are the same, if they get the data of the stopped nodes, or if the cluster " +
+			"has never run, use ticketing generate render with --confirm-members. To move without a pause, use ticketing generate add-node"
+	case earlier == nil:
+		return fmt.Sprintf("Add the new node without --replace, follow the steps, and then remove %[1]s. "+
+			"If %[1]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster", m.change.remove)
 	}
+	return fmt.Sprintf(`When "ticketing status" lists %s as voting, repeat this with --confirm-members`, strings.Join(earlier, " and "))
 }

@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -71,13 +70,53 @@ func TestTheOnlyNodeIsInstalledAgainBeforeOthersJoin(t *testing.T) {
 	}
 }
 
-func TestOtherHostsForAllNodesGetAWarning(t *testing.T) {
-	b, s := render(t, specOf("abc"), Options{}), specOf("abc")
-	for i := range s.Nodes {
-		s.Nodes[i].Hosts = []string{s.Nodes[i].ID + ".new.example.com"}
-		notes := fmt.Sprint(render(t, s, Options{Keep: b}).Notes)
-		if isLast := i == len(s.Nodes)-1; strings.Contains(notes, "second cluster") != isLast {
-			t.Errorf("%d nodes have moved: got %s", i+1, notes)
+// Machines with other names may be new ones. Without data, they would start a cluster beside the running one.
+func TestMovingTheLastNodeNeedsAConfirmation(t *testing.T) {
+	// move gives the nodes with these IDs other hosts.
+	move := func(b *Bundle, ids, domain string, confirmed bool) (*Bundle, error) {
+		s := specIn(t, b)
+		for i, n := range s.Nodes {
+			if strings.Contains(ids, n.ID) {
+				s.Nodes[i].Hosts = []string{n.ID + "." + domain}
+			}
+		}
+		return Render(s, Options{Now: testTime, Keep: b, MembersConfirmed: confirmed})
+	}
+
+	for name, moves := range map[string][]string{"at once": {"abc"}, "one by one": {"a", "b", "c"}} {
+		b, last := render(t, specOf("abc"), Options{}), moves[len(moves)-1]
+		var err error
+		for _, ids := range moves[:len(moves)-1] {
+			if b, err = move(b, ids, "new.example.com", false); err != nil {
+				t.Fatalf("%s: moving %s: %v", name, ids, err)
+			}
+		}
+
+		_, err = move(b, last, "new.example.com", false)
+		if !errors.Is(err, errSecondCluster) || !strings.Contains(err.Error(), "generate render with --confirm-members") {
+			t.Fatalf("%s: got %v", name, err)
+		}
+		if b, err = move(b, last, "new.example.com", true); err != nil {
+			t.Fatalf("%s: confirmed: %v", name, err)
+		}
+		if _, err = move(b, "a", "newer.example.com", false); err != nil {
+			t.Errorf("%s: one more move: %v", name, err)
+		}
+	}
+}
+
+func TestHostsThatLeaveNoClusterBehindNeedNoConfirmation(t *testing.T) {
+	for name, test := range map[string]struct{ before, after []string }{
+		"the default of a new file is replaced": {[]string{"127.0.0.1"}, []string{"a.example.com"}},
+		"the machine gets another first name":   {[]string{"a.example.com"}, []string{"locks.example.com", "a.example.com"}},
+	} {
+		s := specOf("a")
+		s.Nodes[0].Hosts = test.before
+		b := render(t, s, Options{})
+
+		s.Nodes[0].Hosts = test.after
+		if _, err := Render(s, Options{Now: testTime, Keep: b}); err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

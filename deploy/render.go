@@ -31,8 +31,8 @@ type Options struct {
 	CAKeys string
 	// WebhookURL becomes the bundle's file webhook-url, if it is set.
 	WebhookURL string
-	// MembersConfirmed allows the removal of the last node that is known to have joined the cluster. It
-	// states that the nodes that were added earlier are voters, or that the old cluster is lost for good.
+	// MembersConfirmed allows the last node that is known to have joined the cluster to leave or to get other
+	// hosts. It states that the nodes of the bundle have the cluster's data, or that no old cluster runs.
 	MembersConfirmed bool
 
 	change change
@@ -87,7 +87,6 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	}
 	m.revision = m.lastRevision()
 	m.noteRemoved()
-	m.noteMove()
 	for _, step := range []func() error{
 		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.withdrawOperators, m.webhook, m.oidc,
 		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,

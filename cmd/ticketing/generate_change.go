@@ -44,7 +44,7 @@ It needs the CA keys: in the bundle, or in the directory of --ca-keys.`,
 }
 
 func confirmMembersFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("confirm-members", false, "confirm that the nodes added earlier are voters, or that the old cluster is lost")
+	return cmd.Flags().Bool("confirm-members", false, "confirm that new or moved nodes have the cluster's data, or that no old cluster runs")
 }
 
 func newGenerateRemoveNode(p *program) *cobra.Command {
@@ -67,9 +67,9 @@ func newGenerateRenew(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "renew DIR",
 		Short: "Renew the certificates of nodes, clients and operators",
-		Long: `Creates new certificates and keys for nodes, clients and operators. They are valid for a
-year. The CAs stay the same, so old and new certificates work side by side, and you can replace
-them one after the other without an interruption.
+		Long: `Creates new certificates and keys for nodes, clients and operators. They are valid for five
+years by default. The CAs stay the same, so old and new certificates work side by side, and you can
+replace them one after the other without an interruption.
 
 It needs the CA keys: in the bundle, or in the directory of --ca-keys.`,
 		Example: "  ticketing generate renew orders --ca-keys /media/safe/orders",

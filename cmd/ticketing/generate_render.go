@@ -20,6 +20,7 @@ import (
 func newGenerateRender(p *program) *cobra.Command {
 	var out string
 	var f changeFlags
+	var confirmed *bool
 	cmd := &cobra.Command{
 		Use:   "render DIR|FILE",
 		Short: "Update a bundle after an edit, or create one from a cluster.toml",
@@ -35,12 +36,13 @@ in the bundle is refused.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			source, err := readSpec(args[0])
 			if err == nil {
-				err = render(cmd.Context(), p, source, out, &f)
+				err = render(cmd.Context(), p, source, out, *confirmed, &f)
 			}
 			return generateFault(source.file, err)
 		},
 	}
 	textVar(cmd.Flags(), &out, "out", "DIR", "directory of the bundle: new, empty, or an earlier bundle of this cluster")
+	confirmed = confirmMembersFlag(cmd)
 	f.register(cmd)
 	return cmd
 }
@@ -83,7 +85,7 @@ func (s specSource) update(b *deploy.Bundle, dir string, o deploy.Options) (depl
 }
 
 // render creates or updates a bundle, and prints the next steps. out may be empty.
-func render(ctx context.Context, p *program, source specSource, out string, f *changeFlags) error {
+func render(ctx context.Context, p *program, source specSource, out string, confirmed bool, f *changeFlags) error {
 	if _, err := source.spec.Check(); err != nil {
 		return err // check this before dir, which may contain the name from the spec
 	}
@@ -92,6 +94,7 @@ func render(ctx context.Context, p *program, source specSource, out string, f *c
 	if err != nil {
 		return err
 	}
+	o.MembersConfirmed = confirmed
 
 	kept, err := deploy.Load(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -64,6 +64,29 @@ func (g *generated) golden(name string, results ...result) {
 	golden(g.t, "generate/"+name, machineText.ReplaceAllString(got, "…"))
 }
 
+func TestRenderMovesAllNodesOnlyWithAConfirmation(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @locks --host old.example.com --target systemd")
+	moved := strings.ReplaceAll(g.read("locks/cluster.toml"), "old.example.com", "new.example.com")
+	if err := os.WriteFile(g.path("locks/cluster.toml"), []byte(moved), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, line := range []string{"render @locks", "add-client @locks web"} {
+		if r := g.run(line); r.code != exitError || !strings.Contains(r.stderr, "generate render with --confirm-members") {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+	if strings.Contains(g.read("locks/clients/app/client.json"), "new.example.com") {
+		t.Error("a refused change has reached the clients")
+	}
+
+	g.mustRun("render @locks --confirm-members")
+	if !strings.Contains(g.read("locks/clients/app/client.json"), "new.example.com") {
+		t.Error("the confirmed change has not reached the clients")
+	}
+}
+
 // Runs all generate commands on one bundle and compares their output.
 func TestGenerate(t *testing.T) {
 	g := &generated{t, t.TempDir()}
