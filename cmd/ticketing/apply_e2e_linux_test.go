@@ -272,6 +272,15 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 		}
 	}
 
+	t.Log("the first files wait, when the others no longer trust them")
+	h.run("ssh root@a systemctl stop ticketing")
+	out, _ := h.try("ssh root@a timeout 6 ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/new-disk")
+	if !strings.Contains(out, "keeps calling this address") || strings.Contains(out, "bootstrapped") {
+		t.Errorf("the node doesn't wait:\n%s", out)
+	}
+	h.run("ssh root@a systemctl start ticketing")
+	h.eventually("ssh root@a ticketing status --can-restart", "")
+
 	t.Log("a former admin")
 	const asEve = " --cert eve/operator.pem --key eve/operator-key.pem"
 	h.run("ticketing generate add-admin locks eve --role admin; cp -a locks/admins/eve eve; ticketing apply locks" + asEve)

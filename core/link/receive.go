@@ -65,8 +65,12 @@ func (l *Link) receive(c *Conn) {
 	c.raw.SetDeadline(time.Now().Add(HandshakeTimeout))
 	if err := l.serverHandshake(c); err != nil {
 		c.abort()
+		why := reasonOf(err)
+		if why == reasonRefused || why == reasonWrongNode {
+			l.mismatches.Add(1)
+		}
 		if l.ctx.Err() == nil {
-			l.log.refused(c.raw.RemoteAddr(), reasonOf(err), err)
+			l.log.refused(c.raw.RemoteAddr(), why, err)
 		}
 		return
 	}
@@ -74,6 +78,10 @@ func (l *Link) receive(c *Conn) {
 	l.cfg.Logger.Debug("cluster connection accepted", "type", c.kind.String(), "peer", c.peer.String(), "remote", c.raw.RemoteAddr())
 	l.deliver(c)
 }
+
+// Mismatches returns how many incoming handshakes ended in a refusal, for example because the caller doesn't trust this node
+// or wants another one. Port scans and checks of the port don't count. The callers are not authenticated.
+func (l *Link) Mismatches() uint64 { return l.mismatches.Load() }
 
 // serverHandshake does the listening side's part of the handshake. Its error is for this node's
 // log. The other side only gets an answer code.

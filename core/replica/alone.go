@@ -18,35 +18,54 @@ import (
 // TCP repeats its first packet after one and after three seconds.
 const redialGap = 2 * time.Second
 
-var errListening = errors.New("checking that no running cluster has this node as a member")
+var errCalled = errors.New("another cluster keeps calling this address, with other certificates or for another node. " +
+	"If that is this node's cluster, install its newest files; otherwise stop it or remove the address from it")
 
 // listenTime covers redialGap, and the longest pause between the requests of a leader or a candidate.
 func (t Timers) listenTime() time.Duration { return redialGap + 2*max(t.Heartbeat, t.Election) }
 
-// listenForCluster returns ErrEmptied if another node sends a raft request within listenTime.
+// listenForCluster returns when nobody has called for listenTime.
 //
-// It records that this node had state. The calls end when an operator removes the node, and a supervisor
-// may still restart it then.
-func (g *generation) listenForCluster() error {
+// After a raft request it returns ErrEmptied, and records that this node had state. The calls end when an
+// operator removes the node, and a supervisor may still restart it then.
+//
+// A caller that refuses this node may be its cluster too, with a new CA or a successor at this address. But it
+// is not authenticated, so it only makes the node wait.
+func (g *generation) listenForCluster() (err error) {
 	r := g.r
 	transport, err := g.openTransport(listener{})
 	if err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
-	r.setWaiting(errListening)
-	defer r.setWaiting(nil)
+	defer func() { err = errors.Join(err, transport.Close()) }()
 
-	select {
-	case rpc := <-transport.Consumer():
-		rpc.Respond(nil, ErrEmptied)
-		caller := rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID
-		errNote := r.updateNote(func(n *note) { n.HadState = true })
-		return errors.Join(r.emptied(string(caller)), errNote, transport.Close())
-	case <-time.After(r.opts.Timers.listenTime()):
-		return transport.Close()
-	case <-g.stop:
-		return errors.Join(errStopped, transport.Close())
+	for round := 0; ; round++ {
+		refused := r.refusedCalls()
+		select {
+		case rpc := <-transport.Consumer():
+			rpc.Respond(nil, ErrEmptied)
+			caller := rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID
+			return errors.Join(r.emptied(string(caller)), r.recordState())
+		case <-g.stop:
+			return errStopped
+		case <-time.After(r.opts.Timers.listenTime()):
+		}
+
+		if r.refusedCalls() == refused {
+			return nil
+		}
+		r.setWaiting(errCalled)
+		if round == 0 {
+			r.log.Warn("cluster not started yet", "reason", errCalled)
+		}
 	}
+}
+
+func (r *Replica) refusedCalls() uint64 {
+	if r.opts.Link == nil {
+		return 0
+	}
+	return r.opts.Link.Mismatches()
 }
 
 // listener is the Guard of listenForCluster. It lets all requests through, and none of them reaches raft.

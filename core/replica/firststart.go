@@ -17,13 +17,16 @@ import (
 )
 
 // Storage is what a node has on disk.
+//
+// Other nodes start a cluster with one that is Empty or Prepared. So a node reports those only while it has seen
+// that its stores are empty, and raft doesn't run. Opening a long log takes time, and the others ask meanwhile.
 type Storage string
 
 // The kinds of storage.
 const (
 	Empty    Storage = "empty"    // a new node: neither of the following
-	Prepared Storage = "prepared" // a note that all members were ready for the first start
-	HasState Storage = "state"    // a log or a snapshot
+	Prepared Storage = "prepared" // a note that the configured members were all ready for the first start
+	HasState Storage = "state"    // a log or a snapshot, or it may have one
 )
 
 const (
@@ -72,6 +75,10 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			return err
 		}
 	}
+
+	r.setStorage(r.storageWithoutState())
+	defer r.setStorage(HasState)
+
 	began := time.Now()
 	reminded := began.Add(askGrace - askReminder)
 	for {
@@ -98,6 +105,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			}
 			return r.recordState()
 		case step == stepJoin:
+			if err := r.unprepare(); err != nil {
+				return err
+			}
 			r.log.Info("waiting to be added to the cluster (ticketing members add)")
 			return g.outwaitDiscarded(began)
 		}
@@ -173,7 +183,7 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		case len(a.status.Voters) > 0:
 			started, notVoter = started+1, notVoter+1
 		case a.status.Storage == HasState:
-			waiting = append(waiting, fmt.Sprintf("%s: not in a cluster yet", a.member.ID))
+			waiting = append(waiting, fmt.Sprintf("%s: still starting, or not in a cluster yet", a.member.ID))
 		case listed && a.status.List != list:
 			waiting = append(waiting, fmt.Sprintf("%s: its cluster.members differs from this node's", a.member.ID))
 		case a.status.Storage == Empty:
@@ -187,14 +197,15 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		return stepBootstrap, nil
 	case countedBy != "":
 		return stepWait, r.emptied(countedBy)
-	case !prepared && (2*notVoter > len(answers) || quorumAnswered(answers) || len(answers) == 0 && !listed):
+	case 2*notVoter > len(answers) || quorumAnswered(answers) || len(answers) == 0 && !listed:
 		// If this node had been made a voter, one member of any majority would know it.
 		return stepJoin, nil
 	case len(waiting) > 0:
 		return stepWait, errors.New(strings.Join(waiting, "; "))
 	case !listed:
 		return stepWait, errors.New("this node is not in cluster.members, so it cannot start the cluster")
-	case !prepared && started > 0:
+	case started > 0:
+		// A cluster runs without this node. Even a prepared node must not start another.
 		return stepWait, errors.New("a majority of the members must report whether this node is a voter")
 	case !prepared:
 		if err := r.checkCanRecover(answers); err != nil {
@@ -247,9 +258,21 @@ func (r *Replica) prepare() error {
 	return nil
 }
 
+// unprepare withdraws that record, because this node joins a cluster that has started without it.
+func (r *Replica) unprepare() error {
+	return r.updateNote(func(n *note) { n.Prepared = "" })
+}
+
+// storageWithoutState returns what a node reports whose stores are empty.
+func (r *Replica) storageWithoutState() Storage {
+	if r.prepared() == listDigest(r.opts.Members) {
+		return Prepared
+	}
+	return Empty
+}
+
 // recordState records durably that this node has state.
 func (r *Replica) recordState() error {
-	r.setStorage(HasState)
 	return r.updateNote(func(n *note) { n.HadState = true })
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // memoryNotes keeps a note in memory.
@@ -80,6 +81,8 @@ func TestFirstStartDecision(t *testing.T) {
 		{name: "prepared, the others have started", prepared: true, b: withA, c: withA, want: stepBootstrap},
 		{name: "prepared, one has started and one is unreachable", prepared: true, b: empty, bErr: down, c: withA, want: stepBootstrap},
 		{name: "prepared, one is in a cluster without it and one is unreachable", prepared: true, b: empty, bErr: down, c: withoutA, want: stepWait},
+		{name: "prepared, but one is in a cluster without it", prepared: true, b: prepared, c: withoutA, want: stepWait},
+		{name: "prepared, but a cluster serves without it", prepared: true, b: prepared, c: Status{Role: Leader, Ready: true, Voters: []string{"c"}}, want: stepJoin},
 		{name: "voter without data", b: withA, c: withA, want: stepWait, emptied: true},
 		{name: "voter without data, one is unreachable", b: empty, bErr: down, c: withA, want: stepWait, emptied: true},
 		{name: "voter without data, b has an old configuration", b: withoutA, c: withA, want: stepWait, emptied: true},
@@ -169,4 +172,50 @@ func TestDataDirectoryIsLocked(t *testing.T) {
 		t.Fatal(err)
 	}
 	second.Close(context.Background())
+}
+
+// slowToOpen lets a node take a minute to open the stores of another, whose notes it has too.
+func slowToOpen(old *meshNode) func(*Options) {
+	return func(o *Options) {
+		o.Notes = old.notes
+		o.Stores = func() (*Stores, error) {
+			time.Sleep(time.Minute)
+			return old.opts.Stores()
+		}
+	}
+}
+
+// The only node restarts with the list of three, while the two new ones start.
+func TestNewNodesStartNoClusterWithOneThatOpensItsLog(t *testing.T) {
+	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
+		old := m.leader(t)
+		old.end(t)
+		members := []Member{meshMember("a"), meshMember("b"), meshMember("c")}
+		first := m.start(t, members[0], members, slowToOpen(old))
+		added := []*meshNode{m.start(t, members[1], members, nil), m.start(t, members[2], members, nil)}
+		time.Sleep(2 * time.Minute)
+
+		for _, n := range added {
+			if st := n.Status(); st.Role != Waiting || len(st.Voters) > 0 {
+				t.Errorf("%s is %s in a cluster of %v", n.opts.NodeID, st.Role, st.Voters)
+			}
+		}
+		if !first.serving.Load() {
+			t.Errorf("the first node doesn't serve: %+v", first.Status())
+		}
+	})
+}
+
+// All machines restart, and one of them has lost its disk.
+func TestEmptiedVoterIsRecognizedWhileTheOthersOpenTheirLogs(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		m.end(t)
+		a, b, c := m.nodes[0], m.nodes[1], m.nodes[2]
+		m.start(t, a.opts.Self, a.opts.Members, slowToOpen(a))
+		m.start(t, b.opts.Self, b.opts.Members, slowToOpen(b))
+		empty := m.start(t, c.opts.Self, c.opts.Members, nil)
+		time.Sleep(time.Minute)
+
+		wantEmptied(t, empty)
+	})
 }

@@ -82,10 +82,7 @@ func New(o Options) (*Replica, error) {
 	if err != nil {
 		return nil, errors.Join(err, r.unlock())
 	}
-	r.note, r.storage = n, Empty
-	if n.Prepared != "" {
-		r.storage = Prepared
-	}
+	r.note, r.storage = n, HasState
 	if o.Single { // mark the directory: checkUnused rejects one that has files but no note
 		if err := r.updateNote(func(*note) {}); err != nil {
 			return nil, errors.Join(err, r.unlock())
