@@ -3,6 +3,7 @@ package deploy
 import (
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -44,9 +45,12 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	}
 
 	var earlier, added []string
-	for _, n := range m.s.Nodes {
+	anyMoved := false
+	for i, n := range m.s.Nodes {
+		moved := m.moved(i)
+		anyMoved = anyMoved || moved
 		switch {
-		case m.before.Cluster.index(n.ID) < 0, m.moved(n):
+		case m.before.Cluster.index(n.ID) < 0, moved:
 			added = append(added, n.ID)
 		case slices.Contains(m.before.Newcomers, n.ID):
 			earlier = append(earlier, n.ID)
@@ -57,35 +61,37 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	switch {
 	case !onlyNewcomers:
 		m.newcomers = slices.Concat(earlier, added)
+	case !confirmed && anyMoved:
+		return fmt.Errorf("%w. Each node is new or has another address. If the machines are the same, if they get the data of the stopped nodes, "+
+			"or if the cluster has never run, use ticketing generate render with --confirm-members. "+
+			"To move without a pause, undo your edit and use ticketing generate add-node", errSecondCluster)
+	case !confirmed && earlier == nil:
+		return fmt.Errorf("%w. Add the new node without --replace, follow the steps, and then remove %[2]s. "+
+			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
+			errSecondCluster, m.change.remove)
 	case !confirmed:
-		return fmt.Errorf("%w. %s", errSecondCluster, m.howToConfirm(earlier))
+		return fmt.Errorf(`%w. When "ticketing status" lists %s as voting, at the hosts that this bundle has, repeat this with --confirm-members`,
+			errSecondCluster, strings.Join(earlier, " and "))
 	case earlier != nil:
 		m.newcomers = added
 	}
 	return nil
 }
 
-// moved reports whether a node of the earlier bundle no longer has the host under which it was reached.
-// A loopback address doesn't count: it is the default of a new file, which operators then edit.
-func (m *maker) moved(n Node) bool {
-	i := m.before.Cluster.index(n.ID)
-	if i < 0 {
+// moved reports whether the others call node i at another host than in the earlier bundle. A loopback address
+// doesn't count: it is the default of a new file, which operators then edit.
+func (m *maker) moved(i int) bool {
+	was := m.before.Cluster.index(m.s.Nodes[i].ID)
+	if was < 0 || m.before.old { // the preview's manifest has no hosts
 		return false
 	}
-	hosts := m.before.Cluster.Nodes[i].Hosts
-	wasReachable := len(hosts) > 0 && !loopback.Is(hosts[0])
-	return wasReachable && !slices.Contains(n.Hosts, hosts[0])
+	before := m.before.Cluster.raftHost(was)
+	return !loopback.Is(before) && before != m.s.raftHost(i)
 }
 
-// howToConfirm says what to do about errSecondCluster. earlier has the newcomers of previous changes.
-func (m *maker) howToConfirm(earlier []string) string {
-	switch {
-	case m.change.remove == "":
-		return "Each node is new or has another host. If the machines are the same, if they get the data of the stopped nodes, or if the cluster " +
-			"has never run, use ticketing generate render with --confirm-members. To move without a pause, use ticketing generate add-node"
-	case earlier == nil:
-		return fmt.Sprintf("Add the new node without --replace, follow the steps, and then remove %[1]s. "+
-			"If %[1]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster", m.change.remove)
-	}
-	return fmt.Sprintf(`When "ticketing status" lists %s as voting, repeat this with --confirm-members`, strings.Join(earlier, " and "))
+// raftHost returns the host at which the other nodes call node i, in the form for comparisons.
+func (s *Spec) raftHost(i int) string {
+	raft, _, _ := s.addresses(i)
+	host, _, _ := net.SplitHostPort(raft) // addresses has joined it
+	return canonical(host)
 }

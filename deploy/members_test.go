@@ -105,18 +105,28 @@ func TestMovingTheLastNodeNeedsAConfirmation(t *testing.T) {
 	}
 }
 
-func TestHostsThatLeaveNoClusterBehindNeedNoConfirmation(t *testing.T) {
-	for name, test := range map[string]struct{ before, after []string }{
-		"the default of a new file is replaced": {[]string{"127.0.0.1"}, []string{"a.example.com"}},
-		"the machine gets another first name":   {[]string{"a.example.com"}, []string{"locks.example.com", "a.example.com"}},
+func TestOnlyTheHostOfRaftCountsAsAMove(t *testing.T) {
+	hosts := func(names ...string) func(*Spec) { return func(s *Spec) { s.Nodes[0].Hosts = names } }
+	for name, test := range map[string]struct {
+		target        string
+		before, after func(*Spec)
+		moved         bool
+	}{
+		"the default of a new file is replaced": {TargetSystemd, hosts("127.0.0.1"), hosts("a.example.com"), false},
+		"another spelling":                      {TargetSystemd, hosts("A.example.com"), hosts("a.example.com."), false},
+		"a second name":                         {TargetSystemd, hosts("a.example.com"), hosts("a.example.com", "new.example.com"), false},
+		"another first name":                    {TargetSystemd, hosts("a.example.com"), hosts("new.example.com", "a.example.com"), true},
+		"another name of a pod":                 {TargetKubernetes, hosts("a.example.com"), hosts("new.example.com"), false},
+		"another namespace of the pods":         {TargetKubernetes, hosts("a"), func(s *Spec) { s.Namespace = "other" }, true},
 	} {
-		s := specOf("a")
-		s.Nodes[0].Hosts = test.before
+		s := specOf("a", test.target)
+		test.before(&s)
 		b := render(t, s, Options{})
 
-		s.Nodes[0].Hosts = test.after
-		if _, err := Render(s, Options{Now: testTime, Keep: b}); err != nil {
-			t.Errorf("%s: %v", name, err)
+		test.after(&s)
+		_, err := Render(s, Options{Now: testTime, Keep: b})
+		if test.moved != errors.Is(err, errSecondCluster) || !test.moved && err != nil {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }
