@@ -1,7 +1,9 @@
 package client
 
 // table maps owners or tokens to the calls that were sent on a session. It uses open addressing
-// with linear probing, and is at most half full. A map is slower by more than 5 % (docs/performance.md).
+// with linear probing, and is at most half full. A map is slower, as this shows:
+//
+//	ticketing bench --connections 1 --workers 64 --keys 32
 type table struct {
 	slots []entry // the length is 0 or a power of two
 	n     int

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the goals of docs/performance.md in one run of about seven minutes, and prints Markdown tables. The machine
+# Measures the main ratios that have a goal in one run of about seven minutes, and prints Markdown tables. The machine
 # must be quiet. It needs redis-server and the git history. See README.md.
 #
 #   BENCH_ROUNDS      number of measurements of each workload (15)

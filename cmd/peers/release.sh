@@ -2,6 +2,8 @@
 # Compares this version with another commit, and prints a Markdown table: rates, and processor time and allocations
 # per pair. Each version runs its own server and its own Go library. See README.md.
 #
+# The budget for new features is counted from commit 3585f029.
+#
 #   BENCH_RELEASE     the commit to compare with, such as HEAD or main~3 (35354a9, which is 0.1.0)
 #   BENCH_SETUPS      "single cluster", or one of them
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
