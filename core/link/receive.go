@@ -66,7 +66,7 @@ func (l *Link) receive(c *Conn) {
 	if err := l.serverHandshake(c); err != nil {
 		c.abort()
 		why := reasonOf(err)
-		if why == reasonRefused || why == reasonWrongNode {
+		if why != reasonBroken && why != reasonNotServed {
 			l.mismatches.Add(1)
 		}
 		if l.ctx.Err() == nil {
@@ -79,8 +79,8 @@ func (l *Link) receive(c *Conn) {
 	l.deliver(c)
 }
 
-// Mismatches returns how many incoming handshakes ended in a refusal, for example because the caller doesn't trust this node
-// or wants another one. Port scans and checks of the port don't count. The callers are not authenticated.
+// Mismatches returns how many incoming handshakes have failed, because one side didn't trust the other, or expected
+// another node or protocol. A connection that only closes, as after a check of the port, doesn't count.
 func (l *Link) Mismatches() uint64 { return l.mismatches.Load() }
 
 // serverHandshake does the listening side's part of the handshake. Its error is for this node's

@@ -70,11 +70,6 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if r.hadState() {
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)
 	}
-	if r.foundsAlone() {
-		if err := g.listenForCluster(); err != nil {
-			return err
-		}
-	}
 
 	r.setStorage(r.storageWithoutState())
 	defer r.setStorage(HasState)
@@ -92,6 +87,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		case errors.Is(err, ErrEmptied), errors.Is(err, ErrRemoved):
 			return err
 		case step == stepPrepare:
+			if err := g.listenForCluster(); err != nil {
+				return err
+			}
 			if err := r.inheritDiscarded(answers); err != nil {
 				return err
 			}
@@ -121,13 +119,6 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			return errStopped
 		}
 	}
-}
-
-// foundsAlone reports whether this node would start a cluster without asking anybody, although others may call it.
-func (r *Replica) foundsAlone() bool {
-	members := r.opts.Members
-	listsOnlyItself := len(members) == 1 && members[0].ID == r.opts.NodeID
-	return listsOnlyItself && !r.opts.Single
 }
 
 // emptied returns the error for a node without data that another one knows as a voter.
@@ -260,6 +251,7 @@ func (r *Replica) prepare() error {
 
 // unprepare withdraws that record, because this node joins a cluster that has started without it.
 func (r *Replica) unprepare() error {
+	r.setStorage(HasState)
 	return r.updateNote(func(n *note) { n.Prepared = "" })
 }
 

@@ -13,18 +13,7 @@ func TestNodeThatListsOnlyItselfStartsNoSecondCluster(t *testing.T) {
 			inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 				first := m.leader(t)
 				self, alone := first.opts.Self, first.opts.Members
-				for _, id := range added {
-					m.start(t, meshMember(id), alone, nil)
-					time.Sleep(5 * time.Second)
-					if err := first.AddMember(t.Context(), meshMember(id)); err != nil {
-						t.Fatal(err)
-					}
-					time.Sleep(5 * time.Second)
-					if err := first.PromoteMember(t.Context(), id); err != nil {
-						t.Fatal(err)
-					}
-				}
-				time.Sleep(time.Second) // until each one knows of its vote
+				m.grow(t, added...)
 				first.end(t)
 				time.Sleep(10 * time.Minute) // the others call as rarely as they ever do
 
@@ -38,6 +27,45 @@ func TestNodeThatListsOnlyItselfStartsNoSecondCluster(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Two nodes that list only each other are a minority of the grown cluster, and both lose their disks.
+func TestEmptiedFoundersStartNoSecondCluster(t *testing.T) {
+	inMesh(t, 2, nil, func(t *testing.T, m *mesh) {
+		founders := m.nodes[0].opts.Members
+		m.grow(t, "c", "d", "e")
+		m.nodes[0].end(t)
+		m.nodes[1].end(t)
+		time.Sleep(time.Minute)
+
+		stopped, waiting := m.start(t, founders[0], founders, nil), m.start(t, founders[1], founders, nil)
+		time.Sleep(time.Minute)
+		if stopped.fatal.Load() == nil { // either can be called first
+			stopped, waiting = waiting, stopped
+		}
+		wantEmptied(t, stopped)
+		if st := waiting.Status(); len(st.Voters) > 0 {
+			t.Errorf("%s is in a cluster of %v", st.Self.ID, st.Voters)
+		}
+	})
+}
+
+// grow starts nodes with the first list of members, and makes them voters.
+func (m *mesh) grow(t *testing.T, ids ...string) {
+	t.Helper()
+	for _, id := range ids {
+		leader := m.leader(t)
+		m.start(t, meshMember(id), leader.opts.Members, nil)
+		time.Sleep(5 * time.Second)
+		if err := leader.AddMember(t.Context(), meshMember(id)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		if err := leader.PromoteMember(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+	}
+	time.Sleep(time.Second) // until each one knows of its vote
 }
 
 // wantEmptied fails the test unless a node stops with ErrEmptied, and never serves.

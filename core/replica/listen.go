@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/loopback"
 )
 
-// A node that lists only itself has nobody to ask at its first start. But its list may be older than the
-// cluster, which has grown since and counts it as a voter. If it then started a cluster of its own, both would
-// grant the same locks. Such a cluster keeps calling its voters, so the node listens first.
+// A node asks only the members in its list whether a cluster runs, and nobody if it lists only itself. But the
+// list may be older than the cluster, which has grown since. If the listed nodes have lost their data, they
+// would start a second cluster. The first one keeps calling its voters, so a node listens before it prepares.
 //
-// Only raft's requests count. A new node that waits for this one asks for its status too.
+// No raft request belongs to a first start until all members are prepared. Requests for the status do.
 
 // redialGap is the longest time in which a caller doesn't notice that a machine is back. Within rpcTimeout,
 // TCP repeats its first packet after one and after three seconds.
@@ -21,18 +23,27 @@ const redialGap = 2 * time.Second
 var errCalled = errors.New("another cluster keeps calling this address, with other certificates or for another node. " +
 	"If that is this node's cluster, install its newest files; otherwise stop it or remove the address from it")
 
-// listenTime covers redialGap, and the longest pause between the requests of a leader or a candidate.
-func (t Timers) listenTime() time.Duration { return redialGap + 2*max(t.Heartbeat, t.Election) }
+// listenTime covers the longest pause between the requests of a leader or a candidate, and redialGap.
+func (o *Options) listenTime() time.Duration {
+	pause := 2 * max(o.Timers.Heartbeat, o.Timers.Election)
+	if loopback.Is(o.Self.Raft) { // no packet gets lost there
+		return pause
+	}
+	return pause + redialGap
+}
 
 // listenForCluster returns when nobody has called for listenTime.
 //
 // After a raft request it returns ErrEmptied, and records that this node had state. The calls end when an
 // operator removes the node, and a supervisor may still restart it then.
 //
-// A caller that refuses this node may be its cluster too, with a new CA or a successor at this address. But it
+// A caller whose handshake fails may be its cluster too, with a new CA or a successor at this address. But it
 // is not authenticated, so it only makes the node wait.
 func (g *generation) listenForCluster() (err error) {
 	r := g.r
+	if r.opts.Single {
+		return nil
+	}
 	transport, err := g.openTransport(listener{})
 	if err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
@@ -48,7 +59,7 @@ func (g *generation) listenForCluster() (err error) {
 			return errors.Join(r.emptied(string(caller)), r.recordState())
 		case <-g.stop:
 			return errStopped
-		case <-time.After(r.opts.Timers.listenTime()):
+		case <-time.After(r.opts.listenTime()):
 		}
 
 		if r.refusedCalls() == refused {
