@@ -75,10 +75,10 @@ func TestBundleOnSeparateMachines(t *testing.T) {
 			for _, id := range []string{"a", "b", "c"} {
 				nodes[id] = m.start(id, "ticketing serve --config shop/nodes/"+id+"/ticketing.toml")
 			}
-			first := m.eventually("w", `shop/clients/web/acquire.sh order-42 --lease 20s -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
-
 			listCmd := membersListCommand(t, m)
 			out := m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
+			first := m.eventually("w", `shop/clients/web/acquire.sh order-42 --lease 20s -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
+
 			leader, _ := leaderOf(out)
 			nodes[leader].end(syscall.SIGKILL)
 			second := m.eventually("w", `shop/clients/web/acquire.sh order-42 -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })

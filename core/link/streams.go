@@ -37,10 +37,10 @@ func (l *Link) register(c *Conn, kind Kind, peer Identity) (answer, string) {
 		return answerRefused, "closed in favor of a newer connection: too many pending handshakes"
 	}
 	switch {
-	case kind == Raft && l.cut:
-		return answerRefused, "raft is stopped on this node"
 	case l.listeners[kind] == nil:
 		return answerRefused, notServed
+	case kind == Raft && l.cut:
+		return answerRefused, "raft is stopped on this node"
 	case l.byKind[kind] >= maxByKind[kind]:
 		return answerRefused, "too many " + kind.String() + " connections"
 	}

@@ -96,6 +96,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			if err := r.prepare(); err != nil {
 				return err
 			}
+			reminded = time.Now().Add(askGrace - askReminder) // the others may still listen
 			continue
 		case step == stepBootstrap:
 			if err := g.bootstrap(log, stable); err != nil {

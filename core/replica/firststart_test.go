@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -194,6 +195,7 @@ func TestNewNodesStartNoClusterWithOneThatOpensItsLog(t *testing.T) {
 		first := m.start(t, members[0], members, slowToOpen(old))
 		added := []*meshNode{m.start(t, members[1], members, nil), m.start(t, members[2], members, nil)}
 		time.Sleep(2 * time.Minute)
+		synctest.Wait()
 
 		for _, n := range added {
 			if st := n.Status(); st.Role != Waiting || len(st.Voters) > 0 {

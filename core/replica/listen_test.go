@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -77,6 +78,7 @@ func wantEmptied(t *testing.T, n *meshNode) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
+	synctest.Wait()
 	if err := n.fatal.Load(); err == nil || !errors.Is(*err, ErrEmptied) {
 		t.Fatalf("got %v, want %v", err, ErrEmptied)
 	}

@@ -33,7 +33,7 @@ var layers = map[string][]string{
 	"core/server":       {"core/service", "core/wire", "core/lock", "core/internal"},
 	"core/service":      {"core/wire", "core/lock", "core/internal"},
 	"core/local":        {"core/service", "core/lock", "core/internal"},
-	"core/replica":      {"core/replica/internal", "core/service", "core/link", "core/wire", "core/lock", "core/internal"},
+	"core/replica":      {"core/replica/internal", "core/service", "core/link", "core/loopback", "core/wire", "core/lock", "core/internal"},
 	"core/control":      {"core/replica", "core/internal"},
 	"core/link":         {"core/internal"},
 	"core/config":       {"core/link", "core/loopback", "core/wire"},
