@@ -190,9 +190,14 @@ func powerCut(c *Cluster, n *Node, _ *rand.Rand) (undo func()) {
 // lateTransfer makes another node start an election although n may lead. Until the undo, n hears of the new
 // leader only by heartbeats, because the other requests are late.
 func lateTransfer(c *Cluster, n *Node, random *rand.Rand) (undo func()) {
-	next := c.other(n, random).raftAddr()
-	c.Network.Late(next, n.raftAddr(), time.Duration(random.IntN(300))*time.Millisecond)
-	c.Network.Elect(next)
+	next := c.other(n, random)
+	c.Network.Late(next.raftAddr(), n.raftAddr(), time.Duration(random.IntN(300))*time.Millisecond)
+
+	// No leader can call a founder before its first start. It would conclude that it has lost its data.
+	isFounding := len(*next.founders) > 0 && next.Disk.Last() == 0 && !next.Disk.Has(1, nil)
+	if !isFounding {
+		c.Network.Elect(next.raftAddr())
+	}
 	return c.Network.Heal
 }
 
