@@ -21,7 +21,7 @@ func documents(t *testing.T) map[string]string {
 	return texts
 }
 
-// measuredPages have all measured figures. They may name the commit that they measured.
+// measuredPages have all measured figures.
 var measuredPages = []string{"docs/performance.md", "docs/guarantees.md"}
 
 // commitHashes returns the words that look like short commit hashes: 7 or 8 hexadecimal digits, with a letter and a digit.
@@ -48,7 +48,7 @@ func TestDocumentsNameNoCommits(t *testing.T) {
 		hashes := commitHashes(text)
 		slices.Sort(hashes)
 		eachOnce := len(slices.Compact(slices.Clone(hashes))) == len(hashes)
-		allowed := slices.Contains(measuredPages, name) || name == "docs/compatibility.md" && eachOnce
+		allowed := name == "docs/compatibility.md" && eachOnce
 		if len(hashes) > 0 && !allowed {
 			t.Errorf("%s names the commits %v: write the version instead", name, hashes)
 		}
@@ -72,6 +72,23 @@ func TestMeasuredFiguresHaveOnePlace(t *testing.T) {
 			if measurement.MatchString(line) {
 				t.Errorf("%s: move this figure to docs/performance.md: %s", name, line)
 			}
+		}
+	}
+}
+
+// The README repeats three figures, in bold. They must be those of the last run.
+func TestReadmeRepeatsThreeCurrentFigures(t *testing.T) {
+	t.Parallel()
+	texts := documents(t)
+	_, speed, _ := strings.Cut(texts["README.md"], "\n## Speed\n")
+	speed, _, _ = strings.Cut(speed, "\n## ")
+	figures := regexp.MustCompile(`\*\*([\d,.]+) [^*]+\*\*`).FindAllStringSubmatch(speed, -1)
+	if len(figures) != 3 {
+		t.Fatalf("README.md has %d figures under \"Speed\", want 3", len(figures))
+	}
+	for _, figure := range figures {
+		if !strings.Contains(texts["docs/performance.md"], "**"+figure[1]) {
+			t.Errorf("README.md has the figure %s, which is not in bold in docs/performance.md", figure[0])
 		}
 	}
 }
