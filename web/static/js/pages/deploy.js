@@ -54,7 +54,10 @@ export function Deploy({ alone = false }) {
     if (isOpen) replaceParams('/deploy', { spec: encode(spec) });
   }, [spec]);
   useEffect(() => { if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true); }, []);
-  if (!allowed) return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/><div class="banner" role="alert">Only users with the role admin can create keys and tokens.</div>`;
+  if (!allowed) {
+    return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/>
+      <div class="banner" role="alert">Only users with the role admin can create keys and tokens.</div>`;
+  }
 
   const set = (/** @type {object} */ change) => setSpec((s) => ({ ...s, ...change }));
   const faults = preview?.faults ?? [];
