@@ -26,7 +26,8 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(152, x.SucceededAgain)
 	e = e.flag(153, x.Stoppable).duration(154, x.WarnAfter).number(155, x.AlertAfter)
 	e = e.flag(156, x.Stop).text(157, x.By).text(158, x.Reason).number(159, x.PausedUntil)
-	dst = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
+	e = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
+	dst = e.number(163, x.Origin).number(164, x.Life).number(165, x.Generation)
 	size := len(dst) - start - extendedHeader
 	if op == OpRelease && size > MaxBody {
 		dst[start] = byte(OpLong)

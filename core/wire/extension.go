@@ -12,7 +12,7 @@ const (
 	OpExtended Op = 'X'
 	// OpLong replaces OpExtended in a request whose body exceeds MaxBody. Servers before version 0.3.0 don't know it.
 	OpLong Op = 'Y'
-	// OpState tells whether the node serves, and its feature level.
+	// OpState tells whether the node serves, its feature level, and the identity of its cluster.
 	OpState Op = 'S'
 	// OpQueued gives a waiting acquire its stamp. The answer follows later.
 	OpQueued Op = 'Q'
@@ -85,6 +85,10 @@ const (
 // CodeCrowded is the code of OpBusy if the waiter would occupy one of the last connections.
 const CodeCrowded = "crowded"
 
+// CodeLost is the code of OpNotCurrent, and of the answer to a watch whose grant is not current, if the server has
+// lost the grant: its data never had the token, or a restore or recovery has put it in doubt.
+const CodeLost = "lost"
+
 // Claim is the random secret that makes an acquire safe to send again.
 type Claim [16]byte
 
@@ -113,11 +117,13 @@ type Fields struct {
 	Trace    Trace         // acquire, release
 	// TraceState is the W3C tracestate of Trace. Observers ignore an invalid one.
 	TraceState string
+	// Origin, Life and Generation are the identity of the cluster in OpState. They are zero if the node announces none.
+	Origin, Life, Generation uint64
 	Options
 	JobInfo
 	Intervention
 
-	// Code and Message are the reason of OpFailed and OpBusy. In a decoded request, a Code means that
-	// the request is invalid, and must be answered with OpFailed.
+	// Code and Message are the reason of OpFailed and OpBusy; see also CodeLost. In a decoded request, a Code
+	// means that the request is invalid, and must be answered with OpFailed.
 	Code, Message string
 }

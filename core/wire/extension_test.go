@@ -45,13 +45,15 @@ type extensionVector struct {
 		AlertAfter         uint64        `json:"alert_after"`
 		SkipPaused         uint64        `json:"skip_paused"`
 		PausedUntil        uint64        `json:"paused_until"`
+
+		Origin, Life, Generation uint64
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"testdata/extension.json", "testdata/options.json", "testdata/schedule.json", "testdata/pause.json"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity"} {
 		var more []extensionVector
-		data, err := os.ReadFile(name)
+		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
 			err = json.Unmarshal(data, &more)
 		}
@@ -70,6 +72,7 @@ func (v *extensionVector) body() body {
 	b := body{Op(v.Kind[0]), v.ID, f.Token, f.Key, Fields{
 		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
 		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message, TraceState: f.TraceState,
+		Origin: f.Origin, Life: f.Life, Generation: f.Generation,
 	}}
 	holding, _ := hex.DecodeString(f.Holding)
 	holders, _ := hex.DecodeString(f.Holders)

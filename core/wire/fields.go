@@ -92,6 +92,9 @@ var fields = [...]field{
 	{160, "skip_paused", "A", 1},
 	{161, "output", "R", MaxOutput},
 	{162, "trace_state", "AR", MaxTraceState},
+	{163, "origin", "", math.MaxUint64},
+	{164, "life", "", math.MaxUint64},
+	{165, "generation", "", math.MaxUint64},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -209,6 +212,12 @@ func (b *body) value(tag byte) any {
 		return (*rawBytes)(&b.Output)
 	case 162:
 		return (*rawBytes)(&b.TraceState)
+	case 163:
+		return &b.Origin
+	case 164:
+		return &b.Life
+	case 165:
+		return &b.Generation
 	}
 	panic("wire: a field has no value")
 }
