@@ -11,7 +11,7 @@ func (s *Service) checkRules(w *waiter) verdict {
 		return undecided
 	case !s.role.draining && !s.table.allows(s.table.claimKind(&w.terms)):
 		return busy(RefusedLevel)
-	case w.attempt <= s.claims.lastAttempt(w.claim):
+	case w.attempt <= s.claims.lastAttempt(w.claim), s.claims.spent.refuses(w, s.clock.now):
 		return superseded
 	}
 	return undecided

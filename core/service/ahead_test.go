@@ -89,7 +89,7 @@ func TestRequestsThatMeetATableAheadOfTheServiceAreAnsweredRightly(t *testing.T)
 						k := tasks[m.Owner-1]
 						w.slow.Read(func(table *lock.Machine) {
 							for g := range table.Holders(k.Key) {
-								if g.Owner == k.Owner && g.Deadline > m.at && w.s.claims.attempts.last(g.Claim) != cancelledAttempt {
+								if g.Owner == k.Owner && g.Deadline > m.at && w.s.claims.attempts.get(g.Claim) != cancelledAttempt {
 									t.Fatalf("%v, but its claim has %+v", m, g)
 								}
 							}

@@ -1,11 +1,13 @@
 package service
 
 import (
+	"encoding/binary"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 type lastAnswer struct{ a Answer }
@@ -30,6 +32,22 @@ func benchmarkPair(b *testing.B, atOnce bool) {
 	b.ReportAllocs()
 	for b.Loop() {
 		s.Acquire(c, Acquire{Key: "order-42", Owner: 7, Wait: 5 * time.Second, Lease: 30 * time.Second})
+		s.Release(c, "order-42", sink.a.Token)
+	}
+}
+
+// BenchmarkClaimRelease is BenchmarkAcquireRelease with a new claim for each acquire.
+func BenchmarkClaimRelease(b *testing.B) {
+	s := New(local.New(1), Config{Limits: DefaultLimits()})
+	defer s.Close()
+	var sink lastAnswer
+	c := s.Open(&sink, lock.Holder{})
+	s.Extend(c)
+	x := wire.Fields{Attempt: 1}
+	b.ReportAllocs()
+	for i := uint64(1); b.Loop(); i++ {
+		binary.BigEndian.PutUint64(x.Claim[:], i)
+		s.Acquire(c, Acquire{Key: "order-42", Owner: 7, Wait: 5 * time.Second, Lease: 30 * time.Second, Ext: &x})
 		s.Release(c, "order-42", sink.a.Token)
 	}
 }

@@ -26,13 +26,18 @@ const (
 // only gets in if it is later than all that this leader remembers. Each new stamp is after all earlier ones, also
 // those of earlier leaders, because the era rises with each epoch.
 type claims struct {
-	waiting  map[lock.Claim]*waiter
-	attempts attempts
+	waiting map[lock.Claim]*waiter
+	// attempts has the last attempts, so that an earlier one that was delayed in the network doesn't get a
+	// grant that nobody wants.
+	attempts recent[uint32]
+	spent    spentClaims
 
 	era, lastStamp uint64
 }
 
-func newClaims() claims { return claims{waiting: make(map[lock.Claim]*waiter)} }
+func newClaims() claims {
+	return claims{waiting: make(map[lock.Claim]*waiter), attempts: recent[uint32]{kept: attemptsKept}, spent: newSpentClaims()}
+}
 
 func (c *claims) add(w *waiter) {
 	if w.claimed() {
@@ -48,7 +53,7 @@ func (c *claims) remove(w *waiter) {
 
 // lastAttempt returns the latest attempt of a claim that this leader remembers, or 0.
 func (c *claims) lastAttempt(claim lock.Claim) uint32 {
-	last := c.attempts.last(claim)
+	last := c.attempts.get(claim)
 	if w := c.waiting[claim]; w != nil {
 		last = max(last, w.attempt)
 	}
@@ -75,19 +80,6 @@ func (c *claims) stampOf(presented wire.Stamp) (stamp wire.Stamp) {
 }
 
 func before(a, b wire.Stamp) bool { return bytes.Compare(a[:], b[:]) < 0 }
-
-// attempts remembers the last attempts of claims, so that an earlier one that was delayed in the network
-// doesn't get a grant that nobody wants. It forgets the older half when the newer one is full.
-type attempts struct{ newer, older map[lock.Claim]uint32 }
-
-func (a *attempts) last(c lock.Claim) uint32 { return max(a.newer[c], a.older[c]) }
-
-func (a *attempts) set(c lock.Claim, attempt uint32) {
-	if a.newer == nil || len(a.newer) == attemptsKept {
-		a.older, a.newer = a.newer, make(map[lock.Claim]uint32)
-	}
-	a.newer[c] = attempt
-}
 
 // inTheWay reports whether the entry in flight has an earlier attempt of a resent claim, or takes the head of
 // the queue from its grant.
@@ -124,8 +116,9 @@ func (s *Service) CancelClaim(c *Session, id uint64, key string, secret wire.Cla
 }
 
 // withdraw cancels the waiter of a claim, and all attempts that are still on their way.
-func (s *Service) withdraw(claim lock.Claim) {
+func (s *Service) withdraw(c *Session, claim lock.Claim) {
 	s.claims.attempts.set(claim, cancelledAttempt)
+	s.claims.spent.add(c, claim, s.clock.now)
 	if w := s.claims.waiting[claim]; w != nil && !w.cancelled {
 		s.cancel(w)
 	}

@@ -53,6 +53,7 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 		g, _ := s.table.proposer.Current(key, s.clock.now)
 		r := tokenRequest{key: key, token: token, since: s.clock.now, forced: done, wasHeld: !g.Cooling}
 		r.revoke = g.WallEnd != 0 || s.table.job(key) != nil
+		s.spendClaim(&r)
 		s.proposeTokenRequest(&r)
 	}
 }

@@ -77,6 +77,9 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x), traceState: x.TraceState, output: x.Output}
+	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
+		ext.cooldown = 0
+	}
 	s.submit(&tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
 }
 
@@ -114,15 +117,25 @@ func (s *Service) submit(r *tokenRequest, kind requestKind) {
 		s.denyTokenRequest(r)
 	case r.ext != nil && !s.table.allows(r.kind()):
 		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.ext.id, Ext: s.table.levelTooLow(r.kind())})
-	case s.canReleaseAtOnce(r):
-		s.usage.countTokenRequest(r, 1)
-		s.releaseAtOnce(r)
-	default:
-		if r.revoke {
-			s.withdraw(r.ext.claim)
-		}
+	case r.renews():
 		s.proposeTokenRequest(r)
+	case r.revoke:
+		s.withdraw(c, r.ext.claim)
+		s.proposeTokenRequest(r)
+	default:
+		s.release(r)
 	}
+}
+
+// release ends a grant for its holder.
+func (s *Service) release(r *tokenRequest) {
+	s.spendClaim(r)
+	if !s.canReleaseAtOnce(r) {
+		s.proposeTokenRequest(r)
+		return
+	}
+	s.usage.countTokenRequest(r, 1)
+	s.releaseAtOnce(r)
 }
 
 // Abandon releases a grant whose connection closed before the grant was written to it
