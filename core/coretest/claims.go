@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -16,6 +17,8 @@ const (
 	maxAttempts = 5
 	// maxCooldown limits cooldowns and minimums.
 	maxCooldown = 2 * time.Second
+	// maxCopyDelay is how long after its grant the copy of an acquire can arrive.
+	maxCopyDelay = 4 * time.Second
 )
 
 // claim is what an attempt adds to an acquire (docs/PROTOCOL.md, section 6). Each attempt is an Operation.
@@ -59,6 +62,9 @@ func (c *Client) acquireClaim(ctx context.Context, key string, wait, lease time.
 		}
 		switch o.Outcome {
 		case Granted:
+			if c.random.IntN(2) == 0 {
+				c.sendLateCopy(conn.run, o)
+			}
 			return o
 		case TimedOut, Skipped:
 			c.cluster.Ledger.checkNoGrant(o)
@@ -95,6 +101,39 @@ func (c *Client) sendHalfOpen(r *run, o *Operation) {
 			a := <-grants
 			r.service.AbandonAttempt(a.Key, a.Token, a.Attempt)
 		}
+	})
+}
+
+// sendLateCopy sends a copy of a granted acquire after some time, as a follower forwards an HTTP request that was
+// delayed. It does so only if the same leader has released the grant by then, because no other knows the claim.
+func (c *Client) sendLateCopy(r *run, o *Operation) {
+	late, token := o.request(), o.Token
+	late.Stateless = true
+	epochs := c.cluster.Ledger.Epochs()
+	c.cluster.after(upTo(c.random, maxCopyDelay), func() {
+		sameLeader := c.cluster.Ledger.Epochs() == epochs && !r.dead.Load()
+		if !sameLeader || !c.cluster.History.releasedAt(r.node.Name, token) {
+			return
+		}
+		c.cluster.Network.events.count("late copies of released claims")
+
+		grants := make(unread, 1)
+		session := r.service.Open(grants, lock.Holder{})
+		r.service.Acquire(session, late)
+		time.Sleep(time.Second)
+		r.service.Leave(session)
+		if len(grants) > 0 {
+			c.cluster.Ledger.Violation("a late copy got %s again, after the release of token %d", late.Key, token)
+		}
+	})
+}
+
+// releasedAt reports whether a node has confirmed a client's release of a token.
+func (h *History) releasedAt(node string, token uint64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.ContainsFunc(h.operations, func(o *Operation) bool {
+		return o.Outcome == Released && o.Token == token && o.Node == node
 	})
 }
 
@@ -141,7 +180,7 @@ func checkCooldowns(operations []Operation, grants []Grant, clocksDiffer bool) e
 		o := &operations[i]
 		var until time.Duration
 		switch {
-		case o.Outcome == Released && o.cooldown > 0:
+		case o.Outcome == Released && o.cooldown > 0 && o.options.Outcome != wire.OutcomeInterrupted:
 			until = o.call.at + o.cooldown
 		case o.Outcome == Granted && o.claim.minimum > 0:
 			until = o.claim.first.at + o.claim.minimum

@@ -31,6 +31,7 @@ type claims struct {
 	// grant that nobody wants.
 	attempts recent[uint32]
 	spent    spentClaims
+	used     bool // an acquire has had a claim
 
 	era, lastStamp uint64
 }
@@ -98,6 +99,7 @@ func (s *Service) inTheWay(w *waiter) bool {
 
 // supersede makes an attempt the latest of its claim. It ends an earlier one that waits, and inherits its place.
 func (s *Service) supersede(w *waiter) {
+	s.claims.used = true
 	if w.attempt > 1 {
 		s.claims.attempts.set(w.claim, w.attempt)
 	}

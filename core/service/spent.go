@@ -41,6 +41,9 @@ func (spent *spentClaims) refuses(w *waiter, now time.Duration) bool {
 // spendClaim refuses further copies of the acquire whose grant a release is about to end. It does so before the
 // release is proposed, or a copy could get the key in the same entry.
 func (s *Service) spendClaim(r *tokenRequest) {
+	if !s.clustered && !s.claims.used { // the table has no claim, so save the look-up
+		return
+	}
 	claim, leaseEnd := s.table.claimOf(r.key, r.token)
 	if claim == (lock.Claim{}) {
 		return

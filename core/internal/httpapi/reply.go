@@ -122,7 +122,7 @@ var (
 	unknown      = problem{Code: codeUnknown, Message: "the request was interrupted, and may have taken effect: repeat it, an acquire with the same claim"}
 	draining     = problem{Code: codeNoLeader, Message: "the node has stopped serving: repeat the request, at another node if possible"}
 	waiting      = problem{Code: codeWaiting, Message: "the claim still waits: repeat the request at once, or cancel it"}
-	superseded   = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, sent again later, or granted with other slots"}
+	superseded   = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, released, sent again later, or granted with other slots"}
 
 	tokenNotCurrent = problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
 )
