@@ -89,15 +89,20 @@ const (
 	KindPause Kind = 25
 	// KindResume ends the pause of a job.
 	KindResume Kind = 26
+	// KindLife gives the state a Lineage, unless it has that generation or a higher one. After a command of the
+	// same entry that was Refused, it is refused too.
+	KindLife Kind = 27
+	// KindClock raises the token counter to Token, but not above MaxClockToken.
+	KindClock Kind = 28
 
-	lastKind = KindResume
+	lastKind = KindClock
 )
 
 // Command is one operation of an entry.
 type Command struct {
 	Kind   Kind
 	Key    string
-	Token  uint64        // KindRelease, KindRenew: the token of the grant
+	Token  uint64        // KindRelease, KindRenew: the token of the grant; KindClock
 	Owner  uint64        // KindGrant: chosen by the client, stored with the grant
 	Lease  time.Duration // KindGrant, KindRenew: counts from the time of the entry
 	Holder Holder        // KindGrant
@@ -116,6 +121,7 @@ type Command struct {
 
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
+	Lineage  *Lineage  // KindLife
 }
 
 // Options are what the levels above ClaimLevel add to an acquire.
@@ -185,7 +191,7 @@ const (
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
 	// Releases still work.
 	InGracePeriod
-	// Done: the command for a member, the level, a restore or a recovery was applied.
+	// Done: the command for a member, the level, a restore, a recovery, a life or the clock was applied.
 	Done
 	// Refused: the member is invalid, its ID was removed before, or there are already
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was

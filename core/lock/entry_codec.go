@@ -61,6 +61,11 @@ import (
 //	stop    key, token (8), pause (8), wall (8), by, reason
 //	pause   key, pause (8), wall (8), by, reason
 //	resume  key, wall (8)
+//
+// Format 8 adds:
+//
+//	life   origin (8), life (8), generation (8), the number of continued IDs (1), those IDs (8 each)
+//	clock  token (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -147,6 +152,10 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendLease(appendUint64(appendKey(dst, c.Key), c.Token), c.Lease)
 	case KindMember:
 		return appendMember(dst, c.Member)
+	case KindLife:
+		return appendLineage(dst, c.Lineage)
+	case KindClock:
+		return appendUint64(dst, c.Token)
 	case KindLevel:
 		if c.Level <= Level {
 			return appendUint32(dst, c.Level)
@@ -251,6 +260,10 @@ func (d *decoder) command(c *Command) error {
 	case KindMember:
 		m := d.member()
 		c.Member = &m
+	case KindLife:
+		c.Lineage = new(d.lineage())
+	case KindClock:
+		c.Token = d.uint64()
 	case KindLevel:
 		c.Level = d.uint32()
 	case KindRecover, KindRestore:

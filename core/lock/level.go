@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 7
+const Level = 8
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -21,6 +21,8 @@ const (
 	ScheduleLevel = 6
 	// PauseLevel adds KindHold, KindStop, KindPause and KindResume. From it on, job records count their failed periods.
 	PauseLevel = 7
+	// IdentityLevel adds KindLife and KindClock.
+	IdentityLevel = 8
 )
 
 // features says for operators what each level adds.
@@ -31,6 +33,7 @@ var features = [Level + 1]string{
 	ShareLevel:    "semaphores, shared locks and notes",
 	ScheduleLevel: "jobs with a schedule, repeated and interrupted runs",
 	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
+	IdentityLevel: "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -57,6 +60,8 @@ func (k Kind) Level() uint32 {
 		return ShareLevel
 	case k < KindHold:
 		return ScheduleLevel
+	case k < KindLife:
+		return PauseLevel
 	}
-	return PauseLevel
+	return IdentityLevel
 }

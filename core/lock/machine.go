@@ -17,13 +17,15 @@ const MaxEnded = 256
 // MaxToken is the last token. The counter never wraps.
 const MaxToken = math.MaxUint64
 
-// Machine is the replicated state: the current grants, the job records, the token counter, the members and
-// the feature level. It is not safe for concurrent use.
+// Machine is the replicated state: the current grants, the job records, the token counter, the members,
+// the identity and the feature level. It is not safe for concurrent use.
 type Machine struct {
 	clock     clock
 	tokens    tokens
 	level     uint32
 	members   members
+	lineage   Lineage
+	issued    issued
 	grants    map[string]*grant // of several rows of a key, the one that sets the limit
 	groups    map[string]*group
 	jobs      jobs
@@ -169,6 +171,11 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 	case KindLevel:
 		m.level = max(m.level, c.Level)
 		return Result{Status: Done}
+	case KindLife:
+		return Result{Status: m.beginLife(c.Lineage, out)}
+	case KindClock:
+		m.tokens.follow(c.Token)
+		return Result{Status: Done}
 	case KindRecover:
 		m.recover(m.allowForRestore(*c.Recovery))
 		m.doubt(c.Recovery)
@@ -212,6 +219,7 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 	if !ok {
 		return Result{Status: Exhausted}
 	}
+	m.issued.add(token)
 	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease, terms: m.termsOf(c)}
 	m.add(g, m.clock.now+c.Lease, token)
 	isRun := m.startRun(c, token)

@@ -35,7 +35,10 @@ func read(from io.Reader) (*Machine, error) {
 	}
 	m := New()
 	m.clock, m.tokens, m.level = head.clock, head.tokens, head.level
-	m.jobs.wallOffset = head.wallOffset
+	m.jobs.wallOffset, m.lineage = head.wallOffset, head.lineage
+	if m.tokens.granted {
+		m.issued.last = m.tokens.last
+	}
 	if err := r.members(m, head.members, head.removed); err != nil {
 		return nil, err
 	}
@@ -60,6 +63,7 @@ type head struct {
 	members, removed, grants int
 	jobs                     uint32
 	wallOffset               time.Duration
+	lineage                  Lineage
 }
 
 func (h *head) valid() bool {
@@ -118,6 +122,9 @@ func (r *snapshotReader) head() (h head, err error) {
 		}
 		if h.level >= ScheduleLevel {
 			h.wallOffset = time.Duration(d.uint64())
+		}
+		if h.level >= IdentityLevel {
+			h.lineage = d.lineage()
 		}
 		if uint32(h.version) != h.level || !h.valid() {
 			d.fail()

@@ -88,7 +88,7 @@ func (m *Machine) doubt(r *Recovery) {
 
 // Adopt restores a backup into m, the state of a cluster. The grants, jobs and time come from
 // the backup, and the grants of m are lost. The token counter continues above both.
-// Members, level and epoch stay those of m, so the next entry of the epoch advances the
+// Members, identity, level and epoch stay those of m, so the next entry of the epoch advances the
 // time as usual. The longer of the two remaining grace periods applies. The backup must not
 // be used afterwards, and m needs the level of the features that it uses.
 func (m *Machine) Adopt(backup *Machine) {
@@ -98,6 +98,7 @@ func (m *Machine) Adopt(backup *Machine) {
 		m.clock.graceEnd = m.clock.now + grace
 	}
 	m.tokens.adopt(&backup.tokens)
+	m.issued = backup.issued
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
 	m.cooldowns, m.groups, m.jobs = backup.cooldowns, backup.groups, backup.jobs
 }

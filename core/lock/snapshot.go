@@ -41,6 +41,8 @@ import (
 // From format 7 on, terms continue with stoppable (1), whether there is a stop (1), and if so: by, reason, at (8).
 // Each job continues with its pause: since (8), until (8), by, reason, deadline (8), ended (1); warn after (8),
 // alert after (4), failed periods (4), the last of those (16); and for the same runs as above: the stop, paused (1).
+//
+// From format 8 on, the lineage precedes the members, as in entries. It is zero if there is none.
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -57,6 +59,7 @@ type Snapshot struct {
 	tokens  tokens
 	level   uint32
 	members members
+	lineage Lineage
 	grants  []*grant  // shared with the machine
 	jobs    []*jobRow // the same
 
@@ -67,7 +70,7 @@ type Snapshot struct {
 // encoding. WriteTo may run in another goroutine while the machine applies entries.
 func (m *Machine) Snapshot() *Snapshot {
 	return &Snapshot{
-		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(),
+		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(), lineage: m.lineage,
 		grants: slices.AppendSeq(make([]*grant, 0, m.Len()), m.leases.All()),
 		jobs:   slices.Collect(m.jobs.spare.All()),
 
@@ -146,6 +149,9 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	}
 	if s.level >= ScheduleLevel {
 		b = appendUint64(b, uint64(s.wallOffset))
+	}
+	if s.level >= IdentityLevel {
+		b = appendLineage(b, &s.lineage)
 	}
 	return b
 }

@@ -2,6 +2,10 @@ package lock
 
 import "math"
 
+// MaxClockToken is how far the counter follows the clock. It leaves room for 22 years of grants below 2^53, up to
+// which a floating-point number is exact.
+const MaxClockToken = 1<<53 - TokenJump
+
 // tokens is the token counter. It increases strictly and never wraps.
 //
 // It starts at a leader's wall clock in microseconds, plus the number of skipped tokens. A
@@ -27,6 +31,9 @@ func (t *tokens) seed(first uint64) {
 	t.seeded, t.reseed = true, false
 	t.last = max(t.last, addTokens(first-1, t.skipped))
 }
+
+// follow raises the counter to a token that the leader has computed from its clock.
+func (t *tokens) follow(token uint64) { t.last = max(t.last, min(token, MaxClockToken)) }
 
 // next returns the token of the next grant, or 0 if there is none.
 func (t *tokens) next() uint64 {

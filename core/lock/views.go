@@ -138,7 +138,8 @@ func (m *Machine) Members() []Member { return m.members.list() }
 
 // Summary is what a leader must know about the state as a whole.
 type Summary struct {
-	Level uint32
+	Level    uint32
+	Identity Identity
 	// Era is higher at the start of each epoch than ever before, even after a restore.
 	Era uint64
 	// Cooling is the number of keys that cool down, and Paused that of paused jobs. WallEnd is the Unix time at which
@@ -157,6 +158,7 @@ type Summary struct {
 // Summary takes constant time.
 func (m *Machine) Summary() Summary {
 	s := Summary{Level: m.level, Era: addTokens(m.tokens.last, m.clock.epoch), Cooling: m.cooldowns.ends.Len()}
+	s.Identity = m.Identity()
 	s.WallEnd, _ = m.cooldowns.ends.Next()
 	s.Paused = m.jobs.pauses.wallEnds.Len()
 	if end, paused := m.jobs.pauses.wallEnds.Next(); paused {
