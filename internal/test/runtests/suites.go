@@ -48,6 +48,7 @@ var needs = map[string]string{
 	"deploy/packaging":          "root, podman, runc, gcc",
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
 	"internal/test/librarytest": "a JDK, Maven, cargo, PostgreSQL, MariaDB",
+	"internal/test/mistakes":    "root, ip, the git history",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
 	"web":                       "npm",

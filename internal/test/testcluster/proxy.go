@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -72,7 +71,7 @@ func (c *Cluster) StartProxy(program string, edits ...string) Proxy {
 		cmd = exec.Command(path, "-p", dir, "-c", file)
 	}
 	c.check(os.WriteFile(file, []byte(config), 0o600))
-	run(c.t, program, cmd)
+	run(c.t, program, cmd, nil)
 	c.awaitReady(proxy.URL)
 	return proxy
 }
@@ -90,15 +89,12 @@ func (c *Cluster) documented(language string) string {
 
 func (c *Cluster) awaitReady(url string) {
 	c.t.Helper()
-	for end := time.Now().Add(electionLimit); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	c.Await(url+" to be ready", func() bool {
 		response, err := c.web.Get(url + "/v1/ready")
 		if err != nil {
-			continue
+			return false
 		}
 		response.Body.Close()
-		if response.StatusCode == http.StatusOK {
-			return
-		}
-	}
-	c.t.Fatalf("%s is not ready after %v", url, electionLimit)
+		return response.StatusCode == http.StatusOK
+	})
 }

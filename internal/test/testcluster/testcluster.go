@@ -1,8 +1,9 @@
-// Package testcluster runs a real cluster of three processes on loopback, for end-to-end tests. The nodes are
-// those of a generated bundle, with the HTTP API, client tokens and an admin credential.
+// Package testcluster runs a cluster of real processes, for end-to-end tests. The nodes are those of a generated
+// bundle, with the HTTP API, client tokens and an admin credential. They use loopback, or a private network.
 package testcluster
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -35,17 +35,26 @@ const proxyName = "locks.example.com"
 // Client is the name of the client whose token Env has.
 const Client = "app"
 
-// Options configure a cluster. The zero value has plain connections and the default timers.
+// Options configure a cluster. The zero value has three nodes on loopback, plain connections and the default timers.
 type Options struct {
 	TLS                bool
 	ClientCertificates bool     // needs TLS
 	Flags              []string // more flags of "ticketing serve"
+
+	Size    int    // number of members; 3 by default
+	Spares  int    // further nodes with the same CA and credentials, which are neither members nor started
+	Single  bool   // one server with a data directory, instead of a cluster
+	Program string // of the nodes; today's by default
+	// Hosts gives each node a network namespace of its own, in which it listens on the default ports of all addresses.
+	// Such nodes have Cut and Heal, and only the methods of this package reach them. It needs TLS. Without root on Linux,
+	// the test is skipped.
+	Hosts bool
 }
 
-// Cluster is three nodes. They end with the test, which then shows their logs if it has failed.
+// Cluster is a set of nodes. They end with the test, which then shows their logs if it has failed.
 type Cluster struct {
-	Nodes []*Node
-	// Program is the path of the program ticketing.
+	Nodes, Spares []*Node
+	// Program is the path of today's program ticketing.
 	Program string
 	// TokenFile and AdminTokenFile have the client's token, and the credential of a user with the role admin.
 	TokenFile, AdminTokenFile string
@@ -54,10 +63,19 @@ type Cluster struct {
 
 	t   testing.TB
 	web *http.Client
+	hub *host // where the clients are; nil on loopback
 }
 
 // Start returns a cluster in which every node knows the leader.
 func Start(t testing.TB, o Options) *Cluster {
+	t.Helper()
+	c := New(t, o)
+	c.Start()
+	return c
+}
+
+// New returns a cluster whose nodes have their files, but are not started.
+func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &Cluster{
@@ -77,27 +95,93 @@ func Start(t testing.TB, o Options) *Cluster {
 		c.CertFile = filepath.Join(dir, "clients", Client, "client.pem")
 		c.KeyFile = filepath.Join(dir, "clients", Client, "client-key.pem")
 	}
-	for _, id := range []string{"n1", "n2", "n3"} {
-		n := deploy.Node{
-			ID: id, Hosts: []string{"127.0.0.1"}, SANs: []string{proxyName}, DataDir: "data",
-			ClientPort: freePort(t), RaftPort: freePort(t), AdminPort: freePort(t), HTTPPort: freePort(t),
-		}
-		spec.Nodes = append(spec.Nodes, n)
-		c.Nodes = append(c.Nodes, &Node{
-			ID: id, Dir: filepath.Join(dir, "nodes", id), Addr: loopback(n.ClientPort), HTTP: loopback(n.HTTPPort),
-			URL: scheme + loopback(n.HTTPPort), AdminURL: scheme + loopback(n.AdminPort), cluster: c, flags: o.Flags,
+	if o.Hosts {
+		c.hub = newHub(t)
+	}
+
+	size := cmp.Or(o.Size, 3)
+	if o.Single {
+		size = 1
+	}
+	var all []*Node
+	for number := 1; number <= size+o.Spares; number++ {
+		place, machine := c.place(number)
+		spec.Nodes = append(spec.Nodes, place)
+		at := func(port int) string { return fmt.Sprint(place.Hosts[0], ":", port) }
+		files := filepath.Join(dir, "nodes", place.ID)
+		all = append(all, &Node{
+			ID: place.ID, Dir: files, Config: filepath.Join(files, "ticketing.toml"), DataDir: filepath.Join(files, place.DataDir),
+			Addr: at(place.ClientPort), HTTP: at(place.HTTPPort), Raft: at(place.RaftPort),
+			URL: scheme + at(place.HTTPPort), AdminURL: scheme + at(place.AdminPort),
+			Program: cmp.Or(o.Program, c.Program), cluster: c, flags: o.Flags, host: machine,
 		})
 	}
+	c.Nodes, c.Spares = all[:size:size], all[size:]
 	bundle, err := deploy.Render(spec, deploy.Options{})
 	c.check(err)
 	c.check(bundle.Write(dir))
 
-	c.web = &http.Client{Timeout: lookLimit, Transport: &http.Transport{TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}}
+	for _, n := range all {
+		switch {
+		case o.Single:
+			n.Set("cluster", nil)
+			n.Set("data_dir", n.DataDir)
+		case o.Spares > 0:
+			n.SetMembers(c.Nodes...)
+		}
+	}
+	transport := &http.Transport{DialContext: c.hub.dial, TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}
+	c.web = &http.Client{Timeout: lookLimit, Transport: transport}
+	return c
+}
+
+// place returns the addresses of a node, and its host.
+func (c *Cluster) place(number int) (deploy.Node, *host) {
+	n := deploy.Node{ID: fmt.Sprint("n", number), SANs: []string{proxyName}, DataDir: "data"}
+	if c.hub == nil {
+		n.Hosts = []string{"127.0.0.1"}
+		n.ClientPort, n.RaftPort, n.AdminPort, n.HTTPPort = freePort(c.t), freePort(c.t), freePort(c.t), freePort(c.t)
+		return n, nil
+	}
+	machine := c.hub.attach(number)
+	n.Hosts = []string{machine.ip}
+	n.ClientPort, n.RaftPort, n.AdminPort, n.HTTPPort = 5225, 5226, 5280, 5227
+	return n, machine
+}
+
+// Of returns some nodes or spares as a Cluster with the same credentials. It changes none of them.
+func (c *Cluster) Of(nodes ...*Node) *Cluster {
+	part := *c
+	part.Nodes, part.Spares = nodes, nil
+	return &part
+}
+
+// Start starts all nodes, and waits until they know the leader.
+func (c *Cluster) Start() {
+	c.t.Helper()
 	for _, n := range c.Nodes {
 		n.Start()
 	}
 	c.Leader()
-	return c
+}
+
+// Kill ends all nodes that have a process.
+func (c *Cluster) Kill() {
+	for _, n := range c.Nodes {
+		if n.cmd != nil {
+			n.Kill()
+		}
+	}
+}
+
+// Await repeats done until it returns true. It fails the test if that takes longer than any election.
+func (c *Cluster) Await(what string, done func() bool) {
+	c.t.Helper()
+	for end := time.Now().Add(electionLimit); !done(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			c.t.Fatalf("waited %v for %s", electionLimit, what)
+		}
+	}
 }
 
 func (c *Cluster) check(err error) {
@@ -152,15 +236,13 @@ func (c *Cluster) env(addrs, urls string) []string {
 }
 
 // Leader waits until all running nodes reach one leader, and returns it. Frozen nodes don't count.
-func (c *Cluster) Leader() *Node {
+func (c *Cluster) Leader() (leader *Node) {
 	c.t.Helper()
-	for end := time.Now().Add(electionLimit); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if leader := c.agreedLeader(); leader != nil {
-			return leader
-		}
-	}
-	c.t.Fatalf("no leader after %v", electionLimit)
-	return nil
+	c.Await("a leader", func() bool {
+		leader = c.agreedLeader()
+		return leader != nil
+	})
+	return leader
 }
 
 // Follower returns a running node that is not the leader.
@@ -182,72 +264,15 @@ func (c *Cluster) agreedLeader() (leader *Node) {
 		if !n.runs() {
 			continue
 		}
-		request, err := http.NewRequest(http.MethodPost, n.URL+"/v1/holders", strings.NewReader(`{"key": "any"}`))
-		c.check(err)
-		request.Header.Set("Content-Type", "application/json")
-		request.Header.Set("Authorization", "Bearer "+c.Token())
-		response, err := c.web.Do(request)
-		if err != nil {
+		answer := n.Post("holders", `{"key": "any"}`)
+		if answer.Status != http.StatusOK {
 			return nil
 		}
-		response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return nil
-		}
-		if response.Header.Get("Ticketing-Forwarded") == "" {
+		if !answer.Forwarded {
 			leader = n
 		}
 	}
 	return leader
-}
-
-// Node is a node of a Cluster.
-type Node struct {
-	ID, Dir       string // Dir has ticketing.toml and tokens
-	Addr, HTTP    string // HOST:PORT of the lock port, and of the HTTP API
-	URL, AdminURL string
-
-	cluster *Cluster
-	flags   []string
-	cmd     *exec.Cmd // nil after Kill
-	frozen  bool
-}
-
-func (n *Node) runs() bool { return n.cmd != nil && !n.frozen }
-
-// Start starts the node again after Kill, with its data.
-func (n *Node) Start() {
-	c := n.cluster
-	n.cmd = exec.Command(c.Program, append([]string{"serve", "--config", filepath.Join(n.Dir, "ticketing.toml")}, n.flags...)...)
-	n.cmd.Env = []string{"HOME=" + n.Dir, "XDG_RUNTIME_DIR=" + n.Dir}
-	run(c.t, n.ID, n.cmd)
-}
-
-// PID returns the ID of the node's process, for a test in another language that signals it.
-func (n *Node) PID() int { return n.cmd.Process.Pid }
-
-// Kill ends the node, as a crash would.
-func (n *Node) Kill() {
-	n.cluster.check(n.cmd.Process.Kill())
-	n.cmd.Wait() // its error only names the signal
-	n.cmd, n.frozen = nil, false
-}
-
-// run starts a process, and kills it when the test ends.
-func run(t testing.TB, name string, cmd *exec.Cmd) {
-	t.Helper()
-	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Kill() // it may have ended already
-		cmd.Wait()
-		if t.Failed() {
-			t.Logf("%s logged:\n%s", name, &log)
-		}
-	})
 }
 
 // FreeAddr returns an unused address on loopback.

@@ -3,6 +3,8 @@
 package testcluster
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -25,4 +27,39 @@ func TestClusterOutlivesItsLeaders(t *testing.T) {
 	second.Start()
 	testenv.Run(t, "", c.Env(), c.Program, "acquire", "k", "--wait=1m", "--cert", c.CertFile, "--key", c.KeyFile)
 	testenv.Run(t, "", nil, c.Program, "jobs", "--admin", c.Leader().AdminURL, "--credential-file", c.AdminTokenFile, "--ca", c.CAFile)
+}
+
+func TestCutLeaderIsReplacedAndReturns(t *testing.T) {
+	t.Parallel()
+	c := Start(t, Options{TLS: true, Hosts: true})
+	first := c.Leader()
+	others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == first })
+	first.Cut(others...)
+	c.Of(others...).Leader()
+	if answer := first.Post("acquire", `{"key": "k"}`); answer.Token != 0 {
+		t.Fatalf("the node that is cut off grants: %s", answer.Body)
+	}
+	first.Heal(others...)
+	c.Leader()
+	if result := c.Command("acquire", "other", "--wait=1m"); result.Code != 0 {
+		t.Errorf("acquire: %+v", result)
+	}
+}
+
+func TestSingleServerReturnsToACopyOfItsData(t *testing.T) {
+	t.Parallel()
+	c := Start(t, Options{Single: true})
+	n := c.Nodes[0]
+	n.Freeze()
+	copied := n.CopyData()
+	n.Thaw()
+	if answer := n.Post("acquire", `{"key": "k", "lease": "250s"}`); answer.Token == 0 {
+		t.Fatalf("acquire: %s", answer.Body)
+	}
+	n.Kill()
+	n.RevertData(copied)
+	c.Start()
+	if result := n.Command("locks", "list", "--json"); result.Code != 0 || strings.Contains(result.Output, `"k"`) {
+		t.Errorf("locks list: %+v", result)
+	}
 }

@@ -1,0 +1,72 @@
+package testcluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// Answer is an answer of the HTTP API for locks.
+type Answer struct {
+	Status    int    `json:"-"` // 0 if there was no answer
+	Body      string `json:"-"` // or why there was none
+	Forwarded bool   `json:"-"` // another node leads
+
+	Token uint64 `json:"token,string"`
+	Code  string `json:"code"`
+}
+
+// Post sends a request such as "acquire" to the node's HTTP API, and waits for at most two seconds.
+// The JSON of its body is formatted as by fmt.Sprintf.
+func (n *Node) Post(operation, format string, args ...any) Answer {
+	c := n.cluster
+	request, err := http.NewRequest(http.MethodPost, n.URL+"/v1/"+operation, strings.NewReader(fmt.Sprintf(format, args...)))
+	c.check(err)
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Authorization", "Bearer "+c.Token())
+	response, err := c.web.Do(request)
+	if err != nil {
+		return Answer{Body: err.Error()}
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return Answer{Body: err.Error()}
+	}
+
+	answer := Answer{Status: response.StatusCode, Body: string(body), Forwarded: response.Header.Get("Ticketing-Forwarded") != ""}
+	c.check(json.Unmarshal(body, &answer))
+	return answer
+}
+
+// Result is how a command has ended.
+type Result struct {
+	Code   int
+	Output string // standard output and standard error
+}
+
+// Command runs an operator's command on the node's machine, with the node's program and configuration.
+func (n *Node) Command(args ...string) Result {
+	return n.cluster.command(n.host, n.env(), n.Program, slices.Concat(args, []string{"--config", n.Config}))
+}
+
+// Command runs a client's command with today's program and Env.
+func (c *Cluster) Command(args ...string) Result {
+	return c.command(c.hub, append(c.Env(), "HOME="+c.t.TempDir()), c.Program, args)
+}
+
+func (c *Cluster) command(on *host, env []string, program string, args []string) Result {
+	ctx, cancel := context.WithTimeout(c.t.Context(), electionLimit)
+	defer cancel()
+	var output strings.Builder
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = env, &output, &output
+	c.check(on.do(cmd.Start))
+	cmd.Wait() // its error only names the exit code
+	return Result{cmd.ProcessState.ExitCode(), output.String()}
+}
