@@ -23,6 +23,7 @@ const IMMEDIATE_TIME: Duration = Duration::from_secs(5);
 const TIMEOUT_TIME: Duration = Duration::from_millis(100);
 /// How long an acquire keeps its place in a full broker, and the longest wait without a claim.
 pub(crate) const TURN: Duration = Duration::from_secs(wire::MAX_WAIT);
+const UNFOLLOWED: &str = "granted by another cluster, or by this one as it was before a restore; the grant is void";
 
 /// One attempt to acquire a lock.
 pub(crate) struct Attempt<'a> {
@@ -116,12 +117,16 @@ impl TicketBroker {
             let answer = Box::new(move |outcome: Result<Grant, Failed>| {
                 // A ticket that is late, or that nobody receives, releases its lock.
                 drop(answer.send(outcome.and_then(|grant| {
-                    let late = grant.late;
+                    let (late, is_followed) = (grant.late, broker.cluster().accepts(grant.identity));
                     let granted = match grant.claim {
                         Some(_) => Granted::Claimed(grant),
                         None => Granted::Plain(Ticket::new(broker, grant)),
                     };
-                    if late { Err(Failed::Late) } else { Ok(granted) }
+                    match granted {
+                        _ if !is_followed => Err(Failed::Rejected(Error::new(ErrorKind::Indeterminate, UNFOLLOWED))),
+                        _ if late => Err(Failed::Late),
+                        granted => Ok(granted),
+                    }
                 })));
             });
             let call = Acquire {

@@ -19,7 +19,6 @@ use crate::{
     cluster::{Away, Cluster, Leases},
     config::Config,
     requests::Action,
-    session::Router,
     wire::{
         self,
         extension::{MAX_COOLDOWN, Trace},
@@ -102,9 +101,9 @@ impl TicketBroker {
     ///
     /// # Errors
     ///
-    /// The error says for each node why it can't serve.
+    /// The error says for each node why it can't serve, or which nodes belong to another cluster.
     pub fn ready(&self) -> Result<(), Error> {
-        if self.0.cluster.is_serving() { Ok(()) } else { Err(self.0.cluster.why_not()) }
+        if self.0.cluster.is_ready() { Ok(()) } else { Err(self.0.cluster.why_not()) }
     }
 
     pub(crate) fn held(&self) -> MutexGuard<'_, HashMap<Token, Lock>> {
@@ -232,7 +231,7 @@ impl Drop for Broker {
 
 impl fmt::Debug for TicketBroker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TicketBroker").field("ready", &self.0.cluster.is_serving()).finish_non_exhaustive()
+        f.debug_struct("TicketBroker").field("ready", &self.0.cluster.is_ready()).finish_non_exhaustive()
     }
 }
 

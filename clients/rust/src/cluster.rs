@@ -1,6 +1,7 @@
 //! The nodes, a session to each, and which of them takes the requests (docs/library-behavior.md, section 6).
 
 mod search;
+mod survey;
 
 use std::{
     convert::Infallible,
@@ -25,6 +26,7 @@ use crate::{
     session::{Route, Router, Session},
 };
 use search::Search;
+use survey::Survey;
 
 /// The first and the longest pause before another attempt to connect.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -52,6 +54,9 @@ pub(crate) struct Cluster {
     runtime: Handle,
     broker: Weak<dyn Leases>,
     nodes: Mutex<Vec<Node>>,
+    survey: Mutex<Survey>,
+    /// The survey may need its next review at another time.
+    alarm_changed: Notify,
     serving: watch::Sender<Serving>,
     tasks: Mutex<JoinSet<()>>,
 }
@@ -67,6 +72,8 @@ struct Node {
     why: Error,
     /// How many connections in a row ended because the server doesn't fit the settings.
     mismatches: u32,
+    /// When the last session or the last attempt to connect ended.
+    failed_at: Option<Instant>,
 }
 
 impl Node {
@@ -76,7 +83,7 @@ impl Node {
             ErrorKind::Config => MAX_MISMATCHES, // a single server, which no load balancer mixes with others
             _ => self.mismatches.saturating_add(1),
         };
-        (self.session, self.why) = (None, why);
+        (self.session, self.why, self.failed_at) = (None, why, Some(Instant::now()));
     }
 
     fn rejects_token(&self) -> bool {
@@ -87,9 +94,17 @@ impl Node {
 /// Where requests go.
 #[derive(Default)]
 struct Serving {
+    /// The session to the leader of the followed identity.
     session: Option<Arc<Session>>,
+    /// The session to another cluster that takes renewals and releases instead.
+    stand_in: Option<Arc<Session>>,
     /// Why new acquires fail at once.
     problem: Option<Error>,
+    /// Why the identities of the nodes allow no acquire.
+    objection: Option<Error>,
+    /// Acquires wait for the end of a round that asks the nodes for their identities.
+    asking: bool,
+    rounds_ended: u64,
     /// The broker is closed, and nothing can be sent.
     stopped: bool,
     /// The broker leaves the connections of a crowded server to others.
@@ -98,6 +113,8 @@ struct Serving {
     silent: bool,
     /// What the last `L` of any session said.
     leader: Option<Arc<str>>,
+    /// That `L` may be of another cluster, and the followed one has a leader whose address is not configured.
+    misled: bool,
     /// Rises when a session starts to serve or the leader changes. The search then starts again.
     round: u64,
 }
@@ -111,6 +128,37 @@ impl Serving {
     fn set_refusal(&mut self, refusal: Option<Error>) {
         if !self.stopped && !self.is_closing() {
             self.problem = refusal;
+        }
+    }
+
+    /// The error for acquires while two clusters serve.
+    fn rivalry(&self) -> Option<&Error> {
+        self.objection.as_ref().filter(|objection| objection.is(ErrorKind::Config))
+    }
+
+    /// Returns the session for renewals and releases.
+    fn for_changes(&self) -> Option<&Arc<Session>> {
+        self.session.as_ref().or(self.stand_in.as_ref())
+    }
+
+    /// Returns where a request goes, or its error, or `None` if it must wait. It has waited for a round if more
+    /// have ended than `rounds_before`.
+    fn route(&self, strict: bool, rounds_before: u64) -> Option<Result<Arc<Session>, Error>> {
+        if self.stopped {
+            return Some(Err(self.problem.clone().unwrap_or_else(Error::closed)));
+        }
+        if !strict {
+            return self.for_changes().filter(|_| !self.away).cloned().map(Ok);
+        }
+
+        if let Some(problem) = &self.problem {
+            return Some(Err(problem.clone()));
+        }
+        let waits_for_round = self.asking && self.rounds_ended == rounds_before;
+        match self.rivalry() {
+            _ if waits_for_round => None,
+            Some(rivalry) => Some(Err(rivalry.clone())),
+            None => self.session.clone().filter(|_| !self.away && !self.asking).map(Ok),
         }
     }
 
@@ -135,12 +183,19 @@ impl Cluster {
             runtime,
             broker,
             nodes: Mutex::default(),
+            survey: Mutex::new(Survey::new()),
+            alarm_changed: Notify::new(),
             serving: watch::Sender::new(Serving::default()),
             tasks: Mutex::default(),
         });
+        cluster.review();
+        // All at once, so that the first answer can't end the round.
+        let mut nodes = cluster.nodes();
         for addr in &cluster.config.addrs {
-            cluster.add_node(&mut cluster.nodes(), addr.clone(), true);
+            cluster.add_node(&mut nodes, addr.clone(), true);
         }
+        drop(nodes);
+        cluster.spawn(cluster.clone().keep_surveying());
         cluster
     }
 
@@ -160,7 +215,7 @@ impl Cluster {
     fn add_node(self: &Arc<Self>, nodes: &mut Vec<Node>, addr: Arc<str>, configured: bool) {
         let kick = Arc::new(Notify::new());
         let why = Error::new(ErrorKind::NotConnected, "connecting");
-        nodes.push(Node { addr: addr.clone(), session: None, kick: kick.clone(), why, mismatches: 0 });
+        nodes.push(Node { addr: addr.clone(), session: None, kick: kick.clone(), why, mismatches: 0, failed_at: None });
         self.spawn(self.clone().keep_connected(addr, configured, kick));
     }
 
@@ -258,7 +313,7 @@ impl Cluster {
         self: &Arc<Self>,
         route: &Arc<Route>,
         configured: bool,
-        Connection { stream, input, ready }: Connection,
+        Connection { stream, input, ready, took }: Connection,
     ) -> Result<(Arc<Session>, impl Future<Output = Error> + Send + use<>), Error> {
         let addr = &route.addr;
         let leader = match ready {
@@ -275,7 +330,7 @@ impl Cluster {
             }
         };
         tracing::debug!(node = %addr, "connected");
-        let session = Arc::new(Session::new(route.clone(), leader));
+        let session = Arc::new(Session::new(route.clone(), leader, took));
         if let Some(node) = self.nodes().iter_mut().find(|node| node.addr == *addr) {
             node.session = Some(session.clone());
             node.mismatches = 0;
@@ -284,7 +339,7 @@ impl Cluster {
         let away = self.serving.borrow().away;
         match session.role() {
             _ if away => session.retire(Duration::ZERO),
-            None => self.serve(&session),
+            None => self.offer(&session),
             Some(role) => self.leader_named(&session, &role),
         }
         Ok((session.clone(), session.run(self.clone(), stream, input)))
@@ -314,6 +369,14 @@ impl Cluster {
         }
         let refusal = refusal(&nodes);
         self.serving.send_modify(|serving| serving.set_refusal(refusal));
+        drop(nodes);
+        self.review();
+    }
+
+    /// Lets the session of a leader serve, once its identity is the followed one.
+    fn offer(&self, session: &Session) {
+        session.set_candidate(true);
+        self.review();
     }
 
     /// Sends all requests to this session from now on, unless its node already serves at another address.
@@ -390,16 +453,19 @@ impl Cluster {
     }
 
     /// Waits for a session that serves. New acquires are `strict`: they fail at once after a
-    /// [`refusal`], or if the broker is closing.
+    /// [`refusal`], while two clusters serve, or if the broker is closing.
     pub async fn session(&self, deadline: Instant, strict: bool) -> Result<Arc<Session>, Error> {
-        let known = |serving: &Serving| match (&serving.session, &serving.problem) {
-            (_, problem) if serving.stopped => Some(Err(problem.clone().unwrap_or_else(Error::closed))),
-            (_, Some(problem)) if strict => Some(Err(problem.clone())),
-            (session, _) => session.clone().filter(|_| !serving.away).map(Ok),
+        let (rounds_before, has_rivals, at_once) = {
+            let serving = self.serving.borrow();
+            (serving.rounds_ended, serving.rivalry().is_some(), serving.route(strict, serving.rounds_ended))
         };
-        if let Some(result) = known(&self.serving.borrow()) {
+        if strict && has_rivals {
+            self.ask_again();
+        } else if let Some(result) = at_once {
             return result;
         }
+
+        let known = |serving: &Serving| serving.route(strict, rounds_before);
         self.come_back();
         let mut changes = self.serving.subscribe();
         let result = timeout_at(deadline, changes.wait_for(|serving| known(serving).is_some())).await;
@@ -414,13 +480,25 @@ impl Cluster {
 
     /// Says why no session serves.
     pub fn why_not(&self) -> Error {
-        if let Some(problem) = &self.serving.borrow().problem {
-            return problem.clone();
+        let objection = self.serving.borrow().objection.clone();
+        if let Some(why) = self.problem().or(objection) {
+            return why;
         }
         let nodes = self.nodes();
         let refused = nodes.iter().any(Node::rejects_token);
         let kind = if refused { ErrorKind::AuthenticationFailed } else { ErrorKind::NotConnected };
         Error::new(kind, describe(&nodes))
+    }
+
+    /// Reports whether a session serves, and no other cluster keeps acquires from it.
+    pub fn is_ready(&self) -> bool {
+        let serving = self.serving.borrow();
+        serving.session.is_some() && serving.rivalry().is_none()
+    }
+
+    /// Reports whether a session takes renewals and releases.
+    pub fn takes_changes(&self) -> bool {
+        self.serving.borrow().for_changes().is_some()
     }
 
     /// Why new acquires fail at once.
@@ -448,7 +526,7 @@ impl Cluster {
 
     /// Closes all connections. Await the result to know that they are closed.
     pub fn stop(&self) -> JoinSet<()> {
-        self.serving.send_modify(|serving| (serving.session, serving.stopped) = (None, true));
+        self.serving.send_modify(|serving| (serving.session, serving.stand_in, serving.stopped) = (None, None, true));
         let mut tasks = mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.abort_all();
         tasks
@@ -474,22 +552,30 @@ impl Router for Cluster {
 
     fn role_changed(&self, session: &Arc<Session>, role: &Role) {
         if role.leads(&session.route.addr) {
-            self.serve(session);
-        } else if self.stop_serving(session) {
+            return self.offer(session);
+        }
+        session.set_candidate(false);
+        if self.stop_serving(session) {
             session.retire(RETIRE_TIME);
         }
+        self.review();
+    }
+
+    fn identified(&self) {
+        self.review();
     }
 
     fn ended(&self, session: &Arc<Session>) {
         if !self.stop_serving(session) {
-            return;
+            return self.review();
         }
         let leader = self.serving.borrow().leader.clone();
         for other in &self.sessions() {
             if other.role().is_some_and(|role| role.leads(&other.route.addr) && Some(role.leader) == leader) {
-                self.serve(other);
+                other.set_candidate(true);
             }
         }
+        self.review();
     }
 
     fn set_silent(&self, session: &Session, silent: bool) {

@@ -7,7 +7,7 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
     task::JoinSet,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use tokio_rustls::rustls::pki_types::ServerName;
 
@@ -39,6 +39,8 @@ pub(crate) struct Connection {
     /// What was read after the ready frame.
     pub input: Vec<u8>,
     pub ready: Ready,
+    /// The time from the dial to the ready frame.
+    pub took: Duration,
 }
 
 /// What the ready frame said.
@@ -53,6 +55,7 @@ pub(crate) enum Ready {
 
 pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
     let config = &credentials::for_node(config, addr)?;
+    let began = Instant::now();
     let mut input = Vec::new();
     let silent = "no answer to the handshake; one side may use TLS and the other not, or this may be an HTTP port";
     let (mut stream, hint) = within(HANDSHAKE_TIME, silent, async {
@@ -76,7 +79,7 @@ pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool
         }
         _ => err,
     })?;
-    Ok(Connection { stream, input, ready })
+    Ok(Connection { stream, input, ready, took: began.elapsed() })
 }
 
 async fn within<T>(

@@ -1,6 +1,6 @@
 //! Chooses between the plain and the extended form of each request, when it is written.
 
-use std::{sync::Arc, time::Duration};
+use std::{mem, sync::Arc, time::Duration};
 
 use tokio::sync::oneshot;
 
@@ -11,7 +11,10 @@ use crate::{
     terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
-        extension::{CLAIM_LEVEL, Frame, MAX_LONG_WAIT, MAX_OUTPUT, Outcome, PAUSE_LEVEL, SCHEDULE_LEVEL, millis},
+        extension::{
+            CLAIM_LEVEL, Frame, HELLO, IDENTITY_LEVEL, MAX_LONG_WAIT, MAX_OUTPUT, Outcome, PAUSE_LEVEL, SCHEDULE_LEVEL,
+            millis,
+        },
         seconds,
     },
 };
@@ -25,6 +28,10 @@ impl State {
     pub fn fill(&mut self, out: &mut Vec<u8>) -> Vec<Answer> {
         let mut answers = Vec::new();
         let now = Moment::now(); // no lease starts earlier
+        let repeats_hello = mem::take(&mut self.question.unsent);
+        if repeats_hello {
+            Request { op: b'I', key: HELLO, ..Request::default() }.append(out);
+        }
         // An older server ignores the hello. Only the answer to a probe shows that.
         if !self.server.known && self.probe.key.is_none() {
             self.probe.key = self.key_that_needs_negotiation();
@@ -45,7 +52,7 @@ impl State {
     }
 
     fn key_that_needs_negotiation(&self) -> Option<Arc<str>> {
-        let changes = self.unsent.iter().filter(|change| change.wants_extension()).map(|change| &change.key);
+        let changes = self.unsent.iter().map(|change| &change.key);
         let acquires = self.queue.iter().filter_map(|owner| self.acquires.get(owner));
         let observes = self.unsent_observes.iter().map(|(_, call)| &call.key);
         changes
@@ -60,7 +67,7 @@ impl State {
         while let Some(mut change) = self.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
             if change.answer.as_ref().is_some_and(oneshot::Sender::is_closed) {
                 answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
-            } else if change.wants_extension() && !self.server.known {
+            } else if !self.server.known {
                 deferred.push(change);
             } else if let Err(err) = change.append(&self.server, out) {
                 answers.push(Answer::Changed(change, Changed::Rejected(err)));
@@ -137,8 +144,10 @@ impl Acquire {
 }
 
 impl Change {
-    fn wants_extension(&self) -> bool {
-        self.action.has_outcome()
+    fn wants_extension(&self, server: &Server) -> bool {
+        // Only an extended `N` can say that the server has lost its data.
+        server.level >= IDENTITY_LEVEL
+            || self.action.has_outcome()
             || self.action.needs_claim_level()
             || matches!(self.action, Action::Release { trace: Some(_), .. } | Action::Renew { stoppable: true, .. })
     }
@@ -147,7 +156,7 @@ impl Change {
         if self.action.needs_claim_level() {
             server.require(COOLDOWNS)?;
         }
-        self.extended = self.wants_extension() && server.is_extended();
+        self.extended = self.wants_extension(server) && server.is_extended();
         let (id, key, token) = (self.id, &*self.key, self.action.token());
         match self.action {
             Action::Cancel(ref claim) => {

@@ -3,6 +3,8 @@ use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 use crate::{Pause, Skip, Stop};
 
 pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
+pub(crate) const DATA_LOST: &str = "the server has lost its data: it was restored, recovered or replaced, or started \
+                                    with an empty directory; another client may have held the lock at the same time";
 
 /// What went wrong. [`Error::is`] tests for a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -35,14 +37,14 @@ pub enum ErrorKind {
     NotConnected,
     /// The broker is closed. Nothing was sent.
     Closed,
-    /// The token no longer holds the lock: it was already released, or its lease expired. The error
-    /// also has the kind `Indeterminate` if an earlier attempt of the same release may have
-    /// released the lock. So test for `NotCurrent` first.
+    /// The token no longer holds the lock: it was already released, its lease expired, or the server
+    /// has lost its data. The error also has the kind `Indeterminate` if an earlier attempt of the same
+    /// release may have released the lock. So test for `NotCurrent` first.
     NotCurrent,
     /// The server violated the protocol.
     Protocol,
     /// The configuration is invalid. Together with `NotConnected`: it fits no server, for example because of a
-    /// wrong CA. Nothing was sent, and the broker keeps dialing.
+    /// wrong CA, or its addresses lead to two clusters. Nothing was sent, and the broker keeps dialing.
     Config,
     /// A server answered that the lock was not free within the wait. Only after this error or `Done`
     /// may a program leave its job to another process. Test for it with [`Error::is`]: the error's
@@ -146,6 +148,8 @@ pub struct Error {
     pub(crate) crowded: bool,
     /// The server doesn't fit the settings, so another connection to it would fail too.
     pub(crate) mismatch: bool,
+    /// With `NotCurrent`: the server has lost its data.
+    pub(crate) data_lost: bool,
     details: Option<Box<Details>>,
 }
 
@@ -176,6 +180,7 @@ impl Error {
             queued: Duration::ZERO,
             crowded: false,
             mismatch: false,
+            data_lost: false,
             details: None,
         }
     }
@@ -203,6 +208,12 @@ impl Error {
     pub(crate) fn stopped(key: &Arc<str>, stop: Stop) -> Self {
         let err = Self::new(ErrorKind::Stopped, stop.to_string()).during("hold", key, None, Duration::ZERO);
         Self { details: Some(Box::new(Details::Stop(stop))), ..err }
+    }
+
+    /// An `N`.
+    pub(crate) fn not_current(data_lost: bool) -> Self {
+        let why = if data_lost { DATA_LOST } else { "already released, or the lease expired" };
+        Self { data_lost, ..Self::new(ErrorKind::NotCurrent, why) }
     }
 
     /// A `B` with this code.

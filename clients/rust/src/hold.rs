@@ -10,6 +10,7 @@ use crate::{
     acquire::{Attempt, TURN},
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
+    error::DATA_LOST,
     parent,
     requests::Action,
     session::Session,
@@ -161,7 +162,8 @@ impl Hold {
     /// - [`ErrorKind::Stopped`]: an operator asked the holder to stop before `work` was done.
     /// - [`ErrorKind::Paused`]: the key is a paused job, and the wait is over. This is also `Held`.
     /// - [`ErrorKind::Unsupported`]: the server is too old for an option. `work` was not called.
-    /// - [`ErrorKind::Config`]: no server fits the settings, such as the CA or the client certificate.
+    /// - [`ErrorKind::Config`]: no server fits the settings, such as the CA or the client certificate, or the
+    ///   addresses lead to two clusters.
     /// - `Denied`, `OverQuota`, `AuthenticationFailed`, `InvalidOptions`, `InvalidKey`,
     ///   `UnsupportedDuration` or `Closed`.
     ///
@@ -442,6 +444,10 @@ impl Hold {
     }
 
     fn lost(&self, lock: &Lock) -> Error {
+        if lock.is_data_lost() {
+            return Error::new(ErrorKind::Lost, DATA_LOST).during("hold", lock.shared_key(), None, Duration::ZERO);
+        }
+
         // Only as text: to callers, the kinds of these reasons mean that no work was done.
         let reason = match self.broker.ready() {
             Ok(()) => String::new(),
@@ -457,7 +463,7 @@ impl Hold {
 
     /// Releases all locks at once. Fails if the server says that one was lost, or confirms no cooldown or record.
     async fn release(&self, kept: Vec<Kept>) -> Result<(), Error> {
-        let connected = self.broker.ready().is_ok();
+        let connected = self.broker.cluster().takes_changes();
         let mut releases = JoinSet::new();
         for Kept { ticket, renewals } in kept {
             drop(renewals);
@@ -475,6 +481,8 @@ impl Hold {
                 let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
                 if err.kind() != ErrorKind::NotCurrent {
                     broker.release_later(key.clone(), ending, LATER_TIME);
+                } else if err.data_lost {
+                    return Some(failed(ErrorKind::Lost, DATA_LOST.into()));
                 } else if !err.is(ErrorKind::Indeterminate) {
                     return Some(failed(ErrorKind::Lost, "the server no longer knew the lock".into()));
                 }

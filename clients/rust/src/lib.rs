@@ -19,6 +19,7 @@ mod error;
 pub mod fence;
 mod hold;
 mod holders;
+mod identity;
 mod input;
 mod intervention;
 mod job;

@@ -80,6 +80,8 @@ struct Lease {
     end: Moment,
     /// Released, lost, or expired by this client's count. It never comes back.
     over: bool,
+    /// It is over because the server has lost its data.
+    data_lost: bool,
     /// A [`Hold`](crate::Hold) or a release with a cooldown ends this lock, also if the broker closes.
     kept: bool,
 }
@@ -95,7 +97,7 @@ impl Lock {
         trace: Option<Trace>,
     ) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
-        let lease = Mutex::new(Lease { end, over: false, kept: false });
+        let lease = Mutex::new(Lease { end, over: false, data_lost: false, kept: false });
         let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
         Self(Arc::new(Shared { key, token, domain, exclusive, stoppable, trace, lease, over, stop, stopped }))
     }
@@ -217,6 +219,16 @@ impl Lock {
     pub(crate) fn finish(&self) {
         self.lease().over = true;
         self.0.over.notify_waiters();
+    }
+
+    /// Like [`finish`](Self::finish), because the server has lost its data.
+    pub(crate) fn finish_with_data_lost(&self) {
+        self.lease().data_lost = true;
+        self.finish();
+    }
+
+    pub(crate) fn is_data_lost(&self) -> bool {
+        self.lease().data_lost
     }
 
     /// Keeps `close` from releasing the lock.

@@ -94,6 +94,7 @@ impl TicketBroker {
                 }
                 return Err(lost("renewed too late; the lock is being released"));
             }
+            Err(err) if err.data_lost => lock.finish_with_data_lost(),
             Err(err) if err.kind() == ErrorKind::NotCurrent => lock.finish(),
             _ => {}
         }
@@ -123,8 +124,8 @@ impl TicketBroker {
                 session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
                 match timeout_at(deadline, answered).await {
                     Ok(Ok(Changed::Done(confirmed))) => return Ok(confirmed),
-                    Ok(Ok(Changed::NotCurrent)) => {
-                        let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
+                    Ok(Ok(Changed::NotCurrent { data_lost })) => {
+                        let err = Error::not_current(data_lost);
                         let retried = !action.is_renewal() && maybe_sent;
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
                     }

@@ -17,6 +17,7 @@ use crate::{
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
+    identity::Identity,
     wire::{
         Reply,
         extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
@@ -25,6 +26,8 @@ use crate::{
 
 /// The longest pause between probes.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
+/// The longest time that the question for the nodes' identities delays an acquire.
+pub(crate) const LONGEST_ROUND: Duration = Duration::from_millis(250);
 
 /// What a session's lock guards.
 pub(crate) struct State {
@@ -51,6 +54,38 @@ pub(crate) struct State {
     pub unsent_observes: VecDeque<(u64, Observe)>,
     pub observes: HashMap<u64, Observe>,
     pub probe: Probe,
+    pub question: Question,
+    /// The node has begun to lead. The session serves as soon as its identity is the followed one.
+    pub is_candidate: bool,
+}
+
+/// The hello, which a server answers with its state.
+#[derive(Default)]
+pub(crate) struct Question {
+    /// It must be sent again.
+    pub unsent: bool,
+    /// When it was asked again, unless the answer has arrived.
+    pub repeated: Option<Instant>,
+    /// How long the last answer took, or the handshake before the first one.
+    pub took: Duration,
+}
+
+/// What a session knows about its node.
+pub(crate) struct Report {
+    /// The node has said what its identity is, or is too old to have one.
+    pub is_identified: bool,
+    pub identity: Option<Identity>,
+    /// The identity with which the node has served last.
+    pub granting: Option<Identity>,
+    /// The node serves or knows a leader, and isn't silent.
+    pub serves: bool,
+    pub leads: bool,
+    pub leader: Option<Arc<str>>,
+    pub is_candidate: bool,
+    /// The node owes its state, and doesn't count as silent yet.
+    pub is_awaited: bool,
+    /// See [`Question::took`].
+    pub took: Duration,
 }
 
 /// What a server said about itself.
@@ -61,6 +96,9 @@ pub(crate) struct Server {
     pub level: u64,
     /// What the last `S` said.
     serving: Option<bool>,
+    identity: Option<Identity>,
+    /// The identity with which the node has served last. Its last grants may arrive after a later `S`.
+    granting: Option<Identity>,
     /// What the last `L` said. A single server sends none.
     leader: Option<Arc<str>>,
 }
@@ -74,6 +112,10 @@ pub(crate) struct Role {
 impl Server {
     pub fn is_extended(&self) -> bool {
         self.serving.is_some()
+    }
+
+    pub fn is_identified(&self) -> bool {
+        self.known || self.is_extended()
     }
 
     pub fn role(&self) -> Option<Role> {
@@ -152,6 +194,7 @@ pub(crate) struct Grant {
     pub token: Token,
     pub lease_end: Moment,
     pub durable: bool,
+    pub identity: Option<Identity>,
     /// It came after the deadline or a cancel.
     pub late: bool,
     pub trace: Option<Trace>,
@@ -243,7 +286,10 @@ pub(crate) struct Confirmed {
 /// The outcome of an action.
 pub(crate) enum Changed {
     Done(Confirmed),
-    NotCurrent,
+    /// An `N`, which may say that the server has lost its data.
+    NotCurrent {
+        data_lost: bool,
+    },
     /// An `F`, or the server lacks a feature.
     Rejected(Error),
     /// The session takes or answers no more requests. This one may have been sent.
@@ -262,6 +308,8 @@ pub(crate) enum Event {
     Leader(Role),
     /// An `S` that may start or end the service of the session.
     Role(Role),
+    /// Any `S`, or the proof that the server sends none.
+    Identified,
     Moved(String),
 }
 
@@ -291,7 +339,7 @@ impl Answer {
 }
 
 impl State {
-    pub fn new(leader: Option<Arc<str>>) -> Self {
+    pub fn new(leader: Option<Arc<str>>, handshake: Duration) -> Self {
         Self {
             phase: Phase::Open,
             durable: leader.is_some(),
@@ -308,6 +356,31 @@ impl State {
             unsent_observes: VecDeque::new(),
             observes: HashMap::new(),
             probe: Probe::default(),
+            question: Question { took: handshake, ..Question::default() },
+            is_candidate: false,
+        }
+    }
+
+    /// Describes the node that was dialed at this address.
+    pub fn report(&self, addr: &str) -> Report {
+        let Question { repeated, took, .. } = self.question;
+        let (is_identified, identity) = (self.server.is_identified(), self.server.identity);
+        let is_open = matches!(self.phase, Phase::Open);
+        let leads = self.server.role().map_or(self.server.serving != Some(false), |role| role.leads(addr));
+        // A distant node must not pass for a silent one in each round.
+        let is_silent = repeated.is_some_and(|asked| asked.elapsed() >= LONGEST_ROUND.max(2 * took));
+        // A follower announces its identity only while it knows a leader.
+        let has_leader = identity.is_some() || is_identified && leads;
+        Report {
+            is_identified,
+            identity,
+            granting: self.server.granting,
+            serves: is_open && has_leader && !is_silent,
+            leads,
+            leader: self.server.leader.clone(),
+            is_candidate: self.is_candidate,
+            is_awaited: is_open && !is_silent && (!is_identified || repeated.is_some()),
+            took,
         }
     }
 
@@ -325,7 +398,7 @@ impl State {
             b'N' if reply.token == 0 && reply.extended.is_none() && self.probe.key.as_deref() == Some(reply.text) => {
                 self.probe.key = None;
                 self.probe.floor = self.probe.sent.take();
-                self.server.known = true;
+                self.end_negotiation(events);
             }
             b'R' | b'K' | b'N' | b'F' => self.take_for_change(reply, events)?,
             b'L' => {
@@ -351,12 +424,26 @@ impl State {
     fn take_state(&mut self, state: &Frame<'_>, events: &mut Vec<Event>) {
         let serving = state.serving != 0;
         let first = self.server.serving.replace(serving).is_none();
+        self.server.identity = Identity::from_state(state);
         if serving {
             (self.server.known, self.server.level) = (true, state.level);
+            self.server.granting = self.server.identity;
+        }
+        if let Some(asked) = self.question.repeated.take() {
+            self.question.took = asked.elapsed();
         }
         // Otherwise the name of the new leader follows.
         if first || !serving {
             events.extend(self.server.role().map(Event::Role));
+        }
+        events.push(Event::Identified);
+    }
+
+    /// Takes the answer to a request. A server with the extension has sent its `S` before that.
+    fn end_negotiation(&mut self, events: &mut Vec<Event>) {
+        if !self.server.known {
+            self.server.known = true;
+            events.push(Event::Identified);
         }
     }
 
@@ -390,6 +477,7 @@ impl State {
             _ => Err(failure(&fields)),
         };
         let call = self.acquires.remove(&reply.owner).expect("it was found");
+        self.end_negotiation(events);
         events.push(Event::Answer(Answer::Acquired(call, outcome.map_err(Failed::Rejected))));
         Ok(())
     }
@@ -418,7 +506,7 @@ impl State {
                 sent: self.sent[at].sent.expect("it was sent"),
                 stop: reply.extended.as_ref().and_then(Stop::from_reply),
             }),
-            (b'N', _) => Changed::NotCurrent,
+            (b'N', _) => Changed::NotCurrent { data_lost: reply.extended.is_some_and(|fields| fields.code == "lost") },
             (b'F', _) => Changed::Rejected(failure(&reply.extended.unwrap_or_default())),
             _ => return Err(unexpected(reply)),
         };
@@ -454,7 +542,8 @@ impl State {
         let stoppable = claim.as_ref().is_some_and(|claim| claim.terms.stoppable) && self.server.level >= PAUSE_LEVEL;
         let stop = reply.extended.as_ref().and_then(Stop::from_reply);
         let (key, trace) = (call.key.clone(), call.trace.clone());
-        Grant { key, token, lease_end, durable: self.durable, late, trace, claim, stoppable, stop }
+        let (durable, identity) = (self.durable, self.server.granting);
+        Grant { key, token, lease_end, durable, identity, late, trace, claim, stoppable, stop }
     }
 
     /// For how long the server has owed an answer and sent nothing, if it owes one.
@@ -464,7 +553,7 @@ impl State {
         // A claim gets at least a `Q` at once.
         let unqueued = self.acquires.values().filter(|call| call.is_claimed() && !call.queued);
         let ignored = unqueued.filter_map(|call| Some(call.sent?.timer)).filter(|sent| *sent >= self.last_read).min();
-        [asked, probed, ignored, self.named]
+        [asked, probed, ignored, self.named, self.question.repeated]
             .into_iter()
             .flatten()
             .min()

@@ -22,7 +22,7 @@ use crate::{
     config::Stream,
     connect::malformed,
     encode::MAX_WRITE,
-    requests::{Acquire, Answer, Change, Changed, Event, Failed, Observe, Phase, Role, State},
+    requests::{Acquire, Answer, Change, Changed, Event, Failed, Observe, Phase, Report, Role, State},
     wire::{self, Request, extension::HELLO},
 };
 
@@ -35,6 +35,8 @@ const SILENT_TIME: Duration = Duration::from_secs(10);
 /// How long the serving session may owe an answer before the search for another leader starts. With the
 /// default timers, the followers start an election after this time.
 const SEARCH_TIME: Duration = Duration::from_millis(500);
+/// The key of a probe that no request has caused. A probe changes nothing, so any key would do.
+const PROBE_KEY: &str = "ticketing";
 
 /// What a session needs from the set of all nodes.
 pub(crate) trait Router {
@@ -48,6 +50,8 @@ pub(crate) trait Router {
     fn leader_named(self: &Arc<Self>, session: &Arc<Session>, role: &Role);
     /// Lets a session start or stop serving.
     fn role_changed(&self, session: &Arc<Session>, role: &Role);
+    /// Takes what a session has learned about the identity of its node.
+    fn identified(&self);
     /// Notes whether a session owes an answer for so long that another node may lead.
     fn set_silent(&self, session: &Session, silent: bool);
     /// Looks for the leader where another node says that it is.
@@ -82,8 +86,8 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub fn new(route: Arc<Route>, leader: Option<Arc<str>>) -> Self {
-        let mut state = State::new(leader);
+    pub fn new(route: Arc<Route>, leader: Option<Arc<str>>, handshake: Duration) -> Self {
+        let mut state = State::new(leader, handshake);
         state.server.known = !route.probes.load(Ordering::Relaxed); // it might never answer
         Self { route, greeted: Notify::new(), wake: Notify::new(), state: Mutex::new(state) }
     }
@@ -91,6 +95,30 @@ impl Session {
     /// Returns `None` for a single server.
     pub fn role(&self) -> Option<Role> {
         self.state().server.role()
+    }
+
+    pub fn report(&self) -> Report {
+        self.state().report(&self.route.addr)
+    }
+
+    pub fn set_candidate(&self, is_candidate: bool) {
+        self.state().is_candidate = is_candidate;
+    }
+
+    /// Sends a probe, whose answer shows that a leader is too old to answer the hello.
+    pub fn identify(&self) {
+        self.state().probe.key.get_or_insert_with(|| PROBE_KEY.into());
+        self.wake.notify_one();
+    }
+
+    /// Asks the node for its state again, if it has ever sent one.
+    pub fn ask_again(&self, now: Instant) {
+        let mut state = self.state();
+        if state.server.is_extended() && state.question.repeated.is_none() {
+            (state.question.unsent, state.question.repeated) = (true, Some(now));
+            drop(state);
+            self.wake.notify_one();
+        }
     }
 
     /// Reports whether an unanswered acquire was sent with its claim.
@@ -237,6 +265,7 @@ impl Session {
                     Event::Stray(key, token) => router.release_stray(key, token),
                     Event::Leader(role) => router.leader_named(&self, &role),
                     Event::Role(role) => router.role_changed(&self, &role),
+                    Event::Identified => router.identified(),
                     Event::Moved(addr) => router.hint(&self.route.addr, &addr),
                 }
             }

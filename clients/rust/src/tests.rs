@@ -8,6 +8,7 @@ mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
 mod hold;
+mod identities;
 mod input;
 mod jobs;
 mod lab;
@@ -32,6 +33,7 @@ fn modules_import_only_those_before_them() {
     let order = [
         "wire",
         "clock",
+        "identity",
         "input",
         "json",
         "client_file",

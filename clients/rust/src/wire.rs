@@ -271,7 +271,9 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause"].map(|name| vectors(name).as_array().unwrap().clone()).concat()
+        ["extension", "options", "schedule", "pause", "identity"]
+            .map(|name| vectors(name).as_array().unwrap().clone())
+            .concat()
     }
 
     fn extended(vector: &Value) -> extension::Frame<'_> {
@@ -332,6 +334,9 @@ mod tests {
             skip_paused: number("skip_paused"),
             output: hex(text(fields, "output")).leak(),
             trace_state: text(fields, "trace_state"),
+            origin: number("origin"),
+            life: number("life"),
+            generation: number("generation"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -77,7 +77,8 @@ impl Cluster {
 
     fn must_search(&self, serving: &Serving) -> bool {
         let configured = serving.leader.as_ref().is_some_and(|leader| self.config.addrs.contains(leader));
-        !configured && !serving.away && (serving.session.is_none() || serving.silent)
+        let is_reachable = configured && !serving.misled;
+        !is_reachable && !serving.away && (serving.session.is_none() || serving.silent)
     }
 
     async fn until_next_dial(&self, route: &Route, search: &mut Search) {

@@ -17,6 +17,7 @@ use tokio::{
 use crate::{
     Builder, Error, Hold, Ticket, TicketBroker,
     config::Stream,
+    identity::Identity,
     wire::{
         Reply, Request,
         extension::{Frame, HELLO},
@@ -41,6 +42,8 @@ pub(super) struct Peer {
     pub probes: bool,
     /// The client has asked for the extension.
     hello: bool,
+    /// The last `S`, which answers each further hello.
+    state: Option<Frame<'static>>,
 }
 
 /// A request that the client sent.
@@ -89,7 +92,7 @@ impl Node {
     /// Returns the next connection, before its handshake.
     pub async fn accept(&mut self) -> Peer {
         let stream = timeout(Duration::from_secs(60), self.0.recv()).await.expect("no connection").unwrap();
-        Peer { stream, input: Vec::new(), probes: false, hello: false }
+        Peer { stream, input: Vec::new(), probes: false, hello: false, state: None }
     }
 
     /// Returns the next connection after the handshake with this ready frame.
@@ -134,7 +137,16 @@ impl Peer {
 
     /// Sends an `S`. Level 0 means that the node doesn't serve.
     pub async fn state(&mut self, level: u64) {
-        self.frame(Frame { kind: b'S', level, serving: (level > 0).into(), ..Frame::default() }).await;
+        self.announce(level, None).await;
+    }
+
+    /// The same with an identity.
+    pub async fn announce(&mut self, level: u64, identity: Option<Identity>) {
+        let Identity { origin, life, generation } = identity.unwrap_or(Identity { origin: 0, life: 0, generation: 0 });
+        let serving = (level > 0).into();
+        let state = Frame { kind: b'S', level, serving, origin, life, generation, ..Frame::default() };
+        self.state = Some(state);
+        self.frame(state).await;
     }
 
     pub async fn send(&mut self, op: u8, asked: &Asked, token: u64) {
@@ -165,9 +177,12 @@ impl Peer {
             } else if let Some((request, used)) = server::decode(&self.input) {
                 let Request { op, wait, lease, owner, token, key } = request;
                 let asked = Asked { op, wait, lease, owner, token, key: key.into(), extended: None };
+                let repeated = self.state.filter(|_| self.hello && key == HELLO);
                 self.hello |= key == HELLO;
                 self.input.drain(..used);
-                if op == b'R' && token == 0 && !self.probes {
+                if let Some(state) = repeated {
+                    self.frame(state).await;
+                } else if op == b'R' && token == 0 && !self.probes {
                     self.send(b'N', &asked, 0).await;
                 } else if op != b'I' {
                     return Some(asked);

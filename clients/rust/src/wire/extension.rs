@@ -15,6 +15,8 @@ pub(crate) const SLOTS_LEVEL: u64 = 5;
 pub(crate) const SCHEDULE_LEVEL: u64 = 6;
 /// The feature level of stops, pauses, `warn_after`, `alert_after` and `output`.
 pub(crate) const PAUSE_LEVEL: u64 = 7;
+/// The feature level of identities, and of the code `lost`.
+pub(crate) const IDENTITY_LEVEL: u64 = 8;
 pub(crate) const MAX_WARN_AFTER: Duration = Duration::from_hours(365 * 24);
 pub(crate) const MAX_ALERT_AFTER: u32 = 1000;
 /// The longest output and the longest `tracestate` in bytes.
@@ -138,6 +140,9 @@ pub(crate) struct Frame<'a> {
     pub skip_paused: u64,
     pub output: &'a [u8],
     pub trace_state: &'a str,
+    pub origin: u64,
+    pub life: u64,
+    pub generation: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -209,6 +214,9 @@ impl<'a> Frame<'a> {
         field(out, 160, number(self.skip_paused));
         field(out, 161, bytes(self.output));
         field(out, 162, text(self.trace_state));
+        field(out, 163, number(self.origin));
+        field(out, 164, number(self.life));
+        field(out, 165, number(self.generation));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -303,6 +311,9 @@ impl<'a> Frame<'a> {
                 160 => self.skip_paused = number()?,
                 161 => self.output = value,
                 162 => self.trace_state = text()?,
+                163 => self.origin = number()?,
+                164 => self.life = number()?,
+                165 => self.generation = number()?,
                 _ => {}
             }
         }

@@ -1,0 +1,304 @@
+//! Decides which cluster a broker follows, from what it has seen and when (docs/CLIENT.md).
+
+use std::{fmt, sync::Arc, time::Duration};
+
+use tokio::time::Instant;
+
+use crate::wire::{MAX_LEASE, extension::Frame};
+
+/// How long another identity must serve alone before it is followed. By then, each earlier lease has ended.
+const SWITCH_TIME: Duration = Duration::from_secs(MAX_LEASE);
+
+/// Tells a cluster from all others. A restore keeps the origin, and starts a new life with a higher generation.
+/// A server in memory has none, and neither has one below feature level 8.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Identity {
+    pub origin: u64,
+    pub life: u64,
+    pub generation: u64,
+}
+
+impl Identity {
+    /// Reads an `S`.
+    pub fn from_state(&Frame { origin, life, generation, .. }: &Frame<'_>) -> Option<Self> {
+        (origin != 0).then_some(Self { origin, life, generation })
+    }
+
+    fn succeeds(self, other: Self) -> bool {
+        self.origin == other.origin && self.generation > other.generation
+    }
+
+    /// Reports whether nothing says which of the two is the right one.
+    fn rivals(self, other: Self) -> bool {
+        self != other && !self.succeeds(other) && !other.succeeds(self)
+    }
+}
+
+impl fmt::Display for Identity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}-{:016x}-{}", self.origin, self.life, self.generation)
+    }
+}
+
+/// A node that serves, or that knows a leader.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Sighting {
+    pub addr: Arc<str>,
+    pub identity: Option<Identity>,
+    /// The address is configured. Otherwise another node has named it as the leader.
+    pub listed: bool,
+}
+
+impl fmt::Display for Sighting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.identity {
+            Some(identity) => write!(f, "{} (identity {identity})", self.addr),
+            None => write!(f, "{} (no identity)", self.addr),
+        }
+    }
+}
+
+/// Why no acquire may be sent, although something serves.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Objection {
+    /// Two clusters serve.
+    Rivals(Sighting, Sighting),
+    /// Only a cluster serves that the broker doesn't follow. It will, after the time that is left.
+    Stranger { stranger: Sighting, left: Duration },
+}
+
+/// What a decision has changed, for the log.
+#[derive(Debug, PartialEq)]
+pub(crate) enum News {
+    /// The broker follows a later life of its origin.
+    Restored(Sighting),
+    /// The wait for another identity has begun.
+    Met(Sighting),
+    /// The broker follows that identity.
+    Switched(Sighting),
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Decision {
+    pub objection: Option<Objection>,
+    pub news: Option<News>,
+}
+
+/// The identity that a broker follows.
+#[derive(Default)]
+pub(crate) struct Following {
+    followed: Option<Identity>,
+    /// Another identity, and since when nothing else has been seen to serve.
+    stranger: Option<(Option<Identity>, Instant)>,
+}
+
+impl Following {
+    pub fn followed(&self) -> Option<Identity> {
+        self.followed
+    }
+
+    /// Reports whether a grant or an answer of this identity may reach the caller.
+    pub fn accepts(&self, identity: Option<Identity>) -> bool {
+        let Some(followed) = self.followed else {
+            return true;
+        };
+        identity.is_some_and(|identity| identity == followed || identity.succeeds(followed))
+    }
+
+    /// Reports whether a node may take renewals and releases while the followed identity doesn't serve, so that the
+    /// holder learns of its loss. An earlier life may not, because it might confirm them.
+    pub fn may_stand_in(&self, identity: Option<Identity>) -> bool {
+        self.followed.is_some_and(|followed| identity.is_none_or(|identity| identity.origin != followed.origin))
+    }
+
+    /// Takes all nodes that serve now.
+    pub fn decide(&mut self, seen: &[Sighting], now: Instant) -> Decision {
+        let seen = self.relevant(seen);
+        let restored = self.follow_restore(&seen);
+        if let Some((one, other)) = rivals(&seen) {
+            self.stranger = None;
+            return Decision { objection: Some(Objection::Rivals(one.clone(), other.clone())), news: restored };
+        }
+
+        let Some(latest) = latest(&seen) else {
+            return Decision::default();
+        };
+        self.followed = self.followed.or(latest.identity);
+        if latest.identity == self.followed {
+            self.stranger = None;
+            return Decision { objection: None, news: restored };
+        }
+        self.wait_for(latest.clone(), now)
+    }
+
+    /// Leaves out the leader of another cluster that no configured address leads to any more.
+    fn relevant<'a>(&self, seen: &'a [Sighting]) -> Vec<&'a Sighting> {
+        let origin = |sighting: &Sighting| sighting.identity.map(|identity| identity.origin);
+        let mut origins: Vec<u64> = seen.iter().filter(|sighting| sighting.listed).filter_map(origin).collect();
+        if origins.is_empty() {
+            return seen.iter().collect();
+        }
+        origins.extend(self.followed.map(|followed| followed.origin));
+        seen.iter().filter(|sighting| origin(sighting).is_none_or(|origin| origins.contains(&origin))).collect()
+    }
+
+    /// Follows a later life at once, also beside another origin, so that no renewal goes to an earlier one.
+    fn follow_restore(&mut self, seen: &[&Sighting]) -> Option<News> {
+        let followed = self.followed?;
+        let is_later = |sighting: &&Sighting| sighting.identity.is_some_and(|identity| identity.succeeds(followed));
+        let later: Vec<&Sighting> = seen.iter().copied().filter(is_later).collect();
+        if rivals(&later).is_some() {
+            return None;
+        }
+        let latest = latest(&later)?;
+        self.followed = latest.identity;
+        Some(News::Restored(latest.clone()))
+    }
+
+    fn wait_for(&mut self, stranger: Sighting, now: Instant) -> Decision {
+        let known_since = self.stranger.filter(|(identity, _)| *identity == stranger.identity).map(|(_, since)| since);
+        let since = known_since.unwrap_or(now);
+        let left = SWITCH_TIME.saturating_sub(now - since);
+        if left.is_zero() {
+            (self.followed, self.stranger) = (stranger.identity, None);
+            return Decision { objection: None, news: Some(News::Switched(stranger)) };
+        }
+
+        self.stranger = Some((stranger.identity, since));
+        let news = known_since.is_none().then(|| News::Met(stranger.clone()));
+        Decision { objection: Some(Objection::Stranger { stranger, left }), news }
+    }
+}
+
+fn rivals<'a>(seen: &[&'a Sighting]) -> Option<(&'a Sighting, &'a Sighting)> {
+    let mut pairs = seen.iter().flat_map(|one| seen.iter().map(move |other| (*one, *other)));
+    pairs.find(|(one, other)| one.identity.zip(other.identity).is_some_and(|(one, other)| one.rivals(other)))
+}
+
+/// Returns a node of the highest generation. One without an identity comes last.
+fn latest<'a>(seen: &[&'a Sighting]) -> Option<&'a Sighting> {
+    seen.iter().copied().max_by_key(|sighting| sighting.identity.map(|identity| identity.generation))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Reads a node such as `a2`: origin `a`, generation 2. `a2x` is another life, `-` has no identity, and the
+    /// address of `(a2)` is not configured.
+    fn sighting(text: &str) -> Sighting {
+        let name = text.trim_matches(['(', ')']);
+        let identity = match name.as_bytes() {
+            [origin, generation, life @ ..] => {
+                Some(Identity { origin: (*origin).into(), life: life.len() as u64, generation: (*generation).into() })
+            }
+            _ => None,
+        };
+        Sighting { addr: name.into(), identity, listed: name == text }
+    }
+
+    fn describe(Decision { objection, news }: Decision) -> String {
+        let news = news.map(|news| match news {
+            News::Restored(node) => format!("restored {}", node.addr),
+            News::Met(node) => format!("met {}", node.addr),
+            News::Switched(node) => format!("switched {}", node.addr),
+        });
+        let objection = objection.map(|objection| match objection {
+            Objection::Rivals(one, other) => format!("rivals {} {}", one.addr, other.addr),
+            Objection::Stranger { left, .. } => format!("wait {}", left.as_secs()),
+        });
+        news.into_iter().chain(objection).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The second, the nodes that serve, the decision, and what is followed after it.
+    type Step = (u64, &'static str, &'static str, &'static str);
+
+    const STORIES: &[(&str, &[Step])] = &[
+        ("the first identity is followed at once", &[(0, "", "", "-"), (1, "-", "", "-"), (2, "a1 a1", "", "a1")]),
+        ("earlier lives and nodes without an identity are skipped", &[(0, "a1 a3 - a2", "", "a3")]),
+        ("two origins are refused while both serve", &[(0, "a1 b2", "rivals a1 b2", "-"), (1, "b2", "", "b2")]),
+        ("so are two lives of one generation", &[(0, "a1 a1x", "rivals a1 a1x", "-")]),
+        ("rivals change nothing", &[(0, "a1", "", "a1"), (1, "a1 b2", "rivals a1 b2", "a1"), (999, "a1", "", "a1")]),
+        ("a restore is followed at once", &[(0, "a1", "", "a1"), (1, "a1 a2", "restored a2", "a2")]),
+        ("also beside another origin", &[(0, "a1", "", "a1"), (1, "a2 b1", "restored a2, rivals a2 b1", "a2")]),
+        (
+            "but not while it has a rival",
+            &[(0, "a1", "", "a1"), (1, "a2 a2x", "rivals a2 a2x", "a1"), (2, "a2", "restored a2", "a2")],
+        ),
+        (
+            "another origin is followed after 250 s, which an outage doesn't interrupt",
+            &[
+                (0, "a1", "", "a1"),
+                (100, "b9", "met b9, wait 250", "a1"),
+                (200, "", "", "a1"),
+                (349, "b9", "wait 1", "a1"),
+                (350, "b9", "switched b9", "b9"),
+                (351, "a1", "met a1, wait 250", "b9"),
+            ],
+        ),
+        (
+            "so is an earlier life",
+            &[(0, "a2", "", "a2"), (1, "a1", "met a1, wait 250", "a2"), (251, "a1", "switched a1", "a1")],
+        ),
+        (
+            "so is a server without an identity, which binds to nothing",
+            &[
+                (0, "a1", "", "a1"),
+                (1, "-", "met -, wait 250", "a1"),
+                (251, "-", "switched -", "-"),
+                (252, "b1", "", "b1"),
+            ],
+        ),
+        (
+            "time alone switches nothing",
+            &[(0, "a1", "", "a1"), (1, "b1", "met b1, wait 250", "a1"), (999, "", "", "a1"), (999, "a1", "", "a1")],
+        ),
+        (
+            "anything else that serves starts the wait again",
+            &[
+                (0, "a1", "", "a1"),
+                (1, "b1", "met b1, wait 250", "a1"),
+                (200, "a1", "", "a1"),
+                (300, "b1", "met b1, wait 250", "a1"),
+                (500, "c1", "met c1, wait 250", "a1"),
+                (700, "b1 c1", "rivals b1 c1", "a1"),
+                (800, "c1", "met c1, wait 250", "a1"),
+            ],
+        ),
+        ("a leader outside the list counts", &[(0, "- (a1)", "", "a1"), (1, "b1 (a1)", "rivals b1 a1", "a1")]),
+        ("unless the list no longer leads to it", &[(0, "a1 b1 (b1)", "rivals a1 b1", "-"), (1, "a1 (b1)", "", "a1")]),
+    ];
+
+    #[test]
+    fn decisions_follow_the_rules() {
+        let start = Instant::now();
+        for (story, steps) in STORIES {
+            let mut following = Following::default();
+            for (second, seen, want, followed) in *steps {
+                let seen: Vec<_> = seen.split_whitespace().map(sighting).collect();
+                let decision = following.decide(&seen, start + Duration::from_secs(*second));
+                assert_eq!(describe(decision), *want, "{story}, at {second} s");
+                assert_eq!(following.followed(), sighting(followed).identity, "{story}, at {second} s");
+            }
+        }
+    }
+
+    #[test]
+    fn only_a_stranger_stands_in_and_only_the_followed_grants() {
+        for (followed, node, grants, stands_in) in [
+            ("-", "-", true, false),
+            ("-", "a1", true, false),
+            ("a2", "a2", true, false),
+            ("a2", "a3", true, false),
+            ("a2", "a1", false, false),
+            ("a2", "a2x", false, false),
+            ("a2", "b3", false, true),
+            ("a2", "-", false, true),
+        ] {
+            let following = Following { followed: sighting(followed).identity, stranger: None };
+            let identity = sighting(node).identity;
+            let got = (following.accepts(identity), following.may_stand_in(identity));
+            assert_eq!(got, (grants, stands_in), "{node} while {followed} is followed");
+        }
+    }
+}
