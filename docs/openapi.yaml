@@ -15,6 +15,7 @@ paths:
       summary: Acquire a lock. Only status 200 is a grant.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/Identity"}
         - {$ref: "#/components/parameters/Trace"}
         - {$ref: "#/components/parameters/TraceState"}
       requestBody:
@@ -26,12 +27,14 @@ paths:
       responses:
         "200":
           description: The lock is granted.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Grant"}}}
           links:
             renew: {operationId: renew, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
             release: {operationId: release, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
         "409":
           description: "Not granted: held, waiting, done or period_over."
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -46,6 +49,7 @@ paths:
       responses:
         "200":
           description: The lease is renewed.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Renewed"}}}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
@@ -64,6 +68,7 @@ paths:
       responses:
         "200":
           description: The lock is released, by this request or by an earlier copy with a name.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
@@ -79,6 +84,7 @@ paths:
       responses:
         "200":
           description: The claim is cancelled. released says whether it had a grant.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -86,7 +92,7 @@ paths:
     post:
       operationId: holders
       summary: List the holders of a key when their version differs from yours, or after the wait.
-      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Identity"}]
       requestBody:
         required: true
         content:
@@ -96,6 +102,7 @@ paths:
       responses:
         "200":
           description: The current holders.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Holders"}}}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -107,6 +114,7 @@ paths:
       responses:
         "200":
           description: The node knows a leader and doesn't drain.
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}}
         "503": {$ref: "#/components/responses/Unavailable"}
 components:
@@ -118,6 +126,11 @@ components:
       in: header
       description: Makes a single server reject the request. Send it if you use several addresses.
       schema: {type: string, enum: [required]}
+    Identity:
+      name: Ticketing-Identity
+      in: header
+      description: The identity that you follow. Unless the leader has it or a later life of its origin, the answer is other_cluster.
+      schema: {$ref: "#/components/schemas/Identity"}
     Trace:
       name: traceparent
       in: header
@@ -128,20 +141,28 @@ components:
       in: header
       description: Belongs to traceparent. One that is invalid or longer than 512 bytes is ignored.
       schema: {type: string}
+  headers:
+    Identity:
+      description: The identity of the cluster. It is missing without a leader, below feature level 8, and on a server in memory.
+      schema: {$ref: "#/components/schemas/Identity"}
   responses:
     NotCurrent:
       description: The token doesn't hold the lock.
+      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
     Rejected:
       description: This request had no effect. 400 is invalid, 401 unauthorized, 403 denied, 422 against a rule, and 429 busy.
+      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
     Unavailable:
-      description: There is no leader, or the outcome is unknown. Repeat the request, an acquire with the same claim.
+      description: There is no leader, the outcome is unknown, or this is another cluster. Repeat the request, an acquire with the same claim.
+      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Key: {type: string, minLength: 1, maxLength: 128, pattern: '^[^ \n\r]+$'}
     Name: {type: string, minLength: 1, maxLength: 128, pattern: '^[^\n]+$', description: "Host, program and process, for operators."}
     Token: {type: string, pattern: "^[0-9]+$", description: A fencing token. It can exceed 2^53.}
+    Identity: {type: string, pattern: "^[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}$", description: "Origin, life and generation."}
     Version: {type: string, pattern: "^[0-9]+$", description: Identifies the holders of a key. Versions have no order.}
     Stamp: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: A waiter's place. Send the last one that you received.}
     Claim:
@@ -274,7 +295,7 @@ components:
         code:
           type: string
           description: >-
-            held, waiting, done, period_over, not_current, superseded, busy, over_quota, no_leader, unknown, invalid,
+            held, waiting, done, period_over, not_current, superseded, busy, over_quota, no_leader, unknown, other_cluster, invalid,
             unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
             method, too_large or media_type. Later versions can add codes.
         message: {type: string}
@@ -283,6 +304,7 @@ components:
         by: {type: string, description: "With paused_until: the operator."}
         stamp: {$ref: "#/components/schemas/Stamp"}
         cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
+        lost: {type: boolean, description: "With not_current: the server has lost its data, or the token is from another server."}
         known_ms: {type: integer, format: int64, minimum: 0, description: "With not_current of a release that has a name: no copy sent within this time took effect."}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         tick: {$ref: "#/components/schemas/Tick"}

@@ -153,7 +153,8 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 		a.Attempt = w.attempt
 		if w.stateless() {
 			a.Ext = &wire.Fields{Waited: s.flight.entry.Elapsed - w.options.arrivedAt}
-			a.Ext.Level = uint64(s.table.summary.Level) // no session has announced it
+			a.Ext.Level = uint64(s.table.summary.Level) // its session gets no State
+			setIdentity(a.Ext, s.table.summary.Identity)
 		}
 		a.Ext = withStop(a.Ext, v.stop)
 	case TimedOut:

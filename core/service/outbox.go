@@ -34,14 +34,17 @@ func (o *outbox) markDirty(c *Session) {
 	}
 }
 
+// afterUnlock calls f at the end of the call.
+func (o *outbox) afterUnlock(f func()) { o.callbacks = append(o.callbacks, f) }
+
 // answerOrder calls done at the end of the call.
 func (o *outbox) answerOrder(done func(lock.Result, error), r lock.Result, err error) {
-	o.callbacks = append(o.callbacks, func() { done(r, err) })
+	o.afterUnlock(func() { done(r, err) })
 }
 
 // answerForced calls done at the end of the call.
 func (o *outbox) answerForced(done func(bool, error), released bool, err error) {
-	o.callbacks = append(o.callbacks, func() { done(released, err) })
+	o.afterUnlock(func() { done(released, err) })
 }
 
 // fewSessions is how many sessions a call can flush without an allocation.

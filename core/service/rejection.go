@@ -14,7 +14,7 @@ import (
 
 var supersededFields = &wire.Fields{
 	Code:    wire.CodeSuperseded,
-	Message: "the claim was cancelled, or sent with the same or a later attempt or with other slots",
+	Message: "the claim was cancelled or released, or sent with the same or a later attempt or with other slots",
 }
 
 var sharedCooldownFields = &wire.Fields{

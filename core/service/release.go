@@ -172,8 +172,12 @@ func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome, stop *loc
 		s.out.answerForced(r.forced, outcome == Released, nil)
 	case r.session != nil:
 		a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
+		fields := withStop(noFields, stop)
+		if outcome == NotCurrent {
+			fields = s.losses.explain(r.session, r.key, r.token)
+		}
 		if r.ext != nil {
-			a.Owner, a.Ext = r.ext.id, withStop(noFields, stop)
+			a.Owner, a.Ext = r.ext.id, fields
 		}
 		if outcome == Failed {
 			a.Ext = sharedCooldownFields

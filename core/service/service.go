@@ -60,6 +60,7 @@ type Service struct {
 	claims   claims         // the same by claim
 	cancels  cancelIndex    // the same by session, key and owner
 	watches  watches        // the unanswered requests for the holders of a key
+	losses   losses         // explains grants that are not current
 	backlog  backlog        // the commands that wait for the next entry
 	flight   flight         // the entry in flight
 	usage    usage          // all that counts towards a limit or a quota
@@ -83,6 +84,8 @@ type Config struct {
 	Profile bool
 	// WallClock tells the time of day, for a simulation of clock steps. nil means time.Now.
 	WallClock interface{ Now() time.Time }
+	// Losses is told of each request for a lost grant. It may be nil.
+	Losses LossObserver
 }
 
 // New starts a service. Close stops it.
@@ -104,7 +107,8 @@ func newService(p Proposer, c Config) *Service {
 	s.queues = newQueues(&s.usage)
 	s.claims = newClaims()
 	s.cancels = make(cancelIndex)
-	s.watches = newWatches(&s.table, &s.usage, &s.out)
+	s.losses = losses{observer: c.Losses, table: &s.table, out: &s.out}
+	s.watches = newWatches(&s.table, &s.usage, &s.losses, &s.out)
 	s.events = newReporter(c.Observer, &s.table, &s.clock)
 	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
 	if c.Profile {

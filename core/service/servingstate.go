@@ -10,6 +10,8 @@ import "github.com/ticketing-io/ticketing/core/lock"
 // If the node was serving, Follow rejects all unproposed acquires with Busy. It ends the
 // sessions that have a proposed request, or an unanswered release or renewal. It gives up the entry
 // in flight, so that a later report of its outcome does nothing.
+//
+// Call it again when the identity of the table changes, so that the sessions learn that.
 func (s *Service) Follow(addr string) {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
@@ -62,6 +64,27 @@ func (s *Service) Retire() {
 
 // Serves reports whether the service decides requests. Otherwise all keys look free.
 func (s *Service) Serves() bool { return s.currentRole().state == serving }
+
+// Identity returns the identity of the table in any serving state, or zero if it has none.
+func (s *Service) Identity() lock.Identity {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.table.identity()
+}
+
+// AwaitIdentity returns the identity with which this node serves. It returns false if the node doesn't serve.
+// Like a request, it blocks while the node steps down, and for up to ElectedTimeout after its election.
+func (s *Service) AwaitIdentity() (id lock.Identity, serves bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for s.role.state == elected || s.role.state == steppingDown {
+		s.cond.Wait()
+	}
+	if !s.role.serves() {
+		return lock.Identity{}, false
+	}
+	return s.table.summary.Identity, true
+}
 
 func (s *Service) currentRole() role {
 	s.mu.Lock()
@@ -161,11 +184,15 @@ func (s *Service) announceLeader() {
 }
 
 // summarize reads the summary of the table, and announces a new state to the sessions that asked for it.
+// settle calls it first, so a session learns an identity before any of its grants.
 func (s *Service) summarize() {
-	if !s.role.serves() {
-		s.sessions.announceLevel(0)
-		return
+	var state nodeState
+	switch {
+	case s.role.serves():
+		s.table.updateSummary()
+		state = nodeState{s.table.summary.Level, s.table.summary.Identity}
+	case s.role.knowsLeader():
+		state.identity = s.table.identity()
 	}
-	s.table.updateSummary()
-	s.sessions.announceLevel(s.table.summary.Level)
+	s.sessions.announceState(state)
 }

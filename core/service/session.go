@@ -35,15 +35,31 @@ type Session struct {
 // lock.
 func (c *Session) HeldProbes() int { return int(c.probes.Load()) }
 
+// nodeState is what a State answer says.
+type nodeState struct {
+	level    uint32        // the feature level; 0 while the node doesn't serve
+	identity lock.Identity // zero unless the node serves or knows the leader
+}
+
+func (n nodeState) answer() *Answer {
+	x := &wire.Fields{Level: uint64(n.level), Serving: n.level > 0}
+	setIdentity(x, n.identity)
+	return &Answer{Outcome: State, Ext: x}
+}
+
+func setIdentity(x *wire.Fields, id lock.Identity) {
+	x.Origin, x.Life, x.Generation = id.Origin, id.Life, id.Generation
+}
+
 // sessions has the open sessions, and tells them about the node.
 //
 // Invariant: open has each session from Open to Leave. Those that know the latest leader are at its end, so that
-// rounds of announcements need no copy of it. Each extended session that has not ended knows level. toEnd is empty
+// rounds of announcements need no copy of it. Each extended session that has not ended knows state. toEnd is empty
 // except while an entry is given up or the node stops serving.
 type sessions struct {
 	open          list[Session]
-	leaderVersion uint64     // incremented when all must receive the leader's address
-	level         uint32     // the feature level; 0 while the node doesn't serve
+	leaderVersion uint64 // incremented when all must receive the leader's address
+	state         nodeState
 	toEnd         []*Session // a request of each can't be answered
 
 	out *outbox
@@ -76,22 +92,18 @@ func (all *sessions) announceLeader(leader string) (more bool) {
 	return true
 }
 
-// announceLevel sends a new State to the sessions that asked for it.
-func (all *sessions) announceLevel(level uint32) {
-	if level == all.level {
+// announceState sends a new State to the sessions that asked for it.
+func (all *sessions) announceState(state nodeState) {
+	if state == all.state {
 		return
 	}
-	all.level = level
-	state := all.stateAnswer()
+	all.state = state
+	answer := state.answer()
 	for c := range all.open.all() {
 		if c.extended && !c.ended {
-			all.out.deliver(c, state)
+			all.out.deliver(c, answer)
 		}
 	}
-}
-
-func (all *sessions) stateAnswer() *Answer {
-	return &Answer{Outcome: State, Ext: &wire.Fields{Level: uint64(all.level), Serving: all.level > 0}}
 }
 
 // scheduleEnd makes endScheduled end a session. It gets all answers that are certain before that.
@@ -130,7 +142,7 @@ func (s *Service) Extend(c *Session) {
 	s.lock(c)
 	defer s.unlock()
 	c.extended = true
-	s.out.deliver(c, s.sessions.stateAnswer())
+	s.out.deliver(c, s.sessions.state.answer())
 }
 
 // Leave ends a session. Its waiters leave their queues without an answer. If one of its grants is

@@ -24,7 +24,7 @@ const (
 	Queued
 	// Failed means that an extended request had no effect.
 	Failed
-	// State tells a session after Extend whether the node serves.
+	// State tells a session after Extend whether the node serves, and the identity of its cluster.
 	State
 	// Skipped means that the acquire's job has already succeeded in its period.
 	Skipped

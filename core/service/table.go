@@ -72,6 +72,14 @@ func (t *table) updateSummary() {
 	}
 }
 
+// identity also works on a follower, whose summary is outdated.
+func (t *table) identity() lock.Identity {
+	if t.summarizer == nil {
+		return lock.Identity{}
+	}
+	return t.summarizer.Summary().Identity
+}
+
 // allows reports whether the feature level allows a kind of command.
 func (t *table) allows(kind lock.Kind) bool { return kind.Level() <= t.summary.Level }
 

@@ -56,13 +56,14 @@ type watches struct {
 	byKey map[string]*watchers
 	ends  due.Queue[*watch]
 
-	table *table
-	usage *usage
-	out   *outbox
+	table  *table
+	usage  *usage
+	losses *losses
+	out    *outbox
 }
 
-func newWatches(t *table, u *usage, out *outbox) watches {
-	return watches{byKey: make(map[string]*watchers), table: t, usage: u, out: out}
+func newWatches(t *table, u *usage, l *losses, out *outbox) watches {
+	return watches{byKey: make(map[string]*watchers), table: t, usage: u, losses: l, out: out}
 }
 
 // Observe answers with the holders of a key when their version is not x.Version, or x.Wait has passed. It
@@ -207,7 +208,7 @@ func (all *watches) answerOne(w *watch, f *flight) {
 	if w.token == 0 {
 		a.Ext = all.holders(w.key, f)
 	} else {
-		all.table.read(func(m *lock.Machine) { a.Ext = grantFields(m, w.key, w.token) })
+		a.Ext = all.grantFields(w)
 	}
 	all.out.deliver(w.session, &a)
 	all.remove(w)
@@ -238,10 +239,12 @@ func holderFields(m *lock.Machine, key string) *wire.Fields {
 // heldFields says that a watched grant is current.
 var heldFields = &wire.Fields{Options: wire.Options{Count: 1}}
 
-func grantFields(m *lock.Machine, key string, token uint64) *wire.Fields {
-	g, held := m.Grant(key, token)
+func (all *watches) grantFields(w *watch) *wire.Fields {
+	var g lock.Grant
+	var held bool
+	all.table.read(func(m *lock.Machine) { g, held = m.Grant(w.key, w.token) })
 	if !held {
-		return noFields
+		return all.losses.explain(w.session, w.key, w.token)
 	}
 	return withStop(heldFields, g.Stop)
 }

@@ -39,7 +39,8 @@ type call struct {
 	Delay     time.Duration // since the request arrived; never too long
 	Stamp     []byte        // from an earlier leader; may be nil
 
-	TraceState string // the tracestate header
+	TraceState string        // the tracestate header
+	Follows    lock.Identity // zero unless the call depends on one
 }
 
 // exchange is a session for one request.
@@ -162,6 +163,10 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	if r.inComingPeriod != nil && r.isEarly(s.Service.Job(r.key)) {
 		r = *r.inComingPeriod
 	}
+	refusal, ok := s.checkIdentity(ctx, c)
+	if !ok {
+		return refusal
+	}
 	s.prepare(c, &r)
 	e := s.submit(ctx, from.sum, who, &r, c.Crowded)
 	a := e.await(ctx, r.poll)
@@ -169,7 +174,9 @@ func (s *Server) decide(ctx context.Context, from client, c *call, r request) re
 	p, failed := body.(problem)
 	switch {
 	case !failed:
-		return success(body)
+		answer := success(body)
+		answer.Identity = lock.Identity{Origin: a.Ext.Origin, Life: a.Ext.Life, Generation: a.Ext.Generation} // only a grant has one
+		return answer
 	case a.Outcome == service.Queued:
 		p = waiting.withPause(pauseOf(s.Service.Job(r.key)))
 		p.jobInfo = jobInfoOf(&r, e.place.Load())

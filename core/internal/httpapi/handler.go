@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
@@ -56,6 +57,11 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	h["Content-Type"] = typeJSON
 	if forwarded {
 		h["Ticketing-Forwarded"] = isForwarded
+	} else {
+		a = s.identified(a)
+	}
+	if a.Identity != (lock.Identity{}) {
+		h.Set(identityHeader, a.Identity.String())
 	}
 	switch a.Status {
 	case http.StatusUnauthorized:
@@ -88,6 +94,10 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 		return p.reply(), false
 	}
 	var err error
+	c.Follows, err = followedIdentity(req.Header, operations[name].op)
+	if err != nil {
+		return failure(wire.CodeInvalid, err.Error()), false
+	}
 	limit := operations[name].bodyLimit()
 	c.Body, err = readBody(w, req, limit)
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {

@@ -138,6 +138,7 @@ type pending struct {
 	hangUp context.CancelFunc
 	done   chan struct{}
 	status int
+	header http.Header
 	body   map[string]any
 }
 
@@ -155,7 +156,7 @@ func (n *testNode) post(operation, body string, headers ...string) *pending {
 		defer close(p.done)
 		if resp, err := (&http.Transport{DialContext: n.port.dial}).RoundTrip(req); err == nil {
 			defer resp.Body.Close()
-			p.status = resp.StatusCode
+			p.status, p.header = resp.StatusCode, resp.Header
 			json.NewDecoder(resp.Body).Decode(&p.body)
 		}
 	}()

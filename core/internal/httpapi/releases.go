@@ -16,8 +16,8 @@ import (
 // with the age of its first attempt. The lock table itself accepts a repeat during its cooldown, and one with a job's outcome.
 
 const (
-	// releasesKept is how many releases a leader remembers. Tokens are consecutive, so a release is usually
-	// forgotten after as many further grants.
+	// releasesKept is how many releases a leader remembers. Tokens are consecutive within a second, so a release is
+	// forgotten after about as many further grants.
 	releasesKept = 1 << 15
 	// knownForGood is the known_ms of a grant whose end is in its job's record.
 	knownForGood = wire.MaxLongWait
@@ -89,9 +89,13 @@ func (rs *releases) recall(id releaseID) releaseSlot {
 	return *rs.slot(id)
 }
 
-// notCurrent returns the body for a release whose token is not current. That is a success if a copy of it took effect.
-func (s *Server) notCurrent(id releaseID, r *request) any {
-	p := tokenNotCurrent
+// notCurrent returns the body for a request whose token is not current. That is a success for a release if a copy of
+// it took effect.
+func (s *Server) notCurrent(r *request, lost bool) any {
+	p, id := tokenNotCurrent, r.release
+	if lost {
+		p = tokenLost
+	}
 	if id == (releaseID{}) {
 		return p
 	}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -27,6 +28,7 @@ const (
 	codeUnauthorized = "unauthorized"
 	codeBrowser      = "browser"
 	codeNotCluster   = "not_cluster"
+	codeOtherCluster = "other_cluster"
 	codeNotFound     = "not_found"
 	codeMethod       = "method"
 	codeTooLarge     = "too_large"
@@ -52,6 +54,7 @@ var statuses = map[string]int{
 	codeBusy:            http.StatusTooManyRequests,
 	wire.CodeOverQuota:  http.StatusTooManyRequests,
 	codeNoLeader:        http.StatusServiceUnavailable,
+	codeOtherCluster:    http.StatusServiceUnavailable,
 	codeUnknown:         http.StatusServiceUnavailable,
 }
 
@@ -66,6 +69,8 @@ type reply struct {
 	Code   string
 	Body   []byte
 	Stamp  []byte // as in Body
+
+	Identity lock.Identity // zero for none
 }
 
 // problem is the body of an error.
@@ -76,6 +81,7 @@ type problem struct {
 	Stamp    string       `json:"stamp,omitempty"`
 	Cooldown int64        `json:"cooldown_ms,omitempty"`
 	Known    *int64       `json:"known_ms,omitempty"`
+	Lost     bool         `json:"lost,omitempty"`
 	Success  *lastSuccess `json:"success,omitempty"`
 	jobInfo
 
@@ -125,6 +131,8 @@ var (
 	superseded   = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, released, sent again later, or granted with other slots"}
 
 	tokenNotCurrent = problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
+	tokenLost       = problem{Code: codeNotCurrent, Lost: true, Message: "the server has lost its data, or this token is from another server: " +
+		"somebody else may hold the lock, so stop the work"}
 )
 
 // abandoned is the reply for a caller that has left.
@@ -215,7 +223,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		if r.op == wire.OpCancel {
 			return release{false}
 		}
-		return s.notCurrent(r.release, r)
+		return s.notCurrent(r, a.Ext.Code == wire.CodeLost)
 	case service.Observed:
 		h := holders{a.Ext.Version, a.Ext.Count, []holder{}}
 		for _, one := range a.Ext.Holders.List() {

@@ -208,7 +208,7 @@ func (s *Server) serveNode(conn net.Conn) {
 		work := func() {
 			defer interrupt()
 			defer calls.take(c.ID)
-			a := s.answerNode(ctx, c)
+			a := s.identified(s.answerNode(ctx, c))
 			a.ID = c.ID
 			select {
 			case queue <- &a:
