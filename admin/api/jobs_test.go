@@ -15,7 +15,7 @@ import (
 )
 
 func (w *world) acquireWithOptions(c *service.Session, key string, o wire.Options) {
-	w.service.Acquire(c, service.Acquire{Key: key, Wait: time.Hour, Lease: 4 * time.Minute, Ext: &wire.Fields{Claim: wire.Claim{1}, Attempt: 1, Options: o}})
+	w.service.Acquire(c, service.Acquire{Key: key, Wait: time.Hour, Lease: 4 * time.Minute, Ext: &wire.Fields{Claim: newClaim(), Attempt: 1, Options: o}})
 }
 
 // runJob runs a job. Without an ending, it keeps running.

@@ -1469,6 +1469,10 @@ components:
           description: "failed reloads, and a failed post to the webhook. They don't change the state"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
+        advisories:
+          description: "warnings that any client can cause, such as lost grants. Show them, but don't alert on them"
+          type: array
+          items: {$ref: "#/components/schemas/Notice"}
         jobs: {$ref: "#/components/schemas/JobAlerts"}
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"

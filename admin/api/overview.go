@@ -155,6 +155,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	st := a.Node.State()
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)
+	a.addLostGrants(&f.Health)
 	if all := a.allJobs(); len(all) > 0 {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all, time.Now())
 	}

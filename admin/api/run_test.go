@@ -1,6 +1,7 @@
 package api
 
 import (
+	"crypto/rand"
 	"net/http"
 	"strings"
 	"testing"
@@ -39,10 +40,15 @@ func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
 	o.Recorder.Released(e, trace)
 }
 
+func newClaim() (claim wire.Claim) {
+	rand.Read(claim[:])
+	return claim
+}
+
 // startRun acquires a free key as a job.
 func (w *world) startRun(key string) (*service.Session, uint64) {
 	c, answers := w.session()
-	x := &wire.Fields{Claim: wire.Claim{1}, Attempt: 1, Options: wire.Options{Job: true}}
+	x := &wire.Fields{Claim: newClaim(), Attempt: 1, Options: wire.Options{Job: true}}
 	w.service.Acquire(c, service.Acquire{Key: key, Owner: 7, Lease: time.Minute, Ext: x})
 	return c, answers.list()[0].Token
 }

@@ -41,6 +41,7 @@ The exit code is about the server, so that an application can't stop a script th
 With --strict, it is also 8 for a deadlock, for a job in a bad state such as late or failing, and
 for a WARNING: a failed reload, a failed post to the webhook, a node that is behind its bundle, or a
 certificate that expires within 90 days. In a certificate's last 14 days, the state is DEGRADED.
+The WARNING about lost grants changes no exit code, because any client can cause it.
 
 With --can-restart, the exit code is 0 if the next node may be restarted: the servers are healthy,
 apart from certificates that expire soon.
@@ -210,7 +211,7 @@ func statusText(o *api.Overview) string {
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, printable(problem.Message), printable(problem.Hint))
 	}
-	for _, w := range o.Health.Warnings {
+	for _, w := range slices.Concat(o.Health.Warnings, o.Health.Advisories) {
 		fmt.Fprintf(&b, "\nWARNING: %s\n   %s\n", printable(w.Message), printable(w.Hint))
 	}
 	if u := o.Upgrade; u != nil {

@@ -47,7 +47,8 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
 			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", Survivor: &replica.Survivor{},
 			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
-			Facts: &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
+			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
+			Facts:      &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}
 		v := reflect.ValueOf(said)
 		for i := range v.NumField() {

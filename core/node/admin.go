@@ -66,12 +66,14 @@ type State struct {
 	Reason string
 	// Facts are those of the last SetFacts, or nil.
 	Facts *facts.Facts
+	// LostGrants is nil unless clients have recently asked this node for grants that it has lost.
+	LostGrants *replica.LostGrants
 }
 
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
 	st := n.state()
-	st.Facts = n.facts.Load()
+	st.Facts, st.LostGrants = n.facts.Load(), n.lost.recent()
 	return st
 }
 

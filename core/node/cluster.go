@@ -47,6 +47,7 @@ type cluster struct {
 	namespaces   func() string // returns the digest of the rules in force
 	reloadFailed func() bool
 	facts        func() *facts.Facts
+	lostGrants   func() *replica.LostGrants
 }
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
@@ -115,7 +116,7 @@ func replicaOptions(cfg config.Config, c *cluster, log *slog.Logger, fail func(e
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
 	st.Namespaces, st.ReloadFailed = c.namespaces(), c.reloadFailed()
-	st.Facts = c.facts()
+	st.Facts, st.LostGrants = c.facts(), c.lostGrants()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
 	}

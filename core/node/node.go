@@ -63,6 +63,8 @@ type Node struct {
 	closed   chan struct{} // closed when Close begins
 	closeErr error
 
+	lost lostGrants
+
 	http         *httpapi.Server
 	httpListener net.Listener // nil if the HTTP API is off
 
@@ -90,6 +92,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	if n.log == nil {
 		n.log = slog.New(slog.DiscardHandler)
 	}
+	n.lost.log = n.log
 	listenerTLS, err := cfg.ListenerTLS()
 	if err != nil {
 		return nil, err
@@ -138,7 +141,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 	limits := service.DefaultLimits()
 	limits.WaitersPerKey, limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
 	if !cfg.Clustered() && !cfg.Durable() {
-		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile})
+		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Losses: &n.lost})
 		return nil
 	}
 	c, err := newCluster(ctx, cfg, n.log, n.fail, o.Replica)
@@ -147,8 +150,8 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 	}
 	limits.Keys = wire.MaxKeysCluster
 	n.cluster, c.namespaces, c.reloadFailed = c, n.namespaceDigest, n.reloadFailed.Load
-	c.facts = n.facts.Load
-	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Clustered: true})
+	c.facts, c.lostGrants = n.facts.Load, n.lost.recent
+	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Clustered: true})
 	return nil
 }
 

@@ -2,7 +2,9 @@ package node_test
 
 import (
 	"bufio"
+	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"testing"
 	"time"
@@ -66,7 +68,8 @@ func (c *rawClient) authenticate(token string) error {
 func (c *rawClient) acquire(key string, wait, lease uint8, owner uint64) {
 	r := wire.Request{Op: wire.OpAcquire, Wait: wait, Lease: lease, Owner: owner, Key: key}
 	if c.claims {
-		r.Ext = &wire.Fields{Wait: time.Duration(wait) * time.Second, Lease: time.Duration(lease) * time.Second, Claim: wire.Claim{1}, Attempt: 1}
+		r.Ext = &wire.Fields{Wait: time.Duration(wait) * time.Second, Lease: time.Duration(lease) * time.Second, Attempt: 1}
+		binary.BigEndian.PutUint64(r.Ext.Claim[:], rand.Uint64()|1)
 	}
 	c.out = r.Append(c.out)
 }

@@ -34,6 +34,7 @@ type MemberState struct {
 	Namespaces   string       // from its last status
 	ReloadFailed bool         // from its last status
 	Facts        *facts.Facts // from its last status; nil if it has sent none
+	LostGrants   *LostGrants  // from its last status; may be nil
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -84,7 +85,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	}
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
 	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
-	st.Facts = s.status.Facts
+	st.Facts, st.LostGrants = s.status.Facts, s.status.LostGrants
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}

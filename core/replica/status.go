@@ -67,7 +67,8 @@ type Status struct {
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
 	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
 
-	Facts *facts.Facts `json:"facts,omitempty"` // set by core/node
+	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
+	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 }
 
 // Status returns the node's status. It doesn't contact other nodes.

@@ -15,14 +15,15 @@ export function Notices() {
   const health = overview.value?.data.health;
   if (stale.value && !serverProblem.value) return html`<${Lost} />`;
   const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value} />`;
-  if (!health || (health.state === 'healthy' && !health.warnings)) return trouble;
+  if (!health || (health.state === 'healthy' && !health.warnings && !health.advisories)) return trouble;
 
   // The deadlocks are also the last problems.
-  const { deadlocks = [], warnings = [] } = health;
+  const { deadlocks = [], warnings = [], advisories = [] } = health;
   const problems = [...health.problems.slice(0, health.problems.length - deadlocks.length), ...warnings];
   return [
     problems.length > 0 &&
       html`<${Problems} key=${health.state} list=${problems} unavailable=${health.state === 'unavailable'} />`,
+    advisories.length > 0 && html`<${Advisories} list=${advisories} />`,
     deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks} />`,
     serverProblem.value?.code === 'no_feed' && trouble,
   ];
@@ -57,6 +58,14 @@ function Problems({ list, unavailable }) {
     <ul>${items}</ul>
     ${linksToMembers && html`<a href="#/cluster">${more > 0 ? `${more} more: show` : 'Show'} all members</a>`}
   </${Banner}>`;
+}
+
+/** @param {{list: Api.Notice[]}} props */
+function Advisories({ list }) {
+  const items = list.map(
+    ({ message, hint }) => html`<li><span class="says">${keyText(message)}.</span> <small>${hint}</small></li>`,
+  );
+  return html`<${Banner} label="Warnings" title="Warning" gist=${list[0].message}><ul>${items}</ul></${Banner}>`;
 }
 
 /** @param {{list: NonNullable<Api.Health['deadlocks']>}} props */

@@ -28,6 +28,9 @@ func HideKeysOfProblems(o *api.Overview) {
 	for i := range h.Warnings {
 		hide(&h.Warnings[i])
 	}
+	for i := range h.Advisories {
+		hide(&h.Advisories[i])
+	}
 	for i := range h.Deadlocks {
 		hide(&h.Deadlocks[i].Notice)
 	}

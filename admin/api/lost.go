@@ -1,0 +1,71 @@
+package api
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+// KindLostGrants marks the advisory about clients that have locks which the server doesn't know.
+const KindLostGrants = "lost_grants"
+
+const (
+	hintLostGrants = "The server has probably lost data: by a restore, a recovery, an empty data directory, or a return to an older copy. " +
+		"Two holders may have overlapped, and jobs may have run twice. If you expected none of this, check the data directory, " +
+		"and that this client has the right addresses. The warning ends 24 hours after the last request."
+	hintLostInMemory = "This server keeps its locks in memory, and has probably lost them in a restart. Two holders may have overlapped. " +
+		"Use --data-dir to keep them. The warning ends 24 hours after the last request."
+)
+
+// addLostGrants adds an advisory if clients have recently asked any member for lost grants. It is not part of
+// Health, which the webhook posts.
+func (a *API) addLostGrants(h *Health) {
+	st := a.Node.State()
+	reports := []*replica.LostGrants{st.LostGrants}
+	for _, m := range a.Node.Members() {
+		if m.ID != st.ID {
+			reports = append(reports, m.LostGrants)
+		}
+	}
+	sum := sumOfLostGrants(reports)
+	if sum.Count == 0 {
+		return
+	}
+
+	hint := hintLostGrants
+	if !st.Clustered && !st.Durable {
+		hint = hintLostInMemory
+	}
+	n := Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, strconv.Quote(sum.Key)), Hint: hint}
+	n.WithoutKeys = &Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, hiddenKey), Hint: hint}
+	h.Advisories = append(h.Advisories, n)
+}
+
+// sumOfLostGrants leaves out old reports, because the last status of an unreachable member never changes.
+func sumOfLostGrants(reports []*replica.LostGrants) (sum replica.LostGrants) {
+	for _, r := range reports {
+		if !r.Recent() {
+			continue
+		}
+		if sum.Count == 0 || r.First.Before(sum.First) {
+			sum.First = r.First
+		}
+		if r.Last.After(sum.Last) {
+			sum.Last, sum.Key, sum.Client = r.Last, r.Key, r.Client
+		}
+		sum.Count += r.Count
+	}
+	return sum
+}
+
+func describeLostGrants(l *replica.LostGrants, key string) string {
+	const layout = time.DateTime + " MST"
+	last := fmt.Sprintf("at %s, for the key %s, from %q", l.Last.UTC().Format(layout), key, l.Client)
+	if l.Count == 1 {
+		return "lost grants: a request named a lock that the server doesn't know, " + last
+	}
+	return fmt.Sprintf("lost grants: %d requests since %s named locks that the server doesn't know; the last was %s",
+		l.Count, l.First.UTC().Format(layout), last)
+}

@@ -1,0 +1,52 @@
+package api
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+func TestLostGrantsAreShownButLeaveTheHealthAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var before, during, after Overview
+		w.get("/overview", &before)
+		w.node.state.LostGrants = &replica.LostGrants{Count: 3, First: time.Now().Add(-time.Minute), Last: time.Now(), Key: "payroll", Client: "web"}
+		w.get("/overview", &during)
+
+		h := during.Health
+		const want = `lost grants: 3 requests since 1999-12-31 23:59:00 UTC named locks that the server doesn't know; ` +
+			`the last was at 2000-01-01 00:00:00 UTC, for the key "payroll", from "web"`
+		if len(h.Advisories) != 1 || h.Advisories[0].Message != want || strings.Contains(h.Advisories[0].WithoutKeys.Message, "payroll") {
+			t.Fatalf("got %+v", h.Advisories)
+		}
+		if h.State != before.Health.State || len(h.Problems) != len(before.Health.Problems) || len(h.Warnings) > 0 {
+			t.Errorf("got %+v, and before %+v", h, before.Health)
+		}
+		if got := w.api.Health().Advisories; got != nil {
+			t.Errorf("the webhook gets %+v", got)
+		}
+
+		time.Sleep(24 * time.Hour)
+		w.get("/overview", &after)
+		if got := after.Health.Advisories; got != nil {
+			t.Errorf("after a day: got %+v", got)
+		}
+	})
+}
+
+func TestLostGrantsOfAllMembersAddUp(t *testing.T) {
+	now := time.Now()
+	got := sumOfLostGrants([]*replica.LostGrants{
+		nil,
+		{Count: 1, First: now, Last: now, Key: "last", Client: "b"},
+		{Count: 2, First: now.Add(-time.Hour), Last: now.Add(-time.Minute), Key: "earlier", Client: "a"},
+		{Count: 4, First: now.Add(-30 * time.Hour), Last: now.Add(-25 * time.Hour), Key: "old"},
+	})
+	if want := (replica.LostGrants{Count: 3, First: now.Add(-time.Hour), Last: now, Key: "last", Client: "b"}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
