@@ -149,9 +149,16 @@ class Relay(BaseHTTPRequestHandler):
     def do_POST(self):
         op, body = self.path.rpartition("/")[2], self.rfile.read(int(self.headers["Content-Length"]))
         self.server.requests.append((op, json.loads(body or "{}"), self.headers))
-        fault = self.server.once.pop(op, None) or self.server.always.get(op, lambda send: send())
         headers = {name: self.headers[name] for name in ("Content-Type", "Authorization") if name in self.headers}
-        answer = fault(lambda: forward(self.server.target, f"/v1/{op}", body, headers))
+        self.answer(op, lambda: forward(self.server.target, f"/v1/{op}", body, headers))
+
+    def do_GET(self):
+        self.server.probes.append(self.headers)
+        self.answer("ready", lambda: (200, b'{"ready": true}'))
+
+    def answer(self, op, send):
+        fault = self.server.once.pop(op, None) or self.server.always.get(op, lambda send: send())
+        answer = fault(send)
         self.close_connection = not answer
         if answer:
             self.send_response_only(answer[0])
@@ -172,6 +179,7 @@ class Proxy(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Relay)
         self.target, self.address = target, f"127.0.0.1:{self.server_port}"
         self.requests, self.once, self.always, self.headers = [], {}, {}, {}
+        self.probes = []
         self.locks = Locks(self.address)
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 

@@ -161,7 +161,7 @@ def test_a_frozen_node_fails_no_short_wait_and_is_avoided_afterwards(proxy, froz
     with locks.hold(key, wait=3):
         pass
     suspend(100)
-    assert locks._real.best_node().url.netloc == proxy.address
+    assert locks._real.scout.route("acquire", 0, lambda: False).addresses == [f"http://{proxy.address}"]
 
 
 def test_a_name_with_several_addresses_gets_past_a_frozen_one(server, key, first_timeout, monkeypatch):

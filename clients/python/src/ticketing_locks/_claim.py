@@ -194,6 +194,9 @@ class Claim:
         answer = request.send(body, hold=min(left, poll))
         if "stamp" in answer.body:
             body["stamp"] = answer.body["stamp"]
+        if answer.code == "superseded" and request.took_back:  # that server is followed now, and remembers the cancel
+            self._id = body["claim"] = secrets.token_hex(16)
+            request.took_back = False
         if answer.code in ("ok", "waiting", "unknown", "superseded"):
             self._may_hold = True
         return answer
@@ -329,7 +332,7 @@ class Claim:
                 unanswered |= answer.code == "unknown"
                 self._lease.obstacle = answer.message
                 time.sleep(request.pause(1))
-        if op == "release" and answer.code == "not_current":
+        if op == "release" and answer.code == "not_current" and not answer.body.get("lost"):
             return self._explain_not_current(answer, now() - first_sent, unanswered)
         return answer
 

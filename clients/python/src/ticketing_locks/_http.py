@@ -18,6 +18,7 @@ from typing import cast
 from urllib.parse import SplitResult
 
 from ._tls import Tls
+from ._values import now
 
 MAX_ANSWER = 1 << 20
 
@@ -50,6 +51,7 @@ class Response:
     body: bytes
     forwarded: bool
     reusable: bool
+    identity: str
 
 
 class Connection:
@@ -84,9 +86,9 @@ class Connection:
             pass
         return False
 
-    def post(self, path: str, headers: Mapping[str, str], body: bytes) -> None:
+    def send(self, method: str, path: str, headers: Mapping[str, str], body: bytes = b"") -> None:
         fields = {"Host": self._url.netloc, "Content-Length": len(body), **headers}
-        lines = [f"POST {self._url.path}{path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
+        lines = [f"{method} {self._url.path}{path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
         self._received = b""
         try:
             self.socket.sendall("\r\n".join(lines).encode() + b"\r\n\r\n" + body)  # it fits the empty send buffer
@@ -108,6 +110,14 @@ class Connection:
             if not data:
                 raise ConnectionError("the connection closed without an answer")
         raise HTTPException(f"the answer is longer than {MAX_ANSWER} bytes")
+
+    def await_response(self, timeout: float) -> Response:
+        deadline = now() + timeout
+        while not (response := self.receive()):
+            if now() >= deadline:
+                raise TimeoutError(f"no answer within {timeout} s")
+            wait_readable([self], max(0, deadline - now()))
+        return response
 
 
 def _dial(host: str | None, port: int, timeout: float, rotation: int) -> socket.socket:
@@ -159,4 +169,5 @@ def _parse(data: bytes, closed: bool) -> Response | None:
         body = response.read()
     except IncompleteRead:
         return None
-    return Response(response.status, body, bool(response.getheader("Ticketing-Forwarded")), not response.will_close)
+    forwarded, identity = response.getheader("Ticketing-Forwarded"), response.getheader("Ticketing-Identity", "")
+    return Response(response.status, body, bool(forwarded), not response.will_close, identity)

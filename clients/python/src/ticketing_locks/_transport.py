@@ -9,21 +9,26 @@ import socket
 import ssl
 import threading
 import weakref
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from http.client import HTTPException
 from typing import Any
 from urllib.parse import SplitResult
 
 from ._config import Config
 from ._http import Connection, NotHTTP, Response, wait_readable
+from ._identity import NO_IDENTITY, Route, parse_identity
 from ._lease import Lease
+from ._scout import EXCLUSIVE, Scout
 from ._trace import Headers
 from ._values import now
 
 # In seconds.
 FIRST_TIMEOUT = 0.5  # an answer that is this late gets a second attempt
 ANSWER_TIMEOUT = 10  # a working server answers within this time after the poll
+TAKE_BACK_TIMEOUT = 1  # for cancelling a claim at a server that this client doesn't follow
 MAX_LATENCY = 1  # the most that one slow answer counts for in later timeouts
 AVOID_FAILED = 60  # for how long other nodes are preferred
 MAX_IDLE_TIME = 30  # below the timeouts of the server and of common load balancers
@@ -34,8 +39,12 @@ MIN_ROUND = 3  # attempts that count as trying every node; one address can be a 
 
 # The codes after which another node may succeed. "unreachable", "certificate" and "protocol" are this library's.
 REFUSALS = ("unauthorized", "certificate", "protocol")
-NODE_FAILURES = ("unreachable", "no_leader", "unknown", *REFUSALS)
+NODE_FAILURES = ("unreachable", "no_leader", "unknown", "other_cluster", *REFUSALS)
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
+# Only a leader gives these answers, so one without an identity proves that its cluster has none.
+DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
+
+LOST_DATA = "the server has lost its data, or was restored or replaced, and no longer knows this grant"
 
 X509_EXPIRED = 10  # OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED
 RENEW = """its operator must renew it ("ticketing generate renew"), or this machine's clock is wrong"""
@@ -60,6 +69,10 @@ class _Node:
     not_leader: float = -math.inf  # when it last forwarded a request or failed
     idle: list[tuple[Connection, float, int]] = field(default_factory=list)  # with time and process ID
 
+    @cached_property
+    def address(self) -> str:
+        return self.url.geturl()
+
     def take_idle(self) -> Connection | None:
         with suppress(IndexError):
             while True:
@@ -83,12 +96,13 @@ def _close_idle(nodes: list[_Node]) -> None:
 
 
 class Transport:
-    """It has no mutex, which a fork could leave locked. Threads share lists only through atomic calls."""
+    """It has no mutex of its own, which a fork could leave locked. Threads share lists only through atomic calls."""
 
     def __init__(self, config: Config) -> None:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.old_server_until = -math.inf  # until then, acquires leave out the fields that a server has rejected
+        self.scout = Scout(config)
         self._nodes = [_Node(url) for url in config.urls]
         weakref.finalize(self, _close_idle, self._nodes)
 
@@ -98,9 +112,10 @@ class Transport:
     def new_lease(self, length: float) -> Lease:
         return Lease(length)
 
-    def best_node(self) -> _Node:
+    def best_node(self, addresses: Sequence[str]) -> _Node:
         recent = now() - AVOID_FAILED
-        return min(self._nodes, key=lambda node: (max(node.failed, recent), node.not_leader))
+        nodes = [node for node in self._nodes if node.address in addresses]
+        return min(nodes, key=lambda node: (max(node.failed, recent), node.not_leader))
 
     def shares_servers(self, other: "Transport") -> bool:
         return not set(self.config.urls).isdisjoint(other.config.urls)
@@ -131,6 +146,8 @@ class _Attempt:
     node: _Node
     connection: Connection
     sent: float
+    route: Route
+    body: dict[str, Any]
 
 
 class Request:
@@ -142,6 +159,7 @@ class Request:
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
+        self.took_back = False  # a server that this client didn't follow has cancelled the claim
         self.round = max(len(transport.config.urls), MIN_ROUND)
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._trace = op, breaker, trace
@@ -162,7 +180,7 @@ class Request:
         usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
         timeout = min(usual * 2 ** min(self._silences // MIN_ROUND, 10), limit)
         self._timed_out = False
-        answer = self._attempt(body, hold, timeout)
+        answer = self._attempt(body, hold, timeout, limit)
         self._silences += self._timed_out
 
         if answer.code in TEMPORARY:
@@ -188,11 +206,14 @@ class Request:
         self._config.source.reload()
         return reached[-1] if self._token == self._config.source.credentials(self._url).token else None
 
-    def _attempt(self, body: dict[str, Any], hold: float, timeout: float) -> Answer:
+    def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
         self._close_pending(keep=MAX_PENDING - 1)
         if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
             self._config.source.reload()
-        node = self._transport.best_node()
+        route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
+        if not route.addresses:
+            return self._earlier_answer() or Answer(route.code, f"{self._op}: {route.message}")
+        node = self._transport.best_node(route.addresses)
         credentials = self._config.source.credentials(node.url)
         self._url, self._token = node.url, credentials.token
         try:
@@ -203,9 +224,9 @@ class Request:
             unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
             return self._earlier_answer() or self._judge(node, _tls_refusal(error) or unreachable)
 
-        attempt = _Attempt(node, connection, now())
+        attempt = _Attempt(node, connection, now(), route, body)
         try:
-            connection.post(f"/v1/{self._op}", self._headers(), json.dumps(body).encode())
+            connection.send("POST", f"/v1/{self._op}", self._headers(), json.dumps(body).encode())
         except (OSError, HTTPException, NotHTTP) as error:
             connection.close()
             return self._judge(node, _failure(error))
@@ -218,6 +239,9 @@ class Request:
             headers["Authorization"] = f"Bearer {self._token}"
         if len(self._config.urls) > 1:
             headers["Ticketing-Cluster"] = "required"
+        followed = self._transport.scout.followed
+        if self._op in EXCLUSIVE and followed != NO_IDENTITY:
+            headers["Ticketing-Identity"] = str(followed)
         return headers | (self._trace or {})
 
     def _await(self, latest: _Attempt, deadline: float) -> Answer:
@@ -244,25 +268,53 @@ class Request:
         return None
 
     def _read(self, attempt: _Attempt) -> Answer | None:
-        node, connection, reusable = attempt.node, attempt.connection, False
+        node, reusable = attempt.node, False
         try:
-            response = connection.receive()
+            response = attempt.connection.receive()
             if not response:
                 return None
-            answer = _parse(self._op, response, attempt.sent)
+            answer = self._check_identity(attempt, response, _parse(self._op, response, attempt.sent))
             reusable = response.reusable and answer.code not in NODE_FAILURES and not self._breaker.tripped
             node.not_leader = now() if response.forwarded else -math.inf
+            if response.forwarded:
+                self._transport.scout.refresh()
         except (OSError, HTTPException, NotHTTP) as error:
             answer = _failure(error)
 
         self._pending.remove(attempt)
         if reusable and len(node.idle) < MAX_IDLE:
-            node.idle.append((connection, now(), os.getpid()))
+            node.idle.append((attempt.connection, now(), os.getpid()))
         else:
-            connection.close()
+            attempt.connection.close()
         if answer.code == "ok" and self._op in ("renew", "release"):
             self._transport.latency = min(now() - attempt.sent, MAX_LATENCY)
         return self._judge(node, answer)
+
+    def _check_identity(self, attempt: _Attempt, response: Response, answer: Answer) -> Answer:
+        """Return the answer if it counts, and otherwise "other_cluster"."""
+        if answer.code not in DECISIONS:
+            return answer
+        scout, identity = self._transport.scout, parse_identity(response.identity)
+        counts = scout.admits(self._op, attempt.node.address, identity, attempt.route, answer.code == "ok")
+        if not counts:
+            if self._op == "acquire" and answer.code in ("ok", "waiting"):
+                self._take_back(attempt, response)
+            problem = f"the server has the identity {identity}, but this client follows {scout.followed}"
+            return Answer("other_cluster", problem)
+
+        is_lost = answer.code == "not_current" and (answer.body.get("lost") or identity != scout.followed)
+        return Answer(answer.code, LOST_DATA, answer.body | {"lost": True}) if is_lost else answer
+
+    def _take_back(self, attempt: _Attempt, response: Response) -> None:
+        """Cancel a claim at a server that has ignored the followed identity. If this fails, the lease ends it."""
+        self.took_back, url = True, attempt.node.url
+        body = json.dumps({name: attempt.body[name] for name in ("key", "name", "claim")}).encode()
+        with suppress(OSError, HTTPException, NotHTTP):
+            if not response.reusable:  # otherwise the same connection leads past a load balancer to the same server
+                attempt.connection.close()
+                attempt.connection = Connection(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT, 0)
+            attempt.connection.send("POST", "/v1/cancel", self._headers(), body)
+            attempt.connection.await_response(TAKE_BACK_TIMEOUT)
 
     def _judge(self, node: _Node, answer: Answer) -> Answer:
         """Note what an answer says about its node, and name the node in the message."""
@@ -270,6 +322,8 @@ class Request:
             node.failed = -math.inf
         elif not self._breaker.tripped:
             node.fail()
+            if answer.code != "other_cluster":
+                self._transport.scout.lose(node.address)
         if answer.code == "unauthorized":
             answer.message = self._config.source.explain_rejection(self._token)
         answer.message = f"{self._op} at {node.url.netloc}: {answer.message}"

@@ -234,5 +234,5 @@ class _FakeTransport(Transport):
 class _FakeRequest(Request):
     _transport: _FakeTransport
 
-    def _attempt(self, body: dict[str, Any], hold: float, timeout: float) -> Answer:
+    def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
         return self._transport.server._answer(self._op, body)

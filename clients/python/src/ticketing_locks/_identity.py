@@ -1,0 +1,151 @@
+"""Which cluster a client follows, given what it has seen and when (docs/CLIENT.md). Nothing here does any I/O."""
+
+import itertools
+import math
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+SWITCH_AFTER = 250  # seconds; the longest lease, so no holder of the followed cluster still relies on its lock
+
+
+@dataclass(frozen=True)
+class Identity:
+    """A restore or recovery keeps the origin, and has a new life and a higher generation."""
+
+    origin: str = ""
+    life: str = ""
+    generation: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.origin}-{self.life}-{self.generation}" if self.origin else "none"
+
+    def succeeds(self, other: "Identity") -> bool:
+        return self.origin == other.origin and self.generation > other.generation
+
+    def rivals(self, other: "Identity") -> bool:
+        """Report whether these are two clusters, of which neither replaces the other."""
+        if NO_IDENTITY in (self, other) or self == other:
+            return False
+        return self.origin != other.origin or self.generation == other.generation
+
+
+NO_IDENTITY = Identity()  # of a server in memory, or one before 0.4.0
+
+
+def parse_identity(header: str) -> Identity:
+    parts = re.fullmatch("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})", header)
+    return Identity(parts[1], parts[2], int(parts[3])) if parts else NO_IDENTITY
+
+
+@dataclass(frozen=True)
+class Route:
+    """The addresses that may get a request. If there are none, the code and message say why."""
+
+    addresses: Sequence[str] = ()
+    code: str = ""
+    message: str = ""
+    is_detour: bool = False  # the followed identity serves nowhere, but another one does
+
+
+class Choice:
+    """The identity that a client follows. Its user provides the time and the mutual exclusion."""
+
+    def __init__(self, addresses: Sequence[str]) -> None:
+        self.followed = NO_IDENTITY
+        self._addresses = addresses
+        self._serving: dict[str, Identity] = {}
+        self._candidate: Identity | None = None  # the only identity that has served since _candidate_since
+        self._candidate_since = 0.0
+        self._announced: Identity | None = None  # the last candidate with a warning
+        self._warnings: list[str] = []
+
+    def see(self, address: str, identity: Identity) -> None:
+        """Note that an address serves."""
+        self._serving[address] = identity
+        if identity != self._candidate:
+            self._candidate = None
+        if identity.succeeds(self.followed):
+            self._follow(identity, "the cluster was restored or recovered")
+
+    def forget(self, address: str) -> None:
+        """Note that an address doesn't serve."""
+        self._serving.pop(address, None)
+
+    def settle(self, now: float) -> None:
+        """Follow another identity if the rules allow it. Call it only when all addresses have had time to answer."""
+        identities = set(self._serving.values())
+        if not identities:
+            return
+        if self.followed == NO_IDENTITY:
+            if not self._rivals():
+                self.followed = self._serving[self._newest()]
+            return
+        if len(identities) > 1 or self.followed in identities:
+            self._candidate = None
+            return
+
+        (only,) = identities
+        if self._candidate is None:
+            self._candidate, self._candidate_since = only, now
+        if now - self._candidate_since >= SWITCH_AFTER:
+            self._follow(only, f"nothing else has served for {SWITCH_AFTER} s")
+        elif only != self._announced:
+            self._announced = only
+            self._warnings.append(self._why_not(now))
+
+    def for_acquire(self, now: float) -> Route:
+        """Return the route of an acquire or observation."""
+        if rivals := self._rivals():
+            first, second = (f"{address} (identity {self._serving[address]})" for address in rivals)
+            problem = f"{first} and {second} are different clusters, and both would grant the same lock"
+            return Route(code="not_cluster", message=f"{problem}: list only the nodes of one cluster")
+        if not self._serving:
+            return Route(self._addresses)  # the request itself shows what is wrong
+        if own := self._own():
+            return Route(own)
+        return Route(code="other_cluster", message=self._why_not(now), is_detour=True)
+
+    def for_holder(self) -> Route:
+        """Return the route of a renewal, release or cancel."""
+        if own := self._own():
+            return Route(own)
+        strangers = [address for address, identity in self._serving.items() if self.is_stranger(identity)]
+        unknown = [address for address in self._addresses if address not in self._serving]
+        if strangers or unknown:
+            return Route(strangers or unknown, is_detour=bool(self._serving))
+        message = f"only another life of the cluster {self.followed} serves"
+        return Route(code="other_cluster", message=message, is_detour=True)
+
+    def is_stranger(self, identity: Identity) -> bool:
+        """Report whether an identity is no life of the followed cluster, and so can tell a holder of its loss."""
+        return identity.origin != self.followed.origin
+
+    def take_warnings(self) -> list[str]:
+        warnings, self._warnings = self._warnings, []
+        return warnings
+
+    def _follow(self, identity: Identity, reason: str) -> None:
+        self._warnings.append(f"following the identity {identity} instead of {self.followed}: {reason}")
+        self.followed, self._candidate, self._announced = identity, None, None
+
+    def _own(self) -> list[str]:
+        return [address for address, identity in self._serving.items() if identity == self.followed]
+
+    def _newest(self) -> str:
+        return max(
+            self._serving, key=lambda address: (self._serving[address].origin, self._serving[address].generation)
+        )
+
+    def _rivals(self) -> tuple[str, str] | None:
+        pairs = itertools.combinations(sorted(self._serving), 2)
+        return next(((a, b) for a, b in pairs if self._serving[a].rivals(self._serving[b])), None)
+
+    def _why_not(self, now: float) -> str:
+        address = self._newest()
+        served = 0 if self._candidate is None else now - self._candidate_since
+        return (
+            f"{address} has the identity {self._serving[address]}, but this client follows {self.followed}: "
+            "the server has lost its data or is another cluster, so earlier holders may still work; "
+            f"this client uses it in {math.ceil(SWITCH_AFTER - served)} s if nothing else serves"
+        )

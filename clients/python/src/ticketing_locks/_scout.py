@@ -1,0 +1,219 @@
+"""Asks the addresses for their identities, and lets all threads of a client share one Choice."""
+
+import json
+import logging
+import math
+import os
+import queue
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, field
+from http.client import HTTPException
+from urllib.parse import SplitResult
+
+from ._config import Config
+from ._http import Connection, NotHTTP
+from ._identity import NO_IDENTITY, Choice, Identity, Route, parse_identity
+from ._values import now
+
+log = logging.getLogger("ticketing_locks")
+
+# In seconds.
+MIN_STRAGGLE, MAX_STRAGGLE = 0.05, 0.25  # how long a round goes on after its first serving answer
+MAX_ROUND = 2  # for a round without a serving answer
+ASK_AGAIN = 0.1  # during such a round, because an election may end
+PROBE_TIMEOUT = 5  # for the connection, and again for the answer
+REFRESH = 60  # between searches for a leader that didn't serve during the last round
+
+# Only the followed cluster may get these operations.
+EXCLUSIVE = ("acquire", "holders")
+
+
+@dataclass
+class _Probe:
+    """One GET /v1/ready. It has a daemon thread, because a name lookup or a handshake blocks."""
+
+    address: str
+    done: bool = False
+    served_at: float = math.inf
+    is_late: bool = False  # a round has ended without it
+    listeners: "list[queue.SimpleQueue[None]]" = field(default_factory=list)
+
+
+class _Process:
+    """What a forked child must not inherit: a mutex that may be locked, and probes whose threads are gone."""
+
+    def __init__(self) -> None:
+        self.mutex = threading.RLock()  # nothing blocks under it
+        self.probes: dict[tuple[Scout, str], _Probe] = {}  # those under way, so at most one for each address
+
+
+_process = _Process()
+
+
+def _forget_parent() -> None:
+    global _process
+    _process = _Process()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forget_parent)
+
+
+class Scout:
+    def __init__(self, config: Config) -> None:
+        self._config = config
+        self._urls = {url.geturl(): url for url in config.urls}
+        self._is_list = len(self._urls) > 1
+        self._choice = Choice(list(self._urls))
+        self._needs_round = self._is_list
+        self._refresh_at = now() + REFRESH
+        self._rotations = dict.fromkeys(self._urls, 0)  # a host name can have several IP addresses
+        self._slow: set[str] = set()  # the addresses whose last probe served, but too late for its round
+
+    @property
+    def followed(self) -> Identity:
+        return self._choice.followed
+
+    def route(self, op: str, limit: float, is_cancelled: Callable[[], bool]) -> Route:
+        """Return where a request may go. If the addresses must be asked first, that takes at most `limit`."""
+        is_due = self._needs_round and op in EXCLUSIVE
+        if not is_due:
+            route = self._current_route(op)
+            if route.addresses and not route.is_detour:
+                return route
+
+        probes = self._round(min(limit, MAX_ROUND), is_cancelled)
+        if is_cancelled():
+            return Route(code="unreachable", message="the request was cancelled")
+        self._end_round(probes)
+        return self._current_route(op)
+
+    def admits(self, op: str, address: str, identity: Identity, route: Route, is_success: bool) -> bool:
+        """Note the identity of an answer, and report whether the answer counts."""
+        with self._choosing() as choice:
+            if identity != choice.followed:
+                self._needs_round = self._is_list
+            choice.see(address, identity)
+            choice.settle(now())
+            if identity == choice.followed:
+                return True
+            if op in EXCLUSIVE:
+                return False
+            if choice.followed == NO_IDENTITY:
+                return True
+
+            # A stranger can end a lock if the followed cluster serves nowhere, but it can never prolong one.
+            is_last_resort = route.is_detour or not self._is_list
+            prolongs = op == "renew" and is_success
+            return choice.is_stranger(identity) and is_last_resort and not prolongs
+
+    def lose(self, address: str) -> None:
+        """Note that a request to an address has failed."""
+        with self._choosing() as choice:
+            choice.forget(address)
+            self._needs_round = self._is_list
+
+    def refresh(self) -> None:
+        """Ask all addresses in the background, unless that has happened recently."""
+        if self._is_list and now() >= self._refresh_at:
+            self._refresh_at = now() + REFRESH
+            for address in self._urls:
+                self._ask(address)
+
+    @contextmanager
+    def _choosing(self) -> Iterator[Choice]:
+        with _process.mutex:
+            yield self._choice
+            warnings = self._choice.take_warnings()
+        for warning in warnings:  # a slow handler must not delay the renewals of other threads
+            log.warning("%s", warning)
+
+    def _current_route(self, op: str) -> Route:
+        with self._choosing() as choice:
+            return choice.for_acquire(now()) if op in EXCLUSIVE else choice.for_holder()
+
+    def _round(self, limit: float, is_cancelled: Callable[[], bool]) -> list[_Probe]:
+        """Ask all addresses, and wait for those that answer about as fast as the first one that serves."""
+        began = now()
+        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
+        probes = [self._ask(address, changes) for address in self._urls]
+        again_at = began + ASK_AGAIN
+        while not all(probe.done for probe in probes) and not is_cancelled():
+            first = min(probe.served_at for probe in probes)
+            end = min(first + min(max(first - began, MIN_STRAGGLE), MAX_STRAGGLE), began + limit)
+            if now() >= end:
+                break
+            if first == math.inf and now() >= again_at:
+                probes = [self._ask(probe.address, changes) if _has_failed(probe) else probe for probe in probes]
+                again_at = now() + ASK_AGAIN
+            with suppress(queue.Empty):
+                changes.get(timeout=max(0, min(end - now(), ASK_AGAIN)))
+        return probes
+
+    def _end_round(self, probes: list[_Probe]) -> None:
+        """A silent address doesn't count. One that is known to be slow counts until its probe fails."""
+        with self._choosing() as choice:
+            for probe in probes:
+                probe.is_late = not probe.done
+                if probe.is_late and probe.address not in self._slow:
+                    choice.forget(probe.address)
+            choice.settle(now())
+            self._needs_round = False
+
+    def _ask(self, address: str, listener: "queue.SimpleQueue[None] | None" = None) -> _Probe:
+        """Return the probe of an address that is under way, or start one."""
+        process, new = _process, _Probe(address)
+        with process.mutex:
+            probe = process.probes.setdefault((self, address), new)
+            if listener:
+                probe.listeners.append(listener)
+        if probe is not new:
+            return probe
+
+        thread = threading.Thread(target=self._run, args=(process, probe), name="ticketing probe", daemon=True)
+        try:
+            thread.start()
+        except RuntimeError:  # the interpreter exits, or has too many threads
+            self._finish(process, probe, None)
+        return probe
+
+    def _run(self, process: _Process, probe: _Probe) -> None:
+        identity = None
+        try:
+            with suppress(OSError, HTTPException, NotHTTP, ValueError, RecursionError):
+                identity = _fetch_identity(self._config, self._urls[probe.address], self._rotations[probe.address])
+        finally:
+            self._finish(process, probe, identity)
+
+    def _finish(self, process: _Process, probe: _Probe, identity: Identity | None) -> None:
+        with self._choosing() as choice:
+            self._slow.discard(probe.address)
+            if identity != choice.followed:
+                self._rotations[probe.address] += 1
+            if identity is None:
+                choice.forget(probe.address)
+            else:
+                choice.see(probe.address, identity)
+                probe.served_at = now()
+                if probe.is_late:
+                    self._slow.add(probe.address)
+            probe.done = True
+            del process.probes[self, probe.address]
+        for listener in probe.listeners:
+            listener.put(None)
+
+
+def _has_failed(probe: _Probe) -> bool:
+    return probe.done and probe.served_at == math.inf
+
+
+def _fetch_identity(config: Config, url: SplitResult, rotation: int) -> Identity | None:
+    """Return None if the node doesn't serve. The connection is new, so a load balancer can choose another node."""
+    with closing(Connection(url, config.source.credentials(url).tls, PROBE_TIMEOUT, rotation)) as connection:
+        connection.send("GET", "/v1/ready", {"Connection": "close"})
+        response = connection.await_response(PROBE_TIMEOUT)
+    body = json.loads(response.body)
+    is_ready = response.status == 200 and isinstance(body, dict) and body.get("ready") is True
+    return parse_identity(response.identity) if is_ready else None
