@@ -15,15 +15,22 @@ import java.util.Set;
  * @param body the server's JSON; empty if no server answered
  * @param sent a moment before the request was sent, or null if no server answered
  * @param cause the exception behind a failure, or null
+ * @param identity that of the cluster which answered
  */
-record Answer(Kind kind, String code, String message, JsonObject body, Deadline sent, Throwable cause) {
+record Answer(Kind kind, String code, String message, JsonObject body, Deadline sent, Throwable cause,
+        Identity identity) {
     static final String OK = "ok";
     /** The request certainly did not reach a server. */
     static final String UNREACHABLE = "unreachable";
     /** The request may have taken effect. */
     static final String UNKNOWN = "unknown";
+    /** Only a cluster that this client doesn't follow was reached. */
+    static final String OTHER_CLUSTER = "other_cluster";
 
-    private static final Set<String> TEMPORARY = Set.of(UNREACHABLE, UNKNOWN, "no_leader", "busy", "superseded");
+    private static final Set<String> TEMPORARY =
+            Set.of(UNREACHABLE, UNKNOWN, OTHER_CLUSTER, "no_leader", "busy", "superseded");
+    private static final Set<String> DECISIONS =
+            Set.of(OK, OTHER_CLUSTER, "waiting", "held", "done", "period_over", "not_current");
 
     /** Where a result comes from. */
     enum Kind {
@@ -38,7 +45,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     static Answer failure(Kind kind, String code, String message, Throwable cause) {
-        return new Answer(kind, code, message, new JsonObject(), null, cause);
+        return new Answer(kind, code, message, new JsonObject(), null, cause, Identity.NONE);
     }
 
     static Answer unknown(String message) {
@@ -52,16 +59,16 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
                 return foreign;
             }
-            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null);
+            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null, Identity.NONE);
             if (status == 200) {
                 return success.isComplete(operation) ? success : foreign;
             }
             // Gateways send JSON with a code of their own.
             String code = success.text("code").orElse(OK);
             boolean isError = status < 500 ? code.matches("[a-z_]+") && !code.equals(OK)
-                    : code.equals("no_leader") || code.equals(UNKNOWN);
+                    : code.equals("no_leader") || code.equals(UNKNOWN) || code.equals(OTHER_CLUSTER);
             String message = success.text("message").orElse("status " + status);
-            return isError ? new Answer(Kind.SERVER, code, message, body, sent, null) : foreign;
+            return isError ? new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE) : foreign;
         } catch (JsonParseException e) {
             return foreign;
         }
@@ -72,6 +79,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             case "acquire" -> millis("valid_ms").isPresent() && text("token").orElse("").matches("\\d{1,20}");
             case "renew" -> millis("valid_ms").isPresent();
             case "holders" -> text("version").isPresent() && body.has("holders") && body.get("holders").isJsonArray();
+            case Endpoint.READY -> flag("ready");
             default -> text("released").isPresent();
         };
     }
@@ -114,8 +122,28 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return TEMPORARY.contains(code);
     }
 
+    /** Reports whether only a leader gives this answer. If it has no identity, its cluster has none. */
+    boolean isDecision() {
+        return kind == Kind.SERVER && DECISIONS.contains(code);
+    }
+
+    /** Reports whether the server doesn't know a grant because it lacks the data, not because the grant has ended. */
+    boolean isLost() {
+        return flag("lost");
+    }
+
     Answer withMessage(String text) {
-        return new Answer(kind, code, text, body, sent, cause);
+        return new Answer(kind, code, text, body, sent, cause, identity);
+    }
+
+    Answer withIdentity(Identity announced) {
+        return new Answer(kind, code, message, body, sent, cause, announced);
+    }
+
+    Answer withFlag(String name) {
+        JsonObject flagged = body.deepCopy();
+        flagged.addProperty(name, true);
+        return new Answer(kind, code, message, flagged, sent, cause, identity);
     }
 
     TicketingException exception(String operation, String key) {

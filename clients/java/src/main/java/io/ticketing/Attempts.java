@@ -51,14 +51,17 @@ final class Attempts {
 
     private Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration poll,
             Duration limit) throws InterruptedException {
+        Deadline end = Deadline.after(limit);
+        Route route = transport.scout.route(operation, limit.dividedBy(2));
         Duration usual = Deadline.min(transport.lateness().multipliedBy(2), LONGEST_SILENCE);
-        Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), limit);
+        Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), end.left());
         Deadline before = Deadline.now();
         boolean earlierUnknown = hadUnknown;
         hadUnknown = true; // stays so after an interrupt
-        Answer answer = transport.send(copies, operation, body, trace, timeout);
+        Answer answer = transport.send(copies, route, operation, body, trace, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
-        if (firstSent == null && !answer.is(Answer.UNREACHABLE)) {
+        boolean mayHaveArrived = !route.isRefused() && !answer.is(Answer.UNREACHABLE);
+        if (firstSent == null && mayHaveArrived) {
             firstSent = before;
         }
 

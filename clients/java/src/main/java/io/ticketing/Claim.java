@@ -29,11 +29,13 @@ final class Claim {
     /** The caller's trace context at the acquire, or null. */
     final TraceContext trace = Tracing.current();
 
-    private final String secret = UUID.randomUUID().toString();
     private final Deadline began = Deadline.now();
     private final Locks locks;
     private final Terms terms;
     private final JsonObject body;
+    private String secret = UUID.randomUUID().toString();
+    /** A server that this client didn't follow has cancelled the secret. */
+    private boolean wasTakenBack;
     private boolean isQueued;
     private boolean mayHold;
 
@@ -102,6 +104,12 @@ final class Claim {
             case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive
             default -> earlierMayHold;
         };
+        wasTakenBack |= answer.flag(Transport.TAKEN_BACK);
+        if (wasTakenBack && answer.is("superseded")) { // that server is followed now, and remembers the cancel
+            secret = UUID.randomUUID().toString();
+            body.addProperty("claim", secret);
+            wasTakenBack = false;
+        }
         isQueued = answer.is("waiting");
         answer.text("stamp").ifPresent(stamp -> body.addProperty("stamp", stamp));
         body.addProperty("waited", Durations.millis(Deadline.min(began.elapsed(), MAX_WAIT)));

@@ -4,6 +4,7 @@ import io.ticketing.Answer.Kind;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -45,6 +46,11 @@ final class Exchanges implements AutoCloseable {
         } catch (ExecutionException e) {
             return Answer.failure(Kind.FAILURE, Answer.UNKNOWN, e.getCause().toString(), e.getCause());
         }
+    }
+
+    /** Returns the success of a copy, if one has had it. */
+    Optional<Answer> success() {
+        return Optional.ofNullable(success.getNow(null));
     }
 
     private void run(Callable<Answer> exchange, CompletableFuture<Answer> result) {

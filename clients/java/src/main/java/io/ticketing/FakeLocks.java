@@ -45,7 +45,7 @@ public final class FakeLocks {
         if (!server.evict(key)) {
             throw new IllegalStateException("take away \"" + key + "\": nobody holds the key");
         }
-        holdsOf(key).forEach(hold -> hold.revoke(key));
+        holdsOf(key).forEach(hold -> hold.revoke(key, false));
     }
 
     /**

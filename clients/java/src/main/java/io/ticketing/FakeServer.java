@@ -91,7 +91,8 @@ final class FakeServer implements Endpoint {
     }
 
     @Override
-    public synchronized Answer exchange(String operation, String json, TraceContext trace) throws InterruptedException {
+    public synchronized Answer exchange(String operation, String json, TraceContext trace, Identity required)
+            throws InterruptedException {
         Deadline sent = Deadline.now();
         Request request = new Request(JsonParser.parseString(json).getAsJsonObject());
         Key key = key(request.text("key"));

@@ -81,7 +81,7 @@ final class Grant {
         Answer result = output == null ? attempts.finish("release", body, trace, deadline)
                 : releaseWithOutput(attempts, body, output, trace, deadline);
         if (result.is("not_current")) {
-            return explainEnd(result, attempts);
+            return result.isLost() ? result : explainEnd(result, attempts);
         }
 
         // If the server rejects an option, such as the cooldown of a shared lock, the key must still become free.

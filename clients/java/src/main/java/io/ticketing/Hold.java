@@ -42,6 +42,14 @@ final class Hold {
     private volatile String output;
 
     private record Loss(String key, String reason, boolean isTimeout) {
+        /** Returns the loss of a grant that the server no longer has. */
+        static Loss revoked(String key, boolean hasLostData) {
+            String reason = hasLostData
+                    ? "the server has lost its data, or was restored or replaced, and no longer knows this grant"
+                    : "the server has ended the lock";
+            return new Loss(key, reason, false);
+        }
+
         TicketingException exception(Throwable cause) {
             return new TicketingException("hold", key, "lost",
                     reason + "; another holder may have worked at the same time", cause);
@@ -190,9 +198,9 @@ final class Hold {
         return true;
     }
 
-    /** Takes note that the server has ended a grant. */
-    synchronized void revoke(String key) {
-        lose(new Loss(key, "the server has ended the lock", false));
+    /** Takes note that the server has ended a grant, or has lost it with its data. */
+    synchronized void revoke(String key, boolean hasLostData) {
+        lose(Loss.revoked(key, hasLostData));
         notifyListeners();
     }
 
@@ -241,7 +249,7 @@ final class Hold {
             }
             String key = grant.key();
             if (answer.is("not_current")) {
-                failures.add(0, new Loss(key, "the server has ended the lock", false).exception(null));
+                failures.add(0, Loss.revoked(key, answer.isLost()).exception(null));
             } else if (mustRecord) {
                 failures.add(new TicketingException("release", key, "not_recorded",
                         "no server confirmed the success, so the job may run again: " + answer, answer.cause()));
@@ -305,7 +313,7 @@ final class Hold {
             Answer answer = attempts.hedge(copies, "renew", renewal, null, remaining());
             synchronized (this) {
                 if (answer.is("not_current")) {
-                    revoke(grant.key());
+                    revoke(grant.key(), answer.isLost());
                 }
                 if (isHeld()) { // a late success doesn't bring a lock back
                     grant.count(answer);

@@ -71,7 +71,8 @@ final class HttpEndpoint implements Endpoint {
     }
 
     @Override
-    public Answer exchange(String operation, String json, TraceContext trace) throws InterruptedException {
+    public Answer exchange(String operation, String json, TraceContext trace, Identity required)
+            throws InterruptedException {
         Access access;
         try {
             access = source.get();
@@ -82,14 +83,17 @@ final class HttpEndpoint implements Endpoint {
         var text = new ByteArrayOutputStream();
         var bounded = BodyHandlers.ofByteArrayConsumer(
                 part -> part.filter(bytes -> text.size() < MAX_ANSWER_BYTES).ifPresent(text::writeBytes));
-        boolean canWait = operation.equals("acquire") || operation.equals("holders");
+        boolean canWait = Scout.isExclusive(operation) || operation.equals(READY);
         Pool used = (canWait ? waiters : holders)
                 .updateAndGet(pool -> pool.tls == access.tls() ? pool : new Pool(access.tls()));
         Deadline sent = Deadline.now();
         try {
-            int status = used.http.send(request(operation, json, access.token(), trace), bounded).statusCode();
+            HttpRequest request = operation.equals(READY) ? HttpRequest.newBuilder(address.resolve(READY)).build()
+                    : request(operation, json, access.token(), trace, required);
+            var response = used.http.send(request, bounded);
             used.mayHaveIdle.set(true);
-            Answer answer = read(operation, status, text.toString(UTF_8), sent);
+            Identity identity = Identity.parse(response.headers().firstValue(Identity.HEADER).orElse(""));
+            Answer answer = read(operation, response.statusCode(), text.toString(UTF_8), sent).withIdentity(identity);
             boolean isRejected = answer.is("unauthorized") && access.token() != null;
             if (!isRejected) {
                 return answer;
@@ -116,13 +120,16 @@ final class HttpEndpoint implements Endpoint {
         }
     }
 
-    private HttpRequest request(String operation, String json, String secret, TraceContext trace)
+    private HttpRequest request(String operation, String json, String secret, TraceContext trace, Identity required)
             throws UnknownHostException {
         HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(operation))
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(json));
         if (needsCluster) {
             request.header("Ticketing-Cluster", "required");
+        }
+        if (!required.isNone()) {
+            request.header(Identity.HEADER, required.toString());
         }
         if (secret != null) {
             request.header("Authorization", "Bearer " + secret);

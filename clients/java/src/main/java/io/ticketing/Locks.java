@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
@@ -139,6 +140,7 @@ public final class Locks {
         private Duration retryTime;
         private Duration poll;
         private Duration firstWarning = Duration.ofSeconds(10);
+        private LongSupplier clock = System::nanoTime;
 
         Builder(Map<String, String> environment) {
             this.environment = environment;
@@ -258,6 +260,11 @@ public final class Locks {
             return this;
         }
 
+        Builder clock(LongSupplier nanos) {
+            clock = nanos;
+            return this;
+        }
+
         /** Checks the settings and reads the files. It doesn't connect. */
         public Locks build() {
             return build(chosenClientFile().map(Builder::endpointsOf).orElseGet(this::separateEndpoints));
@@ -317,7 +324,7 @@ public final class Locks {
 
         Locks build(List<Endpoint> endpoints) {
             String shown = Keys.truncate(name == null ? processName() : name, Keys.MAX_BYTES);
-            return new Locks(new Transport(endpoints, shown.replaceAll("\\p{Cntrl}", "?")), this);
+            return new Locks(new Transport(endpoints, shown.replaceAll("\\p{Cntrl}", "?"), clock), this);
         }
 
         private Duration defaultPoll() {

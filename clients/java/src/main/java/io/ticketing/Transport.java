@@ -1,13 +1,17 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
-/** Sends requests to one address until that fails, and then to the next. */
+/** Sends requests to one address until that fails, and then to the next that its route allows. */
 final class Transport {
     /** Has a thread for each held key and each request in progress. Idle threads end after a minute. */
     static final ExecutorService THREADS = Executors.newCachedThreadPool(task -> {
@@ -16,11 +20,17 @@ final class Transport {
         return thread;
     });
     static final System.Logger LOG = System.getLogger("io.ticketing");
+    /** The flag of an answer whose claim was cancelled at a server that this client doesn't follow. */
+    static final String TAKEN_BACK = "taken_back";
 
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
     private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
+    private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(5);
+
+    final Scout scout;
 
     private final List<? extends Endpoint> endpoints;
+    private final List<String> addresses;
     private final String name;
     private final AtomicInteger current = new AtomicInteger();
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
@@ -30,9 +40,14 @@ final class Transport {
     private record Lateness(Duration time, Deadline expiry) {
     }
 
-    Transport(List<? extends Endpoint> endpoints, String name) {
+    /** The clock gives the monotonic nanoseconds by which the client decides to follow another cluster. */
+    Transport(List<? extends Endpoint> endpoints, String name, LongSupplier clock) {
         this.endpoints = endpoints;
         this.name = name;
+        addresses = endpoints.stream().map(Endpoint::toString).toList();
+        Map<String, Endpoint> byAddress = new LinkedHashMap<>();
+        endpoints.forEach(endpoint -> byAddress.put(endpoint.toString(), endpoint));
+        scout = new Scout(byAddress, clock);
     }
 
     /** Returns the fields that all requests about a lock have. */
@@ -76,26 +91,78 @@ final class Transport {
     }
 
     /** Sends a copy of a request. The message of a failure names the address. The trace context may be null. */
-    Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration timeout)
+    Answer send(Exchanges copies, Route route, String operation, JsonObject body, TraceContext trace, Duration timeout)
             throws InterruptedException {
-        int index = current.get();
+        if (route.isRefused()) {
+            return copies.success().orElse(Answer.failure(Answer.Kind.FAILURE, route.code(), route.message(), null));
+        }
+        int index = current.updateAndGet(first -> nextOn(route, first));
         Endpoint endpoint = endpoints.get(index);
         String json = body.toString();
         Deadline sent = Deadline.now();
-        Answer answer = copies.add(() -> endpoint.exchange(operation, json, trace), timeout);
+        Answer answer = copies.add(() -> exchange(index, route, operation, json, trace), timeout);
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
 
         // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
-        if (answer.is(Answer.UNKNOWN) || answer.is("no_leader")) {
+        boolean hasFailed = answer.is(Answer.UNKNOWN) || answer.is("no_leader");
+        if (hasFailed || answer.is(Answer.OTHER_CLUSTER)) {
             endpoint.dropConnections(sent);
+        }
+        if (hasFailed || answer.is(Answer.UNREACHABLE)) {
+            scout.lose(addresses.get(index));
         }
         boolean anotherMayWork = answer.isTemporary() && !answer.is("superseded") || answer.is("unauthorized");
         if (anotherMayWork) {
             current.compareAndSet(index, (index + 1) % endpoints.size());
         }
         return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
+    }
+
+    private int nextOn(Route route, int first) {
+        int index = first;
+        while (!route.addresses().contains(addresses.get(index))) {
+            index = (index + 1) % addresses.size();
+        }
+        return index;
+    }
+
+    /** Returns the server's answer if it counts, and otherwise "other_cluster". */
+    private Answer exchange(int index, Route route, String operation, String json, TraceContext trace)
+            throws InterruptedException {
+        Endpoint endpoint = endpoints.get(index);
+        Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
+        Answer answer = endpoint.exchange(operation, json, trace, required);
+        if (!answer.isDecision()) {
+            return answer;
+        }
+        boolean counts = scout.admits(operation, addresses.get(index), answer, route);
+        Identity followed = scout.followed();
+        if (counts) {
+            boolean isUnknownThere = answer.is("not_current") && !answer.identity().equals(followed);
+            return isUnknownThere ? answer.withFlag("lost") : answer;
+        }
+
+        String problem = "the server has the identity " + answer.identity() + ", but this client follows " + followed;
+        Answer refusal = Answer.failure(Answer.Kind.FAILURE, Answer.OTHER_CLUSTER, problem, null);
+        boolean hasClaim = operation.equals("acquire") && (answer.is(Answer.OK) || answer.is("waiting"));
+        if (!hasClaim) {
+            return refusal;
+        }
+        THREADS.execute(() -> takeBack(endpoint, JsonParser.parseString(json).getAsJsonObject()));
+        return refusal.withFlag(TAKEN_BACK);
+    }
+
+    /** Cancels a claim at a server that has ignored the followed identity. If this fails, the lease ends it. */
+    private void takeBack(Endpoint endpoint, JsonObject acquire) {
+        JsonObject cancel = request(acquire.get("key").getAsString());
+        cancel.add("claim", acquire.get("claim"));
+        try (Exchanges single = new Exchanges()) {
+            single.add(() -> endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), TAKE_BACK_TIME);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     @Override

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -18,6 +19,10 @@ final class Proxy {
     /** Faults by operation. */
     final Map<String, Fault> once = new ConcurrentHashMap<>();
     final Map<String, Fault> always = new ConcurrentHashMap<>();
+    /** The headers of each GET /v1/ready. */
+    final List<Headers> probes = new CopyOnWriteArrayList<>();
+    /** What the answers announce instead of the server's identity. */
+    volatile Identity identity = Identity.NONE;
 
     private final Map<String, List<JsonObject>> requests = new ConcurrentHashMap<>();
     private final HttpServer http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -33,6 +38,14 @@ final class Proxy {
             String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
             Fault fault = once.containsKey(operation) ? once.remove(operation)
                     : always.getOrDefault(operation, Proxy::pass);
+            if (!identity.isNone()) {
+                exchange.getResponseHeaders().set(Identity.HEADER, identity.toString());
+            }
+            if (operation.equals(Endpoint.READY)) {
+                probes.add(exchange.getRequestHeaders());
+                fault.answer(exchange, 200, "{\"ready\": true}");
+                return;
+            }
             sent(operation).add(JsonParser.parseString(body).getAsJsonObject());
             var response = Server.post(operation, body);
             fault.answer(exchange, response.statusCode(), response.body());

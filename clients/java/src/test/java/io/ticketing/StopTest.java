@@ -179,7 +179,7 @@ class StopTest {
 
     @Test
     void oldServerGetsRequestsWithoutTheNewFields() throws Exception {
-        Endpoint real = (operation, json, trace) -> {
+        Endpoint real = (operation, json, trace, required) -> {
             for (String name : List.of("stoppable", "skip_paused", "warn_after", "output")) {
                 if (JsonParser.parseString(json).getAsJsonObject().has(name)) {
                     String error = "{\"code\": \"invalid\", \"message\": \"unknown field \\\"" + name + "\\\"\"}";
@@ -202,7 +202,7 @@ class StopTest {
 
     @Test
     void optionsThatTheServerIgnoresAreLogged() throws Exception {
-        Endpoint belowLevel7 = (operation, json, trace) -> {
+        Endpoint belowLevel7 = (operation, json, trace, required) -> {
             Deadline sent = Deadline.now();
             var response = Server.post(operation, json);
             JsonObject body = JsonParser.parseString(response.body()).getAsJsonObject();

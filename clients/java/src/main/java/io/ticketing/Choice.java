@@ -1,0 +1,167 @@
+package io.ticketing;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Decides which cluster a client follows, given what it has seen and when (docs/CLIENT.md). It does no I/O. Its user
+ * provides the mutual exclusion, and the time in nanoseconds of a monotonic clock.
+ */
+final class Choice {
+    /** The longest lease, so no holder of the followed cluster still relies on its lock. */
+    static final Duration SWITCH_AFTER = Duration.ofSeconds(250);
+
+    private static final Comparator<Identity> AGE =
+            Comparator.comparing(Identity::origin).thenComparing(Identity::generation);
+
+    private final List<String> addresses;
+    private final Map<String, Identity> serving = new TreeMap<>();
+    private final List<String> warnings = new ArrayList<>();
+    private Identity followed = Identity.NONE;
+    /** The only identity that has served since candidateSince, or null. */
+    private Identity candidate;
+    private long candidateSince;
+    /** The last candidate with a warning, or null. */
+    private Identity announced;
+
+    Choice(List<String> addresses) {
+        this.addresses = addresses;
+    }
+
+    Identity followed() {
+        return followed;
+    }
+
+    /** Takes note that an address serves. */
+    void see(String address, Identity identity) {
+        serving.put(address, identity);
+        if (!identity.equals(candidate)) {
+            candidate = null;
+        }
+        if (identity.succeeds(followed)) {
+            follow(identity, "the cluster was restored or recovered");
+        }
+    }
+
+    /** Takes note that an address doesn't serve. */
+    void forget(String address) {
+        serving.remove(address);
+    }
+
+    /** Follows another identity if the rules allow it. Call it only when all addresses have had time to answer. */
+    void settle(long now) {
+        if (serving.isEmpty()) {
+            return;
+        }
+        Identity newest = serving.get(newest());
+        if (followed.isNone()) {
+            followed = rivals().isEmpty() ? newest : followed;
+            return;
+        }
+        if (Set.copyOf(serving.values()).size() > 1 || newest.equals(followed)) {
+            candidate = null;
+            return;
+        }
+
+        if (candidate == null) {
+            candidate = newest;
+            candidateSince = now;
+        }
+        if (now - candidateSince >= SWITCH_AFTER.toNanos()) {
+            follow(newest, "nothing else has served for " + SWITCH_AFTER.toSeconds() + " s");
+        } else if (!newest.equals(announced)) {
+            announced = newest;
+            warnings.add(whyNot(now));
+        }
+    }
+
+    /** Returns the route of an acquire or observation. */
+    Route forAcquire(long now) {
+        Optional<String> rivals = rivals();
+        if (rivals.isPresent()) {
+            return Route.refused("not_cluster", rivals.get() + " are different clusters, and both would grant the "
+                    + "same lock: list only the nodes of one cluster");
+        }
+        if (serving.isEmpty()) {
+            return Route.to(addresses, false); // the request itself shows what is wrong
+        }
+        List<String> own = where(followed::equals);
+        return own.isEmpty() ? Route.refused(Answer.OTHER_CLUSTER, whyNot(now)) : Route.to(own, false);
+    }
+
+    /** Returns the route of a renewal, release or cancel. */
+    Route forHolder() {
+        List<String> own = where(followed::equals);
+        if (!own.isEmpty()) {
+            return Route.to(own, false);
+        }
+        List<String> strangers = where(this::isStranger);
+        if (!strangers.isEmpty()) {
+            return Route.to(strangers, true);
+        }
+        List<String> unknown = addresses.stream().filter(address -> !serving.containsKey(address)).toList();
+        if (!unknown.isEmpty()) {
+            return Route.to(unknown, !serving.isEmpty());
+        }
+        return Route.refused(Answer.OTHER_CLUSTER, "only another life of the cluster " + followed + " serves");
+    }
+
+    /** Reports whether an identity is no life of the followed cluster, and so can tell a holder of its loss. */
+    boolean isStranger(Identity identity) {
+        return !identity.origin().equals(followed.origin());
+    }
+
+    List<String> takeWarnings() {
+        List<String> taken = List.copyOf(warnings);
+        warnings.clear();
+        return taken;
+    }
+
+    private void follow(Identity identity, String reason) {
+        warnings.add("following the identity " + identity + " instead of " + followed + ": " + reason);
+        followed = identity;
+        candidate = null;
+        announced = null;
+    }
+
+    private List<String> where(Predicate<Identity> test) {
+        return serving.keySet().stream().filter(address -> test.test(serving.get(address))).toList();
+    }
+
+    private String newest() {
+        return Collections.max(serving.keySet(), Comparator.comparing(serving::get, AGE));
+    }
+
+    /** Names an address of each of two clusters, if two serve. */
+    private Optional<String> rivals() {
+        for (var first : serving.entrySet()) {
+            for (var second : serving.entrySet()) {
+                if (first.getValue().rivals(second.getValue())) {
+                    return Optional.of(describe(first.getKey()) + " and " + describe(second.getKey()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private String describe(String address) {
+        return address + " (identity " + serving.get(address) + ")";
+    }
+
+    private String whyNot(long now) {
+        String address = newest();
+        Duration left = SWITCH_AFTER.minusNanos(candidate == null ? 0 : now - candidateSince);
+        return address + " has the identity " + serving.get(address) + ", but this client follows " + followed
+                + ": the server has lost its data or is another cluster, so earlier holders may still work; "
+                + "this client uses it in " + left.plusSeconds(1).minusNanos(1).toSeconds()
+                + " s if nothing else serves";
+    }
+}

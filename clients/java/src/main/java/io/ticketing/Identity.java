@@ -1,0 +1,40 @@
+package io.ticketing;
+
+import java.math.BigInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Names a cluster. A restore or recovery keeps the origin, and has a new life and a higher generation. */
+record Identity(String origin, String life, BigInteger generation) {
+    static final String HEADER = "Ticketing-Identity";
+    /** That of a server in memory, or of one before version 0.4.0. */
+    static final Identity NONE = new Identity("", "", BigInteger.ZERO);
+
+    private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})");
+
+    static Identity parse(String header) {
+        Matcher parts = FORMAT.matcher(header);
+        return parts.matches() ? new Identity(parts.group(1), parts.group(2), new BigInteger(parts.group(3))) : NONE;
+    }
+
+    boolean isNone() {
+        return equals(NONE);
+    }
+
+    boolean succeeds(Identity other) {
+        return origin.equals(other.origin) && generation.compareTo(other.generation) > 0;
+    }
+
+    /** Reports whether these are two clusters, of which neither replaces the other. */
+    boolean rivals(Identity other) {
+        if (isNone() || other.isNone() || equals(other)) {
+            return false;
+        }
+        return !origin.equals(other.origin) || generation.equals(other.generation);
+    }
+
+    @Override
+    public String toString() {
+        return isNone() ? "none" : origin + "-" + life + "-" + generation;
+    }
+}

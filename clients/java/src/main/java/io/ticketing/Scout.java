@@ -1,0 +1,216 @@
+package io.ticketing;
+
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Asks the addresses for their identities, and lets all threads of a client share one {@link Choice}. Its monitor
+ * guards all state, and is never held during a request.
+ */
+final class Scout {
+    /** The bounds of the time for which a round goes on after its first serving answer. */
+    private static final Duration MIN_STRAGGLE = Duration.ofMillis(50);
+    private static final Duration MAX_STRAGGLE = Duration.ofMillis(250);
+    /** The time of a round without a serving answer. */
+    private static final Duration MAX_ROUND = Duration.ofSeconds(2);
+    /** During such a round, failed probes are repeated this often, because an election may end. */
+    private static final Duration ASK_AGAIN = Duration.ofMillis(100);
+    private static final Duration PROBE_TIME = Duration.ofSeconds(5);
+    /** A new connection lets a load balancer choose another node. It costs a thread, so it is kept this long. */
+    private static final Duration KEEP_CONNECTIONS = Duration.ofSeconds(2);
+
+    private final Map<String, Endpoint> endpoints;
+    private final LongSupplier clock;
+    private final boolean isList;
+    private final Choice choice;
+    /** The probes that are under way, so at most one for each address. */
+    private final Map<String, Probe> probes = new HashMap<>();
+    /** The addresses whose last probe served, but too late for its round. */
+    private final Set<String> slow = new HashSet<>();
+    private boolean needsRound;
+
+    /** One GET /v1/ready. No caller owns it, so an interrupt ends only the wait for it. It ends within PROBE_TIME. */
+    private static final class Probe {
+        private final String address;
+        private boolean isDone;
+        /** A round has ended without it. */
+        private boolean isLate;
+        /** When it showed that the address serves, or null. */
+        private Deadline served;
+
+        Probe(String address) {
+            this.address = address;
+        }
+    }
+
+    /** The clock is that of the {@link Choice}. */
+    Scout(Map<String, Endpoint> endpoints, LongSupplier clock) {
+        this.endpoints = endpoints;
+        this.clock = clock;
+        isList = endpoints.size() > 1;
+        needsRound = isList;
+        choice = new Choice(List.copyOf(endpoints.keySet()));
+    }
+
+    /** Reports whether only the followed cluster may get an operation. */
+    static boolean isExclusive(String operation) {
+        return operation.equals("acquire") || operation.equals("holders");
+    }
+
+    synchronized Identity followed() {
+        return choice.followed();
+    }
+
+    /** Returns where a request may go. If the addresses must be asked first, that takes at most the limit. */
+    synchronized Route route(String operation, Duration limit) throws InterruptedException {
+        boolean isDue = needsRound && isExclusive(operation);
+        if (!isDue) {
+            Route route = currentRoute(operation);
+            if (!route.isRefused() && !route.isDetour()) {
+                return route;
+            }
+        }
+        List<Probe> round = awaitRound(Deadline.min(limit, MAX_ROUND));
+        endRound(round);
+        return currentRoute(operation);
+    }
+
+    /** Takes note of the identity of an answer, and reports whether the answer counts. */
+    synchronized boolean admits(String operation, String address, Answer answer, Route route) {
+        Identity identity = answer.identity();
+        if (!identity.equals(choice.followed())) {
+            needsRound = isList;
+        }
+        choice.see(address, identity);
+        settle();
+        if (identity.equals(choice.followed())) {
+            return true;
+        }
+        if (isExclusive(operation)) {
+            return false;
+        }
+        if (choice.followed().isNone()) {
+            return true;
+        }
+
+        // A stranger can end a lock if the followed cluster serves nowhere, but it can never prolong one.
+        boolean isLastResort = route.isDetour() || !isList;
+        boolean prolongs = operation.equals("renew") && answer.is(Answer.OK);
+        return choice.isStranger(identity) && isLastResort && !prolongs;
+    }
+
+    /** Takes note that a request to an address has failed. */
+    synchronized void lose(String address) {
+        choice.forget(address);
+        needsRound = isList;
+    }
+
+    private Route currentRoute(String operation) {
+        return isExclusive(operation) ? choice.forAcquire(clock.getAsLong()) : choice.forHolder();
+    }
+
+    /** Asks all addresses, and waits for those that answer about as fast as the first one that serves. */
+    private List<Probe> awaitRound(Duration limit) throws InterruptedException {
+        Deadline began = Deadline.now();
+        Deadline again = began.plus(ASK_AGAIN);
+        List<Probe> round = new ArrayList<>(endpoints.keySet().stream().map(this::ask).toList());
+        while (round.stream().anyMatch(probe -> !probe.isDone)) {
+            Optional<Duration> first = round.stream().filter(probe -> probe.served != null)
+                    .map(probe -> Duration.ofNanos(probe.served.nanos() - began.nanos()))
+                    .min(Duration::compareTo);
+            Duration length = first.map(Scout::withStragglers).orElse(limit);
+            Deadline end = began.plus(Deadline.min(length, limit));
+            if (end.passed()) {
+                break;
+            }
+            if (first.isEmpty() && again.passed()) {
+                round.replaceAll(probe -> probe.isDone ? ask(probe.address) : probe);
+                again = Deadline.after(ASK_AGAIN);
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(end.left(), ASK_AGAIN).toNanos());
+        }
+        return round;
+    }
+
+    private static Duration withStragglers(Duration first) {
+        return first.plus(Deadline.min(Deadline.max(first, MIN_STRAGGLE), MAX_STRAGGLE));
+    }
+
+    /** A silent address doesn't count. One that is known to be slow counts until its probe fails. */
+    private void endRound(List<Probe> round) {
+        for (Probe probe : round) {
+            probe.isLate = !probe.isDone;
+            if (probe.isLate && !slow.contains(probe.address)) {
+                choice.forget(probe.address);
+            }
+        }
+        settle();
+        needsRound = false;
+    }
+
+    /** Returns the probe of an address that is under way, or starts one. */
+    private Probe ask(String address) {
+        Probe probe = probes.get(address);
+        if (probe != null) {
+            return probe;
+        }
+        Probe started = new Probe(address);
+        Transport.THREADS.execute(() -> run(started));
+        probes.put(address, started);
+        return started;
+    }
+
+    private void run(Probe probe) {
+        Endpoint endpoint = endpoints.get(probe.address);
+        Answer answer = Answer.unknown("interrupted");
+        try (Exchanges single = new Exchanges()) {
+            answer = single.add(() -> endpoint.exchange(Endpoint.READY, "", null, Identity.NONE), PROBE_TIME);
+            boolean isOther = answer.is(Answer.OK) && !followed().isNone() && !answer.identity().equals(followed());
+            if (isOther || answer.kind() == Answer.Kind.SILENCE) {
+                endpoint.dropConnections(Deadline.after(KEEP_CONNECTIONS.negated()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            finish(probe, answer);
+        }
+    }
+
+    private synchronized void finish(Probe probe, Answer answer) {
+        slow.remove(probe.address);
+        if (answer.is(Answer.OK)) {
+            choice.see(probe.address, answer.identity());
+            probe.served = Deadline.now();
+            if (probe.isLate) {
+                slow.add(probe.address);
+            }
+        } else {
+            choice.forget(probe.address);
+        }
+        probe.isDone = true;
+        probes.remove(probe.address);
+        notifyAll();
+        logWarnings();
+    }
+
+    private void settle() {
+        choice.settle(clock.getAsLong());
+        logWarnings();
+    }
+
+    /** A slow handler of the log must not delay the renewals. */
+    private void logWarnings() {
+        for (String warning : choice.takeWarnings()) {
+            Transport.THREADS.execute(() -> Transport.LOG.log(Level.WARNING, warning));
+        }
+    }
+}
