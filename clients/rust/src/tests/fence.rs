@@ -20,6 +20,7 @@ fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
             token,
             lease_end: end,
             durable,
+            identity: None,
             late: false,
             trace: None,
             claim: None,
