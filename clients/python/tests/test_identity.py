@@ -142,6 +142,28 @@ def test_a_silent_address_does_not_delay_the_end_of_an_election(proxy, key, monk
         use(tl.Locks([f"127.0.0.1:{silent.getsockname()[1]}", proxy.address]), key)
 
 
+def test_a_leader_that_missed_the_round_is_found_later(proxy, second, both, key, suspend):
+    become(proxy, "A1")
+    become(second, None)
+    proxy.headers["Ticketing-Forwarded"] = "true"
+    use(both, key)
+    become(second, "A1")
+    suspend(_scout.REFRESH)
+    eventually(lambda: use(both, key) or second.requests)
+
+
+def test_an_interrupted_round_hides_no_address(proxy, second, both, key, monkeypatch):
+    def interrupt(thread):
+        raise KeyboardInterrupt
+
+    become(proxy, "A1")
+    become(second, "B1")
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(threading.Thread, "start", interrupt)
+        both.holders(key)
+    fails(tl.Rejected, both.hold(key), "different clusters")
+
+
 def test_a_restore_is_followed_at_once(proxy, key, caplog):
     become(proxy, "A1")
     use(proxy.locks, key)

@@ -6,8 +6,8 @@ import math
 import os
 import queue
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPException
 from urllib.parse import SplitResult
@@ -45,7 +45,7 @@ class _Process:
     """What a forked child must not inherit: a mutex that may be locked, and probes whose threads are gone."""
 
     def __init__(self) -> None:
-        self.mutex = threading.RLock()  # nothing blocks under it
+        self.mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
         self.probes: dict[tuple[Scout, str], _Probe] = {}  # those under way, so at most one for each address
 
 
@@ -92,27 +92,29 @@ class Scout:
 
     def admits(self, op: str, address: str, identity: Identity, route: Route, is_success: bool) -> bool:
         """Note the identity of an answer, and report whether the answer counts."""
-        with self._choosing() as choice:
-            if identity != choice.followed:
+        with _process.mutex:
+            if identity != self.followed:
                 self._needs_round = self._is_list
-            choice.see(address, identity)
-            choice.settle(now())
-            if identity == choice.followed:
-                return True
-            if op in EXCLUSIVE:
-                return False
-            if choice.followed == NO_IDENTITY:
-                return True
+            self._choice.see(address, identity)
+            self._choice.settle(now())
+            followed, is_stranger = self.followed, self._choice.is_stranger(identity)
+        self._log_warnings()
+        if identity == followed:
+            return True
+        if op in EXCLUSIVE:
+            return False
+        if followed == NO_IDENTITY:
+            return True
 
-            # A stranger can end a lock if the followed cluster serves nowhere, but it can never prolong one.
-            is_last_resort = route.is_detour or not self._is_list
-            prolongs = op == "renew" and is_success
-            return choice.is_stranger(identity) and is_last_resort and not prolongs
+        # A stranger can end a lock if the followed cluster serves nowhere, but it can never prolong one.
+        is_last_resort = route.is_detour or not self._is_list
+        prolongs = op == "renew" and is_success
+        return is_stranger and is_last_resort and not prolongs
 
     def lose(self, address: str) -> None:
         """Note that a request to an address has failed."""
-        with self._choosing() as choice:
-            choice.forget(address)
+        with _process.mutex:
+            self._choice.forget(address)
             self._needs_round = self._is_list
 
     def refresh(self) -> None:
@@ -122,17 +124,15 @@ class Scout:
             for address in self._urls:
                 self._ask(address)
 
-    @contextmanager
-    def _choosing(self) -> Iterator[Choice]:
+    def _log_warnings(self) -> None:
         with _process.mutex:
-            yield self._choice
             warnings = self._choice.take_warnings()
         for warning in warnings:  # a slow handler must not delay the renewals of other threads
             log.warning("%s", warning)
 
     def _current_route(self, op: str) -> Route:
-        with self._choosing() as choice:
-            return choice.for_acquire(now()) if op in EXCLUSIVE else choice.for_holder()
+        with _process.mutex:
+            return self._choice.for_acquire(now()) if op in EXCLUSIVE else self._choice.for_holder()
 
     def _round(self, limit: float, is_cancelled: Callable[[], bool]) -> list[_Probe]:
         """Ask all addresses, and wait for those that answer about as fast as the first one that serves."""
@@ -154,30 +154,32 @@ class Scout:
 
     def _end_round(self, probes: list[_Probe]) -> None:
         """A silent address doesn't count. One that is known to be slow counts until its probe fails."""
-        with self._choosing() as choice:
+        with _process.mutex:
             for probe in probes:
                 probe.is_late = not probe.done
                 if probe.is_late and probe.address not in self._slow:
-                    choice.forget(probe.address)
-            choice.settle(now())
+                    self._choice.forget(probe.address)
+            self._choice.settle(now())
             self._needs_round = False
+        self._log_warnings()
 
     def _ask(self, address: str, listener: "queue.SimpleQueue[None] | None" = None) -> _Probe:
         """Return the probe of an address that is under way, or start one."""
         process, new = _process, _Probe(address)
-        with process.mutex:
-            probe = process.probes.setdefault((self, address), new)
-            if listener:
-                probe.listeners.append(listener)
-        if probe is not new:
-            return probe
-
-        thread = threading.Thread(target=self._run, args=(process, probe), name="ticketing probe", daemon=True)
         try:
-            thread.start()
+            with process.mutex:
+                probe = process.probes.setdefault((self, address), new)
+                if listener:
+                    probe.listeners.append(listener)
+            if probe is new:
+                threading.Thread(target=self._run, args=(process, new), name="ticketing probe", daemon=True).start()
+            return probe
         except RuntimeError:  # the interpreter exits, or has too many threads
-            self._finish(process, probe, None)
-        return probe
+            self._finish(process, new, None)
+            return new
+        except BaseException:  # from a signal handler; a probe without a thread would hide its address for good
+            self._finish(process, new, None)
+            raise
 
     def _run(self, process: _Process, probe: _Probe) -> None:
         identity = None
@@ -188,14 +190,16 @@ class Scout:
             self._finish(process, probe, identity)
 
     def _finish(self, process: _Process, probe: _Probe, identity: Identity | None) -> None:
-        with self._choosing() as choice:
+        with process.mutex:
+            if process.probes.get((self, probe.address)) is not probe:
+                return
             self._slow.discard(probe.address)
-            if identity != choice.followed:
+            if identity != self.followed:
                 self._rotations[probe.address] += 1
             if identity is None:
-                choice.forget(probe.address)
+                self._choice.forget(probe.address)
             else:
-                choice.see(probe.address, identity)
+                self._choice.see(probe.address, identity)
                 probe.served_at = now()
                 if probe.is_late:
                     self._slow.add(probe.address)
@@ -203,6 +207,7 @@ class Scout:
             del process.probes[self, probe.address]
         for listener in probe.listeners:
             listener.put(None)
+        self._log_warnings()
 
 
 def _has_failed(probe: _Probe) -> bool:
