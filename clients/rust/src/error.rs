@@ -3,8 +3,6 @@ use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 use crate::{Pause, Skip, Stop};
 
 pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
-pub(crate) const DATA_LOST: &str = "the server has lost its data: it was restored, recovered or replaced, or started \
-                                    with an empty directory; another client may have held the lock at the same time";
 
 /// What went wrong. [`Error::is`] tests for a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -93,6 +91,9 @@ pub enum ErrorKind {
     /// An operator has paused the job. [`Error::pause`] says who, why and until when. Test for it with
     /// [`Error::is`]: the error is also `Held`, and its [`kind`](Error::kind) is `Timeout`.
     Paused,
+    /// The server has lost the grant with its data, so another client may have held the lock at the same time. Test
+    /// for it with [`Error::is`]: the error's [`kind`](Error::kind) is `NotCurrent` or `Lost`.
+    DataLost,
 }
 
 impl fmt::Display for ErrorKind {
@@ -130,6 +131,7 @@ impl fmt::Display for ErrorKind {
             Self::Interrupted => "the work was interrupted, so the run is not a success",
             Self::Stopped => "stopped by an operator",
             Self::Paused => "the job is paused",
+            Self::DataLost => "the server has lost its data",
         })
     }
 }
@@ -148,8 +150,6 @@ pub struct Error {
     pub(crate) crowded: bool,
     /// The server doesn't fit the settings, so another connection to it would fail too.
     pub(crate) mismatch: bool,
-    /// With `NotCurrent`: the server has lost its data.
-    pub(crate) data_lost: bool,
     details: Option<Box<Details>>,
 }
 
@@ -180,7 +180,6 @@ impl Error {
             queued: Duration::ZERO,
             crowded: false,
             mismatch: false,
-            data_lost: false,
             details: None,
         }
     }
@@ -210,10 +209,10 @@ impl Error {
         Self { details: Some(Box::new(Details::Stop(stop))), ..err }
     }
 
-    /// An `N`.
-    pub(crate) fn not_current(data_lost: bool) -> Self {
-        let why = if data_lost { DATA_LOST } else { "already released, or the lease expired" };
-        Self { data_lost, ..Self::new(ErrorKind::NotCurrent, why) }
+    /// The end of a lock whose server has lost its data.
+    pub(crate) fn data_lost(kind: ErrorKind) -> Self {
+        let why = "it was restored, recovered, replaced or emptied; another client may have held the lock too";
+        Self::new(kind, why).because(ErrorKind::DataLost)
     }
 
     /// A `B` with this code.

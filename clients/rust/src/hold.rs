@@ -10,7 +10,6 @@ use crate::{
     acquire::{Attempt, TURN},
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
-    error::DATA_LOST,
     parent,
     requests::Action,
     session::Session,
@@ -445,7 +444,7 @@ impl Hold {
 
     fn lost(&self, lock: &Lock) -> Error {
         if lock.is_data_lost() {
-            return Error::new(ErrorKind::Lost, DATA_LOST).during("hold", lock.shared_key(), None, Duration::ZERO);
+            return Error::data_lost(ErrorKind::Lost).during("hold", lock.shared_key(), None, Duration::ZERO);
         }
 
         // Only as text: to callers, the kinds of these reasons mean that no work was done.
@@ -481,8 +480,8 @@ impl Hold {
                 let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
                 if err.kind() != ErrorKind::NotCurrent {
                     broker.release_later(key.clone(), ending, LATER_TIME);
-                } else if err.data_lost {
-                    return Some(failed(ErrorKind::Lost, DATA_LOST.into()));
+                } else if err.is(ErrorKind::DataLost) {
+                    return Some(Error::data_lost(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
                 } else if !err.is(ErrorKind::Indeterminate) {
                     return Some(failed(ErrorKind::Lost, "the server no longer knew the lock".into()));
                 }

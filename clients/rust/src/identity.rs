@@ -27,11 +27,6 @@ impl Identity {
     fn succeeds(self, other: Self) -> bool {
         self.origin == other.origin && self.generation > other.generation
     }
-
-    /// Reports whether nothing says which of the two is the right one.
-    fn rivals(self, other: Self) -> bool {
-        self != other && !self.succeeds(other) && !other.succeeds(self)
-    }
 }
 
 impl fmt::Display for Identity {
@@ -88,8 +83,15 @@ pub(crate) struct Decision {
 #[derive(Default)]
 pub(crate) struct Following {
     followed: Option<Identity>,
-    /// Another identity, and since when nothing else has been seen to serve.
-    stranger: Option<(Option<Identity>, Instant)>,
+    stranger: Option<Stranger>,
+}
+
+/// What serves instead of the followed identity.
+#[derive(Clone, Copy)]
+struct Stranger {
+    identity: Option<Identity>,
+    /// Since when nothing else has been seen to serve.
+    alone_since: Option<Instant>,
 }
 
 impl Following {
@@ -128,7 +130,8 @@ impl Following {
             self.stranger = None;
             return Decision { objection: None, news: restored };
         }
-        self.wait_for(latest.clone(), now)
+        let is_alone = seen.iter().all(|sighting| sighting.identity == latest.identity);
+        self.wait_for(latest.clone(), is_alone, now)
     }
 
     /// Leaves out the leader of another cluster that no configured address leads to any more.
@@ -155,24 +158,28 @@ impl Following {
         Some(News::Restored(latest.clone()))
     }
 
-    fn wait_for(&mut self, stranger: Sighting, now: Instant) -> Decision {
-        let known_since = self.stranger.filter(|(identity, _)| *identity == stranger.identity).map(|(_, since)| since);
-        let since = known_since.unwrap_or(now);
+    fn wait_for(&mut self, stranger: Sighting, is_alone: bool, now: Instant) -> Decision {
+        let known = self.stranger.filter(|known| known.identity == stranger.identity);
+        let since = known.and_then(|known| known.alone_since).filter(|_| is_alone).unwrap_or(now);
         let left = SWITCH_TIME.saturating_sub(now - since);
         if left.is_zero() {
             (self.followed, self.stranger) = (stranger.identity, None);
             return Decision { objection: None, news: Some(News::Switched(stranger)) };
         }
 
-        self.stranger = Some((stranger.identity, since));
-        let news = known_since.is_none().then(|| News::Met(stranger.clone()));
+        self.stranger = Some(Stranger { identity: stranger.identity, alone_since: is_alone.then_some(since) });
+        let news = known.is_none().then(|| News::Met(stranger.clone()));
         Decision { objection: Some(Objection::Stranger { stranger, left }), news }
     }
 }
 
+/// Returns nodes of two identities that no later life has replaced. Nothing says which of them is the right one.
 fn rivals<'a>(seen: &[&'a Sighting]) -> Option<(&'a Sighting, &'a Sighting)> {
-    let mut pairs = seen.iter().flat_map(|one| seen.iter().map(move |other| (*one, *other)));
-    pairs.find(|(one, other)| one.identity.zip(other.identity).is_some_and(|(one, other)| one.rivals(other)))
+    let is_replaced = |identity| seen.iter().filter_map(|other| other.identity).any(|other| other.succeeds(identity));
+    let mut current = seen.iter().copied().filter(|node| node.identity.is_some_and(|identity| !is_replaced(identity)));
+    let one = current.next()?;
+    let other = current.find(|other| other.identity != one.identity)?;
+    Some((one, other))
 }
 
 /// Returns a node of the highest generation. One without an identity comes last.
@@ -215,7 +222,7 @@ mod tests {
 
     const STORIES: &[(&str, &[Step])] = &[
         ("the first identity is followed at once", &[(0, "", "", "-"), (1, "-", "", "-"), (2, "a1 a1", "", "a1")]),
-        ("earlier lives and nodes without an identity are skipped", &[(0, "a1 a3 - a2", "", "a3")]),
+        ("earlier lives and nodes without an identity are skipped", &[(0, "a1 a3 - a2 a2x", "", "a3")]),
         ("two origins are refused while both serve", &[(0, "a1 b2", "rivals a1 b2", "-"), (1, "b2", "", "b2")]),
         ("so are two lives of one generation", &[(0, "a1 a1x", "rivals a1 a1x", "-")]),
         ("rivals change nothing", &[(0, "a1", "", "a1"), (1, "a1 b2", "rivals a1 b2", "a1"), (999, "a1", "", "a1")]),
@@ -263,6 +270,8 @@ mod tests {
                 (500, "c1", "met c1, wait 250", "a1"),
                 (700, "b1 c1", "rivals b1 c1", "a1"),
                 (800, "c1", "met c1, wait 250", "a1"),
+                (900, "c1 -", "wait 250", "a1"),
+                (2000, "c1", "wait 250", "a1"),
             ],
         ),
         ("a leader outside the list counts", &[(0, "- (a1)", "", "a1"), (1, "b1 (a1)", "rivals b1 a1", "a1")]),

@@ -94,7 +94,7 @@ impl TicketBroker {
                 }
                 return Err(lost("renewed too late; the lock is being released"));
             }
-            Err(err) if err.data_lost => lock.finish_with_data_lost(),
+            Err(err) if err.is(ErrorKind::DataLost) => lock.finish_with_data_lost(),
             Err(err) if err.kind() == ErrorKind::NotCurrent => lock.finish(),
             _ => {}
         }
@@ -125,7 +125,12 @@ impl TicketBroker {
                 match timeout_at(deadline, answered).await {
                     Ok(Ok(Changed::Done(confirmed))) => return Ok(confirmed),
                     Ok(Ok(Changed::NotCurrent { data_lost })) => {
-                        let err = Error::not_current(data_lost);
+                        // Another cluster may be too old to say so.
+                        let is_stand_in = !broker.cluster.accepts(session.report().granting);
+                        if data_lost || is_stand_in {
+                            return Err(Error::data_lost(ErrorKind::NotCurrent));
+                        }
+                        let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
                         let retried = !action.is_renewal() && maybe_sent;
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
                     }

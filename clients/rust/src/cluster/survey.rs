@@ -152,7 +152,15 @@ impl Cluster {
 
     fn sighting(&self, report: &Report, session: &Session) -> Option<Sighting> {
         let addr = session.route.addr.clone();
-        report.serves.then(|| Sighting { listed: self.config.addrs.contains(&addr), addr, identity: report.identity })
+        let counts = report.serves && !self.is_ahead_of_leader(report);
+        counts.then(|| Sighting { listed: self.config.addrs.contains(&addr), addr, identity: report.identity })
+    }
+
+    /// Reports whether a follower's `S` may have overtaken that of the serving node, as their cluster gets its identity.
+    fn is_ahead_of_leader(&self, follower: &Report) -> bool {
+        let serving = self.serving.borrow().session.as_ref().map(|session| session.report());
+        let is_behind = |leader: Report| leader.serves && leader.identity.is_none() && leader.leader == follower.leader;
+        !follower.leads && serving.is_some_and(is_behind)
     }
 
     fn names_unlisted_leader(&self, report: &Report, followed: Option<Identity>) -> bool {

@@ -70,7 +70,8 @@ fn assert_refused(err: &Error, addrs: [&str; 2]) {
 }
 
 fn assert_data_lost(err: &Error, kind: ErrorKind) {
-    assert!(err.kind() == kind && err.to_string().contains("the server has lost its data"), "{err}");
+    assert!(err.kind() == kind && err.is(ErrorKind::DataLost), "{err}");
+    assert!(err.to_string().contains("the server has lost its data"), "{err}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -187,10 +188,12 @@ async fn a_cluster_that_sends_no_state_is_used() {
 #[tokio::test(start_paused = true)]
 async fn a_waiter_stays_when_its_cluster_gets_an_identity() {
     let (broker, mut a, mut b) = two_addresses();
-    let _follower = follower(&mut b, "La:1\n", None).await;
+    let mut faster = follower(&mut b, "La:1\n", None).await;
     let mut ours = leader(&mut a, "La:1\n", None).await;
     let call = acquire(&broker, "k", 60);
     let asked = ours.next('A', "k").await;
+    faster.announce(0, OURS).await;
+    settle().await;
     ours.announce(IDENTITY_LEVEL, OURS).await;
     ours.quiet(secs(5)).await;
     ours.grant(&asked, 7).await;
@@ -301,6 +304,17 @@ async fn a_holder_is_told_that_the_server_has_lost_its_data() {
             answer_lost(&mut emptied, op).await;
             assert_data_lost(&hold.await.unwrap().unwrap_err(), ErrorKind::Lost);
         }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_plain_answer_means_lost_data_only_from_another_cluster() {
+    let (broker, mut node, _) = after(OURS).await;
+    for identity in [OURS, None] {
+        let mut peer = node.session(SINGLE).await;
+        peer.announce(7, identity).await;
+        let (released, _) = tokio::join!(broker.release("k", Token::new(7).unwrap()), peer.answer('R', "k", b'N'));
+        assert_eq!(released.unwrap_err().is(ErrorKind::DataLost), identity.is_none());
     }
 }
 
