@@ -96,6 +96,39 @@ var recordedFeatures = [][]string{
 		`pool: 2 slots, note "second"`,
 		`readers: 4294967295 slots, note ""`,
 	},
+	lock.ScheduleLevel: {
+		fmt.Sprintf("chosen: period 24h0m0s Europe/Berlin +01:00/+02:00, done true, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		"chosen: run 0: chosen true, again false",
+		fmt.Sprintf("cleared: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		`cleared: schedule "0 2 * * *" in Europe/Berlin, late after 10m0s, tick done false`,
+		"minutely: has an outage",
+		fmt.Sprintf("minutely: period 0s , done true, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		`minutely: schedule "* * * * *" in UTC, late after 5m0s, tick done true`,
+		fmt.Sprintf("moved: period 0s , done false, overdue 0s, running true, ends [{%d 1}]", lock.Failed),
+		`moved: replaced "0 3 * * *" in UTC`,
+		`moved: schedule "0 2 * * *" in Europe/Berlin, late after 10m0s, tick done false`,
+		fmt.Sprintf("nightly: period 0s , done true, overdue 0s, running false, ends [{%d 0} {%d 0}]", lock.Succeeded, lock.Succeeded),
+		"nightly: run 1: chosen false, again true",
+		`nightly: schedule "0 2 * * *" in Europe/Berlin, late after 10m0s, tick done true`,
+		fmt.Sprintf("unlimited: period 0s , done false, overdue 0s, running false, ends [{%d 0} {%d 0}]", lock.Succeeded, lock.Interrupted),
+	},
+	lock.PauseLevel: {
+		"alerting: 1 failed periods",
+		fmt.Sprintf("alerting: period 0s , done false, overdue 0s, running false, ends [{%d 2}]", lock.Failed),
+		"alerting: warn after 1h0m0s, alert after 3",
+		"failing: 1 failed periods",
+		"moved: 1 failed periods",
+		fmt.Sprintf("resumed: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		"resumed: recorder has paused it: holiday, in effect false",
+		"stoppable: can be stopped",
+		"stopped: 1 failed periods",
+		fmt.Sprintf("stopped: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Interrupted),
+		"stopped: recorder has paused it: migration, in effect true",
+		"stopped: run 0: recorder has stopped it: migration",
+		"stopping: can be stopped",
+		"stopping: recorder asks it to stop: hangs",
+		"unlimited: 1 failed periods",
+	},
 }
 
 func featuresAt(level uint32) []string {
@@ -122,8 +155,17 @@ func featuresOf(m *lock.Machine) (list []string) {
 		if g.Slots > 1 || g.Note != "" {
 			add("%s: %d slots, note %q", g.Key, max(g.Slots, 1), g.Note)
 		}
+		if g.Stoppable {
+			add("%s: can be stopped", g.Key)
+		}
+		if g.Stop != nil {
+			add("%s: %s asks it to stop: %s", g.Key, g.Stop.By, g.Stop.Reason)
+		}
 	}
 	for _, j := range m.Jobs() {
+		for _, detail := range detailsOf(j) {
+			add("%s: %s", j.Key, detail)
+		}
 		var ends []string
 		for _, run := range j.Runs {
 			ends = append(ends, fmt.Sprintf("{%d %d}", run.Ending, run.Code))
@@ -132,6 +174,38 @@ func featuresOf(m *lock.Machine) (list []string) {
 			j.Key, j.Period, j.Zone, j.PeriodEnd != 0, j.Overdue, j.Running.Token != 0, ends)
 	}
 	slices.Sort(list)
+	return list
+}
+
+// detailsOf describes what the levels from ScheduleLevel on add to a job's record.
+func detailsOf(j *lock.Job) (list []string) {
+	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+	if p := j.Plan; p.ID != 0 {
+		add("schedule %q in %s, late after %v, tick done %t", p.Text, p.Zone, p.LateAfter, j.Done().For == p.Tick)
+	}
+	for _, p := range j.Replaced {
+		add("replaced %q in %s", p.Text, p.Zone)
+	}
+	if len(j.Outages) > 0 {
+		add("has an outage")
+	}
+	for i, run := range j.Runs {
+		if run.Chosen || run.Again {
+			add("run %d: chosen %t, again %t", i, run.Chosen, run.Again)
+		}
+		if run.Stopped.At != 0 {
+			add("run %d: %s has stopped it: %s", i, run.Stopped.By, run.Stopped.Reason)
+		}
+	}
+	if j.Pause.Until != 0 {
+		add("%s has paused it: %s, in effect %t", j.Pause.By, j.Pause.Reason, j.Paused())
+	}
+	if j.Alerts != (lock.Alerts{}) {
+		add("warn after %v, alert after %d", j.WarnAfter, j.AlertAfter)
+	}
+	if j.FailedPeriods > 0 {
+		add("%d failed periods", j.FailedPeriods)
+	}
 	return list
 }
 

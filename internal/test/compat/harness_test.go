@@ -15,7 +15,7 @@ import (
 const root = "../../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.First, released.Second, released.Third}
+var releases = []string{released.First, released.Second, released.Third, released.Fourth}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
@@ -23,11 +23,17 @@ var frozen = map[string]string{
 	root + "/clients/rust/tests/api_35354a9.rs": "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
 	root + "/clients/rust/tests/api_9031919.rs": "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
 
+	"../released/testdata/6972cd6/Client.java": "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
+	"../released/testdata/6972cd6/client.py":   "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
 	"../released/testdata/9031919/Client.java": "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
 	"../released/testdata/9031919/client.py":   "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
 
 	"testdata/35354a9/names.txt":     "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
 	"testdata/35354a9/stored.tar.gz": "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
+	"testdata/6972cd6/java.txt":      "b977821199fc880fa0f356e48b8a0ee1661b259a9ff4c921418787ad23e168f7",
+	"testdata/6972cd6/names.txt":     "ac01217124f710c47a9b2e2cfe8a64cf42a803c62ce7c70d35a850d8a12fad5d",
+	"testdata/6972cd6/python.txt":    "0a40b4230f057a4e4f6218c0ccd274a34d1499e33ff2e7a588bc60933a095a23",
+	"testdata/6972cd6/stored.tar.gz": "c258c3dcb4097211a0dd229a43ab4a92ae55ae7465922b69af514974e8a85ec0",
 	"testdata/9031919/java.txt":      "67b57c778052a7c2309498a2cc80695471d4c37ba49ff94155364faad26b7922",
 	"testdata/9031919/names.txt":     "fc86fea43b8c404f13d8db335fba1eb05332760354057bbec0266d1bc8a9bd92",
 	"testdata/9031919/python.txt":    "06fe813d3f7a974e0b5b2890f99089b6dfbf0635845aaf4f312f20469f80a61d",

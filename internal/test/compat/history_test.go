@@ -1,13 +1,13 @@
 package compat
 
 import (
-	"bytes"
 	"compress/gzip"
+	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,20 +15,72 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/scope"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// savedHistory has the events and holders of a history, without today's types.
-type savedHistory struct {
-	Events []map[string]any
-	Keys   []struct {
-		Key     string
-		Holders []map[string]any
+// savedRecords returns the content of each record in a file of package kept, and their format.
+func savedRecords[T any](t *testing.T, dir, name string) (list []T, format int) {
+	records := json.NewDecoder(must(gzip.NewReader(strings.NewReader(read(t, dir, "."+name)))))
+	for records.More() {
+		var record map[string]json.RawMessage
+		var content T
+		check(t, records.Decode(&record))
+		check(t, json.Unmarshal(record["format"], &format))
+		check(t, json.Unmarshal(record[name], &content))
+		list = append(list, content)
+	}
+	return list, format
+}
+
+// withKeptFile runs a test for a file of each recording, a minute after it was written.
+func withKeptFile(t *testing.T, since, name string, test func(t *testing.T, rec released.Recording, dir string)) {
+	for _, rec := range released.Since(since) {
+		t.Run(rec.Name, func(t *testing.T) {
+			dir := filepath.Join(released.Files(t, rec.Name, "single/."+name), "single")
+			synctest.Test(t, func(t *testing.T) {
+				time.Sleep(time.Until(must(os.Stat(filepath.Join(dir, "."+name))).ModTime().Add(time.Minute)))
+				test(t, rec, dir)
+			})
+		})
 	}
 }
 
+func logTo(t *testing.T) *slog.Logger { return slog.New(slog.NewTextHandler(t.Output(), nil)) }
+
+// reencoded returns the JSON of a value, without today's types.
+func reencoded[T any](t *testing.T, value any) (plain T) {
+	check(t, json.Unmarshal(must(json.Marshal(value)), &plain))
+	return plain
+}
+
+func wantAll(t *testing.T, got, want []object) {
+	t.Helper()
+	for _, fact := range want {
+		if !slices.ContainsFunc(got, func(o object) bool { return released.Includes(o, fact) }) {
+			t.Errorf("missing: %v", fact)
+		}
+	}
+}
+
+type object = map[string]any
+
+// savedHistory is a part of a history.
+type savedHistory struct {
+	Events        []object
+	Keys, Clients []struct {
+		Key              string
+		Holders, Minutes []object
+	}
+	Minutes, Terms []object
+}
+
 // facts returns the events, and the holders whose grant has ended: these never change.
-func (h savedHistory) facts() []map[string]any {
+func (h savedHistory) facts() []object {
 	list := slices.Clone(h.Events)
 	for _, key := range h.Keys {
 		for _, holder := range key.Holders {
@@ -41,59 +93,95 @@ func (h savedHistory) facts() []map[string]any {
 	return list
 }
 
-// savedFacts reads a history file of format 1.
-func savedFacts(t *testing.T, file string) (list []map[string]any) {
-	records := json.NewDecoder(must(gzip.NewReader(strings.NewReader(read(t, file)))))
-	for records.More() {
-		var record struct {
-			Format  int
-			History savedHistory
-		}
-		check(t, records.Decode(&record))
-		if record.Format != 1 {
-			t.Fatalf("got format %d, want 1", record.Format)
-		}
-		list = append(list, record.History.facts()...)
+// addCounts replaces the earlier counts and terms by those of this part.
+func (h savedHistory) addCounts(to map[string]object) {
+	for _, minute := range h.Minutes {
+		to[fmt.Sprint("minute ", minute["minute"], minute["writer"])] = minute
 	}
-	return list
-}
-
-// includes reports whether an object has all fields of another. Later versions may add some.
-func includes(object, part map[string]any) bool {
-	for name, want := range part {
-		inner, nested := want.(map[string]any)
-		got, _ := object[name].(map[string]any)
-		same := reflect.DeepEqual(object[name], want) || nested && includes(got, inner)
-		if !same {
-			return false
+	for _, client := range h.Clients {
+		for _, minute := range client.Minutes {
+			to[fmt.Sprint("client ", client.Key, minute["minute"], minute["writer"])] = minute
 		}
 	}
-	return true
+	for _, term := range h.Terms {
+		to[fmt.Sprint("term ", term["from"])] = term
+	}
 }
 
 func TestHistoriesOpenWhole(t *testing.T) {
-	for _, rec := range released.Recordings[2:] { // earlier releases saved no history
-		t.Run(rec.Name, func(t *testing.T) {
-			dir := filepath.Join(released.Files(t, rec.Name, "single/.history"), "single")
-			file := filepath.Join(dir, ".history")
-			want := savedFacts(t, file)
-			if len(want) < 3 {
-				t.Fatalf("the recording has only %v", want)
+	withKeptFile(t, released.Third, "history", func(t *testing.T, _ released.Recording, dir string) {
+		parts, format := savedRecords[savedHistory](t, dir, "history")
+		store := history.New(64 << 20)
+		history.Open(store, dir, logTo(t)).Close(t.Context())
+		loaded := reencoded[savedHistory](t, store.Part(history.Cursor{}))
+
+		var facts []object
+		want, got := map[string]object{}, map[string]object{}
+		for _, part := range parts {
+			facts = append(facts, part.facts()...)
+			part.addCounts(want)
+		}
+		if len(facts) < 3 {
+			t.Fatalf("the recording has only %v", facts)
+		}
+		wantAll(t, loaded.facts(), facts)
+
+		if format < 2 {
+			return
+		}
+		if len(loaded.Minutes) == 0 || len(loaded.Clients) == 0 || len(loaded.Terms) == 0 {
+			t.Errorf("got %d minutes, %d clients and %d terms", len(loaded.Minutes), len(loaded.Clients), len(loaded.Terms))
+		}
+		loaded.addCounts(got)
+		for name, counts := range want {
+			if !released.Includes(got[name], counts) {
+				t.Errorf("%s: got %v, want %v", name, got[name], counts)
 			}
-			synctest.Test(t, func(t *testing.T) {
-				time.Sleep(time.Until(must(os.Stat(file)).ModTime().Add(time.Minute)))
-				var log bytes.Buffer
-				store := history.New(64 << 20)
-				history.Open(store, dir, slog.New(slog.NewTextHandler(&log, nil))).Close(t.Context())
-				var loaded savedHistory
-				check(t, json.Unmarshal(must(json.Marshal(store.Part(history.Cursor{}))), &loaded))
-				got := loaded.facts()
-				for _, fact := range want {
-					if !slices.ContainsFunc(got, func(object map[string]any) bool { return includes(object, fact) }) {
-						t.Errorf("missing: %v\n%s", fact, &log)
-					}
-				}
-			})
-		})
-	}
+		}
+	})
+}
+
+func TestRunsOpenWhole(t *testing.T) {
+	withKeptFile(t, released.Fourth+"-level4", "runs", func(t *testing.T, rec released.Recording, dir string) {
+		parts, _ := savedRecords[[]object](t, dir, "runs")
+		store := runs.New(64 << 20)
+		kept.OpenTable(store, kept.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+		rows, _, _ := store.Changes(0)
+		got := reencoded[[]object](t, rows)
+		if len(got) == 0 {
+			t.Fatal("got no runs")
+		}
+		wantAll(t, got, slices.Concat(parts...))
+		if rec.Level >= lock.PauseLevel {
+			wantAll(t, got, []object{{"key": "alerting", "code": 2.0, "output": base64.StdEncoding.EncodeToString([]byte("disk full"))}})
+		}
+	})
+}
+
+// idleServer is a contention.Source without locks.
+type idleServer struct{}
+
+func (idleServer) CollectContention(func(*contention.Batch, time.Duration)) {}
+func (idleServer) MeasureKey(string)                                        {}
+
+// From level 4 on, a recording has an acquire of the key "running" that waits in vain for a second.
+func TestProfilesOpen(t *testing.T) {
+	withKeptFile(t, released.Fourth+"-level4", "profile", func(t *testing.T, _ released.Recording, dir string) {
+		parts, _ := savedRecords[json.RawMessage](t, dir, "profile")
+		for _, part := range parts {
+			check(t, new(contention.Store).Merge(part))
+		}
+		var store contention.Store
+		kept.OpenTable(&store, kept.Spec{Name: "profile", Format: contention.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+
+		profile := contention.New(&store, idleServer{}, func() time.Time { return time.Time{} })
+		rows := profile.Report(time.Now().Add(-time.Hour), time.Now(), scope.Scope{}).Rows
+		waitedInVain := func(r contention.Row) bool {
+			waited := time.Duration(r.Wait) * time.Microsecond
+			return r.Pattern == "running" && r.Holder == "recorder" && r.Timeouts == 1 && waited.Round(time.Second) == time.Second
+		}
+		if !slices.ContainsFunc(rows, waitedInVain) {
+			t.Errorf("got %+v", rows)
+		}
+	})
 }

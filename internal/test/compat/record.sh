@@ -29,6 +29,10 @@ bundle changing "$quiet" "[settings]\nmax_waiters = 77" --host a.example.com --t
 bundle services "$quiet\nhttp = true\ntime_servers = ['ntp.example.com']\nsyslog_server = 'tcp://logs.example.com:514'" \
   "[[settings.namespace]]\nprefix = 'web/'\nclients = ['web']\nmax_locks = 9" --host a.example.com --target appliance
 bundle shrunk "$quiet" '' --host a.example.com --target systemd
+bundle edited "$quiet" '' --host a.example.com --target systemd --admin eve
+echo '# by hand' >>edited/nodes/a/ticketing.service
+sed -i "s/'eve'/'olga'/" edited/cluster.toml
+"$program" generate render edited
 "$program" generate add-node shrunk --id b --host b.example.com
 "$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com

@@ -36,8 +36,13 @@ func withFiles(t *testing.T, release string, test func(t *testing.T)) {
 	})
 }
 
-func eachRelease(t *testing.T, test func(t *testing.T)) {
-	for _, release := range releases {
+func eachRelease(t *testing.T, test func(t *testing.T)) { eachOf(t, releases, test) }
+
+// beforeApply are the releases whose bundles have no revision, and don't remember a copy of cluster.toml.
+var beforeApply = releases[:3]
+
+func eachOf(t *testing.T, some []string, test func(t *testing.T)) {
+	for _, release := range some {
 		t.Run(release, func(t *testing.T) { withFiles(t, release, test) })
 	}
 }
@@ -191,7 +196,7 @@ func install(t *testing.T) {
 }
 
 func TestOneLastInstallationMovesABundleToApply(t *testing.T) {
-	eachRelease(t, func(t *testing.T) {
+	eachOf(t, beforeApply, func(t *testing.T) {
 		const installed = "machine/etc/ticketing/ticketing.toml"
 		key := read(t, "machine/etc/ticketing/tls/node-key.pem")
 		c := change(t, "changing", render)
@@ -228,7 +233,7 @@ func TestEditedConfigurationsAllowApplyToo(t *testing.T) {
 }
 
 func TestAnOutdatedCopyKeepsTheClientsOfAnOldBundle(t *testing.T) {
-	eachRelease(t, func(t *testing.T) {
+	eachOf(t, beforeApply, func(t *testing.T) {
 		b := must(deploy.Load("changing"))
 		s := must(b.Spec())
 		if _, err := deploy.UpdateFromCopy(b, s, deploy.Options{}); err != nil {
@@ -282,6 +287,35 @@ func TestBundlesOfFormat2KeepWhatItAdds(t *testing.T) {
 		contains(t, "services/nodes/a/appliance.iso", "tcp://logs.example.com:514", true)
 		contains(t, "services/nodes/a/ticketing.toml", ":5227", true)
 		contains(t, "services/nodes/a/ticketing.toml", "web/", true)
+	})
+}
+
+func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
+	withFiles(t, released.Fourth, func(t *testing.T) {
+		contains(t, "edited/MANIFEST.json", `"format": 3`, true)
+		before := must(revision.Parse([]byte(read(t, "edited/nodes/a/"+revision.File))))
+		if before.Number != 2 || len(before.Ancestors) != 1 || before.Withdrawn.Through("eve").IsZero() {
+			t.Errorf("got the revision %+v", before)
+		}
+
+		// The copy lacks only what was changed in the bundle since, so it doesn't bring eve back.
+		outdated := must(deploy.ParseSpec([]byte(read(t, "edited.toml"))))
+		if _, err := deploy.UpdateFromCopy(must(deploy.Load("edited")), outdated, deploy.Options{}); err == nil {
+			t.Error("an outdated copy of cluster.toml was accepted")
+		}
+
+		renewed := change(t, "edited", deploy.Renew)
+		after := must(renewed.Bundle.Revision())
+		if !renewed.StartsWithApply() || !after.Descends(before) || !slices.Equal(after.Withdrawn, before.Withdrawn) {
+			t.Errorf("got the steps %q, and the revision %+v after %+v", renewed.Steps, after, before)
+		}
+		contains(t, "edited/nodes/a/ticketing.service", "# by hand", true)
+		contains(t, "edited/MANIFEST.json", "edited_sha256", true)
+
+		installed := must(revision.Parse([]byte(read(t, "machine/etc/ticketing/"+revision.File))))
+		if next := must(change(t, "changing", deploy.Renew).Bundle.Revision()); !next.Descends(installed) {
+			t.Errorf("the revision %v doesn't descend from the installed %v", next, installed)
+		}
 	})
 }
 

@@ -15,12 +15,14 @@ import (
 // The HTTP API rejects unknown fields. So a new library must send an old server only those that it knows.
 func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
-	programs := filepath.Join("testdata", released.Third)
-	for name, c := range map[string]struct{ server, source string }{
-		"old libraries": {current, released.Source(t, released.Third)},
-		"old server":    {released.Program(t, released.Third), testenv.Root(t)},
+	for name, c := range map[string]struct{ release, server, source string }{
+		"libraries of 0.2.0": {released.Third, current, released.Source(t, released.Third)},
+		"server of 0.2.0":    {released.Third, released.Program(t, released.Third), testenv.Root(t)},
+		"libraries of 0.3.0": {released.Fourth, current, released.Source(t, released.Fourth)},
+		"server of 0.3.0":    {released.Fourth, released.Program(t, released.Fourth), testenv.Root(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
+			programs := filepath.Join("testdata", c.release)
 			s := newServer(t)
 			api := strings.Replace(s.client, ":7225", ":7227", 1)
 			s.configure(t, "data_dir = %q\nhttp.listen = %q\n", t.TempDir(), api)

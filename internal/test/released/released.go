@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -22,6 +23,7 @@ const (
 	First  = "98929e1"
 	Second = "35354a9" // 0.1.0
 	Third  = "9031919" // 0.2.0
+	Fourth = "6972cd6" // 0.3.0
 )
 
 // Recording names the files that a release wrote at a feature level.
@@ -39,6 +41,37 @@ var Recordings = []Recording{
 	{Third + "-level3", 3},
 	{Third + "-level4", 4},
 	{Third + "-level5", 5},
+	{Fourth + "-level1", 1},
+	{Fourth + "-level2", 2},
+	{Fourth + "-level3", 3},
+	{Fourth + "-level4", 4},
+	{Fourth + "-level5", 5},
+	{Fourth + "-level6", 6},
+	{Fourth + "-level7", 7},
+}
+
+// Since returns the recordings of a release and of all later ones.
+func Since(commit string) []Recording {
+	first := slices.IndexFunc(Recordings, func(r Recording) bool { return strings.HasPrefix(r.Name, commit) })
+	return Recordings[first:]
+}
+
+// Includes reports whether a decoded JSON value has all that a release wrote. Later versions may add fields.
+func Includes(value, written any) bool {
+	switch written := written.(type) {
+	case map[string]any:
+		object, _ := value.(map[string]any)
+		for name, field := range written {
+			if !Includes(object[name], field) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		list, _ := value.([]any)
+		return slices.EqualFunc(list, written, Includes)
+	}
+	return value == written
 }
 
 // Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
@@ -81,6 +114,14 @@ var sums = map[string]string{
 	Third + "-level3": "8c7ecd78d25ffc6bc819fcfccae0f14dd119f43e3de668065edf02638bcd536c",
 	Third + "-level4": "d45474658c2223fc4f6a1743a55e40c6549a824caa8d0cdc6de2653ce2dd71e2",
 	Third + "-level5": "719d67d37ed89e1ed4ec630c7b6c5ce426e983ffca1ef5a8a2eedf00bd77887e",
+
+	Fourth + "-level1": "72a990bd435fbc13730b910424c31766a65accef6e7cc7ff135cd3bbf80e7bd4",
+	Fourth + "-level2": "966cc6e638ae599e104d9865c731c9d3acd48ddcf5b1ea155c13937bef1fff8e",
+	Fourth + "-level3": "35a462acf1390273a5c4fb7025064bef93acf0e762c27ef9dd598a3a7b278882",
+	Fourth + "-level4": "658b60aae6bb6502e26f734ba272f32723e7fd249fe7534050d8de47a325d4c1",
+	Fourth + "-level5": "f094a10a7323608ba6b6d68f09f642a88a4a292ee41d45b82832ed8e06a126c4",
+	Fourth + "-level6": "492340900ac480ccd06c2217eecf87f55e3fc43df0c05807e34b58ab4ac73991",
+	Fourth + "-level7": "e3fb429cce60adb58436af8b571de48900be9736f5ac0ccec4909ffcd1772d68",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

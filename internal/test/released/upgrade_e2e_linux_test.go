@@ -80,19 +80,23 @@ func startJob(t *testing.T, all servers, program, key string) (finish func()) {
 	}
 }
 
+// nameOf returns a name for a program, so that several can use one server without sharing keys.
+func nameOf(program string) string { return filepath.Base(filepath.Dir(program)) }
+
 // useFeatures leaves a done period, a cooldown and a semaphore with a note. The returned function checks that
 // a program still sees them.
 func useFeatures(t *testing.T, all servers, creator string) func(program string) {
 	scheduled := time.Now().Format(time.RFC3339) // the same period for all runs
+	suffix := "-" + nameOf(creator)
 	weekly := func(job string) []string {
-		return all.args("run", "weekly", "--once-per", "week", "--scheduled-at", scheduled, "--", job)
+		return all.args("run", "weekly"+suffix, "--once-per", "week", "--scheduled-at", scheduled, "--", job)
 	}
 	must(t, creator, weekly("true")...)
-	must(t, creator, all.args("run", "cooling", "--try", "--cooldown", "1h", "--", "true")...)
-	background(t, creator, all.args("run", "pool", "--slots", "2", "--note", "web-3", "--lease", "250s", "--",
+	must(t, creator, all.args("run", "cooling"+suffix, "--try", "--cooldown", "1h", "--", "true")...)
+	background(t, creator, all.args("run", "pool"+suffix, "--slots", "2", "--note", "web-3", "--lease", "250s", "--",
 		"sh", "-c", "while kill -0 $PPID; do sleep 1; done")...)
 	noted := func(program string) bool {
-		out, _ := try(t, program, all.args("holder", "pool", "--json")...)
+		out, _ := try(t, program, all.args("holder", "pool"+suffix, "--json")...)
 		return strings.Contains(out, `"note":"web-3"`) && strings.Contains(out, `"slots":2`)
 	}
 	await(t, "the semaphore", func() bool { return noted(creator) })
@@ -100,7 +104,7 @@ func useFeatures(t *testing.T, all servers, creator string) func(program string)
 		must(t, program, weekly("false")...) // it is skipped
 		await(t, "the semaphore", func() bool { return noted(program) })
 		await(t, "the cooldown", func() bool {
-			_, err := try(t, program, all.args("acquire", "cooling", "--try")...)
+			_, err := try(t, program, all.args("acquire", "cooling"+suffix, "--try")...)
 			if err == nil {
 				t.Fatal("the cooldown has ended")
 			}
@@ -123,7 +127,7 @@ func (all servers) checkLevel(t *testing.T, want uint32) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5} {
+	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7} {
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
 				t.Run(commit+"/"+name, func(t *testing.T) {
@@ -266,7 +270,8 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
-	for server, clients := range map[string][]string{current: {first, second, third}, second: {current}, third: {current}} {
+	fourth := released.Program(t, released.Fourth)
+	for server, clients := range map[string][]string{current: {first, second, third, fourth}, second: {current}, third: {current}, fourth: {current}} {
 		all := newCluster(t, t.TempDir())
 		all.start(t, server)
 		for _, program := range clients {
@@ -289,9 +294,10 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 			if program != first {
 				must(t, program, "members", "list", "--config", all[0].config)
 			}
-			if server == third || program == third {
+			haveJobs := server != second && program != first && program != second
+			if haveJobs {
 				useFeatures(t, all, program)(program)
-				must(t, program, "jobs", "weekly", "--config", all[0].config)
+				must(t, program, "jobs", "weekly-"+nameOf(program), "--config", all[0].config)
 			}
 		}
 	}

@@ -11,6 +11,7 @@
 #   backup   a backup of that cluster
 #   held     its exclusive locks, as lines "KEY TOKEN". The function use_level says what else it has.
 #   single   data directory of a single server, with single.held; not for 98929e1
+#   applied  configuration and data directory of a node after "ticketing apply"; only at the newest level, since 6972cd6
 #
 # The first two releases have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
@@ -24,6 +25,7 @@ mkdir "$work/files"
 cd "$work/files"
 export TICKETING_TOKEN=only-for-recording-these-test-files XDG_RUNTIME_DIR=$work
 (umask 077 && echo "billing $TICKETING_TOKEN" > ../tokens)
+(umask 077 && echo http://127.0.0.1:27343/no-receiver > ../webhook-url) # the single server, which rejects the posts
 TICKETING_ADMIN_CREDENTIAL=$("$program" admin credential add recorder --role admin --file ../credentials)
 export TICKETING_ADMIN_CREDENTIAL
 
@@ -37,7 +39,8 @@ serve() {
       --cluster-heartbeat-timeout 2s --cluster-election-timeout 2s --cluster-leader-lease-timeout 2s
       --cluster-snapshot-interval 1s --cluster-snapshot-threshold "${thresholds[$2]}")
   fi
-  TICKETING_HTTP_LISTEN=127.0.0.1:2734$2 "$1" serve --listen "127.0.0.1:2731$2" --admin-listen "127.0.0.1:2733$2" \
+  TICKETING_HTTP_LISTEN=127.0.0.1:2734$2 TICKETING_WEBHOOK_URL_FILE=../webhook-url \
+    "$1" serve --listen "127.0.0.1:2731$2" --admin-listen "127.0.0.1:2733$2" \
     --client-tokens-file ../tokens --admin-credentials-file ../credentials "${flags[@]}" >&2 &
   pids[$2]=$!
 }
@@ -51,13 +54,13 @@ start() {
   done
 }
 
-# begin N... starts servers at the level. The other functions then use the first one, which leads.
-begin() {
-  if [[ $old ]]; then
-    start "$old" "$@"
-    kill "${pids[@]}"
-    wait
-  fi
+stop() {
+  kill "${pids[@]}"
+  wait
+}
+
+# lead N... starts servers. The other functions then use the first one, which leads.
+lead() {
   start "$program" "$@"
   export TICKETING_ADDR=127.0.0.1:2731$1 TICKETING_ADMIN=http://127.0.0.1:2733$1
   http=127.0.0.1:2734$1
@@ -67,9 +70,24 @@ begin() {
       sleep 2
     done
   fi
+}
+
+# begin N... starts servers at the level. From level 6 on, a tick of the job "minutely" falls into an outage.
+begin() {
+  if [[ $old ]]; then
+    start "$old" "$@"
+    stop
+  fi
+  lead "$@"
   if [[ $old ]] && ((level > 1)); then
     "$program" snapshot restore ../seed --without-grace-period no-lease-is-live
     sleep 2
+  fi
+  if ((level >= 6)); then
+    finish minutely '"schedule": "* * * * *", "zone": "UTC"' '"outcome": "succeeded"'
+    stop
+    sleep 70
+    lead "$@"
   fi
 }
 
@@ -114,6 +132,31 @@ use_level() {
   grant pool "$long"', "slots": 3, "note": "first"' >&2
   grant pool "$long"', "slots": 2, "note": "second"' >&2
   grant readers "$long"', "shared": true' >&2
+
+  ((level >= 6)) || return 0
+  local nightly='"schedule": "0 2 * * *", "zone": "Europe/Berlin", "late_after": "10m"'
+  finish nightly "$nightly" '"outcome": "succeeded"'
+  finish nightly "$nightly"', "again": true' '"outcome": "succeeded"'
+  finish moved '"schedule": "0 3 * * *", "zone": "UTC"' '"outcome": "failed", "exit": 1'
+  echo "moved $(grant moved "$long, $nightly")"
+  finish chosen "$daily, \"scheduled_at\": \"$(date -u +%FT%TZ)\"" '"outcome": "succeeded"'
+  finish unlimited '"overdue": "2d"' '"outcome": "succeeded"'
+  finish unlimited '"overdue": "0s"' '"outcome": "interrupted"'
+  finish cleared "$nightly" '"outcome": "succeeded"'
+  "$program" jobs reset cleared >&2
+
+  ((level >= 7)) || return 0
+  local stoppable="$long"', "stoppable": true' token
+  echo "stoppable $(grant stoppable "$stoppable")"
+  echo "stopping $(grant stopping "$stoppable")"
+  "$program" locks stop stopping --wait 0s --reason hangs >&2 || (($? == 8))
+  token=$(grant stopped "$stoppable"', "job": true')
+  "$program" locks stop stopped --wait 0s --pause 7d --reason migration >&2 || (($? == 8))
+  post release "\"key\": \"stopped\", \"token\": \"$token\", \"outcome\": \"interrupted\"" >&2
+  finish resumed '"job": true' '"outcome": "succeeded"'
+  "$program" jobs pause resumed --for 7d --reason holiday >&2
+  "$program" jobs resume resumed >&2
+  finish alerting '"job": true, "warn_after": "1h", "alert_after": 3' '"outcome": "failed", "exit": 2, "output": "disk full"'
 }
 
 # hold N acquires a lock for good, one that expires, and one that it releases.
@@ -127,6 +170,28 @@ hold() {
   sleep 1.5
 }
 
+# apply_bundle lets a node receive a bundle that adds a client, replaces an admin and changes a setting.
+apply_bundle() {
+  cat > ../applied.toml <<END
+name = "applied"
+client = [{name = "web"}]
+admin = [{name = "alice", role = "admin"}, {name = "eve", role = "admin"}]
+node = [{id = "a", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27314, raft_port = 27324, admin_port = 27334}]
+END
+  "$program" generate render ../applied.toml --out ../bundle >&2
+  cp -a ../bundle/nodes/a applied
+  "$program" serve --config applied/ticketing.toml >&2 &
+  pids=($!)
+  curl -fsk --retry 60 --retry-delay 1 --retry-all-errors https://127.0.0.1:27334/readyz >&2
+  sed -i 's/"web"}/&, {name = "batch"}/; s/"eve"/"olga"/; $a settings.max_waiters = 77' ../applied.toml
+  "$program" generate render ../applied.toml --out ../bundle >&2
+  env -u TICKETING_ADMIN -u TICKETING_ADMIN_CREDENTIAL "$program" apply ../bundle --operator alice >&2
+  stop
+}
+
+[[ $old ]] || apply_bundle
+
+pids=()
 begin 0 1 2
 use_level > held
 for n in {1..10}; do hold "$n"; done >> held
@@ -146,7 +211,7 @@ grep -qr uncommitted a/log || { echo "another entry was in flight: run this agai
 pids=()
 begin 3
 { use_level; hold 1; } > single.held
-sleep 6 # until the history is saved
+sleep 20 # until the history and the profile are saved
 kill -9 "${pids[3]}"
 
 for dir in a b c single; do
