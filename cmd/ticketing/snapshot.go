@@ -39,7 +39,10 @@ FILE is replaced only after the snapshot is complete and verified. Only its owne
 
 If FILE is a directory, the snapshot is saved there under the name of the weekday, such as
 monday.snapshot. So a daily backup keeps seven snapshots. If FILE is "-", the snapshot is written to
-standard output.`,
+standard output.
+
+A snapshot of a newer server is saved too, if its checksum is right. Restoring it needs a program of
+that version.`,
 		Example: `  ticketing snapshot save "locks-$(date +%F).snapshot"
   ticketing snapshot save /var/backups/locks/`,
 		Args: exactArgs("FILE"),
@@ -65,7 +68,7 @@ func fetchSnapshot(ctx context.Context, p *program, c *call, action string, of f
 	if err != nil {
 		return err
 	}
-	return c.show(result, fmt.Sprintf("saved %s: %d bytes, locks held: %d%s, next token: %s", printable(result.File), result.Bytes, result.Held, coolingText(result.Cooling), result.Next))
+	return c.show(result, fmt.Sprintf("saved %s: %d bytes, %s", printable(result.File), result.Bytes, result.contentText()))
 }
 
 // standardStream is the file name for standard input and output.
@@ -83,21 +86,38 @@ func datedFile(name string, now time.Time) string {
 type snapshotJSON struct {
 	File  string `json:"file"`
 	Bytes int    `json:"bytes"`
-	Held  int    `json:"held"`
-	Next  string `json:"next_token"`
+	// snapshotContent is nil if the format is newer than this program.
+	*snapshotContent
 	Level uint32 `json:"level"`
+}
 
-	Cooling int `json:"cooling,omitempty"`
+// snapshotContent is what only a program that knows a snapshot's format can say about it.
+type snapshotContent struct {
+	Held    int    `json:"held"`
+	Next    string `json:"next_token"`
+	Cooling int    `json:"cooling,omitempty"`
+}
+
+func (s snapshotJSON) contentText() string {
+	if s.snapshotContent == nil {
+		return fmt.Sprintf("checksum verified. Its format %d is newer than this program, which can't count its locks or restore it.", s.Level)
+	}
+	return fmt.Sprintf("locks held: %d%s, next token: %s", s.Held, coolingText(s.Cooling), s.Next)
 }
 
 // describeSnapshot decodes a snapshot completely and returns its properties. It fails if the snapshot is
-// damaged.
+// damaged. Of a newer format, it verifies only the checksum, so that backups go on after an upgrade of the servers.
 func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
 	m, err := lock.ReadBackup(bytes.NewReader(data))
+	if errors.Is(err, lock.ErrTooNew) {
+		level, err := lock.VerifyBackup(data)
+		return snapshotJSON{File: file, Bytes: len(data), Level: level}, err
+	}
 	if err != nil {
 		return snapshotJSON{}, err
 	}
-	return snapshotJSON{file, len(data), m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Level(), m.Summary().Cooling}, nil
+	content := &snapshotContent{m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Summary().Cooling}
+	return snapshotJSON{file, len(data), content, m.Level()}, nil
 }
 
 // receive copies a snapshot from a server.
@@ -178,7 +198,7 @@ func describeReceived(name string, data []byte) (snapshotJSON, error) {
 	result, err := describeSnapshot(name, data)
 	if err != nil {
 		return result, &fault{exitError, fmt.Errorf("received an invalid snapshot: %w", err),
-			advice{"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine, and that all nodes and this program have the same version."}}
+			advice{"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine."}}
 	}
 	return result, nil
 }
@@ -256,6 +276,10 @@ feature level if necessary, which ends the rollback of an upgrade.`,
 		if err != nil {
 			return &fault{exitError, fmt.Errorf("invalid snapshot file %s: %w", c.args[0], err),
 				advice{"Nothing was restored.", "Use a complete file from \"ticketing snapshot save\"."}}
+		}
+		if file.snapshotContent == nil {
+			return &fault{exitError, fmt.Errorf("snapshot file %s: format %d: %w", c.args[0], file.Level, lock.ErrTooNew),
+				advice{"Nothing was restored. The file is intact.", "Use the version of the server that has written it, or a later one, for this command and for the new cluster."}}
 		}
 		var result api.Restored
 		query := url.Values{"reason": {reason()}}

@@ -25,8 +25,9 @@ snapshot is used. The command needs no server. It copies a backup out of a conta
 			if err == nil {
 				data, err = readSnapshot(p, name)
 			}
+			var file snapshotJSON
 			if err == nil {
-				_, err = describeSnapshot(name, data)
+				file, err = describeSnapshot(name, data)
 			}
 			if err != nil {
 				return &fault{exitError, fmt.Errorf("export %s: %w", name, err),
@@ -35,7 +36,11 @@ snapshot is used. The command needs no server. It copies a backup out of a conta
 			if _, err := p.stdout.Write(data); err != nil {
 				return printed(err)
 			}
-			return printText(p.stderr, "exported %s: %d bytes, saved at %s", printable(name), len(data), saved.UTC().Format(time.RFC3339))
+			summary := fmt.Sprintf("exported %s: %d bytes, saved at %s", printable(name), len(data), saved.UTC().Format(time.RFC3339))
+			if file.snapshotContent == nil {
+				summary += ", " + file.contentText()
+			}
+			return printText(p.stderr, "%s", summary)
 		},
 	}
 }

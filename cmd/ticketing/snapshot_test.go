@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,6 +31,13 @@ func exampleSnapshot(t *testing.T) []byte {
 		t.Fatalf("got %d held locks, want 2", m.Len())
 	}
 	return b.Bytes()
+}
+
+// newerSnapshot returns a snapshot with a format that only a later version knows.
+func newerSnapshot() []byte {
+	data := []byte("ticketing snapshot\xc8 and a layout of the future")
+	sum := sha256.Sum256(data)
+	return append(data, sum[:]...)
 }
 
 // inFolder returns a temporary directory, and a function that replaces its name in a result.
@@ -67,6 +75,29 @@ func TestSnapshotSave(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Backups go on after an upgrade of the servers. Only a restore needs a program that knows the format.
+func TestSnapshotOfANewerFormatIsSavedAndExported(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		n := f.node("a")
+		newer := newerSnapshot()
+		n.answers["snapshot"] = newer
+		dir, show := inFolder(t)
+		file := filepath.Join(dir, "locks")
+		golden(t, "cluster/snapshot-save-newer", show(f.run("snapshot", "save", file, "--node", "a.example:5226")))
+		golden(t, "cluster/snapshot-save-newer-json", show(f.run("snapshot", "save", file, "--node", "a.example:5226", "--json")))
+		for _, args := range [][]string{{"snapshot", "export", file}, {"snapshot", "save", "-", "--node", "a.example:5226"}} {
+			if r := f.run(args...); r.code != exitOK || r.stdout != string(newer) || !strings.Contains(r.stderr, "format 200 is newer") {
+				t.Errorf("%q: %v", args, r)
+			}
+		}
+
+		golden(t, "cluster/snapshot-not-restored-newer", show(f.run("snapshot", "restore", file, "--node", "a.example:5226")))
+		if bytes.Equal(n.sent, newer) {
+			t.Error("restore has sent the file")
+		}
+	})
 }
 
 // A daily backup into a directory keeps one snapshot for each day of the week.
@@ -122,6 +153,7 @@ func TestFailedSnapshotSaveKeepsTheOldFile(t *testing.T) {
 		{"cut", whole[:len(whole)-1], false, nil, exitError},
 		{"flipped", flipped, false, nil, exitError},
 		{"longer", append(bytes.Clone(whole), 0), false, nil, exitError},
+		{"newer-cut", newerSnapshot()[:60], false, nil, exitError},
 		{"empty", []byte{}, false, nil, exitError},
 		{"refused", nil, false, &answer.Problem{Status: 409, Code: answer.Rejected, Message: "another snapshot is being saved or restored", Hint: "Wait until it is finished, then try again."}, exitRefused},
 	} {
