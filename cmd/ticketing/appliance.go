@@ -34,7 +34,7 @@ doesn't start, the appliance returns to the old one after three attempts.
 
 Only the node that the flags name is updated. Before it restarts, it waits until all other members
 are healthy. So you can send the update to all nodes of a cluster at once.`,
-		Example: "  ticketing appliance update ticketing-0.3.0-appliance.update --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
+		Example: "  ticketing appliance update ticketing-0.4.0-appliance.update --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
 		Args:    exactArgs("FILE"),
 	}
 	reason := reasonFlag(cmd)
