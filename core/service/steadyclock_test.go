@@ -105,6 +105,29 @@ func TestStepOfTheWallClockDoesNotChangeACooldown(t *testing.T) {
 	}
 }
 
+// The command that ends one overdue cooldown ends all that are due by its time. So that time must be the steady one.
+func TestOverdueCooldownEndsNoOtherAfterAStepOfTheWallClock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newCluster(t, DefaultLimits(), nil)
+		w.slow.grantElsewhere("inherited", time.Second)
+		now := time.Duration(time.Now().UnixNano())
+		cool := lock.Command{Kind: lock.KindCool, Key: "inherited", Token: 1, Cooldown: 10 * time.Minute, Wall: now}
+		w.slow.Proposer.Propose(&lock.Entry{Commands: []lock.Command{cool}})
+		w.outage(time.Minute) // so the wall clock ends that cooldown
+
+		c := w.open()
+		c.claim(1, 1, tryOnce)
+		w.commitAll()
+		c.cool(2, time.Hour)
+		w.commitAll()
+		w.setWall(2 * time.Hour)
+
+		w.sleepUntil(10*time.Minute + time.Second)
+		w.commitAll()
+		w.wantFreeAt(time.Minute + time.Hour)
+	})
+}
+
 func TestServerInMemoryIgnoresAStepOfTheWallClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, DefaultLimits(), nil)
