@@ -120,6 +120,14 @@ func (n *Node) Finalize(ctx context.Context) error {
 	return n.cluster.replica.Finalize(ctx)
 }
 
+// WaiveGracePeriod ends the wait of a first start (replica.Replica.WaiveGracePeriod). It needs no leader.
+func (n *Node) WaiveGracePeriod() error {
+	if n.cluster == nil {
+		return &replica.Refusal{Text: "a server that keeps its locks in memory has no grace period"}
+	}
+	return n.cluster.replica.WaiveGracePeriod()
+}
+
 // The methods below work only on the leader. Other nodes return replica.ErrNotLeader, and
 // a server with its locks in memory returns ErrSingle.
 

@@ -52,7 +52,7 @@ type cluster struct {
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
 // which calls it if the node can't continue.
-func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail func(error), observer replica.Observer) (*cluster, error) {
+func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail func(error), given Options) (*cluster, error) {
 	c := &cluster{log: log, single: cfg.Durable(), ended: make(chan error, 1), drain: make(chan struct{}), drainLoop: make(chan struct{})}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	var err error
@@ -65,7 +65,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 		return c.link.Dial(ctx, link.Control, addr, id)
 	})
 	o := replicaOptions(cfg, c, log, fail)
-	o.Observer = observer
+	o.Observer, o.EarlierLife = given.Replica, given.EarlierLife
 	c.replica, err = replica.New(o)
 	if err != nil {
 		c.cancel()
@@ -191,7 +191,7 @@ func (c *cluster) notReady(st *replica.Status) error {
 	switch {
 	case st.Ready:
 		return nil
-	case c.single && st.Role != replica.Stopped:
+	case c.single && st.Role != replica.Stopped && !st.Delayed:
 		return errStarting
 	}
 	return errors.New(st.Reason)

@@ -44,6 +44,10 @@ type Options struct {
 	Replica replica.Observer
 	// Profile is service.Config.Profile.
 	Profile bool
+	// EarlierLife is replica.Options.EarlierLife.
+	EarlierLife func() string
+	// Serving is called before a node with a data directory opens its client port. It may be nil.
+	Serving func()
 }
 
 // Node is one running server.
@@ -128,7 +132,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	if n.cluster != nil {
 		listener.Close()
 		n.cluster.start(n.service)
-		go n.serveWhenReady(cfg.Listen)
+		go n.serveWhenReady(cfg.Listen, o.Serving)
 		return n, nil
 	}
 	n.serve(listener)
@@ -144,7 +148,7 @@ func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) e
 		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Losses: &n.lost})
 		return nil
 	}
-	c, err := newCluster(ctx, cfg, n.log, n.fail, o.Replica)
+	c, err := newCluster(ctx, cfg, n.log, n.fail, o)
 	if err != nil {
 		return err
 	}
@@ -177,9 +181,12 @@ func (n *Node) serve(listener net.Listener) {
 }
 
 // serveWhenReady opens the client port when the node serves or knows the leader.
-func (n *Node) serveWhenReady(listen string) {
+func (n *Node) serveWhenReady(listen string, serving func()) {
 	if !n.cluster.awaitReady() || n.Draining() {
 		return
+	}
+	if serving != nil {
+		serving()
 	}
 	listener, err := server.Listen(n.cluster.ctx, listen)
 	if err != nil {

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -12,7 +11,7 @@ import (
 // Clients may still hold them. So the new server or cluster starts with a recovery. A node that joins a
 // running cluster waits instead, because it would refer its former clients to a leader that grants their keys.
 
-var errDiscarded = errors.New("this node's earlier locks were discarded, and clients may still hold them")
+const signDiscarded = "this node's earlier locks were discarded (it has the file " + grantedFile + ")"
 
 // unknownSkipped stands in for the number in an empty grantedFile. Scripts create one for the data of
 // releases that didn't write it.
@@ -51,26 +50,19 @@ func (r *Replica) recoverDiscarded() []lock.Command {
 	if skipped == nil || r.Status().Epoch > 0 {
 		return nil
 	}
-	r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
-	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: r.opts.Timers.gracePeriod(false), Jump: lock.TailJump, Skipped: *skipped}}}
+	grace := r.opts.Timers.gracePeriod(r.leasesEnded.Load()) // the first start may have taken it already
+	if grace > 0 {
+		r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
+	}
+	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: grace, Jump: lock.TailJump, Skipped: *skipped}}}
 }
 
 // outwaitDiscarded returns when all leases have ended that this directory had before the given time.
 func (g *generation) outwaitDiscarded(since time.Time) error {
-	r, end := g.r, since.Add(g.r.opts.Timers.gracePeriod(false))
-	if r.hints.granted.value.Load() == nil || time.Until(end) <= 0 {
+	r := g.r
+	hasExpired := time.Since(since) >= r.opts.Timers.gracePeriod(r.leasesEnded.Load())
+	if r.hints.granted.value.Load() == nil || hasExpired {
 		return nil
 	}
-	r.log.Warn("earlier locks were discarded, and clients may still hold them: joining the cluster after a grace period",
-		"remaining", time.Until(end).Round(time.Second), "file", r.hints.granted.path)
-	defer r.setWaiting(nil)
-	for left := time.Until(end); left > 0; left = time.Until(end) {
-		r.setWaiting(fmt.Errorf("%w: it can join the cluster in %v", errDiscarded, left.Round(time.Second)))
-		select {
-		case <-time.After(min(left, time.Second)):
-		case <-g.stop:
-			return errStopped
-		}
-	}
-	return nil
+	return g.outwait(r.beginDelay(signDiscarded, since))
 }

@@ -41,6 +41,8 @@ const (
 	askGrace    = 3 * time.Second
 )
 
+const waitingToBeAdded = "waiting to be added to the cluster (ticketing members add)"
+
 // firstStart waits until this node may start raft. That is the case when
 //
 //   - the node has state,
@@ -76,18 +78,32 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 
 	began := time.Now()
 	reminded := began.Add(askGrace - askReminder)
+	if len(r.opts.Members) == 0 {
+		r.setWaiting(errNotCalled)
+		r.log.Info(waitingToBeAdded)
+	}
 	for {
-		answers := r.askAll(others(r.opts.Members, r.opts.NodeID))
-		for _, a := range answers {
-			r.recordAnswer(a, 0)
+		var caller *Member
+		if len(r.opts.Members) == 0 {
+			if caller, err = g.awaitCaller(); err != nil {
+				return err
+			}
 		}
+		answers := r.askMembers(caller)
 		step, err := r.decide(answers)
 		r.setWaiting(err)
+		if step == stepPrepare || step == stepBootstrap {
+			r.learnLeasesEnded(answers)
+		}
 		switch {
 		case errors.Is(err, ErrEmptied), errors.Is(err, ErrRemoved):
 			return err
 		case step == stepPrepare:
-			if err := g.listenForCluster(); err != nil {
+			err := g.listenForCluster()
+			if errors.Is(err, errMembersChanged) {
+				break
+			}
+			if err != nil {
 				return err
 			}
 			if err := r.inheritDiscarded(answers); err != nil {
@@ -107,7 +123,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			if err := r.unprepare(); err != nil {
 				return err
 			}
-			r.log.Info("waiting to be added to the cluster (ticketing members add)")
+			r.log.Info(waitingToBeAdded)
 			return g.outwaitDiscarded(began)
 		}
 		if time.Since(reminded) >= askReminder {
@@ -155,14 +171,20 @@ type answer struct {
 // members. With stepWait, the error says what the node is waiting for.
 func (r *Replica) decide(answers []answer) (step, error) {
 	self, list := r.opts.NodeID, listDigest(r.opts.Members)
-	listed := slices.ContainsFunc(r.opts.Members, func(m Member) bool { return m.ID == self })
+	listed := hasMember(r.opts.Members, self)
 	prepared := r.prepared() == list
 	var waiting []string
 	var started int      // members of a running cluster
 	var notVoter int     // those of them that don't know this node as a voter
 	var countedBy string // one that does
+	var asked int        // configured members
 	var unprepared int
+	var delayed string // why one of them waits for the grace period
 	for _, a := range answers {
+		isConfigured := hasMember(r.opts.Members, a.member.ID)
+		if isConfigured {
+			asked++
+		}
 		switch {
 		case errors.Is(a.err, link.ErrRemoved):
 			return stepWait, fmt.Errorf("%w: reported by %s", ErrRemoved, a.member.ID)
@@ -172,12 +194,16 @@ func (r *Replica) decide(answers []answer) (step, error) {
 			waiting = append(waiting, fmt.Sprintf("%s: its address %s belongs to node %s", a.member.ID, a.member.Raft, a.status.Self.ID))
 		case slices.Contains(a.status.Voters, self):
 			started, countedBy = started+1, a.member.ID
+		case !isConfigured:
+			// It counts only in quorumAnswered.
 		case len(a.status.Voters) > 0:
 			started, notVoter = started+1, notVoter+1
 		case a.status.Storage == HasState:
 			waiting = append(waiting, fmt.Sprintf("%s: still starting, or not in a cluster yet", a.member.ID))
 		case listed && a.status.List != list:
 			waiting = append(waiting, fmt.Sprintf("%s: its cluster.members differs from this node's", a.member.ID))
+		case a.status.Delayed:
+			unprepared, delayed = unprepared+1, fmt.Sprintf("%s: %s", a.member.ID, a.status.Reason)
 		case a.status.Storage == Empty:
 			unprepared++
 		}
@@ -189,7 +215,7 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		return stepBootstrap, nil
 	case countedBy != "":
 		return stepWait, r.emptied(countedBy)
-	case 2*notVoter > len(answers) || quorumAnswered(answers) || len(answers) == 0 && !listed:
+	case 2*notVoter > asked || quorumAnswered(answers):
 		// If this node had been made a voter, one member of any majority would know it.
 		return stepJoin, nil
 	case len(waiting) > 0:
@@ -204,6 +230,8 @@ func (r *Replica) decide(answers []answer) (step, error) {
 			return stepWait, err
 		}
 		return stepPrepare, nil
+	case delayed != "":
+		return stepWait, errors.New(delayed)
 	case unprepared > 0:
 		return stepWait, errors.New("the other members are not prepared yet")
 	}
@@ -222,6 +250,34 @@ func quorumAnswered(answers []answer) bool {
 		}
 		return leader.status.Role == Leader && leader.status.Ready && 2*voters > len(leader.status.Voters)
 	})
+}
+
+// askMembers requests the status of the other configured members and of caller, which may be nil. The list may be
+// older than the cluster, so it also asks the voters that they name.
+func (r *Replica) askMembers(caller *Member) []answer {
+	known := others(r.opts.Members, r.opts.NodeID)
+	if caller != nil {
+		known = append(known, *caller)
+	}
+	answers := r.askAll(known)
+	for _, a := range answers {
+		r.recordAnswer(a, 0)
+	}
+
+	var named []Member
+	for _, a := range answers {
+		for _, voter := range others(a.status.VoterAddresses, r.opts.NodeID) {
+			isNew := !hasMember(known, voter.ID) && !hasMember(named, voter.ID)
+			if isNew && len(named) < maxPeers {
+				named = append(named, voter)
+			}
+		}
+	}
+	return append(answers, r.askAll(named)...)
+}
+
+func hasMember(members []Member, id string) bool {
+	return slices.ContainsFunc(members, func(m Member) bool { return m.ID == id })
 }
 
 // askAll requests the status of all given members concurrently.

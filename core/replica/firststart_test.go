@@ -221,3 +221,35 @@ func TestEmptiedVoterIsRecognizedWhileTheOthersOpenTheirLogs(t *testing.T) {
 		wantEmptied(t, empty)
 	})
 }
+
+// Two of the three members in its list have been replaced.
+func TestNewNodeWithAnOutdatedListJoins(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		founders := m.nodes[0].opts.Members
+		for i, id := range []string{"d", "e"} {
+			dead := m.nodes[i+1]
+			dead.end(t)
+			time.Sleep(10 * time.Second)
+			leader := m.leader(t)
+			noError(t, leader.RemoveMember(t.Context(), dead.opts.NodeID))
+			m.start(t, meshMember(id), founders, nil)
+			noError(t, leader.AddMember(t.Context(), meshMember(id)))
+			time.Sleep(20 * time.Second)
+			noError(t, leader.PromoteMember(t.Context(), id))
+		}
+	})
+}
+
+func TestNodeWithoutAListJoinsButNotAgainAfterLosingItsData(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		d := m.start(t, meshMember("d"), nil, nil)
+		time.Sleep(time.Minute)
+		noError(t, leader.AddMember(t.Context(), d.Self()))
+		time.Sleep(10 * time.Second)
+		noError(t, leader.PromoteMember(t.Context(), "d"))
+
+		d.end(t)
+		wantEmptied(t, m.start(t, meshMember("d"), nil, nil))
+	})
+}

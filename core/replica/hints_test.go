@@ -83,7 +83,7 @@ func TestNodeWithDiscardedLocksJoinsOnlyAfterTheirLeases(t *testing.T) {
 		noError(t, leader.AddMember(t.Context(), used.Self()))
 		noError(t, leader.AddMember(t.Context(), unused.Self()))
 		time.Sleep(GracePeriod - time.Second)
-		if st := used.Status(); st.Ready || st.Leader != (Member{}) || !strings.HasPrefix(st.Reason, errDiscarded.Error()) {
+		if st := used.Status(); st.Ready || st.Leader != (Member{}) || !strings.Contains(st.Reason, signDiscarded) {
 			t.Errorf("before the end of the longest lease: got %+v", st)
 		}
 		if leader.PromoteMember(t.Context(), "b") == nil {

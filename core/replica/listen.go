@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -32,7 +33,8 @@ func (o *Options) listenTime() time.Duration {
 	return pause + redialGap
 }
 
-// listenForCluster returns when nobody has called for listenTime.
+// listenForCluster returns nil when this node may prepare: nobody has called for listenTime, and the grace period
+// is over if there is a sign of an earlier life. It returns errMembersChanged if the node must decide again.
 //
 // After a raft request it returns ErrEmptied, and records that this node had state. The calls end when an
 // operator removes the node, and a supervisor may still restart it then.
@@ -41,8 +43,12 @@ func (o *Options) listenTime() time.Duration {
 // is not authenticated, so it only makes the node wait.
 func (g *generation) listenForCluster() (err error) {
 	r := g.r
+	var wait *delay
+	if sign := r.signOfEarlierLife(); sign != "" {
+		wait = r.beginDelay(sign, time.Now())
+	}
 	if r.opts.Single {
-		return nil
+		return g.outwait(wait)
 	}
 	transport, err := g.openTransport(listener{})
 	if err != nil {
@@ -50,26 +56,104 @@ func (g *generation) listenForCluster() (err error) {
 	}
 	defer func() { err = errors.Join(err, transport.Close()) }()
 
-	for round := 0; ; round++ {
+	for warned := false; ; {
 		refused := r.refusedCalls()
-		select {
-		case rpc := <-transport.Consumer():
-			rpc.Respond(nil, ErrEmptied)
-			caller := rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID
-			return errors.Join(r.emptied(string(caller)), r.recordState())
-		case <-g.stop:
-			return errStopped
-		case <-time.After(r.opts.listenTime()):
+		caller, err := g.nextCaller(transport, ErrEmptied)
+		if err != nil {
+			return err
+		}
+		if caller != nil {
+			return errors.Join(r.emptied(caller.ID), r.recordState())
 		}
 
-		if r.refusedCalls() == refused {
-			return nil
+		wasCalled := r.refusedCalls() != refused
+		why := r.checkDelay(wait)
+		if why == nil && wasCalled {
+			why = errCalled
 		}
-		r.setWaiting(errCalled)
-		if round == 0 {
+		if why == nil || errors.Is(why, errMembersChanged) {
+			return why
+		}
+		r.setWaiting(why)
+		if wasCalled && !warned {
+			warned = true
 			r.log.Warn("cluster not started yet", "reason", errCalled)
 		}
 	}
+}
+
+var errMembersChanged = errors.New("a member is in a cluster again")
+
+// checkDelay returns why a wait goes on, or nil. It asks the members again, because one of them may have got the
+// waiver, or its data back. A node that prepared on outdated answers could rejoin that member's cluster as a voter.
+func (r *Replica) checkDelay(wait *delay) error {
+	if wait == nil {
+		return nil
+	}
+	answers := r.askMembers(nil)
+	step, why := r.decide(answers)
+	hasCluster := slices.ContainsFunc(answers, func(a answer) bool { return len(a.status.Voters) > 0 })
+	if hasCluster || errors.Is(why, ErrRemoved) {
+		return errMembersChanged
+	}
+	if step != stepPrepare {
+		return why
+	}
+
+	r.learnLeasesEnded(answers)
+	if !r.isOver(wait) {
+		return wait
+	}
+	r.leasesEnded.Store(true)
+	return nil
+}
+
+// outwait returns when a wait is over, without listening. The wait may be nil.
+func (g *generation) outwait(wait *delay) error {
+	if wait == nil {
+		return nil
+	}
+	for !g.r.isOver(wait) {
+		select {
+		case <-time.After(min(time.Until(wait.end), askPause)):
+		case <-g.stop:
+			return errStopped
+		}
+	}
+	g.r.leasesEnded.Store(true)
+	g.r.setWaiting(nil)
+	return nil
+}
+
+// nextCaller rejects the next raft request with an error, and returns its sender. It returns nil after listenTime.
+func (g *generation) nextCaller(transport Transport, rejection error) (*Member, error) {
+	select {
+	case rpc := <-transport.Consumer():
+		rpc.Respond(nil, rejection)
+		header := rpc.Command.(raft.WithRPCHeader).GetRPCHeader()
+		return &Member{ID: string(header.ID), Raft: string(header.Addr)}, nil
+	case <-g.stop:
+		return nil, errStopped
+	case <-time.After(g.r.opts.listenTime()):
+		return nil, nil
+	}
+}
+
+var errNotCalled = errors.New("cluster.members is empty, so this node waits to be added (ticketing members add)")
+
+// awaitCaller returns the first node that sends a raft request. A node without a list of members has nobody else
+// to ask whether it is being added, or is a voter that has lost its data.
+func (g *generation) awaitCaller() (caller *Member, err error) {
+	transport, err := g.openTransport(listener{})
+	if err != nil {
+		return nil, fmt.Errorf("open raft transport: %w", err)
+	}
+	defer func() { err = errors.Join(err, transport.Close()) }()
+
+	for caller == nil && err == nil {
+		caller, err = g.nextCaller(transport, errNotStarted)
+	}
+	return caller, err
 }
 
 func (r *Replica) refusedCalls() uint64 {

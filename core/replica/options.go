@@ -75,6 +75,10 @@ type Options struct {
 	// Fatal is called when the node can't continue: the process should exit. It must not
 	// wait for the Replica.
 	Fatal func(error)
+	// EarlierLife returns a sign that this node may have served before, such as "this machine has served
+	// before", or "". An empty node calls it before it starts a cluster. With a sign, it first waits for the
+	// grace period, or for Replica.WaiveGracePeriod. It may be nil.
+	EarlierLife func() string
 	// Observer may be nil.
 	Observer Observer
 	// Level is the newest feature level that this node supports; 0 is lock.Level.

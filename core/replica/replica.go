@@ -27,6 +27,8 @@ type Replica struct {
 	lock      *os.File            // locks the data directory; nil with Options.Stores
 	hints     hints
 
+	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
+
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
 	// progress rises with each step that brings a node closer to its leader's state: an entry that this node

@@ -67,6 +67,11 @@ type Status struct {
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
 	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
 
+	// For the first start of other nodes. Versions before 0.4.0 send none of them.
+	VoterAddresses []Member `json:"voter_addresses,omitempty"` // the IDs and raft addresses of Voters
+	Delayed        bool     `json:"delayed,omitempty"`         // it is empty, and waits for the grace period
+	LeasesEnded    bool     `json:"leases_ended,omitempty"`    // that wait is over or was waived
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 }
@@ -83,7 +88,7 @@ func (r *Replica) Status() Status {
 	}
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
-	st.Skipped = r.hints.granted.value.Load()
+	st.Skipped, st.LeasesEnded = r.hints.granted.value.Load(), r.leasesEnded.Load()
 	if f := r.fsm.Load(); f != nil {
 		*st.State = f.checkpoint()
 	}
@@ -95,7 +100,8 @@ func (r *Replica) Status() Status {
 	})
 	if g == nil {
 		st.Reason = errNotStarted.Error()
-		if errors.Is(waiting, errDiscarded) {
+		st.Delayed = isDelay(waiting)
+		if st.Delayed {
 			st.Reason = waiting.Error()
 		} else if waiting != nil {
 			st.Reason = "cluster not started yet: " + waiting.Error()
@@ -126,6 +132,7 @@ func (g *generation) describe(st *Status) {
 		}
 		if s.Suffrage == raft.Voter {
 			st.Voters = append(st.Voters, string(s.ID))
+			st.VoterAddresses = append(st.VoterAddresses, Member{ID: string(s.ID), Raft: string(s.Address)})
 			voter = voter || string(s.ID) == g.r.opts.NodeID
 		}
 	}

@@ -1,0 +1,77 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// An empty data directory looks the same on a new server and on one that has lost its locks. With a sign of an
+// earlier life, a node waits for the grace period before it prepares, so that all leases of that life have ended.
+//
+// The wait begins when all members are empty, because none of them can renew a lease from then on. So it counts
+// for all of them, and so does an operator's waiver. Neither is stored: a node that starts again waits again,
+// unless it has prepared.
+
+// delay is why an empty node waits for the grace period. It names the time that is left when it is read.
+type delay struct {
+	sign string
+	end  time.Time
+}
+
+// waiverAdvice names the command that calls WaiveGracePeriod.
+const waiverAdvice = "If no client still uses a lock of that time, end the wait: ticketing waive-grace-period no-lease-is-live"
+
+// Error returns the reason, the remaining time and the way out.
+func (d *delay) Error() string {
+	left := max(time.Until(d.end), 0).Round(time.Second)
+	return fmt.Sprintf("the data directory is empty, but %s: waiting another %v for earlier locks to expire. %s", d.sign, left, waiverAdvice)
+}
+
+// beginDelay logs and publishes a wait that ends one grace period after since.
+func (r *Replica) beginDelay(sign string, since time.Time) *delay {
+	d := &delay{sign, since.Add(r.opts.Timers.gracePeriod(false))}
+	r.log.Warn("this first start may follow an earlier life, whose locks clients may still hold: waiting for a grace period",
+		"sign", sign, "remaining", time.Until(d.end).Round(time.Second), "advice", waiverAdvice)
+	r.setWaiting(d)
+	return d
+}
+
+// isOver reports whether a wait has lasted its time or is no longer needed.
+func (r *Replica) isOver(d *delay) bool { return r.leasesEnded.Load() || !time.Now().Before(d.end) }
+
+func isDelay(err error) bool {
+	_, ok := errors.AsType[*delay](err)
+	return ok
+}
+
+// signOfEarlierLife returns why a founder must wait, or "".
+func (r *Replica) signOfEarlierLife() string {
+	if r.opts.EarlierLife == nil || r.leasesEnded.Load() {
+		return ""
+	}
+	return r.opts.EarlierLife()
+}
+
+// learnLeasesEnded takes over the wait or the waiver of another founder. The answers must be those of a first
+// start that this node is part of: a member of a running cluster still reports how its own first start went.
+func (r *Replica) learnLeasesEnded(answers []answer) {
+	for _, a := range answers {
+		if a.status.LeasesEnded {
+			r.leasesEnded.Store(true)
+		}
+	}
+}
+
+// WaiveGracePeriod states that no client still uses a lock of an earlier life. It ends the wait of an empty node,
+// and that of the members which start a cluster with it. It needs no leader, and also works before the wait has
+// begun. It returns a *Refusal if the node is past its first start.
+func (r *Replica) WaiveGracePeriod() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.storage == HasState && !isDelay(r.waiting) {
+		return refuse("no first start is waiting here, and the grace period of a restore or recovery cannot be ended once it runs")
+	}
+	r.leasesEnded.Store(true)
+	return nil
+}
