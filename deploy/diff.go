@@ -57,6 +57,8 @@ func differ(before, after *Bundle, name string) (d Difference, ok bool) {
 		return d, after.before == nil || slices.Contains(manifestFiles(before.File(manifestFile)), name)
 	case bytes.Equal(a.Data, b.Data) && a.Mode == b.Mode:
 		return d, false
+	case path.Base(name) == revision.MadeFile: // it changes with the revision, which is listed
+		return d, false
 	}
 	d.What = "changed"
 	switch {

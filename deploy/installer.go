@@ -12,8 +12,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 const (
@@ -56,6 +58,7 @@ type installer struct {
 
 // NodeInstaller returns a shell script that contains the files of a node, installs them and starts the
 // service. program is the program or its package. If it is nil, the machine must have the program.
+// The script has the current time, however old the bundle is.
 func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 	in, s, err := b.newInstaller(program)
 	if err != nil {
@@ -80,10 +83,11 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 	in.Node = id
 	for _, f := range b.Files {
 		name, isOfNode := strings.CutPrefix(f.Path, dir)
-		if isOfNode && name != cloudInitFile && !savedName.MatchString(name) {
+		if isOfNode && name != cloudInitFile && name != revision.MadeFile && !savedName.MatchString(name) {
 			in.files = append(in.files, File{name, f.Mode, f.Data})
 		}
 	}
+	in.files = append(in.files, File{revision.MadeFile, modeOpen, revision.EncodeMade(time.Now())})
 	return in.script()
 }
 

@@ -43,13 +43,13 @@ func (m *maker) podFiles(i int) (files []podFile) {
 		return nil
 	}
 	id := m.s.Nodes[i].ID
-	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs}
+	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs, revision.MadeFile}
 	if len(m.withdrawn) > 0 { // a pod needs nothing else of its revision
 		names = append(names, revision.File)
 	}
 	for _, name := range append(names, m.addedFiles()...) {
 		isProvided := m.s.ownCertificates() && (name == serverCert || name == serverKey)
-		comesLater := isProvided || name == revision.File
+		comesLater := isProvided || name == revision.File || name == revision.MadeFile
 		if m.out.File(nodeDir(id)+"/"+name) != nil || comesLater {
 			files = append(files, podFile{id + "_" + strings.ReplaceAll(name, "/", "_"), nodeDir(id) + "/" + name, m.s.podName(i) + "/" + name})
 		}

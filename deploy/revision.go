@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
@@ -35,10 +36,10 @@ func (b *Bundle) Revision() (revision.Revision, error) {
 // inRevision reports whether a change of a file makes a new revision.
 //
 // Keys don't count: they change only with their certificates, and operators may remove them after
-// the installation. Neither do the files that contain the revision itself.
+// the installation. Neither do the files that contain the revision itself, or its date.
 func inRevision(name string) bool {
 	isOfNode := strings.HasPrefix(name, "nodes/") || strings.HasPrefix(name, "pods/")
-	hasRevision := slices.Contains([]string{revision.File, cloudInitFile, volumeFile}, path.Base(name))
+	hasRevision := slices.Contains([]string{revision.File, revision.MadeFile, cloudInitFile, volumeFile}, path.Base(name))
 	return isOfNode && !hasRevision && !strings.HasSuffix(name, "-key.pem")
 }
 
@@ -63,14 +64,30 @@ func (m *maker) revise() error {
 	}
 
 	isSame := maps.Equal(hashes, m.before.revisedHashes()) && slices.Equal(m.withdrawn, m.revision.Withdrawn)
-	if m.revision.IsZero() || !isSame {
+	isNew := m.revision.IsZero() || !isSame
+	if isNew {
 		m.revision = m.revision.Next()
 		m.revision.Withdrawn = m.withdrawn
 	}
 	for _, n := range m.s.Nodes {
 		m.out.put(nodeDir(n.ID)+"/"+revision.File, modeOpen, m.revision.Encode())
+		m.out.put(nodeDir(n.ID)+"/"+revision.MadeFile, modeOpen, revision.EncodeMade(m.madeAt(n.ID, isNew)))
 	}
 	return nil
+}
+
+// madeAt returns the date of a node's files. A service installs a copy of them, so each revision is a new installer.
+// Containers use the bundle's files as long as they run, so no later render may make those look new.
+func (m *maker) madeAt(id string, isNewRevision bool) time.Time {
+	isNewNode := m.before.Cluster.index(id) < 0
+	if isNewNode || isNewRevision && m.s.services() {
+		return m.now
+	}
+	made, err := revision.ParseMade(m.keep.text(nodeDir(id) + "/" + revision.MadeFile))
+	if err != nil { // an earlier release made the bundle, or the file was handed out
+		return m.before.Made
+	}
+	return made
 }
 
 // lastRevision returns the revision of the earlier bundle, or the zero value. If the manifest is damaged,

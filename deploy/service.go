@@ -23,7 +23,7 @@ type unit struct {
 // PackagedService returns the systemd unit and the system user of the Debian and RPM packages. They suit
 // a single server and each node of a bundle.
 func PackagedService() (service, sysusers []byte, err error) {
-	u := unit{Program: packagedProgram, StateDir: "ticketing"}
+	u := unit{Program: packagedProgram, DataDir: defaultDataDir, StateDir: "ticketing"}
 	if service, err = expand("ticketing.service", u); err != nil {
 		return nil, nil, err
 	}

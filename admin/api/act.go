@@ -44,6 +44,7 @@ type action struct {
 	Prefix     string `json:"prefix"`
 	Cooldowns  string `json:"cooldowns"`
 	UpToToken  string `json:"up_to_token"`
+	Confirm    string `json:"confirm"`
 
 	// Milliseconds, as a number or a string.
 	PauseMs json.Number `json:"pause_ms"`
@@ -64,7 +65,7 @@ func (a *action) target() map[string]string {
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
-		"added": a.added, "revoked": a.revoked,
+		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm,
 	} {
 		if value != "" {
 			t[name] = value

@@ -64,6 +64,7 @@ func TestActionsOnTheNode(t *testing.T) {
 	w := newWorld(t)
 	for _, test := range []struct{ name, body, call string }{
 		{"drain", `{"reason":"why"}`, "drain"},
+		{"waive-grace-period", `{"confirm":"no-lease-is-live","reason":"why"}`, "waive"},
 		{"transfer", `{"reason":"why"}`, "transfer "},
 		{"transfer", `{"to":"n2","reason":"why"}`, "transfer n2"},
 		{"add-member", `{"id":"n4","raft":"h:1","client":"h:2","reason":"why"}`, "add n4 h:1"},
@@ -180,6 +181,8 @@ func TestInvalidActions(t *testing.T) {
 	w := newWorld(t)
 	for _, test := range []struct{ name, body string }{
 		{"drain", ``},
+		{"waive-grace-period", `{"reason":"why"}`},
+		{"waive-grace-period", `{"confirm":"yes","reason":"why"}`},
 		{"drain", `[]`},
 		{"drain", `{}`},
 		{"drain", `{"reason":""}`},

@@ -107,6 +107,8 @@ type Config struct {
 	Attend func(context.Context) (ended <-chan struct{}, leave func())
 	// Finalize raises the feature level (node.Node.Finalize). If it is nil, the action is rejected.
 	Finalize func(context.Context) error
+	// Waive ends the wait of a first start (node.Node.WaiveGracePeriod). If it is nil, the action is rejected.
+	Waive func() error
 	// Feed handles the WebSocket.
 	Feed http.Handler
 	// Generator renders bundles; nil if the server can't.
@@ -237,6 +239,7 @@ func (a *API) routes() []route {
 		act("drop-waiter", a.dropWaiter),
 		act("close-connection", a.closeConnection).with(needsNothing),
 		act("drain", a.drain).with(needsNothing),
+		act("waive-grace-period", a.waiveGracePeriod).with(needsNothing),
 		act("take-restart-turn", a.takeRestartTurn),
 		act("transfer", a.transfer).with(needsLog),
 		act("add-member", a.addMember).with(needsLog),

@@ -226,7 +226,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 			if body[field] == "" {
 				body[field] = "n9"
 			}
-			if other, ok := map[string]any{"files": map[string][]byte{"tokens": {1}}, "dry_run": true}[field]; ok {
+			if other, ok := map[string]any{"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": Waiver}[field]; ok {
 				body[field] = other
 			}
 		}

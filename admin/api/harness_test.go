@@ -69,6 +69,7 @@ func newWorld(t testing.TB) *world {
 		Raft: func() Raft {
 			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
 		},
+		Waive:    func() error { return w.node.call("waive") },
 		Finalize: func(context.Context) error { return w.node.call("finalize") },
 		Refused:  func() map[string]uint64 { return map[string]uint64{"keys": 3} },
 		Traces:   fakeTraces{}, Audit: log, Ready: func() error { return w.node.ready }, Version: "v1.2.3",

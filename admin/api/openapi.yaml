@@ -7,7 +7,7 @@ info:
     The API behind the web console, `ticketing status` and `ticketing watch`.
 
     **Clusters.** Any node accepts any request. A follower forwards it to the leader, except for /node,
-    /audit, /session, /actions/drain, /actions/install-update and /deploy.
+    /audit, /session, /actions/drain, /actions/waive-grace-period, /actions/install-update and /deploy.
     With `local=1` the node answers from its own state instead. The
     response header `Ticketing-Node` names the node that answered.
 
@@ -609,6 +609,15 @@ paths:
       summary: "Drain this node: stop serving until it is restarted"
       x-role: admin
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      responses:
+        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/waive-grace-period:
+    post:
+      summary: "End the grace period of a first start on an empty data directory"
+      description: "It needs no leader, and counts for all members that start a cluster with this node. confirm states that no client still uses an earlier lock."
+      x-role: admin
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, confirm], properties: {reason: {type: string, minLength: 1, maxLength: 500}, confirm: {type: string, enum: [no-lease-is-live]}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}

@@ -97,6 +97,7 @@ var rights = map[string]right{
 	"POST actions/drop-waiter":   {role: access.Admin, prepare: withWaiter},
 
 	"POST actions/close-connection":    {role: access.Admin},
+	"POST actions/waive-grace-period":  {role: access.Admin},
 	"POST actions/drain":               {role: access.Admin},
 	"POST actions/take-restart-turn":   {role: access.Admin},
 	"POST actions/transfer":            {role: access.Admin},

@@ -32,6 +32,8 @@ func kindOf(r *http.Request) kind {
 		return localKind // generated secrets stay on this node, and /audit asks the other nodes itself
 	case "actions/install-update", "actions/configure-appliance", "backups", "actions/download-backup":
 		return localKind // they are about this machine
+	case "actions/waive-grace-period":
+		return localKind // there is no leader yet
 	case "bundle", "actions/apply-bundle", "actions/restart-node":
 		return localKind // each node has its own files, and must see the operator's certificate itself
 	case "session/provider", "session/provider/start", "session/provider/finish", "session/shared":

@@ -151,7 +151,7 @@ token that is greater than all earlier ones.`,
 		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newProfile(p), newJobs(p), newLocks(p),
 		newConnections(p), newDrain(p), newReload(p), newWebhook(p), newSupport(p),
 		newRun(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
-		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newUpgrade(p), newAdmin(p), newAudit(p),
+		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newWaive(p), newUpgrade(p), newAdmin(p), newAudit(p),
 	)
 	root.AddCommand(exitCodesTopic(root), environmentTopic(root))
 	acceptOldNames(p, root)

@@ -156,13 +156,13 @@ func (s *serving) start(ctx context.Context) error {
 	} else {
 		s.files = nodeconfig.NewManager(s.sources, nil)
 	}
-	c.Files = s.files
+	c.Files, c.EarlierLife = s.files, s.files.EarlierLife
 
 	err := s.files.Start(func(l *nodeconfig.Loaded) (_ nodeconfig.Server, _ *slog.Logger, err error) {
 		c.Level.Set(l.Config.LogLevel)
 		s.log = logs.New(s.stderr, l.Config.LogFormat, c.Level)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
-		c.Node, c.Logger = l.Config, s.log
+		c.Node, c.Logger, c.Serving = l.Config, s.log, recordServing(s.files, s.log)
 		s.server, err = instance.Start(ctx, c)
 		if err != nil {
 			return nil, nil, startFault(l.Config, err)
@@ -174,6 +174,15 @@ func (s *serving) start(ctx context.Context) error {
 	}
 	printWarnings(s.stderr, s.unknownEnv)
 	return configFault(err, advice{"The server was not started.", "Correct the errors listed above."})
+}
+
+// recordServing returns the function that notes that this server has served. A failure doesn't stop the server.
+func recordServing(files *nodeconfig.Manager, log *slog.Logger) func() {
+	return func() {
+		if err := files.RecordServing(); err != nil {
+			log.Warn("cannot record that this server has served, so it may not wait for earlier locks if it loses its data: let the service write this file", "error", err)
+		}
+	}
 }
 
 // run returns when the server has stopped, and reports whether it must start again.

@@ -213,9 +213,8 @@ func fileFault(what string, err error) error {
 // gracePeriod is the time without grants after a restore or a recovery, for the help.
 var gracePeriod = fmt.Sprintf("%.0fs", replica.GracePeriod.Seconds())
 
-// waiver is the value that --without-grace-period requires. It makes users confirm the precondition,
-// where a flag without a value could be copied without reading.
-const waiver = "no-lease-is-live"
+// waiver is the value that --without-grace-period requires.
+const waiver = api.Waiver
 
 // gracePeriodFlag is --without-grace-period.
 type gracePeriodFlag struct{ words string }

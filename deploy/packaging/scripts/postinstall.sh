@@ -15,6 +15,10 @@ if ! [ -e /etc/ticketing/ticketing.toml ]; then
   install -d -g ticketing -m 750 /etc/ticketing
   install -m 644 /usr/share/ticketing/ticketing.toml /etc/ticketing/ticketing.toml
 fi
+# The server notes here that it has served. If it loses its data, it then waits for its earlier locks to expire.
+if ! [ -e /etc/ticketing/has-served ]; then
+  install -g ticketing -m 660 /dev/null /etc/ticketing/has-served
+fi
 [ -d /run/systemd/system ] || exit 0
 
 systemctl daemon-reload

@@ -142,7 +142,7 @@ func (c *console) build(i *Instance) {
 		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
 		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
 		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
-		Finalize: n.Finalize, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
+		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
 		Bundles: i.Files, Operator: forward.Operator,

@@ -48,6 +48,10 @@ type Config struct {
 	Stdout    io.Writer // receives the one-time sign-in link
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
+
+	// EarlierLife and Serving are those of node.Options.
+	EarlierLife func() string
+	Serving     func()
 }
 
 // Files is the part of nodeconfig.Manager that an Instance uses.
@@ -89,7 +93,8 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.config.Store(&c.Node)
-	if i.node, err = node.Start(ctx, c.Node, i.observe(node.Options{Logger: c.Logger, Level: c.Level})); err != nil {
+	options := node.Options{Logger: c.Logger, Level: c.Level, EarlierLife: c.EarlierLife, Serving: c.Serving}
+	if i.node, err = node.Start(ctx, c.Node, i.observe(options)); err != nil {
 		i.stopWatching(ctx)
 		return nil, err
 	}

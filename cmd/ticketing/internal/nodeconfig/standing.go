@@ -29,6 +29,11 @@ func (in installation) hasTwin(s store) bool {
 	return stamp != "" && stamp == in.stamp
 }
 
+// expectsTwin reports whether install.sh has left a twin of its stamp in a directory of that name.
+func (in installation) expectsTwin(s store) bool {
+	return in.twinDir != "" && filepath.Clean(in.twinDir) == filepath.Clean(string(s))
+}
+
 // current returns the record that is valid for the installation, given the one in the data directory or nil.
 func (in installation) current(s store, found *record) *record {
 	if found != nil && !in.supersedes(found) {
@@ -36,12 +41,11 @@ func (in installation) current(s store, found *record) *record {
 	}
 
 	r := in.newRecord()
-	expectsTwin := in.twinDir != "" && filepath.Clean(in.twinDir) == filepath.Clean(string(s))
 	onlyNewRevision := found != nil && found.Stamp == in.stamp
 	switch {
 	case in.hasTwin(s), onlyNewRevision:
 		// An operator has just installed these files.
-	case expectsTwin:
+	case in.expectsTwin(s):
 		r.Unconfirmed = dataDiscarded
 	case found != nil:
 		// The same, with an installer that can't reach the data directory.

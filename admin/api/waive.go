@@ -1,0 +1,29 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/ticketing-io/ticketing/core/node"
+)
+
+// Waiver is what an operator types to go without a grace period. It makes users confirm the precondition,
+// where a flag without a value could be copied without reading.
+const Waiver = "no-lease-is-live"
+
+// waiveGracePeriod ends the wait of this node's first start.
+func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r, "confirm")
+	if err != nil {
+		return err
+	}
+	if body.Confirm != Waiver {
+		return badRequest("a key could be held twice: if no client still uses an old lock, set confirm to " + Waiver)
+	}
+	return a.do(w, r, "waive-grace-period", body, func(context.Context) error {
+		if a.Waive == nil {
+			return node.ErrSingle
+		}
+		return a.Waive()
+	})
+}

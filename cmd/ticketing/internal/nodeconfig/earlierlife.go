@@ -1,0 +1,90 @@
+package nodeconfig
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+const (
+	// newFor is how long a node's files count as those of a new server.
+	newFor = 24 * time.Hour
+	// maxClockLag is how far the clock may be behind that of the machine that made the files, as for certificates.
+	maxClockLag = time.Hour
+)
+
+// EarlierLife returns a sign outside the data directory that this server may have served before, or "". It reads
+// the files and the clock anew, because a node may have waited long for its members. Start must have been called.
+func (m *Manager) EarlierLife() string { return m.started.Load().earlierLife(time.Now()) }
+
+func (l *Loaded) earlierLife(now time.Time) string {
+	in := l.installation
+	if in.file == "" {
+		return ""
+	}
+
+	served, err := os.Stat(in.path(revision.ServedFile))
+	if err == nil && served.Size() > 0 {
+		return "this machine has served before (" + in.path(revision.ServedFile) + ")"
+	}
+	// This also covers installations whose unit doesn't let the server write ServedFile.
+	lostTwin := in.expectsTwin(l.store) && l.Unconfirmed() == dataDiscarded
+	if lostTwin {
+		return "it was emptied or replaced after the installation"
+	}
+	return in.signOfAge(now)
+}
+
+// signOfAge returns a sign unless the files are known to be new, or have no date at all.
+func (in installation) signOfAge(now time.Time) string {
+	data, err := readOptional(in.path(revision.MadeFile))
+	if err == nil && data == nil {
+		return ""
+	}
+	var made time.Time
+	if err == nil {
+		made, err = revision.ParseMade(data)
+	}
+
+	switch age := now.Sub(made); {
+	case err != nil:
+		return fmt.Sprintf("the age of this node's files is unknown (%v)", err)
+	case age > newFor:
+		return "this node's files are more than a day old (made at " + made.Format(time.RFC3339) + ")"
+	case age < -maxClockLag:
+		return "the clock is behind, so the age of this node's files is unknown (made at " + made.Format(time.RFC3339) + ")"
+	}
+	return ""
+}
+
+// RecordServing notes outside the data directory that this server has served. It does nothing unless the
+// installation has provided a file for that. Start must have been called.
+func (m *Manager) RecordServing() error {
+	in := m.started.Load().installation
+	if in.file == "" {
+		return nil
+	}
+	path := in.path(revision.ServedFile)
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() || info.Size() > 0 {
+		return nil
+	}
+
+	// The unit's sandbox has only this file writable, so it can't be replaced. Any part of the line is a sign.
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString("This server has served. On an empty data directory, it waits for its earlier locks to expire.\n")
+	return errors.Join(err, file.Sync(), file.Close())
+}
