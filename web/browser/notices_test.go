@@ -3,6 +3,7 @@ package browser
 import (
 	"context"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -38,4 +39,22 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 		w.fill(field, "not/valid")
 		w.await("document.querySelector(" + js(field) + ").getAttribute('aria-invalid') === 'true'")
 	}
+}
+
+func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
+	s, tokens := startSingle(t)
+	beforeRestart := uint64(time.Now().Add(-time.Hour).UnixMicro())
+	broker := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]})
+	if err := broker.Renew(t.Context(), "digest", beforeRestart, time.Minute); err == nil {
+		t.Fatal("a grant from before the start was renewed")
+	}
+
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.awaitText(`for the key "digest"`)
+	w.awaitText("Use --data-dir")
+	if text := w.text(); strings.Contains(strings.ToLower(text), "needs attention") {
+		t.Errorf("got %s", text)
+	}
+	save(t, filepath.Join(artefacts, "lost-grants.png"), w.screenshot())
 }
