@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // DefaultLease is a reasonable lease for [Broker.Acquire]. After a holder crashes, other
@@ -53,10 +54,16 @@ type Broker struct {
 
 	nodes   []*node  // configured nodes first
 	leader  *node    // node of the current or last serving session; nil if another leader was named
-	serving *session // receives all requests; nil if no session can
+	serving *session // receives the requests that the decision allows; nil if no session can
 	changed chan struct{}
 
-	namedLeader  string        // the address in the last L
+	following follow.State
+	decision  follow.Decision
+	round     round
+	term      uint64 // rises when another session serves, or the followed identity changes
+
+	namings      uint64        // counts the ready frames and L frames of all sessions
+	named        naming        // the last one of the identity that takes the requests
 	disconnected chan struct{} // closed by reconnect; nil unless the broker has left a crowded server
 
 	credentials credentialsHash // current credentials, which new sessions use
@@ -147,6 +154,7 @@ func (b *Broker) start() {
 	for _, addr := range b.cfg.Addrs {
 		b.addNode(addr, true)
 	}
+	b.review(b.clock.mono())
 	b.unlock()
 }
 
@@ -196,7 +204,7 @@ func (b *Broker) WaitReady(ctx context.Context) error {
 		b.mu.Lock()
 		b.reconnect()
 		changed := b.changed
-		ready, refusal, closing := b.serving != nil, b.refusal(), b.closing
+		ready, refusal, closing := b.ready(), b.refusal(), b.closing
 		b.unlock()
 		switch {
 		case closing:
@@ -222,7 +230,7 @@ func (b *Broker) Stats() Stats {
 	b.mu.Lock()
 	defer b.unlock()
 	s := Stats{
-		Serving:              b.serving != nil,
+		Serving:              b.ready(),
 		Pending:              b.acquires.used,
 		Held:                 b.heldCount,
 		Compensations:        b.compensations,

@@ -74,6 +74,7 @@ type call struct {
 	lease   uint8  // acquire, renew: in seconds
 	owner   uint64 // acquire; the ID of another extended request
 	token   uint64 // release, renew; observe: the watched grant, or 0
+	term    uint64 // release: that of its ticket, or 0
 	minWork time.Duration
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 

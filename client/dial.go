@@ -188,8 +188,11 @@ func (s *session) handleReadyFrame(r wire.Reply, now time.Duration) {
 			return
 		}
 		s.opened(now)
-		s.maybeDurable = true
-		b.startServing(s, now)
+		b.namings++
+		s.state, s.maybeDurable, s.leads, s.naming = sessionStandby, true, true, b.namings
+		b.review(now)
+		b.chooseServing(s, now)
+		b.closeReplaced(s, now)
 	case wire.OpLeader:
 		s.opened(now)
 		s.state = sessionStandby

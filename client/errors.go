@@ -105,12 +105,16 @@ var (
 	// answer to an earlier attempt of the same release was lost, because that attempt may
 	// have released the lock. So test for ErrNotCurrent first.
 	ErrNotCurrent = errors.New("token not current")
+	// ErrDataLost comes with ErrNotCurrent, and with ErrLost from Hold. It means that the server doesn't know the
+	// grant, because it was restored, has returned to an older copy, or has started without its data. No operator has
+	// released the lock. Another client may have held it at the same time.
+	ErrDataLost = errors.New("the server has lost its data")
 	// ErrProtocol means that the server violated the protocol or closed the connection
 	// with an error. It comes with ErrIndeterminate if the request may have been sent.
 	ErrProtocol = errors.New("protocol error")
 	// ErrConfig means that the configuration is invalid. From calls other than New and Connect, it comes with
-	// ErrNotConnected, and means that the configuration fits no server, for example because of a wrong CA.
-	// Nothing was sent, and the broker keeps dialing.
+	// ErrNotConnected, and means that the configuration fits no server, for example because of a wrong CA,
+	// or that the addresses name two clusters. Nothing was sent, and the broker keeps dialing.
 	ErrConfig = errors.New("invalid configuration")
 )
 
@@ -168,15 +172,16 @@ var reasonKinds = map[wire.Reason]error{
 // Reasons for the end of a session that callers can't test for. The calls of the session get
 // them as the cause of ErrIndeterminate.
 var (
-	errNotServing   = errors.New("the node is not serving")
-	errMoved        = errors.New("the node is not the leader")
-	errRetired      = errors.New("another node became the leader")
-	errReplaced     = errors.New("replaced by a newer connection to the same node")
-	errTokenRemoved = errors.New("the server no longer accepts the client token of this connection")
-	errBrokerClosed = errors.New("the broker was closed")
-	errCrowded      = errors.New("the server keeps its last connections for holders")
-	errStalled      = errors.New("the server does not accept data")
-	errSilent       = errors.New("the server does not respond")
+	errNotServing    = errors.New("the node is not serving")
+	errMoved         = errors.New("the node is not the leader")
+	errRetired       = errors.New("another node became the leader")
+	errReplaced      = errors.New("replaced by a newer connection to the same node")
+	errOtherIdentity = errors.New("the node doesn't belong to the cluster that this client follows")
+	errTokenRemoved  = errors.New("the server no longer accepts the client token of this connection")
+	errBrokerClosed  = errors.New("the broker was closed")
+	errCrowded       = errors.New("the server keeps its last connections for holders")
+	errStalled       = errors.New("the server does not accept data")
+	errSilent        = errors.New("the server does not respond")
 )
 
 // serverError returns the error for a session that the server ended with E.

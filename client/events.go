@@ -1,9 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"reflect"
 	"time"
 )
 
@@ -32,11 +34,14 @@ const (
 	// EventRenew reports that a renewal by a caller or by Hold ended. Took is its duration, Err
 	// its error.
 	EventRenew
+	// EventIdentity reports that Node belongs to a restored cluster, or to another one than the broker has used. The
+	// text of Err says what has changed, and what the broker does about it.
+	EventIdentity
 )
 
 // String returns the name of the kind, for logs and labels.
 func (k EventKind) String() string {
-	names := [...]string{"acquire", "release", "compensation", "compensation dropped", "dial", "session closed", "leader", "renew"}
+	names := [...]string{"acquire", "release", "compensation", "compensation dropped", "dial", "session closed", "leader", "renew", "identity"}
 	if int(k) < len(names) {
 		return names[k]
 	}
@@ -77,7 +82,7 @@ type note struct {
 // levelOf returns the log level for the end of a session. It is debug if the broker closed the
 // session itself, or if the leader changed.
 func levelOf(err error) slog.Level {
-	for _, quiet := range []error{errRetired, errReplaced, errBrokerClosed, errMoved, errCrowded} {
+	for _, quiet := range []error{errRetired, errReplaced, errBrokerClosed, errMoved, errCrowded, errOtherIdentity} {
 		if errors.Is(err, quiet) {
 			return slog.LevelDebug
 		}
@@ -94,6 +99,20 @@ func (b *Broker) note(n note) {
 	case b.notes <- n:
 	default:
 	}
+}
+
+// programLogger returns Config.Logger, or else the logger that the program has passed to slog.SetDefault, or nil.
+// It never returns slog's built-in logger: unexpected output on stderr makes cron send mail.
+func (b *Broker) programLogger() *slog.Logger {
+	if b.hasLogger {
+		return b.cfg.Logger
+	}
+	logger := slog.Default()
+	isBuiltIn := reflect.TypeOf(logger.Handler()).String() == "*slog.defaultHandler" // slog has no function for this
+	if isBuiltIn {
+		return nil
+	}
+	return logger
 }
 
 // report is the goroutine that passes notes to the application.
@@ -115,6 +134,10 @@ func (b *Broker) report() {
 		if n.Err != nil {
 			attrs = append(attrs, slog.String("error", n.Err.Error()))
 		}
-		b.cfg.Logger.LogAttrs(context.Background(), n.level, n.text, attrs...)
+		logger := b.cfg.Logger
+		if n.Kind == EventIdentity {
+			logger = cmp.Or(b.programLogger(), logger)
+		}
+		logger.LogAttrs(context.Background(), n.level, n.text, attrs...)
 	}
 }

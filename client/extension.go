@@ -17,10 +17,12 @@ func (s *session) handleState(x *wire.Fields, now time.Duration) {
 		s.level = x.Level
 		s.endNegotiation()
 	}
-	if s.leader == "" {
-		return // a single server has no successor
+	if s.leader != "" { // a single server has no successor
+		s.leads = x.Serving
 	}
-	if s.leads = x.Serving; first || !s.leads { // otherwise, the name of the new leader follows
+	changed := s.noteIdentity(x)
+	s.b.review(now)
+	if first || changed || !s.leads { // otherwise, the name of the new leader follows
 		s.b.chooseServing(s, now)
 	}
 }
@@ -42,7 +44,7 @@ func (c *call) wantsExtension() bool {
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
 // requests a probe, because a server without the extension ignores the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || s.node.noProbe || c.claim == nil && !c.wantsExtension() {
+	if s.negotiated || s.node.noProbe || c.claim == nil && !c.wantsExtension() && !s.b.mayBeLost(c) {
 		return false
 	}
 	if s.probe.key == "" {
@@ -75,10 +77,11 @@ func (s *session) unsupported(c *call) *fault {
 }
 
 // mayExtend reports whether c is extended although a plain request would do, to carry a trace context or an outcome,
-// or to learn of a stop.
+// or to learn of a stop or of lost data.
 func (s *session) mayExtend(c *call) bool {
-	renewsByToken := c.op == wire.OpRenew && c.ticket == nil // a ticket of this broker may have that token
-	return s.extended && c.wantsExtension() || renewsByToken && s.level >= wire.PauseLevel
+	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
+	asksForNews := s.level >= wire.PauseLevel && s.b.mayBeLost(c)
+	return s.extended && c.wantsExtension() || asksForNews
 }
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.

@@ -385,6 +385,12 @@ func (p *peer) pendingRequests() int {
 	return len(p.pending)
 }
 
+// settle answers the hello and the probe by which the client learns what kind of server p is.
+func (p *peer) settle() {
+	p.pendingRequests()
+	synctest.Wait()
+}
+
 // wantNoRequests checks that the client has sent no more requests.
 func (p *peer) wantNoRequests() {
 	p.l.Helper()
@@ -493,7 +499,7 @@ var kinds = map[string]error{
 	"insufficient lease": ErrInsufficientLease, "invalid key": ErrInvalidKey, "authentication refused": ErrAuthFailed,
 	"not connected": ErrNotConnected, "closed": ErrClosed, "not current": ErrNotCurrent, "lost": ErrLost, "protocol violation": ErrProtocol,
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
-	"held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
+	"data lost": ErrDataLost, "held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
 	"done": ErrDone, "period over": ErrPeriodOver, "not recorded": ErrNotRecorded, "zone": ErrZone, "clock": ErrClock, "jobs full": ErrJobsFull,
 	"schedule": ErrSchedule, "interrupted": ErrInterrupted, "stopped": ErrStopped, "paused": ErrPaused,
 	"denied": ErrDenied, "over quota": ErrOverQuota, "cut off": ErrCutOff, "invalid options": ErrInvalidOptions,

@@ -158,7 +158,7 @@ type HoldOptions struct {
 //	ErrNested                  ctx belongs to a holder of one of the locks, or a parent process holds one
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed              every server rejects the client token
-//	ErrConfig                  the configuration fits no server, for example because of a wrong CA
+//	ErrConfig                  the configuration fits no server, or the addresses name two clusters
 //	ErrUnsupported             the server can't provide one of the options
 //	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
 //	ErrSchedule, ErrZone, ErrClock, ErrJobsFull
@@ -239,7 +239,7 @@ func findLost(ctx context.Context, locks []*Ticket) error {
 		if s := t.currentState(); s == ticketNotCurrent && !t.mayBeReleased.Load() || s == ticketHeld && t.Remaining() == 0 {
 			cause := context.Cause(t.Context())
 			if s != ticketHeld || !errors.Is(cause, ErrNotCurrent) {
-				cause = leaseExpiredError(t.key)
+				cause = t.lossCause()
 			}
 			return &lostError{key: t.key, cause: cause}
 		}

@@ -3,21 +3,44 @@ package client
 import (
 	"log/slog"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
+
+// naming is a node's word on who leads.
+type naming struct {
+	addr     string // empty for a single server
+	identity follow.Identity
+	order    uint64 // among all namings
+}
 
 // handleLeader handles an L that arrived on s. Unless its node leads, the address is a hint where to
 // find the leader (docs/library-behavior.md, section 6). Callers hold b.mu, as for all functions below.
 func (b *Broker) handleLeader(s *session, addr string, now time.Duration) {
-	s.durable, s.namedLeaderAt, s.leader = true, 0, addr
-	if addr != b.namedLeader {
-		b.namedLeader = addr
-		b.restartSearch()
-	}
+	b.namings++
+	s.durable, s.namedLeaderAt, s.leader, s.naming = true, 0, addr, b.namings
 	if !s.extended {
 		s.leads = addr == s.node.addr
 	}
-	if b.chooseServing(s, now); !s.leads {
+	b.review(now)
+	b.chooseServing(s, now)
+	if !s.leads {
 		b.hint(s, addr)
+	}
+}
+
+// noteLeader takes over the last naming of the identity that takes the requests. What another cluster says about its
+// leader must neither stop the search nor restart it.
+func (b *Broker) noteLeader() {
+	target, before := b.decision.Target, b.named.addr
+	for s := range b.sessions {
+		isLater := s.naming > b.named.order || s.naming > 0 && b.named.identity != target
+		if s.identity == target && isLater {
+			b.named = naming{addr: s.leader, identity: target, order: s.naming}
+		}
+	}
+	if b.named.addr != before && target == b.following.Followed() {
+		b.restartSearch()
 	}
 }
 
@@ -26,6 +49,8 @@ func (b *Broker) chooseServing(s *session, now time.Duration) {
 	// Two addresses of one leader would replace each other forever.
 	secondRoute := b.serving != nil && b.serving.node != s.node && b.serving.leader == s.leader
 	switch {
+	case s.leads && s.state == sessionStandby && !b.admits(s):
+		s.askIdentity()
 	case s.leads && s.state == sessionStandby && !secondRoute:
 		b.startServing(s, now)
 	case !s.leads && s.state == sessionServing:
@@ -35,10 +60,10 @@ func (b *Broker) chooseServing(s *session, now time.Duration) {
 	b.searchLeader(now)
 }
 
-// useOtherRoute lets a second session to the leader serve if none does.
+// useOtherRoute lets a session to the leader serve if none does: a second one, or one that had to wait for a decision.
 func (b *Broker) useOtherRoute(now time.Duration) {
 	for s := range b.sessions {
-		if b.serving == nil && s.state == sessionStandby && s.leads && s.leader == b.namedLeader {
+		if b.serving == nil && s.state == sessionStandby && s.leads && s.leader == b.named.addr && b.admits(s) {
 			b.startServing(s, now)
 		}
 	}
@@ -50,6 +75,7 @@ func (b *Broker) useOtherRoute(now time.Duration) {
 func (b *Broker) startServing(s *session, now time.Duration) {
 	before := b.serving
 	s.state, b.serving = sessionServing, s
+	b.term++
 	if b.leader != s.node {
 		b.retireOthers(s.node, now)
 		b.leader = s.node
@@ -59,7 +85,9 @@ func (b *Broker) startServing(s *session, now time.Duration) {
 	} else if before != nil {
 		b.retire(before, replaceTimeout, errReplaced, now)
 	}
-	b.restartSearch()
+	if b.follows(s) {
+		b.restartSearch()
+	}
 	b.unpark(now)
 	b.signal()
 }

@@ -29,6 +29,9 @@ func (l *lab) cluster(change ...func(*Config)) (b *Broker, nodes map[string]*fak
 	for _, addr := range addrs {
 		peers[addr] = nodes[addr].session(leaderIs("a:1"))
 	}
+	peers["a:1"].settle()
+	l.sleep(shortestRoundWait) // followers without the extension never say what they belong to
+	synctest.Wait()
 	return b, nodes, peers
 }
 
@@ -39,6 +42,7 @@ func TestANodeHasOneSession(t *testing.T) {
 			l.acquire(b, "k", 200*time.Second)
 		}
 		l.release(b, "held", 1)
+		p.settle()
 		if s := b.Stats(); n.dialCount() != 1 || s.Sessions != 1 || !s.Serving || p.pendingRequests() != 101 {
 			l.Fatalf("got %d dials, %+v, %d requests; want one session with all 101", n.dialCount(), s, p.pendingRequests())
 		}
@@ -235,7 +239,7 @@ func TestNewLeaderRetiresEarlierSessions(t *testing.T) {
 		old := peers["a:1"]
 		old.acquire("k")
 		peers["b:1"].send(leaderIs("b:1"))
-		synctest.Wait()
+		peers["b:1"].settle()
 		l.acquire(b, "next", 9*time.Second)
 		peers["b:1"].acquire("next") // without another handshake
 		old.wantNoRequests()
@@ -269,7 +273,7 @@ func TestUnsentCallsLeaveRetiringSession(t *testing.T) {
 		l.acquire(b, "sent", 9*time.Second)
 		l.acquire(b, "unsent", 9*time.Second)
 		peers["b:1"].send(leaderIs("b:1"))
-		synctest.Wait()
+		peers["b:1"].settle()
 		peers["b:1"].acquire("unsent")
 	})
 }
@@ -513,7 +517,7 @@ func TestLeaderEvents(t *testing.T) {
 			}
 		})
 		peers["b:1"].send(leaderIs("b:1"))
-		synctest.Wait()
+		peers["b:1"].settle()
 		b.Close()
 		if len(events) != 2 || events[0] != "a:1" || events[1] != "b:1" {
 			l.Fatalf("leader events: got %v, want a:1 and b:1", events)

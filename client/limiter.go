@@ -40,8 +40,8 @@ func (b *Broker) admit(c *call, now time.Duration) {
 
 // dispatch queues c on the serving session, or parks it until there is one.
 func (b *Broker) dispatch(c *call, now time.Duration) {
-	if b.serving != nil && now >= c.notBefore {
-		b.serving.enqueue(c, now)
+	if s := b.sessionFor(c); s != nil && now >= c.notBefore {
+		s.enqueue(c, now)
 		return
 	}
 	c.state = callParked
@@ -53,9 +53,7 @@ func (b *Broker) dispatch(c *call, now time.Duration) {
 		b.failParked(now)
 	}
 	if c.op == wire.OpRenew && b.serving == nil {
-		for _, n := range b.nodes {
-			n.endBackoff()
-		}
+		b.endBackoffs()
 	}
 }
 
@@ -67,9 +65,9 @@ func (b *Broker) unpark(now time.Duration) {
 	for _, l := range b.limiters() {
 		for c := l.parked.head; c != nil; {
 			next := c.next
-			if now >= c.notBefore {
+			if s := b.sessionFor(c); s != nil && now >= c.notBefore {
 				l.parked.remove(c)
-				b.serving.enqueue(c, now)
+				s.enqueue(c, now)
 			}
 			c = next
 		}

@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // maxMismatches is the number of consecutive mismatches after which a retry is taken to be useless. One is not
@@ -43,9 +44,12 @@ func (sl *slot) countMismatch(err error, ready bool) {
 	}
 }
 
-// refusal returns ErrAuthFailed or errFitsNoServer if no retry can lead to any node, and otherwise nil.
-// Callers hold b.mu.
+// refusal returns ErrAuthFailed or errFitsNoServer if no retry can lead to any node, or if two clusters serve.
+// Otherwise it returns nil. Callers hold b.mu.
 func (b *Broker) refusal() error {
+	if b.decision.Block == follow.Conflict {
+		return markedError{errFitsNoServer, follow.ErrMixedList}
+	}
 	if b.serving != nil {
 		return nil
 	}
@@ -59,12 +63,12 @@ func (b *Broker) refusal() error {
 			}
 		}
 	}
-	return b.markTLSFailure(kind)
+	return b.markCause(kind)
 }
 
-// markTLSFailure returns kind, which then also matches certs.ErrHandshake or certs.ErrExpired if that keeps the broker
-// from a node. The commands choose their advice by them. Callers hold b.mu.
-func (b *Broker) markTLSFailure(kind error) error {
+// markCause returns kind, which then also matches certs.ErrHandshake, certs.ErrExpired or follow.ErrMixedList if that
+// keeps the broker from a node. The commands choose their advice by them. Callers hold b.mu.
+func (b *Broker) markCause(kind error) error {
 	if kind == ErrAuthFailed {
 		return kind
 	}
@@ -76,6 +80,9 @@ func (b *Broker) markTLSFailure(kind error) error {
 			}
 			if certs.IsTLSFailure(sl.err) {
 				result = markedError{kind, certs.ErrHandshake}
+			}
+			if errors.Is(sl.err, errNotACluster) {
+				result = markedError{kind, follow.ErrMixedList}
 			}
 		}
 	}

@@ -30,6 +30,7 @@ type node struct {
 	noProbe    bool // it does not support probes
 	extended   bool // one of its sessions has received an S
 	search     search
+	failedAt   time.Duration // when its last session or dial ended, or 0
 }
 
 // current returns the session of n that is serving or on standby, or nil.
@@ -137,7 +138,7 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	now := b.clock.mono()
 	n := sl.node
 	ready := s != nil && s.readyAt > 0
-	sl.sess, sl.dialing = nil, false
+	sl.sess, sl.dialing, n.failedAt = nil, false, now
 	b.noteEnd(sl, s, err, now)
 
 	switch {
@@ -165,6 +166,7 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	} else {
 		b.forgetNode(n)
 	}
+	b.review(now)
 	b.useOtherRoute(now)
 	b.searchLeader(now)
 	b.failParked(now)

@@ -139,6 +139,9 @@ func (s *session) handleObserveReply(c *call, r wire.Reply, now time.Duration) {
 		s.b.finish(c, refusal(r), now)
 	case r.Op == c.op && (r.Ext.Version != 0 || c.token != 0):
 		c.observed = new(*r.Ext)
+		if s.saysLost(r.Ext) {
+			c.observed.Code = wire.CodeLost
+		}
 		s.b.finish(c, nil, now)
 	default:
 		s.unexpectedReply(r, now)

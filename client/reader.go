@@ -163,6 +163,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 		start = floor
 	}
 	t.token, t.stoppable = token, c.claimed && c.sess.level >= wire.PauseLevel
+	t.term = b.term
 	t.extend(start, c.lease)
 	if c.sess.durable {
 		t.domain = DomainCluster
@@ -189,7 +190,12 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		p.floor = p.at
 		p.key, p.sent = "", false
 		s.b.sweepBy(p.dueNext)
+		wasIdentified := s.identified()
 		s.endNegotiation()
+		if !wasIdentified { // it has no extension, and so no identity
+			s.b.review(now.mono)
+			s.b.chooseServing(s, now.mono)
+		}
 		return
 	}
 	c := s.sentPlain(r)
@@ -203,17 +209,18 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		return
 	}
 	c.timeline.answer(now.mono)
-	f := replyFaults[r.Op]
+	var f *fault
+	if r.Op == wire.OpNotCurrent {
+		f = notCurrent(s.saysLost(r.Ext), c.mayBeReleased)
+	}
 	switch {
 	case c.op == wire.OpCancel:
 		f = nil // either way, the claim has no grant now
-	case f != nil && c.mayBeReleased:
-		f = maybeReleasedEarlier
 	case c.op == wire.OpRenew && c.ticket != nil:
-		f = s.b.applyRenewal(c, r.Op, now)
+		f = s.b.applyRenewal(c, f, now)
 	case c.op == wire.OpRenew && f != nil && c.purpose == forCaller: // Broker.Renew
 		if t := s.b.heldTicket(c.key, c.token); t != nil && t.currentState() == ticketHeld {
-			s.b.markLost(t)
+			s.b.markLost(t, f == dataLost)
 		}
 	}
 	if r.Op == wire.OpRenew && r.Ext != nil && r.Ext.Stop {

@@ -16,7 +16,7 @@ const (
 )
 
 // leaseAtRisk reports whether a renewal may need a new session to n. Callers hold b.mu, as for
-// endBackoff.
+// endBackoff and endBackoffs.
 func (b *Broker) leaseAtRisk(n *node) bool {
 	return b.renewals.used > 0 && (b.serving == nil || b.serving.node == n)
 }
@@ -30,6 +30,12 @@ func (n *node) endBackoff() {
 			default:
 			}
 		}
+	}
+}
+
+func (b *Broker) endBackoffs() {
+	for _, n := range b.nodes {
+		n.endBackoff()
 	}
 }
 

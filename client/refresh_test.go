@@ -108,7 +108,7 @@ func TestStandbySessionsAreReplaced(t *testing.T) {
 		l.sleep(refreshInterval)
 		for addr, n := range nodes {
 			peers[addr].wantClosed(false)
-			n.sessionWithToken("new", leaderIs("a:1"))
+			n.sessionWithToken("new", leaderIs("a:1")).settle()
 			peers[addr].wantClosed(true)
 		}
 		b.Close()
@@ -129,7 +129,7 @@ func TestFailoverToNodeThatRejectsNewToken(t *testing.T) {
 			p.c.Close()
 		}
 		peers["b:1"].send(leaderIs("b:1"))
-		synctest.Wait()
+		peers["b:1"].settle()
 		a := l.acquire(b, "k", 9*time.Second)
 		peers["b:1"].send(grant(peers["b:1"].acquire("k"), 7))
 		a.wantTicket()
@@ -146,9 +146,9 @@ func TestReplacedSessionEndsAfterFailover(t *testing.T) {
 		peers["a:1"].acquire("waits")
 		token.Store(new("new"))
 		l.answerProbes(peers["a:1"], refreshInterval)
-		nodes["a:1"].sessionWithToken("new", leaderIs("a:1"))
+		nodes["a:1"].sessionWithToken("new", leaderIs("a:1")).settle()
 		peers["a:1"].wantClosed(false)
-		nodes["b:1"].sessionWithToken("new", leaderIs("b:1"))
+		nodes["b:1"].sessionWithToken("new", leaderIs("b:1")).settle()
 		waiting.wantError("indeterminate")
 		waiting.wantTook(refreshInterval + retireTimeout)
 		b.Close()

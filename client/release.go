@@ -14,7 +14,8 @@ import (
 //	nil                the lock was released
 //	ErrNotCurrent      the lock was already released, or its lease expired. The error
 //	                   also matches ErrIndeterminate if the answer to an earlier attempt
-//	                   of this call was lost: that attempt may have released the lock
+//	                   of this call was lost: that attempt may have released the lock.
+//	                   It matches ErrDataLost if the server has lost its data
 //	ErrIndeterminate   the lock may or may not be released
 //	any other error    the lock was not released
 //
@@ -57,6 +58,9 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 // setRelease gives the release c its options. t is nil if the caller only has the token.
 func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
 	c.with, c.trace = o, trace
+	if t != nil {
+		c.term = t.term
+	}
 	switch {
 	case o.Outcome != 0 && t != nil && t.scheduled:
 		c.level = wire.JobLevel

@@ -145,7 +145,8 @@ func TestUnexpectedAnswerEndsSession(t *testing.T) {
 
 func TestContextCancelsRelease(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.open()
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		synctest.Wait()
 		p.c.in.setCapacity(0)
 		sent := l.release(b, "a", 1)
 		unsent := l.release(b, "b", 2)
@@ -207,7 +208,8 @@ func TestCancelledReleaseKeepsItsPlaceInOrder(t *testing.T) {
 
 func TestReleasesHaveTheirOwnLimit(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.open()
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		synctest.Wait()
 		for i := range 130 {
 			l.release(b, "k", uint64(i+1))
 		}
@@ -223,7 +225,8 @@ func TestReleasesHaveTheirOwnLimit(t *testing.T) {
 
 func TestReleasesAreWrittenBeforeAcquires(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.open()
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		synctest.Wait()
 		p.c.in.setCapacity(0)
 		l.acquire(b, "first", 0)
 		l.acquire(b, "acquire", 0)

@@ -12,12 +12,17 @@ import (
 // Renew returns when the server answers, or when ctx or the current lease ends:
 //
 //	nil                the lease was renewed; Remaining and Context reflect it
-//	ErrNotCurrent      the lock is lost: its lease expired, or it was released
+//	ErrNotCurrent      the lock is lost: its lease expired, or it was released. The error
+//	                   also matches ErrDataLost if the server has lost its data
 //	ErrIndeterminate   no answer; the lease may last longer than Remaining says
 //	any other error    not renewed; the lease is unchanged
 func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
 	if t.Remaining() == 0 {
-		return &callError{op: "renew", key: t.key, fault: fault{kind: ErrNotCurrent, detail: "the ticket no longer holds the lock"}}
+		f := fault{kind: ErrNotCurrent, detail: "the ticket no longer holds the lock"}
+		if t.dataLost.Load() {
+			f = *dataLost
+		}
+		return &callError{op: "renew", key: t.key, fault: f}
 	}
 	return t.b.renew(ctx, t.key, t.token, lease, t)
 }
@@ -71,18 +76,18 @@ func (b *Broker) renew(ctx context.Context, key string, token uint64, lease time
 }
 
 // applyRenewal handles the server's answer to the renewal of a ticket, which was read at now.
-// It returns the outcome of c. Callers hold b.mu, as for markLost.
-func (b *Broker) applyRenewal(c *call, answer wire.Op, now instant) *fault {
+// refusal is nil for K. It returns the outcome of c. Callers hold b.mu, as for markLost.
+func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 	t := c.ticket
 	switch {
 	case t.currentState() != ticketHeld: // released or detached in the meantime
-		return replyFaults[answer]
-	case answer == wire.OpNotCurrent:
-		b.markLost(t)
-		return replyFaults[answer]
+		return refusal
+	case refusal != nil:
+		b.markLost(t, refusal == dataLost)
+		return refusal
 	case t.list == nil || t.left(now) <= 0:
 		// The holder may have seen the end and stopped, so the ticket must not revive.
-		b.markLost(t)
+		b.markLost(t, false)
 		b.compensate(t.key, t.token, now.mono)
 		return &fault{kind: ErrNotCurrent, detail: "renewed too late; the lock is being released"}
 	}
@@ -93,12 +98,13 @@ func (b *Broker) applyRenewal(c *call, answer wire.Op, now instant) *fault {
 	return nil
 }
 
-// markLost ends a ticket whose lock is lost.
-func (b *Broker) markLost(t *Ticket) {
+// markLost ends a ticket whose lock is lost. withData says that the server has lost its data.
+func (b *Broker) markLost(t *Ticket, withData bool) {
+	t.dataLost.Store(withData)
 	b.untrack(t)
 	b.stopRenewing(t)
 	t.state.Store(uint32(ticketNotCurrent))
-	b.endContext(t, leaseExpiredError(t.key))
+	b.endContext(t, t.lossCause())
 }
 
 func checkLease(lease time.Duration) *fault {

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // Behind a load balancer, the only way to the leader is to dial again (docs/library-behavior.md, section 6).
@@ -35,10 +37,11 @@ func (s *search) handshakeDelay() time.Duration {
 // searchLeader starts or schedules the dials of the search. Callers hold b.mu, as for all functions
 // below.
 func (b *Broker) searchLeader(now time.Duration) {
-	if slices.Contains(b.cfg.Addrs, b.namedLeader) {
+	noLeaderWouldDo := b.decision.Block == follow.Conflict && !b.decision.HasTarget
+	if noLeaderWouldDo || slices.Contains(b.cfg.Addrs, b.named.addr) {
 		return
 	}
-	if s := b.serving; s != nil {
+	if s := b.serving; s != nil && !b.isForeign(s) { // otherwise, the address may also lead to the followed identity
 		if s.leader == "" || s.silentSince == never {
 			return
 		}

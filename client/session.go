@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // replyBatch is how many replies are handled while the broker's mu is held once. More would
@@ -35,7 +36,7 @@ type sessionState uint8
 
 const (
 	sessionOpening  sessionState = iota // waits for the ready frame
-	sessionStandby                      // its node is not the leader, or another session leads to it
+	sessionStandby                      // its node is not the leader of the target identity, or another session leads to it
 	sessionServing                      // receives new requests
 	sessionRetiring                     // replaced: only answers requests in flight
 	sessionEnded
@@ -81,14 +82,21 @@ type session struct {
 	silentSince   time.Duration   // as of the last sweep: since when it owes an answer and sends nothing, or never
 
 	leader     string // the address in its last L; empty for a single server
-	leads      bool   // its node says that it is the leader
+	naming     uint64 // the order of that L, or of a single server's ready frame
+	leads      bool   // its node says that it is the leader, or it is a single server
 	extended   bool   // an S has arrived
 	level      uint64 // the server's feature level; 0 without the extension
 	negotiated bool   // extended and level are known
 
+	identity  follow.Identity // the last one that its node announced
+	announced bool            // its last S says that this identity serves
+	askedAt   time.Duration   // when the hello was last repeated
+	helloDue  bool            // the writer must repeat it
+	owesState bool            // no S has arrived since
+
 	writing      bool          // the writer is active
 	writingSince time.Duration // when the current write began, or 0
-	identified   bool          // the client's name was sent
+	greeted      bool          // the hello and the client's name were sent
 	sentClaims   bool          // an acquire with a claim was sent
 
 	// Not sent yet.

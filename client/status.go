@@ -8,6 +8,9 @@ import (
 // whyNotServingLocked returns each node's reason why no session serves. kind is ErrAuthFailed
 // if a node rejected the client token, otherwise ErrNotConnected. Callers hold b.mu.
 func (b *Broker) whyNotServingLocked() (text string, kind error) {
+	if text, mark := b.objection(b.clock.mono()); mark != nil {
+		return text, markedError{ErrNotConnected, mark}
+	}
 	kind = ErrNotConnected
 	var texts []string
 	for _, n := range b.nodes {
@@ -18,7 +21,7 @@ func (b *Broker) whyNotServingLocked() (text string, kind error) {
 			}
 			switch {
 			case sl.sess != nil && sl.sess.state == sessionStandby:
-				why = "not the leader"
+				why = b.whyStandby(sl.sess)
 			case sl.err != nil:
 				why = strings.TrimPrefix(sl.err.Error(), ErrAuthFailed.Error()+": ") // the caller adds it
 			case sl.sess != nil && sl.sess.awaited != "":
@@ -34,7 +37,20 @@ func (b *Broker) whyNotServingLocked() (text string, kind error) {
 			texts = append(texts, n.addr+": "+why)
 		}
 	}
-	return strings.Join(texts, "; "), b.markTLSFailure(kind)
+	return strings.Join(texts, "; "), b.markCause(kind)
+}
+
+// whyStandby returns why s takes no acquires. Callers hold b.mu.
+func (b *Broker) whyStandby(s *session) string {
+	switch {
+	case s.leads && (!s.identified() || b.round.open):
+		return "connected, but it is not yet known which cluster serves"
+	case s.announces() && b.isForeign(s):
+		return "skipped, because a later life of the cluster serves, or it has no identity"
+	case s.leader == "":
+		return "out of service"
+	}
+	return "not the leader"
 }
 
 // whyNotServing is whyNotServingLocked for callers that don't hold b.mu.
@@ -73,7 +89,7 @@ func (b *Broker) unsentFault(c *call) *fault {
 	case c.state == callQueued:
 		return &fault{kind: ErrTimeout, cause: ErrNotConnected, detail: "the request could not be sent in time"}
 	}
-	if b.serving != nil {
+	if b.sessionFor(c) != nil {
 		return &fault{kind: ErrTimeout, cause: ErrNotConnected, detail: "the connection closed too late for a retry"}
 	}
 	why, kind := b.whyNotServingLocked()

@@ -111,7 +111,7 @@ func (b *Broker) applyWatch(t *Ticket, answer *wire.Fields) {
 	switch {
 	case t.currentState() != ticketHeld: // its own release may have ended the grant
 	case answer.Count == 0:
-		b.markLost(t)
+		b.markLost(t, answer.Code == wire.CodeLost)
 	default:
 		b.noteStop(t, answer.Intervention)
 	}

@@ -63,6 +63,10 @@ func (b *Broker) sweepBy(t time.Duration) {
 // sweep does all work that is due, and schedules the next sweep.
 func (b *Broker) sweep(now instant) {
 	b.sweeping, b.nextSweep = true, never
+	if now.mono >= b.nextReview() {
+		b.review(now.mono)
+	}
+	b.sweepBy(b.nextReview())
 	for _, l := range b.limiters() {
 		b.sweepLimiter(l, now.mono)
 	}
@@ -77,7 +81,7 @@ func (b *Broker) sweep(now instant) {
 func (b *Broker) sweepLimiter(l *limiter, now time.Duration) {
 	l.waiting.each(func(c *call) { b.expireUnsent(c, now) })
 	l.parked.each(func(c *call) {
-		if !b.expireUnsent(c, now) && b.serving != nil && now >= c.notBefore {
+		if !b.expireUnsent(c, now) && b.sessionFor(c) != nil && now >= c.notBefore {
 			l.parked.remove(c)
 			b.serving.enqueue(c, now)
 		}
@@ -100,7 +104,8 @@ func (b *Broker) expireUnsent(c *call, now time.Duration) bool {
 
 // sweepSession handles the deadlines of s and its calls.
 func (b *Broker) sweepSession(s *session, now time.Duration) {
-	if b.closeIfUnresponsive(s, b.sweepSent(s, now), now) {
+	owed := min(b.sweepSent(s, now), b.askAgain(s, now))
+	if b.closeIfUnresponsive(s, owed, now) {
 		return
 	}
 	if s.state == sessionRetiring && (now >= s.retireAt || s.empty()) {

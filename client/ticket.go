@@ -38,6 +38,7 @@ type Ticket struct {
 	key       string
 	token     uint64
 	owner     uint64
+	term      uint64       // Broker.term at the grant
 	trace     *traceParent // of its acquire, or nil
 	domain    Domain
 	shared    bool          // others may hold the key too
@@ -49,6 +50,7 @@ type Ticket struct {
 	// and is written only while the broker's mu is held.
 	endMono, endBoot atomic.Int64
 
+	dataLost      atomic.Bool                    // the lock was lost with the server's data
 	mayBeReleased atomic.Bool                    // a release may have been sent, but was not answered
 	with          atomic.Pointer[ReleaseOptions] // of the last release, for the client's own retries
 
@@ -232,6 +234,9 @@ func (b *Broker) endCause(t *Ticket) error {
 	if b.closing && t.renewal != nil {
 		return errClosing
 	}
+	if t.dataLost.Load() {
+		return t.lossCause()
+	}
 	return ticketEndedError(t.key)
 }
 
@@ -255,7 +260,8 @@ func (ticketEndedError) Unwrap() []error { return []error{ErrNotCurrent, errTick
 //
 //	nil               the lock was released, now or by an earlier call
 //	ErrNotCurrent     the lease had expired. The error also matches ErrIndeterminate if an
-//	                  earlier attempt to release this ticket may have succeeded
+//	                  earlier attempt to release this ticket may have succeeded, and
+//	                  ErrDataLost if the server has lost its data
 //	ErrClosed         the ticket was detached, or the broker is closed
 //	any other error   the lock may still be held; call Release again
 //
@@ -285,10 +291,7 @@ func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error 
 	case ticketReleased:
 		return nil
 	case ticketNotCurrent:
-		f := replyFaults[wire.OpNotCurrent]
-		if t.mayBeReleased.Load() {
-			f = maybeReleasedEarlier
-		}
+		f := notCurrent(t.dataLost.Load(), t.mayBeReleased.Load())
 		return &callError{op: "release", key: t.key, fault: *f}
 	case ticketDetached:
 		return &callError{op: "release", key: t.key, fault: fault{kind: ErrClosed, detail: "the ticket was detached; call Broker.Release with its key and token"}}
@@ -302,6 +305,7 @@ func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error 
 	case err == nil:
 		t.state.Store(uint32(ticketReleased))
 	case errors.Is(err, ErrNotCurrent):
+		t.dataLost.Store(errors.Is(err, ErrDataLost))
 		t.state.Store(uint32(ticketNotCurrent))
 	default:
 		t.b.mu.Lock()

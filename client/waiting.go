@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 const (
@@ -49,7 +51,7 @@ func (h *holder) waitStatus() WaitStatus {
 	b.mu.Lock()
 	defer b.unlock()
 	switch {
-	case b.serving == nil && b.disconnected == nil:
+	case b.serving == nil && b.disconnected == nil, b.decision.Block == follow.Waiting:
 		text, kind := b.whyNotServingLocked()
 		return WaitStatus{Reason: fmt.Sprintf("%s: %s", kind, text)}
 	case reason != "":

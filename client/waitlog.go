@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"log/slog"
-	"reflect"
 	"sync"
 	"time"
 )
@@ -40,19 +39,13 @@ func (h *holder) logLongWait(ctx context.Context) *waitLog {
 	return w
 }
 
-// waitLogger returns Config.Logger, or else the logger that the program has passed to slog.SetDefault, or nil.
-// It never returns slog's built-in logger: unexpected output on stderr makes cron send mail.
+// waitLogger returns the logger for a long wait, or nil.
 func (h *holder) waitLogger() *slog.Logger {
-	if h.b.hasLogger {
-		return h.b.cfg.Logger
-	}
-	logger := slog.Default()
-	isBuiltIn := reflect.TypeOf(logger.Handler()).String() == "*slog.defaultHandler" // slog has no function for this
 	reportsItself := h.options.Waiting != nil || h.options.OnWait != nil
-	if isBuiltIn || reportsItself {
+	if reportsItself && !h.b.hasLogger {
 		return nil
 	}
-	return logger
+	return h.b.programLogger()
 }
 
 // stop ends the log. No warning follows, although a request for the holders may still be on its way. w may be nil.

@@ -74,10 +74,14 @@ func (s *session) fillBuffer(buf []byte, now instant) []byte {
 	if s.state == sessionEnded {
 		return buf
 	}
-	if s.readyAt > 0 && !s.identified {
-		s.identified = true
+	if s.readyAt > 0 && !s.greeted {
+		s.greeted = true
 		buf = wire.Request{Op: wire.OpIdentify, Key: wire.Hello}.Append(buf)
 		buf = wire.Request{Op: wire.OpIdentify, Key: s.b.cfg.Name}.Append(buf)
+	}
+	if s.helloDue {
+		s.helloDue = false
+		buf = wire.Request{Op: wire.OpIdentify, Key: wire.Hello}.Append(buf)
 	}
 	buf = s.appendProbe(buf, now)
 	for c := s.releases.head; c != nil && len(buf) < maxWrite && !s.mustNegotiate(c); c = s.releases.head {

@@ -79,7 +79,20 @@ func (f *clientFlags) connect(p *program, change ...func(*client.Config)) (*clie
 	for _, c := range change {
 		c(&cfg)
 	}
+	cfg.Events = warnOfIdentity(p, cfg.Events)
 	return client.New(cfg)
+}
+
+// warnOfIdentity returns an event function that prints each change of the cluster's identity, and calls next, which may be nil.
+func warnOfIdentity(p *program, next func(client.Event)) func(client.Event) {
+	return func(e client.Event) {
+		if e.Kind == client.EventIdentity {
+			fmt.Fprintf(p.stderr, "warning: %s\n", printable(e.Err.Error()))
+		}
+		if next != nil {
+			next(e)
+		}
+	}
 }
 
 // config chooses between a client file and the separate settings. It never mixes them, so that a file's token

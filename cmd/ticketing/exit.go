@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // Exit codes of all commands except run. Only commands that acquire, renew or release locks return 3,
@@ -173,6 +174,9 @@ var outcomes = []outcome{
 	{client.ErrTimeout, "other_timeout", exitTimeout, runUnavailable,
 		advice{"Nothing was acquired, and it is unknown whether another client does the work.", "Try again, or wait longer with --wait."},
 		advice{"The release could not be sent in time. The lock is free when its lease expires.", "Try again."}},
+	{client.ErrDataLost, "data_lost", exitNotCurrent, runLost,
+		advice{"The lock is lost, because the server has lost its data. Another holder may have it now.", dataLostTodo},
+		advice{"The lock was lost before this release, because the server has lost its data. Another holder may have it now.", "Check the work that was done under this lock. " + dataLostTodo}},
 	{client.ErrLost, "lost", exitNotCurrent, runLost,
 		advice{"The lock was lost. Another holder may have it now.", "Acquire it again, and check the work that was done."},
 		advice{}},
@@ -214,6 +218,9 @@ const (
 	serverStatusTodo = `"ticketing status" on the server shows whether it runs and is in service.`
 )
 
+// dataLostTodo is the advice for a lock that the server has lost with its data.
+const dataLostTodo = `The server was restored, or has started with old or no data. Tell its operator: "ticketing status" on the server shows more.`
+
 // tokenTodo is the advice for a rejected client token.
 const tokenTodo = "Use a current client.json. Or set the server's token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN: " +
 	"the token alone, without its name."
@@ -230,18 +237,24 @@ var unknownError = outcome{nil, "other", exitError, runError,
 func outcomeOf(err error) outcome {
 	for _, o := range outcomes {
 		if errors.Is(err, o.err) {
-			return o.withTLSAdvice(err)
+			return o.withCauseAdvice(err)
 		}
 	}
 	return unknownError
 }
 
-// withTLSAdvice corrects the advice for an unreachable server if the server was reached, and TLS has failed.
-func (o outcome) withTLSAdvice(err error) outcome {
+// withCauseAdvice corrects the advice for an unreachable server if a server was reached, but can't be used.
+func (o outcome) withCauseAdvice(err error) outcome {
 	var cause, todo string
 	switch {
 	case o.err != client.ErrNotConnected:
 		return o
+	case errors.Is(err, follow.ErrMixedList):
+		cause = "The addresses lead to servers that don't share their locks, so two clients could hold one lock."
+		todo = "Keep only the addresses of one cluster in --addr, TICKETING_ADDR or the client file, or stop the servers that are no longer in use."
+	case errors.Is(err, follow.ErrWaiting):
+		cause = "The server is not the one that this command used before."
+		todo = "Check that the addresses lead to the right servers. If those were rebuilt on purpose, wait, or start the command again."
 	case errors.Is(err, certs.ErrExpired):
 		cause = "A certificate has expired."
 		todo = `The operator of the servers must renew it: "ticketing status" on a server says how. If the date is wrong, check this machine's clock.`

@@ -89,6 +89,8 @@ func renewFault(ctx context.Context, err error) *fault {
 	switch o.err {
 	case client.ErrNotCurrent:
 		a = advice{"The lock is lost: it was released, or its lease has expired. Another holder may have it now.", "Stop the work that the lock protects."}
+	case client.ErrDataLost:
+		a = advice{o.acquire.means, "Stop the work that the lock protects. " + dataLostTodo}
 	case client.ErrIndeterminate:
 		a = advice{"The lock may or may not have been renewed.", "Try again before its lease expires."}
 	}

@@ -43,7 +43,7 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 	}
 	lock.Detach() // the broker must not try the release again
 	if end.Cause != job.Exited {
-		return r.endedByRun(end)
+		return r.endedByRun(end, context.Cause(lock.Context()))
 	}
 	if end.Interrupt != 0 && r.flags.isJob() {
 		r.reportInterrupt(end)
@@ -128,8 +128,14 @@ func (r *runner) ended(held bool, exit int, release error) error {
 	return e
 }
 
-// forgottenAdvice returns the advice for a lock that the server no longer has.
-func (r *runner) forgottenAdvice() string {
+// forgottenAdvice returns the advice for a lock that the server no longer has. cause is how the client learned that.
+func (r *runner) forgottenAdvice(cause error) string {
+	if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
+		return dataLostTodo
+	}
+	if errors.Is(cause, client.ErrDataLost) {
+		return `The server has restarted, and has lost its data. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
+	}
 	if r.domain == client.DomainCluster {
 		return r.withKey("An operator has probably released it. To see who and why: ticketing history KEY")
 	}
@@ -140,15 +146,15 @@ func (r *runner) forgottenAdvice() string {
 // ended.
 func (r *runner) lostWhileRunning(err error) *fault {
 	f := &fault{runLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
-		advice{"Another client may have held the lock at the same time. Check the work.", r.forgottenAdvice()}}
+		advice{"Another client may have held the lock at the same time. Check the work.", r.forgottenAdvice(err)}}
 	if r.flags.periodic() {
 		f.todo = r.withKey("No success was recorded, so the job may run again. To see why: ticketing jobs KEY")
 	}
 	return f
 }
 
-// endedByRun returns the fault for a command that run stopped or did not start.
-func (r *runner) endedByRun(end job.End) *fault {
+// endedByRun returns the fault for a command that run stopped or did not start. cause is why its ticket has ended.
+func (r *runner) endedByRun(end job.End, cause error) *fault {
 	f := &fault{exit: runLost, advice: advice{means: "The command was stopped. Its work may be incomplete."}}
 	switch end.Cause {
 	case job.TimedOut:
@@ -161,8 +167,11 @@ func (r *runner) endedByRun(end job.End) *fault {
 		f.means = "The command has ended, and the run is not a success. Its work may be incomplete."
 	case job.Forgotten:
 		f.err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
+		if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
+			f.err = fmt.Errorf("lock %q was lost: %w", r.key, client.ErrDataLost)
+		}
 		f.means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
-		f.todo = r.forgottenAdvice()
+		f.todo = r.forgottenAdvice(cause)
 	case job.GuardKilled:
 		f.exit = end.Exit
 		f.err = errors.New("the guard process of run was killed")

@@ -70,7 +70,7 @@ To see whether a holder renews its lock in time, use KEY --renewals.`,
 func watchEvents(ctx context.Context, p *program, r *remote, query url.Values, asJSON bool) error {
 	begun := false
 	for pause := reconnectMin; ; {
-		err := follow(ctx, r, query, func(stream io.Reader) error {
+		err := followEvents(ctx, r, query, func(stream io.Reader) error {
 			if begun {
 				fmt.Fprintln(p.stderr, "ticketing watch: reconnected")
 			}
@@ -98,9 +98,9 @@ func watchEvents(ctx context.Context, p *program, r *remote, query url.Values, a
 
 var errNoData = fmt.Errorf("no data received for %s", watchTimeout)
 
-// follow opens a stream of events and passes it to read. It returns when the stream ends, or after
+// followEvents opens a stream of events and passes it to read. It returns when the stream ends, or after
 // watchTimeout without data.
-func follow(ctx context.Context, r *remote, query url.Values, read func(io.Reader) error) error {
+func followEvents(ctx context.Context, r *remote, query url.Values, read func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(watchTimeout, func() { cancel(errNoData) })

@@ -75,7 +75,7 @@ func TestWatchDetectsAHangingServer(t *testing.T) {
 			return &http.Response{StatusCode: http.StatusOK, Body: from}, nil
 		}).remote()
 		began := time.Now()
-		err := follow(t.Context(), r, nil, func(stream io.Reader) error { return printEvents(io.Discard, stream, false) })
+		err := followEvents(t.Context(), r, nil, func(stream io.Reader) error { return printEvents(io.Discard, stream, false) })
 		if took := time.Since(began); !errors.Is(err, errNoData) || took != 150*time.Second+watchTimeout {
 			t.Errorf("got %v after %v, want %v after %v", err, took, errNoData, 150*time.Second+watchTimeout)
 		}

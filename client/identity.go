@@ -1,0 +1,249 @@
+package client
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/follow"
+)
+
+// Package follow decides which cluster the broker uses. This file tells it what the sessions announce, and applies
+// its decision.
+//
+// Invariant: the serving session belongs to the decision's target, and no acquire waits on a session of another
+// identity than the followed one. So no grant of such an identity becomes a ticket.
+
+const (
+	// askInterval is how often sessions are asked for their state while they announce different identities. A frozen
+	// node would otherwise count for as long as its connection stays open.
+	askInterval = time.Second
+	// identityProbeKey is the key of the probe that reveals a leader without the extension.
+	identityProbeKey = "ticketing"
+)
+
+// identified reports whether the identity of s is known, which may be none. Callers hold b.mu, as for all
+// functions below.
+func (s *session) identified() bool { return s.extended || s.negotiated || s.node.noProbe }
+
+// announces reports whether the identity of s serves by the word of its node.
+func (s *session) announces() bool {
+	if s.state != sessionServing && s.state != sessionStandby {
+		return false
+	}
+	if s.extended {
+		return s.announced
+	}
+	return s.identified() && s.leads
+}
+
+// noteIdentity records what an S announces, and returns whether the identity of s has changed. A node without a leader
+// announces nothing, and its session keeps the identity that it had.
+func (s *session) noteIdentity(x *wire.Fields) (changed bool) {
+	id := follow.Identity{Origin: x.Origin, Life: x.Life, Generation: x.Generation}
+	s.announced, s.owesState = x.Serving || !id.IsNone(), false
+	changed = s.announced && id != s.identity
+	if changed {
+		s.identity = id
+	}
+	return changed
+}
+
+// sightings returns what serves.
+func (b *Broker) sightings() (seen []follow.Sighting) {
+	for s := range b.sessions {
+		// At "upgrade finalize", a follower's S may overtake that of its leader, which must not look like another cluster.
+		leader := b.serving
+		aheadOfLeader := leader != nil && leader.identified() && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
+		if s.announces() && !aheadOfLeader {
+			seen = append(seen, follow.Sighting{Identity: s.identity, Addr: s.node.addr, Listed: s.node.configured})
+		}
+	}
+	return seen
+}
+
+// review decides anew after a session has changed, or a time limit of the last decision has passed.
+func (b *Broker) review(now time.Duration) {
+	complete := b.advanceRound(now)
+	before, followed := b.decision, b.following.Followed()
+	decision, news := b.following.Decide(b.sightings(), complete, now)
+	b.decision = decision
+
+	if b.following.Followed() != followed {
+		b.term++
+	}
+	b.logDecision(before, followed, news, now)
+	b.dropUnfollowed(now)
+	b.noteLeader()
+	b.sweepBy(b.nextReview())
+	if decision == before {
+		return
+	}
+
+	if decision.Mixed {
+		b.sweepBy(now) // for askAgain
+	}
+	if decision.Best.Identity != before.Best.Identity && decision.Best.Identity != followed {
+		b.endBackoffs() // the other addresses may have changed too
+	}
+	b.useOtherRoute(now)
+	b.recallBlocked(now)
+	b.unpark(now)
+	b.failParked(now)
+	b.signal()
+}
+
+// nextReview returns when the decision changes without news from a node, or never.
+func (b *Broker) nextReview() time.Duration {
+	switch {
+	case b.decision.Block == follow.Waiting:
+		return b.decision.Until
+	case b.decision.Block == follow.Asking && b.round.endsAt > 0:
+		return b.round.endsAt
+	}
+	return never
+}
+
+// admits reports whether s may serve if it leads. With one address and nothing to compare, any identity will do, so
+// the first request needn't wait for it.
+func (b *Broker) admits(s *session) bool {
+	if !s.identified() {
+		return len(b.cfg.Addrs) == 1 && b.following.Followed().IsNone()
+	}
+	return b.decision.HasTarget && s.identity == b.decision.Target
+}
+
+// follows reports whether s belongs to the followed identity.
+func (b *Broker) follows(s *session) bool { return s.identity == b.following.Followed() }
+
+// isForeign reports whether s is known to belong to another identity than the followed one.
+func (b *Broker) isForeign(s *session) bool { return s.identified() && !b.follows(s) }
+
+// needsFollowed reports whether only the followed identity may answer c. A watch names its token, like a renewal.
+func (c *call) needsFollowed() bool { return c.byOwner() && c.token == 0 }
+
+// sessionFor returns the session that takes c now, or nil.
+func (b *Broker) sessionFor(c *call) *session {
+	if b.decision.Block != follow.Clear && c.needsFollowed() {
+		return nil
+	}
+	return b.serving
+}
+
+// ready reports whether a session takes all requests.
+func (b *Broker) ready() bool { return b.serving != nil && b.decision.Block == follow.Clear }
+
+// dropUnfollowed ends the sessions that have requests which their identity must not answer. They are not retired,
+// because they could then still grant.
+func (b *Broker) dropUnfollowed(now time.Duration) {
+	for s := range b.sessions {
+		// A retiring session without an identity may only be late with the S of "upgrade finalize".
+		hasRequests := s.state == sessionServing || s.state == sessionRetiring && !s.identity.IsNone()
+		if !hasRequests || !b.isForeign(s) {
+			continue
+		}
+		mayGrant := false
+		s.sentAcquires.each(func(c *call) { mayGrant = mayGrant || c.needsFollowed() })
+		if mayGrant || !b.admits(s) {
+			b.end(s, errOtherIdentity, now)
+		}
+	}
+}
+
+// recallBlocked parks the unsent calls that the serving session may no longer take.
+func (b *Broker) recallBlocked(now time.Duration) {
+	if b.serving == nil {
+		return
+	}
+	b.serving.acquires.each(func(c *call) {
+		if b.sessionFor(c) == nil {
+			b.unlink(c)
+			b.dispatch(c, now)
+		}
+	})
+}
+
+// askIdentity makes sure that s, which leads, gets identified. A server without the extension ignores the hello.
+func (s *session) askIdentity() {
+	if !s.identified() && s.probe.key == "" {
+		s.probe.key, s.probe.pause = identityProbeKey, longestProbePause
+		s.wakeWriter()
+	}
+}
+
+// askAgain repeats the hello on s while the nodes disagree. It returns since when s owes the answer, or never.
+func (b *Broker) askAgain(s *session, now time.Duration) (owed time.Duration) {
+	if b.decision.Mixed && s.extended && s.announces() && !s.owesState {
+		if now >= s.askedAt+askInterval {
+			s.askedAt, s.owesState, s.helloDue = now, true, true
+			s.wakeWriter()
+		}
+		b.sweepBy(s.askedAt + askInterval)
+	}
+	if s.owesState {
+		return s.askedAt
+	}
+	return never
+}
+
+// objection returns why the decision blocks acquires although a node serves, and its mark. The mark is nil if it doesn't.
+func (b *Broker) objection(now time.Duration) (text string, mark error) {
+	switch d := b.decision; d.Block {
+	case follow.Conflict:
+		return fmt.Sprintf("%s and %s belong to different clusters (%s and %s); list only the nodes of one cluster",
+			d.Best.Addr, d.Rival.Addr, d.Best.Identity, d.Rival.Identity), follow.ErrMixedList
+	case follow.Waiting:
+		left := time.Duration(seconds(d.Until-now)) * time.Second
+		return fmt.Sprintf("%s; locks of the old one may still be held, so this client waits until only the new one has served for another %s",
+			describeChange(d.Best, b.following.Followed()), left), follow.ErrWaiting
+	}
+	return "", nil
+}
+
+// describeChange says how what a node announces differs from the identity that the client has followed.
+func describeChange(node follow.Sighting, followed follow.Identity) string {
+	what := "belongs to another cluster, or has lost its data"
+	switch id := node.Identity; {
+	case id.IsNone():
+		what = "no longer has an identity, so it is another server or has lost its data"
+	case id.Origin == followed.Origin && id.Generation > followed.Generation:
+		what = "was restored or recovered"
+	case id.Origin == followed.Origin:
+		what = "has an older or another copy of the cluster's data"
+	}
+	return fmt.Sprintf("%s %s (identity %s, before %s)", node.Addr, what, node.Identity, followed)
+}
+
+// logDecision reports what has changed since the decision before, when the broker followed followed.
+func (b *Broker) logDecision(before follow.Decision, followed follow.Identity, news follow.News, now time.Duration) {
+	d := b.decision
+	report := func(text, node, detail string) {
+		b.note(note{Event: Event{Kind: EventIdentity, Node: node, Err: identityChange(detail)}, text: text, level: slog.LevelWarn})
+	}
+	objection, _ := b.objection(now)
+
+	switch news {
+	case follow.Restored:
+		seen := b.sightings()
+		node := seen[slices.IndexFunc(seen, func(o follow.Sighting) bool { return o.Identity == b.following.Followed() })]
+		report("following a restored cluster", node.Addr, describeChange(node, followed)+"; this client uses it from now on")
+	case follow.Sighted:
+		report("waiting before following another cluster", d.Best.Addr, objection)
+	case follow.Switched:
+		report("following another cluster", d.Best.Addr,
+			fmt.Sprintf("%s; only the new one has served for %s, so this client uses it from now on", describeChange(d.Best, followed), follow.Delay))
+	}
+
+	// A client that follows nothing holds nothing, and its first call fails with this text.
+	conflictBegan := d.Block == follow.Conflict && before.Block != follow.Conflict
+	if conflictBegan && !followed.IsNone() {
+		report("the addresses name two clusters", d.Best.Addr, objection)
+	}
+}
+
+// identityChange is the Err of an EventIdentity.
+type identityChange string
+
+func (e identityChange) Error() string { return string(e) }
