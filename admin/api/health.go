@@ -63,6 +63,7 @@ func (a *API) Health() Health {
 
 func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
+	a.addStrangers(&h)
 	a.addLimits(&h, s.Limits)
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	a.addCertificates(&h)

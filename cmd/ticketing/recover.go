@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
@@ -20,13 +22,14 @@ const recoveryEndsRollback = "A recovery raises the feature level to at least 2,
 
 func newRecover(p *program) *cobra.Command {
 	var (
-		file    string
-		grace   gracePeriodFlag
-		peers   string
-		dataDir string
+		file     string
+		grace    gracePeriodFlag
+		peers    string
+		withdraw bool
+		dataDir  string
 	)
 	cmd := &cobra.Command{
-		Use:     "recover (--data-dir DIR | --config FILE [--peers PEERS.json])",
+		Use:     "recover (--data-dir DIR | --config FILE [--peers PEERS.json | --withdraw])",
 		Short:   "Recover a damaged single server, or a cluster that lost its quorum",
 		GroupID: groupCluster,
 		Long: `A single server that reports damaged data: run "ticketing recover --data-dir DIR", then start
@@ -50,24 +53,34 @@ Some granted locks may be lost. For safety, fencing tokens continue far above al
 no locks are granted during a grace period of ` + gracePeriod + `, the longest lease. A cluster omits it
 only if you waive it on every node.
 
-You can safely repeat the command, also after an interruption.
+The command, and then the node's start, first ask the members that PEERS.json leaves out. They
+refuse while those have a leader or can elect one. If those come back after the recovery, they stop
+granting locks, and keep their data.
+
+You can safely repeat the command, also after an interruption. Until the nodes have recovered,
+--withdraw takes it back: run that on each of them, while it is stopped.
 ` + recoveryEndsRollback + `
 
 Exit codes:
 ` + exitCodeLines(adminExitCodes),
 		Example: `  ticketing recover --data-dir /var/lib/ticketing
-  ticketing recover --config ticketing.toml --peers peers.json`,
+  ticketing recover --config ticketing.toml --peers peers.json
+  ticketing recover --config ticketing.toml --withdraw`,
 		Args: exactArgs(),
 	}
 	markAsAdmin(cmd)
 	textVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped server")
 	textVar(cmd.Flags(), &dataDir, "data-dir", "DIR", "data directory of the stopped single server")
 	textVar(cmd.Flags(), &peers, "peers", "FILE", "new list of voters, JSON")
+	cmd.Flags().BoolVar(&withdraw, "withdraw", false, "take back a recovery that has not begun")
 	grace.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		waive, err := grace.waived(cmd)
 		if err != nil {
 			return err
+		}
+		if withdraw && (dataDir != "" || peers != "" || waive) {
+			return usageFault(cmd, errors.New("--withdraw takes only --config"))
 		}
 		if dataDir != "" && peers != "" {
 			return usageFault(cmd, errors.New("--data-dir is for a single server, and --peers for a cluster: set only one"))
@@ -79,6 +92,10 @@ Exit codes:
 		switch {
 		case err != nil:
 			return err
+		case withdraw && !cfg.Clustered():
+			return usageFault(cmd, errors.New("not a cluster: set --config to the configuration of a cluster node"))
+		case withdraw:
+			return withdrawRecovery(p, cfg)
 		case cfg.Clustered() && peers == "":
 			return usageFault(cmd, errors.New("missing --peers: set the file with the new list of voters"))
 		case cfg.Clustered():
@@ -89,7 +106,7 @@ Exit codes:
 		default:
 			return recoverSingle(p, cfg.DataDir, waive)
 		}
-		voters, err := recoverNode(p, cfg, peers, waive)
+		voters, err := recoverNode(cmd.Context(), p, cfg, peers, waive)
 		if err != nil {
 			return recoverFault(cfg, err)
 		}
@@ -151,13 +168,34 @@ func recoverSingle(p *program, dir string, waive bool) error {
 }
 
 // recoverNode writes the new list of voters into the data directory of a stopped node.
-func recoverNode(p *program, cfg config.Config, peers string, waive bool) (voters int, err error) {
-	o := replica.Options{NodeID: cfg.Cluster.NodeID, DataDir: cfg.Cluster.DataDir, Logger: logs.New(p.stderr, config.LogText, slog.LevelWarn)}
-	err = keepingOwner(o.DataDir, func() (err error) {
-		voters, err = replica.Recover(o, peers, waive)
+func recoverNode(ctx context.Context, p *program, cfg config.Config, peers string, waive bool) (voters int, err error) {
+	err = keepingOwner(cfg.Cluster.DataDir, func() (err error) {
+		voters, err = node.Recover(ctx, cfg, peers, waive, logs.New(p.stderr, config.LogText, slog.LevelWarn))
 		return err
 	})
 	return voters, err
+}
+
+// withdrawRecovery removes that list again.
+func withdrawRecovery(p *program, cfg config.Config) error {
+	o := replica.Options{NodeID: cfg.Cluster.NodeID, DataDir: cfg.Cluster.DataDir, Logger: logs.New(p.stderr, config.LogText, slog.LevelWarn)}
+	withdrawn := false
+	err := keepingOwner(o.DataDir, func() (err error) {
+		withdrawn, err = replica.WithdrawRecovery(o)
+		return err
+	})
+	_, refused := errors.AsType[*replica.Refusal](err)
+	switch {
+	case refused:
+		return &fault{exitRefused, err, advice{"Nothing was changed.", "Start the node to finish the recovery. If the old cluster should continue instead, replace this node."}}
+	case errors.Is(err, replica.ErrInUse):
+		return &fault{exitRefused, err, advice{"The node is running. Nothing was changed.", "Stop the node first."}}
+	case err != nil:
+		return &fault{exitError, err, advice{"The recovery was not withdrawn.", "Correct the error and try again."}}
+	case !withdrawn:
+		return printText(p.stdout, "node %q has no recovery waiting. Nothing was changed: a finished recovery can't be withdrawn.", o.NodeID)
+	}
+	return printText(p.stdout, "withdrew the recovery of node %q\nDo the same on all other nodes of the peers file, then start them.", o.NodeID)
 }
 
 // damageAdvice says how to bring back a server whose data is damaged.
@@ -177,6 +215,9 @@ func recoverFault(cfg config.Config, err error) error {
 	switch {
 	case refused:
 		f.exit, f.err, f.means, f.todo = exitRefused, refusal, "Nothing was changed.", "Correct the peers file, or run the command on another node."
+	case errors.Is(err, replica.ErrAlive):
+		f.exit, f.means = exitRefused, "A recovery would make a second cluster, which grants the same locks. Nothing was changed."
+		f.todo = "Start this node as it is, or replace it. To recover nevertheless, first stop the other nodes for good."
 	case errors.Is(err, replica.ErrInUse):
 		f.exit, f.means, f.todo = exitRefused, "The node is running. Nothing was changed.", "Stop the node first. A cluster that has a leader needs no recovery."
 	case errors.Is(err, replica.ErrDamaged):

@@ -26,7 +26,8 @@ type Config struct {
 	Timers replica.Timers // the zero value means replica.DefaultTimers
 	Logger *slog.Logger   // nil disables logging
 
-	quota int // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
+	quota     int  // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
+	wildcards bool // all nodes give the same address for themselves
 }
 
 // Cluster is a cluster in a synctest bubble.

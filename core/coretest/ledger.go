@@ -288,7 +288,10 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 	}
 	l.entries[index].open = maps.Clone(l.open)
 	l.checkQuota(index)
-	l.previous, l.applied = l.applied, at
+	followsClock := len(e.Commands) == 1 && e.Commands[0].Kind == lock.KindClock
+	if !followsClock { // the entry after that was sealed before it
+		l.previous, l.applied = l.applied, at
+	}
 }
 
 // current returns the current grant of a key that has the token, or nil.

@@ -72,7 +72,12 @@ func NewNetwork(seed uint64) *Network {
 // Join returns a new transport for a node. The name is also its address. Join closes an earlier
 // transport with the same name.
 func (n *Network) Join(name string, guard replica.Guard) replica.Transport {
-	t := &transport{net: n, name: name, guard: guard, inbox: make(chan raft.RPC), closed: make(chan struct{})}
+	return n.join(name, name, guard, func() replica.Introduction { return replica.Introduction{} })
+}
+
+// join is Join for a node that has an identity, and gives another address for itself.
+func (n *Network) join(name, claims string, guard replica.Guard, introduce func() replica.Introduction) *transport {
+	t := &transport{net: n, name: name, claims: claims, introduce: introduce, guard: guard, inbox: make(chan raft.RPC), closed: make(chan struct{})}
 	n.mu.Lock()
 	old := n.ends[name]
 	n.ends[name] = t

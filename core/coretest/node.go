@@ -99,10 +99,11 @@ func (n *Node) options() replica.Options {
 	notes := n.Disk.OpenNote()
 	return replica.Options{
 		NodeID: n.Name, Members: *n.founders, Self: n.member(),
-		Timers: n.cluster.config.Timers,
-		Logger: n.cluster.config.Logger.With("node", n.Name),
-		Stores: func() (*replica.Stores, error) { return n.openStores(notes.run) },
-		Notes:  notes,
+		Timers:    n.cluster.config.Timers,
+		Logger:    n.cluster.config.Logger.With("node", n.Name),
+		Stores:    func() (*replica.Stores, error) { return n.openStores(notes.run) },
+		Notes:     notes,
+		WallClock: n.clock.Now,
 		Ask: func(ctx context.Context, m replica.Member) (replica.Status, error) {
 			return n.cluster.status(ctx, n, m)
 		},
@@ -123,7 +124,7 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
-	n.cluster.Network.rules.opened(n.raftAddr(), s.Stable)
+	n.cluster.Network.rules.opened(n.claimedAddr(), s.Stable)
 	return s, nil
 }
 
@@ -134,7 +135,16 @@ func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
 	if r.dead.Load() {
 		return nil, errCrashed
 	}
-	return candidate{r.node.cluster.Network.Join(r.node.raftAddr(), g), r}, nil
+	return candidate{r.node.cluster.Network.join(r.node.raftAddr(), r.node.claimedAddr(), g, r.replica.Introduction), r}, nil
+}
+
+// claimedAddr returns the address that the node gives for itself. One that is not in its own list of members knows
+// only where it listens.
+func (n *Node) claimedAddr() string {
+	if n.cluster.config.wildcards || len(*n.founders) == 0 {
+		return "[::]:5226"
+	}
+	return n.raftAddr()
 }
 
 // candidate is a transport that tells the ledger about elections for a recovery.

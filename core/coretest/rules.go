@@ -31,7 +31,7 @@ type position struct{ index, term uint64 }
 
 type campaign struct {
 	term      uint64
-	candidate string // address
+	candidate string // as raft stores it
 }
 
 type sentSnapshot struct {
@@ -65,7 +65,7 @@ func (r *rules) sent(from string, request any) {
 	defer r.mu.Unlock()
 	switch q := request.(type) {
 	case *raft.RequestVoteRequest:
-		r.campaigns[campaign{q.Term, from}] = true
+		r.campaigns[campaign{q.Term, string(q.Addr)}] = true
 	case *raft.AppendEntriesRequest:
 		if other, ok := r.leaders[q.Term]; ok && other != from {
 			r.violation("%s and %s both lead in term %d", other, from, q.Term)

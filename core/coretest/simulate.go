@@ -55,6 +55,7 @@ func DefaultSimulation(seed uint64) Simulation {
 		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
 		Length:   time.Minute,
 	}
+	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
 		s.Keys, s.quota = 4, []int{0, 0, 5, 4, 3}[seed%5]

@@ -23,12 +23,15 @@ type transport struct {
 	once   sync.Once
 	closed chan struct{}
 
+	claims    string // the address that the node gives for itself
+	introduce func() replica.Introduction
+
 	heartbeats atomic.Pointer[func(raft.RPC)]
 }
 
 func (t *transport) Consumer() <-chan raft.RPC { return t.inbox }
 
-func (t *transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.name) }
+func (t *transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.claims) }
 
 func (t *transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
 
@@ -118,12 +121,13 @@ func (t *transport) exchange(to string, args any, data []byte) raft.RPCResponse 
 	if err != nil {
 		return raft.RPCResponse{Error: err}
 	}
+	sender := t.introduce()
 	m, broken := t.net.mishapOf(to, args), raft.RPCResponse{Error: errReset}
 	if m.kind == lateRequest || m.kind == repeatedRequest {
 		t.net.wg.Go(func() { // even if the sender has crashed by then
 			time.Sleep(m.delay)
 			if end := t.net.end(to); t.net.awaitRunning(to, end.closed) == nil {
-				end.handle(args, data)
+				end.handleFrom(sender, args, data)
 			}
 		})
 	}
@@ -134,7 +138,7 @@ func (t *transport) exchange(to string, args any, data []byte) raft.RPCResponse 
 		time.Sleep(m.delay)
 		return broken
 	}
-	answer := end.handle(args, data)
+	answer := end.handleFrom(sender, args, data)
 	switch m.kind {
 	case lostReply:
 		time.Sleep(m.delay)
@@ -155,6 +159,18 @@ func copyResponse[R any](answer raft.RPCResponse, resp *R) error {
 	}
 	*resp = *answer.Response.(*R)
 	return nil
+}
+
+// handleFrom is handle for the request of another node, which may belong to another cluster.
+func (t *transport) handleFrom(sender replica.Introduction, args any, data []byte) raft.RPCResponse {
+	if t.isClosed() {
+		return raft.RPCResponse{Error: errRefused}
+	}
+	if err := replica.Screen(t.guard, raft.RPC{Command: args}, sender); err != nil {
+		t.net.events.count("refused requests of strangers")
+		return raft.RPCResponse{Error: err}
+	}
+	return t.handle(args, data)
 }
 
 // handle passes a request to this node and returns the answer.

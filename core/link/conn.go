@@ -13,6 +13,8 @@ type Conn struct {
 	link     *Link
 	incoming bool
 
+	introduction []byte // of the other side; set during the handshake
+
 	// Guarded by link.mu. An incoming stream has its kind and peer after the hello.
 	kind    Kind
 	peer    Identity

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -118,16 +119,10 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string
 		return err
 	}
 	h := hello{version: min(version, greeting.version), code: byte(c.kind), want: wantID}
-	if err := l.checkRelease(ctx, h, wantID, addr); err != nil {
-		return err
-	}
 	if self := l.self(); !self.Operator {
 		h.id = self.ID
 	}
-	if err := c.writeHello(h); err != nil {
-		return err
-	}
-	switch _, err := readAnswer(c); {
+	switch err := l.request(ctx, c, h, addr); {
 	case c.kind == Admin && errors.Is(err, ErrRefused):
 		// Versions that don't know admin streams give the same answer.
 		return fmt.Errorf("%w: it may run an older version without console forwarding, may not be ready, or may have too many console connections", err)
@@ -138,6 +133,39 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string
 	c.peer = peer
 	l.mu.Unlock()
 	return nil
+}
+
+// request sends the dialing side's hello, and returns an error unless both sides accept the stream.
+func (l *Link) request(ctx context.Context, c *Conn, h hello, addr string) error {
+	if h.version < screenVersion {
+		return l.requestOfOlder(ctx, c, h, addr)
+	}
+	if _, err := c.Write(l.introduce(appendHello(nil, h), c.kind)); err != nil {
+		return err
+	}
+	_, answerErr := readAnswer(c)
+	if answerErr != nil && !errors.Is(answerErr, ErrForeign) {
+		return answerErr
+	}
+	if err := c.readIntroduction(); err != nil {
+		return err
+	}
+	return cmp.Or(l.checkScreen(c.kind, h.want, c.introduction), answerErr)
+}
+
+// requestOfOlder is request for a version without introductions.
+func (l *Link) requestOfOlder(ctx context.Context, c *Conn, h hello, addr string) error {
+	if err := l.screenOlder(c, h); err != nil {
+		return err
+	}
+	if err := l.checkRelease(ctx, h, h.want, addr); err != nil {
+		return err
+	}
+	if err := c.writeHello(h); err != nil {
+		return err
+	}
+	_, err := readAnswer(c)
+	return err
 }
 
 // clientTLS does the TLS handshake and returns the identity in the other side's certificate.

@@ -8,6 +8,8 @@ var (
 	ErrRemoved = errors.New("this node was removed from the cluster")
 	// ErrWrongNode means that another node uses the dialed address.
 	ErrWrongNode = errors.New("another node is at this address")
+	// ErrForeign means that the Screen of the other side has refused this node.
+	ErrForeign = errors.New("the node belongs to another cluster")
 	// ErrVersion means that the two sides have no protocol version in common.
 	ErrVersion = errors.New("incompatible cluster protocol version")
 	// ErrRefused means that the other side rejected the stream. It does not trust this side's

@@ -12,7 +12,7 @@ const (
 	magic         = "TKLK"
 	helloHeader   = len(magic) + 4
 	maxHello      = helloHeader + 2*MaxID
-	version       = 2 // newest supported version
+	version       = 3 // newest supported version
 	oldestVersion = 1 // oldest supported version
 )
 
@@ -25,6 +25,7 @@ const (
 	answerRemoved
 	answerWrongNode
 	answerVersion
+	answerForeign
 )
 
 // err returns the error that an answer means for the dialing side, or nil for answerOK.
@@ -38,6 +39,8 @@ func (a answer) err() error {
 		return ErrWrongNode
 	case answerVersion:
 		return ErrVersion
+	case answerForeign:
+		return ErrForeign
 	default: // answerRefused, or a reason that only newer versions know
 		return ErrRefused
 	}

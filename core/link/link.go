@@ -89,6 +89,7 @@ type Link struct {
 	ln            net.Listener                                     // nil if the link only dials
 	removed       func(id string) bool                             // set by Start
 	checkVersion1 func(ctx context.Context, id, addr string) error // may be nil
+	screen        Screen                                           // may be nil
 	mismatches    atomic.Uint64
 
 	ctx  context.Context // canceled by Close

@@ -97,8 +97,18 @@ func (l *Link) serverHandshake(c *Conn) error {
 	if err != nil {
 		return err
 	}
+	introduced := h.version >= screenVersion && h.version <= version
+	if introduced {
+		if err := c.readIntroduction(); err != nil {
+			return err
+		}
+	}
 	answer, why := l.decide(c, h, certified)
-	if err := l.answer(c, answer); err != nil {
+	reply := appendHello(nil, l.helloWith(answer))
+	if introduced && (answer == answerOK || answer == answerForeign) {
+		reply = l.introduce(reply, Kind(h.code))
+	}
+	if _, err := c.Write(reply); err != nil {
 		return err
 	}
 	if answer != answerOK {
@@ -138,12 +148,14 @@ func (l *Link) serverTLS(c *Conn) (certified *Identity, err error) {
 }
 
 // answer sends a hello of the listening side.
-func (l *Link) answer(c *Conn, a answer) error {
+func (l *Link) answer(c *Conn, a answer) error { return c.writeHello(l.helloWith(a)) }
+
+func (l *Link) helloWith(a answer) hello {
 	h := hello{version: version, code: byte(a)}
 	if a == answerOK {
 		h.id = l.cfg.NodeID
 	}
-	return c.writeHello(h)
+	return h
 }
 
 // decide returns the answer to a hello, and the reason for the log. It registers the stream if it
@@ -163,6 +175,11 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 		return answerRefused, "unsupported connection type: " + kind.String()
 	case kind.betweenNodes() && peer.Operator:
 		return answerRefused, "only nodes may open " + kind.String() + " connections"
+	}
+	if err := l.checkScreen(kind, peer.ID, c.introduction); err != nil {
+		return answerForeign, err.Error()
+	}
+	switch {
 	case !peer.Operator && l.removed(peer.ID):
 		return answerRemoved, peer.String() + " was removed from the cluster"
 	case h.want != "" && h.want != l.cfg.NodeID:

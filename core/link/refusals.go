@@ -16,6 +16,7 @@ const (
 	reasonRemoved
 	reasonWrongNode
 	reasonVersion
+	reasonForeign
 	reasonNoCertificate
 	reasonNoHello
 	reasonFull
@@ -41,6 +42,8 @@ func reasonOf(err error) reason {
 		return reasonWrongNode
 	case r.answer == answerVersion:
 		return reasonVersion
+	case r.answer == answerForeign:
+		return reasonForeign
 	case r.why == notServed:
 		return reasonNotServed
 	}

@@ -229,7 +229,8 @@ func TestDialerAnswersANewerNodeWithItsOwnVersion(t *testing.T) {
 			c.Write(appendHello(nil, hello{version: version + 1, id: "n2"}))
 			h, _ := readHello(c)
 			spoken <- h
-			c.Write(appendHello(nil, hello{version: version + 1, id: "n2"}))
+			c.Read(make([]byte, 2)) // an empty introduction
+			c.Write(append(appendHello(nil, hello{version: version + 1, id: "n2"}), 0, 0))
 		}()
 		dial(t, n1, Raft, "n2:1", "n2")
 		if h := <-spoken; h.version != version {

@@ -98,6 +98,15 @@ const (
 	lastKind = KindClock
 )
 
+// Grants reports whether a command of this kind can take a token.
+func (k Kind) Grants() bool {
+	switch k {
+	case KindGrant, KindClaim, KindStart, KindShare, KindRun, KindHold:
+		return true
+	}
+	return false
+}
+
 // Command is one operation of an entry.
 type Command struct {
 	Kind   Kind

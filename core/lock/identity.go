@@ -11,9 +11,9 @@ const MaxContinued = 2 * MaxMembers
 // Identity tells a cluster from all others, and from itself before a restore or recovery. The zero value means
 // none, as below IdentityLevel.
 type Identity struct {
-	Origin     uint64 // random; backups keep it
-	Life       uint64 // random; each restore and each recovery by an operator draws a new one
-	Generation uint64 // orders the lives of an origin
+	Origin     uint64 `json:"origin,omitempty"`     // random; backups keep it
+	Life       uint64 `json:"life,omitempty"`       // random; each restore and each recovery by an operator draws a new one
+	Generation uint64 `json:"generation,omitempty"` // orders the lives of an origin
 }
 
 // String returns the form ORIGIN-LIFE-GENERATION, with 16 hex digits for each of the first two.
@@ -31,16 +31,16 @@ type Lineage struct {
 	Identity
 	// Continues has the IDs of the earlier lives and of the data directories whose logs this life continues.
 	// It must not be changed.
-	Continues []uint64
+	Continues []uint64 `json:"continues,omitempty"`
 }
 
-// valid reports whether a lineage is complete, or else zero.
-func (l *Lineage) valid() bool {
+// Valid reports whether a lineage is complete, or else zero.
+func (l *Lineage) Valid() bool {
 	if l.Identity == (Identity{}) {
 		return len(l.Continues) == 0
 	}
 	complete := l.Origin != 0 && l.Life != 0 && l.Generation != 0
-	return complete && len(l.Continues) <= MaxContinued
+	return complete && len(l.Continues) <= MaxContinued && !slices.Contains(l.Continues, 0)
 }
 
 // Identity returns the identity of the state.
@@ -63,7 +63,7 @@ func (m *Machine) beginLife(l *Lineage, out *Outcome) Status {
 }
 
 func appendLineage(dst []byte, l *Lineage) []byte {
-	if !l.valid() {
+	if !l.Valid() {
 		panic("lock: an incomplete identity can't be encoded")
 	}
 	dst = appendUint64(dst, l.Origin)
@@ -81,7 +81,7 @@ func (d *decoder) lineage() (l Lineage) {
 	for range d.byte() {
 		l.Continues = append(l.Continues, d.uint64())
 	}
-	if !l.valid() {
+	if !l.Valid() {
 		d.fail()
 	}
 	return l

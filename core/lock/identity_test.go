@@ -102,3 +102,13 @@ func TestFormatsOfTheIdentityAreStable(t *testing.T) {
 		}
 	}
 }
+
+func TestClockEntryEndsNoGrant(t *testing.T) {
+	m := startedAt(100)
+	grantNext(m, "a")
+	var out Outcome
+	m.Apply(&Entry{Epoch: m.Epoch(), Elapsed: time.Hour, Commands: []Command{{Kind: KindClock, Token: 500}}}, &out)
+	if len(out.Ended)+len(out.Changes) > 0 {
+		t.Errorf("got %+v", out)
+	}
+}

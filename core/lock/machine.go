@@ -78,9 +78,8 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 		}
 	}
 	out.Epoch, out.Now = m.clock.epoch, m.clock.now
-	m.sweep(out)
-	if m.jobs.pauses.any() {
-		m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
+	if !e.onlyClock() {
+		m.endExpired(out)
 	}
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
@@ -91,6 +90,17 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 		m.tokens.seed(e.First)
 		m.staged, m.decoded, out.Now = nil, nil, m.clock.now
 		m.noteOutage(e.First)
+	}
+}
+
+// onlyClock reports whether an entry has nothing but KindClock. It changes only the token counter, so its proposer
+// can ignore the outcome.
+func (e *Entry) onlyClock() bool { return len(e.Commands) == 1 && e.Commands[0].Kind == KindClock }
+
+func (m *Machine) endExpired(out *Outcome) {
+	m.sweep(out)
+	if m.jobs.pauses.any() {
+		m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
 	}
 }
 
@@ -144,9 +154,10 @@ func (m *Machine) findCurrent(first *grant, token uint64, claim Claim, out *Outc
 
 func (m *Machine) apply(c *Command, out *Outcome) Result {
 	m.level = max(m.level, c.Kind.Level())
-	switch c.Kind {
-	case KindGrant, KindClaim, KindStart, KindShare, KindRun, KindHold:
+	if c.Kind.Grants() {
 		return m.grant(c, out)
+	}
+	switch c.Kind {
 	case KindRelease, KindCool, KindFinish, KindInterrupt:
 		return m.release(c)
 	case KindRenew:

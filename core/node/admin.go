@@ -64,6 +64,10 @@ type State struct {
 	ReloadFailed bool
 	// Reason is why the node is out of service. It is empty if it serves, or follows a leader.
 	Reason string
+	// Identity is that of the cluster or durable server, or zero.
+	Identity lock.Identity
+	// Superseded means that the node has stopped for good, because a restore or recovery has replaced its cluster.
+	Superseded bool
 	// Facts are those of the last SetFacts, or nil.
 	Facts *facts.Facts
 	// LostGrants is nil unless clients have recently asked this node for grants that it has lost.
@@ -74,6 +78,9 @@ type State struct {
 func (n *Node) State() State {
 	st := n.state()
 	st.Facts, st.LostGrants = n.facts.Load(), n.lost.recent()
+	if n.cluster != nil {
+		st.Identity = n.cluster.replica.Identity()
+	}
 	return st
 }
 
@@ -92,6 +99,7 @@ func (n *Node) state() State {
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
+		Superseded: st.Successor != nil && role == replica.Stopped,
 	}
 }
 
@@ -109,6 +117,14 @@ func (n *Node) Members() []replica.MemberState {
 		}
 	}
 	return members
+}
+
+// Strangers returns the nodes of other clusters that this node or another member has refused lately.
+func (n *Node) Strangers() []replica.Stranger {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster.replica.Strangers()
 }
 
 // Finalize raises the feature level to that of this program, which ends rollback. A server with its

@@ -61,9 +61,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 		c.cancel()
 		return nil, err
 	}
-	c.peers = control.NewClient(func(ctx context.Context, addr, id string) (net.Conn, error) {
-		return c.link.Dial(ctx, link.Control, addr, id)
-	})
+	c.peers = newPeers(c.link)
 	o := replicaOptions(cfg, c, log, fail)
 	o.Observer, o.EarlierLife = given.Replica, given.EarlierLife
 	c.replica, err = replica.New(o)
@@ -73,6 +71,12 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	}
 	c.control = control.NewServer(c.status, log)
 	return c, nil
+}
+
+func newPeers(l *link.Link) *control.Client {
+	return control.NewClient(func(ctx context.Context, addr, id string) (net.Conn, error) {
+		return l.Dial(ctx, link.Control, addr, id)
+	})
 }
 
 func linkConfig(cfg config.Config, log *slog.Logger) link.Config {
@@ -100,16 +104,21 @@ func replicaOptions(cfg config.Config, c *cluster, log *slog.Logger, fail func(e
 			Heartbeat: one.Heartbeat, Election: one.Election, LeaderLease: one.LeaderLease,
 			SnapshotInterval: one.SnapshotInterval, SnapshotThreshold: uint64(one.SnapshotThreshold),
 		},
-		Link: c.link, Ask: c.peers.Status,
+		Link: c.link, Ask: c.peers.Status, Members: configuredMembers(cfg),
 	}
-	for _, m := range one.Members {
-		member := replica.Member{ID: m.ID, Raft: m.Raft, Client: m.Client, Admin: m.Admin}
-		o.Members = append(o.Members, member)
+	for _, m := range o.Members {
 		if m.ID == one.NodeID {
-			o.Self = member
+			o.Self = m
 		}
 	}
 	return o
+}
+
+func configuredMembers(cfg config.Config) (members []replica.Member) {
+	for _, m := range cfg.Cluster.Members {
+		members = append(members, replica.Member{ID: m.ID, Raft: m.Raft, Client: m.Client, Admin: m.Admin})
+	}
+	return members
 }
 
 // status returns the replica's status, with what only the node knows.

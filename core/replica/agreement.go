@@ -164,7 +164,7 @@ func (g *generation) confirmState() error {
 func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool {
 	var behind []uint64 // its progress in each status that lacked the entry
 	for wait := confirmPause; ctx.Err() == nil; wait *= 2 {
-		switch st, err := g.r.opts.Ask(ctx, m); {
+		switch st, err := g.r.ask(ctx, m); {
 		case err != nil:
 		case st.State == nil:
 			return true

@@ -177,6 +177,7 @@ func TestANewLeaderNeedsAMajorityWithItsNewestState(t *testing.T) {
 					default:
 						return st, errNoRoute
 					}
+					st.Introduction = leader.Introduction()
 					return st, nil
 				})
 				return g.confirmState()

@@ -43,7 +43,7 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 }
 
 // RestoreSnapshot replaces the grants, the time and the token counter of the cluster by
-// those of a snapshot. It raises the counter beyond every token ever granted. After that,
+// those of a snapshot, and begins a new life of its origin. It raises the counter beyond every token ever granted. After that,
 // the cluster grants no locks for GracePeriod, unless waive is true. If necessary, it first
 // raises the feature level like Finalize.
 //
@@ -101,6 +101,9 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		g.progressed()
 	}
 	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: g.r.opts.Timers.operatorRecovery(waive)})
+	if g.r.Identity() != (lock.Identity{}) {
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: g.r.restoredLife(file.Identity())})
+	}
 	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {
 	case err != nil:
 		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)

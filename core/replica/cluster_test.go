@@ -311,7 +311,7 @@ func TestInvalidMemberAddressesAreRejected(t *testing.T) {
 			ask := o.Ask
 			o.Ask = func(ctx context.Context, m Member) (Status, error) {
 				if m.ID == "x" {
-					return Status{Self: Member{ID: "x", Client: client}, Supports: lock.Level}, nil
+					return Status{Self: Member{ID: "x", Client: client}, Supports: lock.Level, Introduction: Introduction{Blank: true}}, nil
 				}
 				return ask(ctx, m)
 			}
@@ -338,7 +338,7 @@ func TestInvalidMemberAddressesAreRejected(t *testing.T) {
 func TestMemberWithAnOldConfigurationIsNotPromoted(t *testing.T) {
 	inMesh(t, 1, func(o *Options) {
 		o.Ask = func(context.Context, Member) (Status, error) {
-			return Status{Role: NonVoter, Supports: lock.Level, Applied: 1000, Voters: []string{"lost"}}, nil
+			return Status{Role: NonVoter, Supports: lock.Level, Applied: 1000, Voters: []string{"lost"}, Introduction: Introduction{Blank: true}}, nil
 		}
 	}, func(t *testing.T, m *mesh) {
 		if err := m.leader(t).AddMember(t.Context(), meshMember("x")); err != nil {

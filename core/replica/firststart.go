@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -73,6 +74,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)
 	}
 
+	if err := r.forgetLineage(); err != nil {
+		return err
+	}
 	r.setStorage(r.storageWithoutState())
 	defer r.setStorage(HasState)
 
@@ -288,7 +292,7 @@ func (r *Replica) askAll(members []Member) []answer {
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(r.ctx, askTimeout)
 			defer cancel()
-			p, err := r.opts.Ask(ctx, m)
+			p, err := r.ask(ctx, m)
 			answers[i] = answer{m, p, err}
 		})
 	}
@@ -298,7 +302,7 @@ func (r *Replica) askAll(members []Member) []answer {
 
 // prepare records durably that all members were ready for the first start.
 func (r *Replica) prepare() error {
-	if err := r.updateNote(func(n *note) { n.Prepared = listDigest(r.opts.Members) }); err != nil {
+	if err := r.updateNote(func(n *note) { n.Prepared, n.Directory = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()) }); err != nil {
 		return err
 	}
 	r.setStorage(Prepared)
@@ -322,7 +326,7 @@ func (r *Replica) storageWithoutState() Storage {
 
 // recordState records durably that this node has state.
 func (r *Replica) recordState() error {
-	return r.updateNote(func(n *note) { n.HadState = true })
+	return r.updateNote(func(n *note) { n.HadState, n.Directory = true, cmp.Or(n.Directory, drawID()) })
 }
 
 func (r *Replica) hadState() bool {

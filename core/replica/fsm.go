@@ -18,8 +18,9 @@ import (
 // read the machine with view.
 type fsm struct {
 	observer Observer
-	broken   func(error) // called if this node can't apply an entry or a snapshot
-	changed  func()      // called when a member's addresses may have changed
+	broken   func(error)              // called if this node can't apply an entry or a snapshot
+	changed  func()                   // called when a member's addresses or the identity may have changed
+	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	hints    *hints
 	progress *atomic.Uint64 // see Replica.progress
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
@@ -30,7 +31,8 @@ type fsm struct {
 	checkpoints checkpoints
 	failed      error // set when an entry could not be applied
 
-	entry lock.Entry // reused for decoding
+	identity lock.Identity // the last one passed to learned
+	entry    lock.Entry    // reused for decoding
 }
 
 func newFSM(o Observer, broken func(error), changed func()) *fsm {
@@ -41,6 +43,29 @@ func newFSM(o Observer, broken func(error), changed func()) *fsm {
 // apply the entry.
 func (f *fsm) Apply(l *raft.Log) any {
 	f.prepareRestore(l)
+	response := f.applyLocked(l)
+	if err := f.passLineage(); err != nil {
+		return err
+	}
+	return response
+}
+
+// passLineage stores the lineage if it has changed. It writes to disk, so it must not lock the machine. It needs no
+// lock, because only this goroutine changes the machine.
+func (f *fsm) passLineage() error {
+	if f.learned == nil || f.machine.Identity() == f.identity {
+		return nil
+	}
+	if err := f.learned(f.machine.Lineage()); err != nil {
+		f.broken(err)
+		return err
+	}
+	f.identity = f.machine.Identity()
+	f.changed()
+	return nil
+}
+
+func (f *fsm) applyLocked(l *raft.Log) any {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	response := f.apply(l)
@@ -145,6 +170,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Unlock()
 	f.changed()
+	_ = f.passLineage() // after an error, the generation ends
 	return nil
 }
 

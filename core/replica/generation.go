@@ -49,6 +49,7 @@ type generation struct {
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start
+	looked     chan struct{} // closed when lookForSuccessor has ended
 	down       chan struct{} // closed when raft has stopped
 
 	configuring sync.Mutex // held while raft's configuration changes
@@ -82,6 +83,7 @@ func (r *Replica) runGeneration() error {
 	g := &generation{
 		r: r, leadership: leadership{changed: make(chan struct{}, 1)},
 		tasks: make(chan func()), stop: make(chan struct{}), ready: make(chan struct{}), down: make(chan struct{}),
+		looked: make(chan struct{}),
 	}
 	go func() {
 		select {
@@ -102,6 +104,7 @@ func (r *Replica) runGeneration() error {
 	if again {
 		r.log.Info("the data directory is open again")
 	}
+	g.wg.Go(g.lookForSuccessor)
 	g.wg.Go(g.lead)
 	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)
@@ -121,8 +124,8 @@ func (r *Replica) runGeneration() error {
 // open opens the stores, waits until this node may join the cluster, and starts raft.
 func (g *generation) open() error {
 	r := g.r
-	if r.currentNote().Diverged {
-		return errDiverged
+	if err := r.currentNote().retirement(); err != nil {
+		return err
 	}
 	stores, err := g.openStores()
 	if err != nil {
@@ -135,6 +138,9 @@ func (g *generation) open() error {
 	r.hints.watch(stores)
 	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
 	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed}
+	if err := r.relearnLineage(log); err != nil {
+		return err
+	}
 	if err := g.firstStart(log, stable); err != nil {
 		return err
 	}
@@ -152,7 +158,7 @@ func (g *generation) open() error {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
 	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
-	g.fsm.hints, g.fsm.progress = &r.hints, &r.progress
+	g.fsm.hints, g.fsm.progress, g.fsm.learned = &r.hints, &r.progress, r.learnLineage
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify

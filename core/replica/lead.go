@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -122,6 +123,11 @@ func (g *generation) whyNotLeader(term uint64) string {
 // committed before, then the entry that starts the epoch. It fails if the leadership
 // has changed since change.
 func (g *generation) begin(change uint64) error {
+	select {
+	case <-g.looked:
+	case <-g.stop:
+		return errStopped
+	}
 	if err := g.barrier(); err != nil {
 		return err
 	}
@@ -176,7 +182,7 @@ func (g *generation) barrier() error {
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
-	e := g.epochEntry(append(g.initialLevel(), g.r.recoverDiscarded()...)...)
+	e := g.epochEntry(slices.Concat(g.initialLevel(), g.r.recoverDiscarded(), g.r.recoveredLife())...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

@@ -17,7 +17,7 @@ func (r *Replica) checkRelease(ctx context.Context, id, addr string) error {
 	if addr != "" {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		_, err := r.opts.Ask(ctx, Member{ID: id, Raft: addr})
+		_, err := r.ask(ctx, Member{ID: id, Raft: addr})
 		return err
 	}
 	var members []Member

@@ -30,7 +30,8 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 		return err
 	}
 	// An earlier status won't do: the member may have been rolled back since.
-	for _, a := range r.askAll(g.otherMembers()) {
+	answers := r.askAll(g.otherMembers())
+	for _, a := range answers {
 		if a.err != nil {
 			return refuse("%q must confirm that it supports feature level %d, but is unreachable: start it, or remove it from the cluster", a.member.ID, level)
 		}
@@ -38,11 +39,31 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 			return err
 		}
 	}
-	if err := r.order(ctx, lock.Command{Kind: lock.KindLevel, Level: level}); err != nil {
+	commands, err := r.levelCommands(level, answers)
+	if err != nil {
 		return err
+	}
+	for _, c := range commands {
+		if err := r.orderAtAnyLevel(ctx, c); err != nil {
+			return err
+		}
 	}
 	r.log.Warn("feature level raised: older versions can no longer open the data", "level", level)
 	return nil
+}
+
+// levelCommands returns the commands that raise the level. members are the statuses of all other members. No cluster
+// reaches lock.IdentityLevel without an identity, so that comes first.
+func (r *Replica) levelCommands(level uint32, members []answer) ([]lock.Command, error) {
+	raise := lock.Command{Kind: lock.KindLevel, Level: level}
+	if level < lock.IdentityLevel || r.Identity() != (lock.Identity{}) {
+		return []lock.Command{raise}, nil
+	}
+	life, err := r.foundingLife(members)
+	if err != nil {
+		return nil, err
+	}
+	return []lock.Command{life, raise}, nil
 }
 
 // checkSupport returns a Refusal if a node would stop at the entries of a level.
@@ -61,20 +82,26 @@ func (r *Replica) checkLevel(needs uint32) error {
 	return nil
 }
 
-// initialLevel returns the command that gives a new cluster the newest level that all its members
+// initialLevel returns the commands that give a new cluster the newest level that all its members
 // support. It returns none if the cluster has served before, or if a member has never answered.
 func (g *generation) initialLevel() []lock.Command {
 	if g.r.Status().Epoch > 0 {
 		return nil
 	}
 	level := g.r.opts.Level
+	var members []answer
 	for _, a := range g.r.askAll(g.otherMembers()) {
 		g.r.recordAnswer(a, 0)
 		p, _ := g.r.lastSeen(a.member.ID) // the first start has asked, too
+		members = append(members, answer{member: a.member, status: p.status})
 		level = min(level, p.status.Supports)
 	}
 	if level <= g.r.level() {
 		return nil
 	}
-	return []lock.Command{{Kind: lock.KindLevel, Level: level}}
+	commands, err := g.r.levelCommands(level, members)
+	if err != nil { // a member has not answered since it prepared
+		return []lock.Command{{Kind: lock.KindLevel, Level: lock.IdentityLevel - 1}}
+	}
+	return commands
 }

@@ -120,8 +120,12 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 	if !known && len(servers) >= lock.MaxMembers {
 		return refuse("the cluster already has the maximum of %d members", len(servers))
 	}
-	// A node may be added before it runs. If it is too old, it then stops and never gets a vote.
-	if a := r.askAll([]Member{who})[0]; a.err == nil {
+	// A node may be added before it runs. If it is too old or a stranger, it then never gets a vote.
+	a := r.askAll([]Member{who})[0]
+	if stranger, refused := errors.AsType[*strangerError](a.err); refused {
+		return refuse("%q %s: add only nodes of this version with an empty data directory", who.ID, stranger.Relation(r.Identity()))
+	}
+	if a.err == nil {
 		if err := checkSupport(who.ID, a.status.Supports, r.level()); err != nil {
 			return err
 		}
@@ -390,6 +394,11 @@ func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
 	if err := r.checkLevel(cmd.Kind.Level()); err != nil {
 		return err
 	}
+	return r.orderAtAnyLevel(ctx, cmd)
+}
+
+// orderAtAnyLevel is order for a command that may raise the level.
+func (r *Replica) orderAtAnyLevel(ctx context.Context, cmd lock.Command) error {
 	type outcome struct {
 		result lock.Result
 		err    error

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/internal/durable"
 )
@@ -38,6 +39,12 @@ type note struct {
 	Removed bool `json:"removed,omitempty"`
 	// Diverged is true when this node's state differed from that of the majority.
 	Diverged bool `json:"diverged,omitempty"`
+	// Directory is a random ID. With it, a member that has missed the beginning of a life proves that it belongs to it.
+	Directory uint64 `json:"directory,omitempty"`
+	// Lineage is that of this node's cluster, or nil before it has one. See life.go.
+	Lineage *lock.Lineage `json:"lineage,omitempty"`
+	// Successor is set when this node has found a later life of its cluster.
+	Successor *Successor `json:"successor,omitempty"`
 	// Plan is the recovery that the next start carries out.
 	Plan *plan `json:"recovery_plan,omitempty"`
 	// Tail is not TailIntact while this node may lack entries that it acknowledged.
@@ -98,6 +105,19 @@ func (n note) check(id string) error {
 		return fmt.Errorf("%w: it belongs to cluster node %q, not to %q", ErrNotData, n.NodeID, id)
 	case n.Removed:
 		return fmt.Errorf("%w: to add it again, use a new ID and an empty data directory", ErrRemoved)
+	}
+	return nil
+}
+
+// retirement returns why this node stays out of service for good, or nil. Only an operator's recovery ends that.
+func (n note) retirement() error {
+	switch {
+	case n.Plan != nil:
+		return nil
+	case n.Diverged:
+		return errDiverged
+	case n.Successor != nil:
+		return n.Successor.err()
 	}
 	return nil
 }

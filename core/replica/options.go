@@ -83,6 +83,8 @@ type Options struct {
 	Observer Observer
 	// Level is the newest feature level that this node supports; 0 is lock.Level.
 	Level uint32
+	// WallClock returns the time that tokens and generations follow; nil for time.Now.
+	WallClock func() time.Time
 
 	segmentSize uint32 // for tests; 0 is store.SegmentSize
 }

@@ -111,9 +111,11 @@ func (g *generation) watchPeers() {
 // which is minApplied for the next round.
 func (g *generation) ask(servers []raft.Server, minApplied uint64) uint64 {
 	applied := g.raft.AppliedIndex()
-	for _, a := range g.r.askAll(others(membersOf(servers), g.r.opts.NodeID)) {
+	answers := g.r.askAll(others(membersOf(servers), g.r.opts.NodeID))
+	for _, a := range answers {
 		g.r.recordAnswer(a, minApplied)
 	}
+	g.yieldToSuccessor(answers)
 	g.compareStates()
 	return applied
 }

@@ -55,6 +55,7 @@ type proposal struct {
 	epoch    uint64
 	data     []byte
 	commands int
+	grants   bool // a command may take a token
 }
 
 // proposing passes entries from the service to the proposing loop. At most one entry is in
@@ -83,6 +84,7 @@ func (r *Replica) Propose(e *lock.Entry) (*lock.Outcome, bool) {
 	// Encode it now: after a change of leadership, the service may reuse the entry's memory
 	// before the proposing loop gets to it.
 	p.next = &proposal{epoch: e.Epoch, data: lock.AppendEntry(make([]byte, 0, entryHeader+len(e.Commands)*commandSize), e), commands: len(e.Commands)}
+	p.next.grants = slices.ContainsFunc(e.Commands, func(c lock.Command) bool { return c.Kind.Grants() })
 	select {
 	case p.kick <- struct{}{}:
 	default:
@@ -117,6 +119,13 @@ func (p *proposing) settle(f *proposal, tell func()) bool {
 	p.inFlight = nil
 	tell()
 	return true
+}
+
+// isInFlight reports whether the service still waits for the outcome of f.
+func (p *proposing) isInFlight(f *proposal) bool {
+	p.outcome.Lock()
+	defer p.outcome.Unlock()
+	return p.inFlight == f
 }
 
 // ifCurrent calls do unless the epoch has ended. So a proposing loop that is late can't
@@ -166,6 +175,10 @@ func (g *generation) propose() {
 // commit proposes an entry, waits for its outcome and passes that to the service. Then it
 // lets the service create the next entry.
 func (g *generation) commit(next *proposal) {
+	proceed := g.followClock(next)
+	if !proceed {
+		return
+	}
 	start := time.Now()
 	p, service := &g.r.proposing, g.r.service
 	out, err := g.apply(next.data, func() { p.settle(next, service.Lost) })
@@ -184,15 +197,23 @@ func (g *generation) commit(next *proposal) {
 			g.gather(next.commands, time.Since(start))
 		}
 	case notProposed(err):
-		if !p.settle(next, service.Refused) {
-			return
-		}
-		g.sleep(refusedPause)
+		g.refuse(next)
+		return
 	default:
 		if !p.settle(next, service.Lost) {
 			return
 		}
 	}
+	p.ifCurrent(next.epoch, service.Next)
+}
+
+// refuse tells the service that an entry was not proposed, and lets it create the next one after a pause.
+func (g *generation) refuse(next *proposal) {
+	p, service := &g.r.proposing, g.r.service
+	if !p.settle(next, service.Refused) {
+		return
+	}
+	g.sleep(refusedPause)
 	p.ifCurrent(next.epoch, service.Next)
 }
 
@@ -292,9 +313,10 @@ func (r *Replica) Len() (n int) {
 	return n
 }
 
-// Summary implements service.Summarizer.
+// Summary implements service.Summarizer. Its identity is right even while the node replays its log.
 func (r *Replica) Summary() (s lock.Summary) {
 	r.view(func(m *lock.Machine) { s = m.Summary() })
+	s.Identity = r.Identity()
 	return s
 }
 

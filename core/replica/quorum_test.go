@@ -152,7 +152,7 @@ func (l lonely) meet(peers ...peer) {
 	}
 	own := l.r.Status()
 	l.script.set(func(id string, _ Status, _ error) (Status, error) {
-		st := Status{Self: Member{ID: id}, Voters: own.Voters, Last: own.Last, LastTerm: own.LastTerm, Supports: lock.Level}
+		st := Status{Self: Member{ID: id}, Voters: own.Voters, Last: own.Last, LastTerm: own.LastTerm, Supports: lock.Level, Introduction: own.Introduction}
 		if byID[id] == nil {
 			return st, errNoRoute
 		}

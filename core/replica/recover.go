@@ -46,6 +46,9 @@ type Survivor struct {
 // Grants may be lost with the other nodes. So the recovery raises the token counter, and the
 // cluster grants no locks for GracePeriod, unless waive is true on all nodes. It also raises the
 // feature level to lock.RecoveryLevel. Recover returns ErrInUse if the node is running.
+//
+// With Options.Ask, it returns ErrAlive while the members that the file omits run as a cluster. The start of the node
+// checks that again.
 func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 	r, err := New(o)
 	if err != nil {
@@ -83,7 +86,51 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 	if len(list) > 0 {
 		last = max(last, list[0].Index)
 	}
-	return len(servers), r.updateNote(func(n *note) { n.Plan, n.Diverged = &plan{servers, waive, last}, false })
+	omitted, err := r.omittedMembers(stores, servers)
+	if err != nil {
+		return 0, err
+	}
+	if err := r.checkGone(omitted, servers); err != nil {
+		return 0, err
+	}
+	return len(servers), r.updateNote(func(n *note) { n.Plan = &plan{servers, waive, last} })
+}
+
+// WithdrawRecovery undoes Recover on a stopped node, and reports whether there was a plan. It returns a Refusal if the
+// recovery has already changed the log, and ErrInUse if the node is running.
+func WithdrawRecovery(o Options) (withdrawn bool, err error) {
+	r, err := New(o)
+	if err != nil {
+		return false, err
+	}
+	defer r.unlock()
+	if r.note.Plan == nil {
+		return false, nil
+	}
+	stores, err := (&generation{r: r, stop: make(chan struct{})}).openStores()
+	if err != nil {
+		return false, err
+	}
+	defer stores.Close()
+	begun := false
+	err = searchBackward(stores.Log, func(last *raft.Log) bool {
+		begun = isRecoveryTerm(last.Term) || isPlaceholder(last)
+		return true
+	})
+	if err != nil {
+		return false, err
+	}
+	if begun {
+		return false, refuse("a recovery has already changed the log of %q", o.NodeID)
+	}
+	return true, r.updateNote(func(n *note) { n.Plan = nil })
+}
+
+// isRecoveryTerm reports whether a recovery, and no leader, has written the entries of a term.
+func isRecoveryTerm(term uint64) bool { return term%termJump == 0 }
+
+func isPlaceholder(entry *raft.Log) bool {
+	return entry.Type == raft.LogConfiguration && isRecoveryTerm(entry.Term+1)
 }
 
 // maxPeersFile is the size limit of a peers file, in bytes.
@@ -157,28 +204,38 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 	if err := rec.readPosition(g.stores.Snapshots); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	if rec.own.Last > rec.plan.Last && rec.own.LastTerm%termJump != 0 { // a leader has written these entries
+	if rec.own.Last > rec.plan.Last && !isRecoveryTerm(rec.own.LastTerm) { // a leader has written these entries
 		r.log.Warn("recovery: dropping the peers file, because an older version has run in a cluster since \"ticketing recover\"")
-		return r.updateNote(func(n *note) { n.Plan = nil })
+		err := r.updateNote(func(n *note) { n.Plan = nil })
+		return cmp.Or(err, r.currentNote().retirement())
 	}
-	r.survivor.Store(&rec.own)
+	omitted, errOmitted := r.omittedMembers(g.stores, rec.Servers)
+	logged, errLogged := lineageInLog(log)
+	if err := errors.Join(errOmitted, errLogged); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
 	defer r.survivor.Store(nil)
 	reminded := time.Now().Add(askGrace - askReminder)
 	for {
-		entries, waiting := rec.decide(r.askAll(others(membersOf(rec.Servers), rec.self)))
-		r.setWaiting(waiting)
-		if waiting == nil {
-			if err := rec.append(entries); err != nil {
-				return fmt.Errorf("recover: %w", err)
-			}
-			r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
-			return r.updateNote(func(n *note) {
-				if n.Plan = nil; len(entries) > 1 { // this recovery also makes up for a torn tail
-					n.mend()
-				}
-			})
+		alive := r.checkGone(omitted, rec.Servers)
+		r.offerSurvivor(&rec.own, alive)
+		answers := r.askAll(others(membersOf(rec.Servers), rec.self))
+		entries, waiting := rec.decide(answers)
+		begins := len(entries) > 1 // else another node has begun, or this one must wait
+		if alive != nil && (begins || waiting != nil) {
+			waiting = fmt.Errorf("%w. %s", alive, withdrawAdvice)
 		}
-		if time.Since(reminded) >= askReminder {
+		r.setWaiting(waiting)
+		switch {
+		case waiting == nil && begins:
+			return r.finishPlan(&rec, entries, r.lifeAfterRecovery(logged.Identity, answers))
+		case waiting == nil:
+			return r.finishPlan(&rec, entries, nil)
+		case time.Since(reminded) < askReminder:
+		case errors.Is(waiting, ErrAlive):
+			reminded = time.Now()
+			r.log.Error("recovery refused", "reason", waiting)
+		default:
 			reminded = time.Now()
 			r.log.Warn("recovery: waiting for all nodes of the peers file", "reason", waiting)
 		}
@@ -188,6 +245,54 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 			return errStopped
 		}
 	}
+}
+
+const withdrawAdvice = `To rejoin it, stop this node, run "ticketing recover --config FILE --withdraw", and start it. ` +
+	"To recover nevertheless, stop the other nodes for good"
+
+// offerSurvivor lets the other listed nodes count on this one, unless the omitted members are alive. Only this node may
+// be able to reach them.
+func (r *Replica) offerSurvivor(own *Survivor, alive error) {
+	if alive != nil {
+		own = nil
+	}
+	r.survivor.Store(own)
+}
+
+// lifeAfterRecovery returns the lineage for this node and the other survivors, or nil if the cluster has no identity.
+// logged is the newest identity in the log, which no survivor may have applied.
+func (r *Replica) lifeAfterRecovery(logged lock.Identity, survivors []answer) *lock.Lineage {
+	newest := logged
+	var directories []uint64
+	for _, a := range append(survivors, answer{status: r.Status()}) {
+		newest = latest(newest, a.status.Introduction.Identity)
+		if s := a.status.Successor; s != nil {
+			newest = latest(newest, s.Identity)
+		}
+		if id := a.status.Introduction.Directory; id != 0 {
+			directories = append(directories, id)
+		}
+	}
+	if newest == (lock.Identity{}) {
+		return nil
+	}
+	return r.nextLife(newest, directories)
+}
+
+// finishPlan appends this node's entries, and then records that it is done. Only the node that begins the recovery has
+// a lineage. The others take it from that node's first request.
+func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.Lineage) error {
+	if err := rec.append(entries); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
+	return r.updateNote(func(n *note) {
+		n.Plan, n.Diverged, n.Successor = nil, false, nil
+		n.Lineage = cmp.Or(lineage, n.Lineage)
+		if len(entries) > 1 { // this recovery also makes up for a torn tail
+			n.mend()
+		}
+	})
 }
 
 // readPosition finds the end of the log. It first deletes the placeholder of an unfinished recovery,
@@ -200,7 +305,7 @@ func (rec *recovery) readPosition(snapshots raft.SnapshotStore) error {
 	if err != nil {
 		return err
 	}
-	if rec.last.Type == raft.LogConfiguration && rec.last.Term%termJump == termJump-1 {
+	if isPlaceholder(&rec.last) {
 		if err := rec.log.DeleteRange(index, index); err != nil {
 			return err
 		}
@@ -229,6 +334,8 @@ func (rec *recovery) decide(answers []answer) ([]*raft.Log, error) {
 			missing = append(missing, fmt.Sprintf("%s: %v", id, a.err))
 		case a.status.Configuration == rec.own.Configuration && slices.Contains(a.status.Voters, id):
 			return rec.placeholder(a.status.LastTerm), nil
+		case a.status.RecoveryRefused:
+			missing = append(missing, id+": "+a.status.Reason)
 		case s == nil || s.Configuration != rec.own.Configuration:
 			missing = append(missing, id+": stop it, and run \"ticketing recover\" there with the same peers file")
 		default:
@@ -256,7 +363,7 @@ func (rec *recovery) decide(answers []answer) ([]*raft.Log, error) {
 // can be elected by the new voters without the recovery.
 func (rec *recovery) entries(term uint64, waive bool) []*raft.Log {
 	command := lock.Command{Kind: lock.KindRecover, Recovery: rec.timers.operatorRecovery(waive)}
-	if rec.last.Index > 0 && rec.last.Term%termJump == 0 { // an interrupted attempt has skipped the tokens
+	if rec.last.Index > 0 && isRecoveryTerm(rec.last.Term) { // an interrupted attempt has skipped the tokens
 		command.Recovery.Jump = lock.TailJump
 	}
 	e := lock.Entry{First: uint64(time.Now().UnixMicro()), Commands: []lock.Command{command}}

@@ -250,7 +250,10 @@ func TestAPlanIsVoidIfTheNodeHasRunSince(t *testing.T) {
 	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 		n := m.others(m.leader(t))[0]
 		without, _ := n.notes.Read()
+		ask := n.opts.Ask
+		n.opts.Ask = nil // as in a partition
 		planRecovery(t, []*meshNode{n}, false, n)
+		n.opts.Ask = ask
 		with, _ := n.notes.Read()
 		noError(t, n.notes.Write(without))
 		m.reboot(t, n)

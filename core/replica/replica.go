@@ -18,14 +18,15 @@ import (
 // Replica is one node's copy of the replicated lock table. It proposes the entries of a
 // Service, and applies what the cluster has committed.
 type Replica struct {
-	opts      Options
-	log       *slog.Logger
-	service   Service
-	proposing proposing
-	serving   atomic.Bool
-	fsm       atomic.Pointer[fsm] // of the current or the last generation; nil before the first
-	lock      *os.File            // locks the data directory; nil with Options.Stores
-	hints     hints
+	opts       Options
+	log        *slog.Logger
+	service    Service
+	proposing  proposing
+	serving    atomic.Bool
+	fsm        atomic.Pointer[fsm] // of the current or the last generation; nil before the first
+	lock       *os.File            // locks the data directory; nil with Options.Stores
+	hints      hints
+	tokenClock tokenClock
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
 
@@ -48,6 +49,7 @@ type Replica struct {
 	note       note
 	storage    Storage
 	peers      map[string]peerState // by ID
+	strangers  map[string]meeting   // by ID
 
 	stop   chan struct{}
 	done   chan struct{}
@@ -63,10 +65,11 @@ func New(o Options) (*Replica, error) {
 		o.asSingle()
 	}
 	r := &Replica{
-		opts: o, log: o.Logger, peers: make(map[string]peerState),
-		proposing: proposing{kick: make(chan struct{}, 1)},
-		changing:  make(chan struct{}, 1),
-		stop:      make(chan struct{}), done: make(chan struct{}),
+		opts: o, log: o.Logger, peers: make(map[string]peerState), strangers: make(map[string]meeting),
+		tokenClock: tokenClock{started: time.Now()},
+		proposing:  proposing{kick: make(chan struct{}, 1)},
+		changing:   make(chan struct{}, 1),
+		stop:       make(chan struct{}), done: make(chan struct{}),
 	}
 	if r.log == nil {
 		r.log = slog.New(slog.DiscardHandler)
@@ -92,6 +95,7 @@ func New(o Options) (*Replica, error) {
 	}
 	if o.Link != nil {
 		o.Link.CheckVersion1(r.checkRelease)
+		o.Link.SetScreen(linkScreen{r})
 	}
 	return r, nil
 }
@@ -154,6 +158,10 @@ func (r *Replica) run() {
 		case errors.Is(err, errDiverged): // the process stays, for status and metrics
 			r.log.Error("node is out of service for good: remove it from the cluster, then add it with a new ID and an empty data directory", "error", err)
 			return
+		case errors.Is(err, errSuperseded):
+			r.log.Error("node is out of service for good, and keeps its data: stop it, and use the restored or recovered cluster", "error", err)
+			r.callSuccessor()
+			return
 		case errors.Is(err, ErrDamaged), errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
 			r.fatal(err)
 			return
@@ -202,12 +210,12 @@ func (r *Replica) current() (*generation, error) {
 
 var errNotStarted = errors.New("this node has not joined the cluster yet")
 
-// Opened reports whether the data directory is open: the node takes part in its cluster, or waits for
-// the other members.
+// Opened reports whether the data directory is open: the node takes part in its cluster, waits for
+// the other members, or was superseded.
 func (r *Replica) Opened() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.generation != nil || r.waiting != nil
+	return r.generation != nil || r.waiting != nil || errors.Is(r.outage, errSuperseded)
 }
 
 // Close stops the replica. It returns ctx's error if ctx ends first. To transfer the

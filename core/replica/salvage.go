@@ -127,6 +127,9 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	}
 	return r.updateNote(func(n *note) {
 		n.Salvaging = false
+		if level.Level >= lock.IdentityLevel {
+			n.Lineage = r.nextLife(latest(m.Identity(), n.lineage().Identity), nil)
+		}
 		n.mend()
 	})
 }

@@ -21,6 +21,7 @@ func TestASlowCommitEndsTheEpoch(t *testing.T) {
 			o.Transport = func(g Guard) (Transport, error) { t, err := open(g); return starved{t, &slow}, err }
 		}, func(t *testing.T, m *mesh) {
 			leader := m.leader(t)
+			m.commitGrant(t, "first") // so that the next grant needs no entry for the clock
 			g, epoch := leader.running(t), leader.Status().Epoch
 			var progress atomic.Uint64
 			s.set(func(_ string, st Status, err error) (Status, error) {

@@ -67,6 +67,11 @@ type Status struct {
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
 	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
 
+	Introduction    Introduction `json:"introduction,omitzero"`
+	Strangers       []Stranger   `json:"strangers,omitempty"`        // that it has refused lately
+	Successor       *Successor   `json:"successor,omitempty"`        // for which it has stopped
+	RecoveryRefused bool         `json:"recovery_refused,omitempty"` // it has a plan, but the omitted members are alive
+
 	// For the first start of other nodes. Versions before 0.4.0 send none of them.
 	VoterAddresses []Member `json:"voter_addresses,omitempty"` // the IDs and raft addresses of Voters
 	Delayed        bool     `json:"delayed,omitempty"`         // it is empty, and waits for the grace period
@@ -83,12 +88,14 @@ func (r *Replica) Status() Status {
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
 	st.Tail, st.LongTail, st.Lossless = r.note.Tail, r.note.LongTail, r.note.Lossless
 	st.Progress = r.progress.Load()
+	st.Introduction, st.Successor = r.note.introduction(), r.note.Successor
 	if r.note.Removed {
 		st.Role = Removed
 	}
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
 	st.Skipped, st.LeasesEnded = r.hints.granted.value.Load(), r.leasesEnded.Load()
+	st.Strangers = r.ownStrangers()
 	if f := r.fsm.Load(); f != nil {
 		*st.State = f.checkpoint()
 	}
@@ -106,7 +113,10 @@ func (r *Replica) Status() Status {
 		} else if waiting != nil {
 			st.Reason = "cluster not started yet: " + waiting.Error()
 		}
-		if waiting != nil && st.Survivor != nil {
+		st.RecoveryRefused = errors.Is(waiting, ErrAlive)
+		if st.RecoveryRefused {
+			st.Reason = "recovery refused: " + waiting.Error()
+		} else if waiting != nil && st.Survivor != nil {
 			st.Reason = "the recovery needs all nodes of the peers file: " + waiting.Error()
 		} else if why != nil {
 			st.Reason = why.Error()

@@ -21,9 +21,9 @@ const (
 	rpcTimeout = 5 * time.Second
 	// pooledStreams is how many idle streams to a node are kept open.
 	pooledStreams = 3
-	// maxPeers is how many different nodes may send requests in one generation: all members,
+	// maxPeers is how many different senders one generation may have: all members in each of their lives,
 	// and some former ones.
-	maxPeers = 64
+	maxPeers = 128
 )
 
 // Guard connects a transport to its node.
@@ -60,7 +60,7 @@ type transport struct {
 	wg                     sync.WaitGroup
 
 	mu       sync.Mutex
-	incoming map[string]*incoming // by node ID
+	incoming map[sender]*incoming
 }
 
 // newTransport returns a transport over a link. The previous one must be closed.
@@ -69,7 +69,7 @@ func newTransport(l *link.Link, self string, guard Guard, logger *raftLogger) *t
 	t := &transport{
 		link: l, guard: guard, logger: logger, self: raft.ServerAddress(self),
 		rpcs: make(chan raft.RPC), listener: l.Raft(), stop: make(chan struct{}),
-		incoming: make(map[string]*incoming),
+		incoming: make(map[sender]*incoming),
 	}
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger: logger, Stream: dialer{t}, MaxPool: pooledStreams, Timeout: rpcTimeout,
@@ -183,24 +183,28 @@ func (t *transport) accept() {
 			return // the listener was closed: it has no other errors
 		}
 		c := nc.(*link.Conn)
-		if in := t.incomingOf(c.Peer().ID); in == nil || !in.deliver(c) {
+		if in := t.incomingOf(sender{c.Peer().ID, string(c.Introduction())}); in == nil || !in.deliver(c) {
 			nc.Close()
 		}
 	}
 }
 
-// incoming reads the streams of one other node.
+// sender is another node, as it has introduced itself. Two nodes of different clusters can have one ID.
+type sender struct{ id, introduction string }
+
+// incoming reads the streams of one sender.
 type incoming struct {
-	id    string
-	conns chan net.Conn
-	stop  chan struct{}
-	trans *raft.NetworkTransport
+	id           string
+	introduction Introduction
+	conns        chan net.Conn
+	stop         chan struct{}
+	trans        *raft.NetworkTransport
 }
 
-func (t *transport) incomingOf(id string) *incoming {
+func (t *transport) incomingOf(from sender) *incoming {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if in := t.incoming[id]; in != nil {
+	if in := t.incoming[from]; in != nil {
 		return in
 	}
 	select {
@@ -208,16 +212,17 @@ func (t *transport) incomingOf(id string) *incoming {
 		return nil
 	default:
 	}
-	if len(t.incoming) >= maxPeers {
+	introduction, err := decodeIntroduction([]byte(from.introduction))
+	if err != nil || len(t.incoming) >= maxPeers {
 		return nil
 	}
-	in := &incoming{id: id, conns: make(chan net.Conn), stop: make(chan struct{})}
+	in := &incoming{id: from.id, introduction: introduction, conns: make(chan net.Conn), stop: make(chan struct{})}
 	in.trans = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger: t.logger, Stream: receiver{in, t}, MaxPool: 1, Timeout: rpcTimeout,
 	})
 	// Heartbeats must not wait behind other requests of the node. After rpcTimeout, the node sends another.
 	in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.pass(in, rpc, time.After(rpcTimeout)) })
-	t.incoming[id] = in
+	t.incoming[from] = in
 	t.wg.Go(func() { t.forward(in) })
 	return in
 }
@@ -263,6 +268,9 @@ func (t *transport) pass(in *incoming, rpc raft.RPC, expired <-chan time.Time) {
 func (t *transport) check(in *incoming, rpc raft.RPC) error {
 	if !in.matchesPeer(rpc) {
 		return fmt.Errorf("%w: %s", errForged, in.id)
+	}
+	if err := Screen(t.guard, rpc, in.introduction); err != nil {
+		return err
 	}
 	switch rpc.Command.(type) {
 	case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest, *raft.TimeoutNowRequest:

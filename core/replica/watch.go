@@ -94,7 +94,7 @@ func (g *generation) progressOf(ctx context.Context, m Member) (uint64, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	st, err := g.r.opts.Ask(ctx, m)
+	st, err := g.r.ask(ctx, m)
 	return st.progress(), err
 }
 

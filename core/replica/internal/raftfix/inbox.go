@@ -24,12 +24,12 @@ func (r *Raft) receive() {
 			case *raft.TimeoutNowRequest:
 				r.passTimeoutNow(rpc)
 			case *raft.RequestPreVoteRequest:
-				q := *request
-				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), &q
+				q := r.preVoteByID(*request)
+				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), q
 				r.pass(rpc)
 			case *raft.RequestVoteRequest:
-				q := *request
-				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), &q
+				q := r.voteByID(*request)
+				q.RPCHeader, rpc.Command = r.vouch(q.RPCHeader, position{q.LastLogIndex, q.LastLogTerm}), q
 				r.pass(rpc)
 			default:
 				r.pass(rpc)

@@ -1,5 +1,5 @@
 // Package raftfix works around the bugs of hashicorp/raft 1.8.0 from outside the library. New wraps the
-// stores, the transport and the state machine. Nothing changes on disk or on the wire.
+// stores, the transport and the state machine. No format changes, on disk or on the wire.
 //
 // This file, inbox.go and transport.go connect the parts. Every other file describes one bug, names its
 // upstream issue if we know of one, and has a test that fails without it. When you upgrade the library,

@@ -28,6 +28,7 @@ func (t transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *r
 		return raft.ErrLeadershipLost
 	}
 	limitCommit(args)
+	args.RPCHeader = t.r.dialable(args.RPCHeader)
 	err := t.Transport.AppendEntries(id, a, args, resp)
 	if err == nil && resp.Success && !IsHeartbeat(args) {
 		t.r.transfer.acknowledge(id, lastOf(args).index, args.Term)

@@ -1,0 +1,41 @@
+package api
+
+import (
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+// KindStranger is the Notice.Kind of the warning about a node that belongs to another cluster, or to another life of this one.
+const KindStranger = "stranger"
+
+// supersededHint is for a node that has stopped because of a later life of its cluster.
+const supersededHint = "Stop this node, and use the restored or recovered cluster. If that was a mistake, stop the other cluster, " +
+	`and run "ticketing recover" on the nodes of this one. They have kept their data.`
+
+// addStrangers adds what this node knows about other clusters, and other lives of its own.
+func (a *API) addStrangers(h *Health) {
+	st := a.Node.State()
+	if st.Superseded { // its view of the members is outdated, and would blame them
+		h.State, h.Problems = StateUnavailable, []Notice{{Kind: KindStranger, Message: st.Reason, Hint: supersededHint}}
+		return
+	}
+	if n, ok := a.Node.(interface{ Strangers() []replica.Stranger }); ok {
+		h.Warnings = append(h.Warnings, strangerWarnings(st.Identity, n.Strangers())...)
+	}
+}
+
+// strangerWarnings returns a warning for each node that the cluster with this identity refuses. It is no problem of the
+// health, because the stranger can do no harm. If it has a member's address, that member is unreachable too.
+func strangerWarnings(own lock.Identity, strangers []replica.Stranger) (warnings []Notice) {
+	for _, s := range strangers {
+		hint := "Stop that node: clients that reach it may get locks there. To use its machine here, add it with a new ID and an empty data directory."
+		switch {
+		case s.Identity.Supersedes(own):
+			hint = "Find out which of the two clusters the clients should use, and stop the other one."
+		case own == lock.Identity{}:
+			hint = "If that node's cluster has replaced this one, stop this node. Otherwise stop that one."
+		}
+		warnings = append(warnings, Notice{Kind: KindStranger, Message: "node " + s.ID + " is refused: it " + s.Relation(own), Hint: hint})
+	}
+	return warnings
+}

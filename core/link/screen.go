@@ -1,0 +1,79 @@
+package link
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+)
+
+const (
+	// screenVersion is the first version whose hellos are followed by an introduction: its length (2) and its bytes.
+	// That of the listening side follows only answerOK and answerForeign, and not the greeting.
+	screenVersion = 3
+	// MaxIntroduction is the maximum length of an introduction in bytes.
+	MaxIntroduction = 4 << 10
+)
+
+// Screen keeps out the nodes of other clusters that have the same CA. Its methods must not block.
+type Screen interface {
+	// Introduce returns what this node tells the other side of a new stream, at most MaxIntroduction bytes.
+	Introduce() []byte
+	// Admit returns an error unless a node belongs to this node's cluster. An older version has no introduction.
+	Admit(id string, introduction []byte) error
+}
+
+// SetScreen makes both sides of each stream between nodes check the other. That comes before the check for a removed
+// node, so another cluster can't remove this one. Call SetScreen before Start and Dial.
+func (l *Link) SetScreen(s Screen) { l.screen = s }
+
+// Introduction returns what the other node has told about itself in the handshake.
+func (c *Conn) Introduction() []byte { return c.introduction }
+
+func (l *Link) screens(kind Kind) bool { return l.screen != nil && kind.betweenNodes() }
+
+// checkScreen returns the error of the Screen for the other side of a stream.
+func (l *Link) checkScreen(kind Kind, id string, introduction []byte) error {
+	if !l.screens(kind) {
+		return nil
+	}
+	return l.screen.Admit(id, introduction)
+}
+
+// introduce appends this node's introduction to a hello.
+func (l *Link) introduce(dst []byte, kind Kind) []byte {
+	var introduction []byte
+	if l.screens(kind) {
+		introduction = l.screen.Introduce()
+	}
+	dst = binary.BigEndian.AppendUint16(dst, uint16(len(introduction)))
+	return append(dst, introduction...)
+}
+
+func (c *Conn) readIntroduction() error {
+	var head [2]byte
+	if _, err := io.ReadFull(c, head[:]); err != nil {
+		return fmt.Errorf("read cluster handshake: %w", err)
+	}
+	length := binary.BigEndian.Uint16(head[:])
+	if length > MaxIntroduction {
+		return fmt.Errorf("%w: an introduction of %d bytes exceeds the limit of %d", errNoHello, length, MaxIntroduction)
+	}
+	c.introduction = make([]byte, length)
+	if _, err := io.ReadFull(c, c.introduction); err != nil {
+		return fmt.Errorf("read cluster handshake: %w", err)
+	}
+	return nil
+}
+
+// screenOlder checks a listening node that has no introductions.
+//
+// It sends a refused node a hello of a version that it doesn't support. If that node has lost its data, it then knows
+// that a cluster is calling, and starts no second one. A connection that only closes would look like a port scan.
+func (l *Link) screenOlder(c *Conn, h hello) error {
+	err := l.checkScreen(c.kind, h.want, nil)
+	if err != nil {
+		h.version = screenVersion
+		_ = c.writeHello(h) // the stream ends anyway
+	}
+	return err
+}

@@ -1,0 +1,161 @@
+package replica
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// This file gives a cluster its identity, and each node a copy. screen.go compares the copies.
+//
+// Invariant: the lineage in a node's note is that of a committed entry or of an operator's recovery, and its generation
+// only rises. It is at least as new as the node's state. It can be newer: a node needs it before raft runs, and a
+// recovery draws it before there is a leader. So a new leader first commits the lineage in its note.
+
+// drawID returns a random number other than 0.
+func drawID() uint64 {
+	var b [8]byte
+	rand.Read(b[:])
+	return max(1, binary.BigEndian.Uint64(b[:]))
+}
+
+// firstLife returns the lineage of a new origin, whose members have these data directories.
+func firstLife(directories []uint64) *lock.Lineage {
+	return &lock.Lineage{Identity: lock.Identity{Origin: drawID(), Life: drawID(), Generation: 1}, Continues: directories}
+}
+
+// nextLife returns the lineage after a restore or recovery. Two of them can start from the same state, and then only
+// the clock can order them.
+func (r *Replica) nextLife(after lock.Identity, continues []uint64) *lock.Lineage {
+	clock := uint64(max(0, r.wallClock().UnixMilli()))
+	return &lock.Lineage{
+		Identity:  lock.Identity{Origin: cmp.Or(after.Origin, drawID()), Life: drawID(), Generation: max(after.Generation+1, clock)},
+		Continues: continues[max(0, len(continues)-lock.MaxContinued):],
+	}
+}
+
+// restoredLife returns the lineage with which this cluster continues a backup. A member that misses the entry still has
+// this cluster's present life, or none.
+func (r *Replica) restoredLife(backup lock.Identity) *lock.Lineage {
+	own := r.currentNote().lineage()
+	after := lock.Identity{Origin: cmp.Or(backup.Origin, own.Origin), Generation: max(backup.Generation, own.Generation)}
+	return r.nextLife(after, append(slices.Clone(own.Continues), own.Life))
+}
+
+// latest returns the identity with the highest generation.
+func latest(identities ...lock.Identity) lock.Identity {
+	return slices.MaxFunc(identities, func(a, b lock.Identity) int { return cmp.Compare(a.Generation, b.Generation) })
+}
+
+func (n note) lineage() lock.Lineage {
+	if n.Lineage == nil {
+		return lock.Lineage{}
+	}
+	return *n.Lineage
+}
+
+// Identity returns the identity of this node's cluster. It is zero before the cluster has one.
+func (r *Replica) Identity() lock.Identity { return r.currentNote().lineage().Identity }
+
+// learnLineage records the lineage of the node's state, if it is newer than that in the note.
+func (r *Replica) learnLineage(l lock.Lineage) error {
+	if l.Generation <= r.Identity().Generation {
+		return nil
+	}
+	return r.updateNote(func(n *note) {
+		if l.Generation > n.lineage().Generation {
+			n.Lineage = &l
+		}
+	})
+}
+
+// forgetLineage makes a node blank again that has stored nothing of the cluster that called it.
+func (r *Replica) forgetLineage() error {
+	if r.currentNote().Lineage == nil {
+		return nil
+	}
+	return r.updateNote(func(n *note) { n.Lineage = nil })
+}
+
+// foundingLife returns the command that gives a cluster its first identity. members are the statuses of all other
+// members. It returns a Refusal if one of them could not prove later that it belongs to the cluster.
+func (r *Replica) foundingLife(members []answer) (lock.Command, error) {
+	self := answer{member: r.Self(), status: Status{Introduction: r.Introduction()}}
+	var directories []uint64
+	for _, a := range append(members, self) {
+		if a.status.Introduction.Directory == 0 {
+			return lock.Command{}, refuse("%q has not joined the cluster yet: wait for it, or remove it", a.member.ID)
+		}
+		directories = append(directories, a.status.Introduction.Directory)
+	}
+	return lock.Command{Kind: lock.KindLife, Lineage: firstLife(directories)}, nil
+}
+
+// recoveredLife returns the command that commits the lineage of a recovery, if the state lacks it.
+func (r *Replica) recoveredLife() (commands []lock.Command) {
+	own := r.currentNote().lineage()
+	r.view(func(m *lock.Machine) {
+		if own.Generation > m.Identity().Generation {
+			commands = []lock.Command{{Kind: lock.KindLife, Lineage: &own}}
+		}
+	})
+	return commands
+}
+
+// relearnLineage takes the lineage from the log if the note was lost. Otherwise the other members would refuse this
+// node. Raft's start finds a lineage that is only in the snapshot.
+func (r *Replica) relearnLineage(log raft.LogStore) error {
+	n, level := r.currentNote(), r.hints.level.value.Load()
+	noteIsNew := n.Directory == 0 && n.Lineage == nil
+	if !noteIsNew || level == nil || *level < lock.IdentityLevel {
+		return nil
+	}
+	l, err := lineageInLog(log)
+	if err != nil {
+		return err
+	}
+	return r.learnLineage(l)
+}
+
+// lineageInLog returns the newest lineage in a log, which may not be committed. It is zero if there is none.
+func lineageInLog(log raft.LogStore) (l lock.Lineage, err error) {
+	err = searchBackward(log, func(entry *raft.Log) bool {
+		var e lock.Entry
+		if entry.Type != raft.LogCommand || lock.DecodeEntry(entry.Data, &e) != nil {
+			return false
+		}
+		for _, c := range e.Commands {
+			if c.Kind == lock.KindLife {
+				l = *c.Lineage
+			}
+		}
+		return l.Generation > 0
+	})
+	return l, err
+}
+
+// searchBackward calls found with the entries of a log, the newest first, until it returns true.
+func searchBackward(log raft.LogStore, found func(*raft.Log) bool) error {
+	first, errFirst := log.FirstIndex()
+	last, errLast := log.LastIndex()
+	if err := errors.Join(errFirst, errLast); err != nil {
+		return err
+	}
+	for index := last; index >= max(first, 1); index-- {
+		var entry raft.Log
+		if err := log.GetLog(index, &entry); err != nil {
+			return fmt.Errorf("read entry %d: %w", index, err)
+		}
+		if found(&entry) {
+			break
+		}
+	}
+	return nil
+}
