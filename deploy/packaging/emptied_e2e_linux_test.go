@@ -37,7 +37,8 @@ func TestInstalledNodeNeedsItsMountAndWaitsAfterLosingItsData(t *testing.T) {
 	const install = "ticketing generate installer /srv/locks a --no-program | sh"
 	m := boot(t, "mounted", "10.78.0.32")
 	tool(t, "cp", built(t, "-linux-"+runtime.GOARCH), m.root+"/usr/local/bin/ticketing")
-	m.run(`cd /srv; mkdir disk mount; echo '/srv/disk /srv/mount none bind,nofail' >> /etc/fstab
+	m.run(`ln -s /usr/local/bin/ticketing /usr/bin/ # for the PATH of these commands
+		cd /srv; mkdir disk mount; echo '/srv/disk /srv/mount none bind,nofail' >> /etc/fstab
 		systemctl daemon-reload; systemctl start srv-mount.mount
 		ticketing generate init locks --host 10.78.0.32 --target systemd
 		sed -i '/^ *data_dir/d; /^hosts/a data_dir = "/srv/mount"' locks/cluster.toml; ticketing generate render locks`)
