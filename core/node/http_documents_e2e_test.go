@@ -59,7 +59,7 @@ func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	c.flags[0]["http-listen"] = "127.0.0.1:0"
 	c.startAll()
 	n := c.nodes[0]
-	env := append([]string{"SCHEMATHESIS_HOOKS=durations", "PYTHONPATH=" + filepath.Dir(write(t, t.TempDir(), "durations.py", []byte(durationsHook)))}, noProxy...)
+	env := append([]string{"SCHEMATHESIS_HOOKS=generator", "PYTHONPATH=" + filepath.Dir(write(t, t.TempDir(), "generator.py", []byte(generatorHooks)))}, noProxy...)
 	// The schema can't say that lengths are in bytes, or which fields need each other. So valid data may be rejected.
 	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", filepath.Join(root, "docs/openapi.yaml"),
 		"--url", fmt.Sprint("http://", n.HTTPAddr()), "--seed", "1", "--max-examples", "15", "--generation-database", "none",
@@ -70,9 +70,19 @@ func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	}
 }
 
-// durationsHook makes schemathesis send valid durations, and only short ones.
-const durationsHook = `import schemathesis
+// generatorHooks make schemathesis send valid durations, and only short ones. They leave out a valid identity,
+// because a random one rightly gets a 503, which schemathesis takes for a crash.
+const generatorHooks = `import re
+
+import schemathesis
 from hypothesis import strategies
 
 schemathesis.openapi.format("ticketing-duration", strategies.sampled_from(["1ms", "0.002s", "5 ms"]))
+
+
+@schemathesis.hook
+def before_call(context: schemathesis.HookContext, case: schemathesis.Case, kwargs: dict[str, object]) -> None:
+    identity = str((case.headers or {}).get("Ticketing-Identity"))
+    if re.fullmatch("[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}", identity):
+        del case.headers["Ticketing-Identity"]
 `
