@@ -50,3 +50,11 @@ func TestHashKeysWithholdsTheProblemsOfAnOlderServerOnlyIfTheyMayNameKeys(t *tes
 		}
 	}
 }
+
+func TestHashKeysHidesTheKeyOfAnAdvisory(t *testing.T) {
+	lost := api.Notice{Message: `lost grants: "order"`, WithoutKeys: &api.Notice{Message: "lost grants"}}
+	text := withHashedKeys(t, &api.Overview{Health: api.Health{Advisories: []api.Notice{lost}}})
+	if strings.Contains(text, "order") || !strings.Contains(text, "lost grants") {
+		t.Errorf("got %s", text)
+	}
+}
