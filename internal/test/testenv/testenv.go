@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -90,11 +91,23 @@ func cache(t testing.TB) string {
 	return dir
 }
 
+// program has the result of Program. Even an unchanged one takes Go a second, for which parallel tests would queue.
+var program struct {
+	sync.Mutex
+	path string
+}
+
 // Program returns the path of the program ticketing. Go links it only if its source has changed.
 func Program(t testing.TB) string {
 	t.Helper()
+	program.Lock()
+	defer program.Unlock()
+	if program.path != "" {
+		return program.path
+	}
 	path := filepath.Join(cache(t), "ticketing")
 	Run(t, Root(t), nil, need.Tool(t, "flock"), path+".lock", "go", "build", "-buildvcs=false", "-o", path, "./cmd/ticketing")
+	program.path = path
 	return path
 }
 
