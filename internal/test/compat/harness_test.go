@@ -21,6 +21,7 @@ var releases = []string{released.First, released.Second, released.Third, release
 var frozen = map[string]string{
 
 	root + "/clients/rust/tests/api_35354a9.rs": "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
+	root + "/clients/rust/tests/api_6972cd6.rs": "79af45ada59367c641eb14860336ee906ad1d387a5cb06f4f2f17fe4076aeb92",
 	root + "/clients/rust/tests/api_9031919.rs": "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
 
 	"../released/testdata/6972cd6/Client.java": "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
