@@ -77,7 +77,7 @@ func Start(t testing.TB, o Options) *Cluster {
 // New returns a cluster whose nodes have their files, but are not started.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
-	dir := t.TempDir()
+	dir := shortTempDir(t)
 	c := &Cluster{
 		t: t, Program: testenv.Program(t),
 		TokenFile: filepath.Join(dir, "clients", Client, "token"), AdminTokenFile: filepath.Join(dir, "admins/ops/admin-token"),
@@ -133,6 +133,16 @@ func New(t testing.TB, o Options) *Cluster {
 	transport := &http.Transport{DialContext: c.hub.dial, TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}
 	c.web = &http.Client{Timeout: lookLimit, Transport: transport}
 	return c
+}
+
+// shortTempDir is t.TempDir without the test's name, which can make the path of a node's local socket too long.
+func shortTempDir(t testing.TB) string {
+	dir, err := os.MkdirTemp("", "cluster")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
 }
 
 // place returns the addresses of a node, and its host.
