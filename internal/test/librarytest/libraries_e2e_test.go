@@ -31,6 +31,7 @@ func TestJavaLibrary(t *testing.T) {
 	secure := serve(t, certificates, "--tls-cert=server.pem", "--tls-key=server-key.pem", "--tls-client-ca=clients.pem")
 	env := append(clientEnv, "TEST_URL=http://"+s.HTTP, "TEST_ADDR="+s.Listen, "TEST_CONSOLE="+s.Console)
 	env = append(env, "TEST_TLS_ADDR="+secure.HTTP, "TEST_TLS_DIR="+certificates, "TEST_ADMIN_TOKEN="+strings.TrimSpace(admin))
+	env = append(env, "TEST_PROGRAM="+ticketing)
 	target := testenv.Maven(t, env, "checkstyle:check", "package")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {
