@@ -26,8 +26,9 @@ type Config struct {
 	Timers replica.Timers // the zero value means replica.DefaultTimers
 	Logger *slog.Logger   // nil disables logging
 
-	quota     int  // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
-	wildcards bool // all nodes give the same address for themselves
+	quota      int  // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
+	clockSteps bool // the wall clocks of the nodes step during the faults
+	wildcards  bool // all nodes give the same address for themselves
 }
 
 // Cluster is a cluster in a synctest bubble.
@@ -40,6 +41,7 @@ type Cluster struct {
 	wg          sync.WaitGroup
 	periods     atomic.Int64 // number of serving periods so far
 	hidden      atomic.Bool  // clients can't connect
+	hasServed   atomic.Bool  // empty nodes find a sign of an earlier life
 	crashPoints atomic.Pointer[crashPoints]
 	exited      func(*Node, error) // called when a process has ended by itself; may be nil
 
@@ -94,6 +96,13 @@ func (c *Cluster) rebuild() {
 	for _, n := range c.found() {
 		n.Start()
 	}
+}
+
+func (c *Cluster) signOfEarlierLife() string {
+	if c.hasServed.Load() {
+		return "this machine has served before"
+	}
+	return ""
 }
 
 func (c *Cluster) nextName() string { return fmt.Sprintf("n%d", len(c.Nodes())+1) }
@@ -326,7 +335,7 @@ var errDown = errors.New("the node is not running")
 // status returns the status of a member, over the simulated network.
 func (c *Cluster) status(ctx context.Context, from *Node, m replica.Member) (replica.Status, error) {
 	for _, n := range c.Nodes() {
-		if n.raftAddr() != m.Raft {
+		if n.raftAddr() != c.Network.resolve(m.Raft) {
 			continue
 		}
 		if !c.Network.connected(from.raftAddr(), n.raftAddr()) {
@@ -334,6 +343,9 @@ func (c *Cluster) status(ctx context.Context, from *Node, m replica.Member) (rep
 			return replica.Status{}, ctx.Err()
 		}
 		if r := n.Replica(); r != nil {
+			if asker := from.Replica(); asker != nil {
+				_ = r.Admit(from.Name, asker.Introduction()) // the asker refuses the answer in turn
+			}
 			return c.answerStatus(ctx, n, r)
 		}
 	}

@@ -40,7 +40,7 @@ type request struct {
 // dial connects a client to a node. It returns errDown if the node is not running.
 func dial(n *Node, name string) (*conn, error) {
 	r := n.current()
-	if r == nil || n.cluster.hidden.Load() {
+	if r == nil || n.hidden.Load() || n.cluster.hidden.Load() {
 		return nil, errDown
 	}
 	c := &conn{

@@ -1,6 +1,7 @@
 package coretest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -50,6 +51,8 @@ type Network struct {
 	ends   map[string]*transport // by node
 	links  map[link]*linkState
 	held   map[string]chan struct{} // paused nodes; closed by Resume
+	moved  map[string]string        // the nodes that have taken over the addresses of destroyed ones
+	era    int                      // rises when all nodes return to an older copy; no message crosses that
 	wg     sync.WaitGroup           // messages in transit
 
 	mishaps mishaps
@@ -63,6 +66,7 @@ func NewNetwork(seed uint64) *Network {
 		random: rand.New(rand.NewPCG(seed, 1)),
 		ends:   make(map[string]*transport),
 		links:  make(map[link]*linkState),
+		moved:  make(map[string]string),
 		held:   make(map[string]chan struct{}),
 	}
 	n.rules.reset()
@@ -80,12 +84,34 @@ func (n *Network) join(name, claims string, guard replica.Guard, introduce func(
 	t := &transport{net: n, name: name, claims: claims, introduce: introduce, guard: guard, inbox: make(chan raft.RPC), closed: make(chan struct{})}
 	n.mu.Lock()
 	old := n.ends[name]
-	n.ends[name] = t
+	n.ends[name], t.era = t, n.era
 	n.mu.Unlock()
 	if old != nil {
 		old.Close()
 	}
 	return t
+}
+
+// redirect gives the address of a destroyed node to another one.
+func (n *Network) redirect(addr, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.moved[addr] = to
+}
+
+// resolve returns the node that has an address.
+func (n *Network) resolve(addr string) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return cmp.Or(n.moved[addr], addr)
+}
+
+// rewind forgets the messages in transit and the past of the log, because all nodes return to an older copy.
+func (n *Network) rewind() {
+	n.rules.rewind()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.era++
 }
 
 // Cut cuts the link from one node to another. The other direction still works.

@@ -26,6 +26,8 @@ type Node struct {
 	founders  *[]replica.Member // the members at the first start; none for a node that was added
 	stopped   atomic.Bool       // by the operator: Start does nothing
 	destroyed atomic.Bool
+	level     uint32      // of its program; 0 for the newest. It changes only while the node is stopped
+	hidden    atomic.Bool // clients can't connect
 	clock     wallClock
 	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
@@ -99,11 +101,13 @@ func (n *Node) options() replica.Options {
 	notes := n.Disk.OpenNote()
 	return replica.Options{
 		NodeID: n.Name, Members: *n.founders, Self: n.member(),
-		Timers:    n.cluster.config.Timers,
-		Logger:    n.cluster.config.Logger.With("node", n.Name),
-		Stores:    func() (*replica.Stores, error) { return n.openStores(notes.run) },
-		Notes:     notes,
-		WallClock: n.clock.Now,
+		Timers:      n.cluster.config.Timers,
+		Logger:      n.cluster.config.Logger.With("node", n.Name),
+		Stores:      func() (*replica.Stores, error) { return n.openStores(notes.run) },
+		Level:       n.level,
+		Notes:       notes,
+		WallClock:   n.clock.Now,
+		EarlierLife: n.cluster.signOfEarlierLife,
 		Ask: func(ctx context.Context, m replica.Member) (replica.Status, error) {
 			return n.cluster.status(ctx, n, m)
 		},
@@ -124,7 +128,9 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
-	n.cluster.Network.rules.opened(n.claimedAddr(), s.Stable)
+	if !n.destroyed.Load() { // the rules know only the current cluster
+		n.cluster.Network.rules.opened(n.claimedAddr(), s.Stable)
+	}
 	return s, nil
 }
 
@@ -165,6 +171,12 @@ func (c candidate) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raf
 	return c.Transport.RequestVote(id, a, args, resp)
 }
 
+// skipped returns how many tokens the process knows to be skipped.
+func (r *run) skipped() (skipped uint64) {
+	r.replica.Read(func(m *lock.Machine) { skipped = m.Skipped() })
+	return skipped
+}
+
 // exit ends a process that can't continue.
 func (r *run) exit(err error) {
 	if r.dead.Load() {
@@ -194,6 +206,15 @@ func (n *Node) stop() {
 	n.stopped.Store(true)
 	n.Crash()
 }
+
+// restart starts the node after stop.
+func (n *Node) restart() {
+	n.stopped.Store(false)
+	n.Start()
+}
+
+// isNew reports whether the node has stored no entry yet.
+func (n *Node) isNew() bool { return n.Disk.Last() == 0 && !n.Disk.Has(1, nil) }
 
 // destroy stops the node for good.
 func (n *Node) destroy() {

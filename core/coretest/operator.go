@@ -106,7 +106,7 @@ func (o *operator) recover() error {
 	nodes := o.c.existing()
 	o.random.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	survivors := nodes[:1+o.random.IntN(len(nodes)-1)]
-	if slices.ContainsFunc(survivors, func(n *Node) bool { return n.Disk.Last() == 0 && !n.Disk.Has(1, nil) }) {
+	if slices.ContainsFunc(survivors, (*Node).isNew) {
 		return nil // a new node has nothing to recover
 	}
 	for _, n := range nodes[len(survivors):] {
@@ -130,8 +130,7 @@ func (o *operator) recover() error {
 			}))
 		}
 		for _, n := range nodes {
-			n.stopped.Store(false)
-			n.Start()
+			n.restart()
 			time.Sleep(anyScale(o.random, 4*time.Second))
 		}
 	}

@@ -47,6 +47,15 @@ func (r *rules) reset() {
 	r.snapshots, r.voters, r.terms = map[sentSnapshot]int{}, map[string][]string{}, map[uint64]uint64{}
 }
 
+// rewind lets terms and indexes be used again.
+func (r *rules) rewind() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.leaders)
+	clear(r.commands)
+	clear(r.snapshots)
+}
+
 func (r *rules) violation(format string, args ...any) {
 	if len(r.broken) < maxViolations {
 		r.broken = append(r.broken, fmt.Errorf(format, args...))

@@ -23,6 +23,7 @@ type transport struct {
 	once   sync.Once
 	closed chan struct{}
 
+	era       int    // see Network.era
 	claims    string // the address that the node gives for itself
 	introduce func() replica.Introduction
 
@@ -96,7 +97,7 @@ func call[R any](t *transport, to raft.ServerAddress, args any, data []byte, tim
 	t.net.rules.sent(t.name, args)
 	done := make(chan raft.RPCResponse, 1)
 	t.net.wg.Go(func() {
-		if answer := t.exchange(string(to), args, data); !errors.Is(answer.Error, errTimedOut) {
+		if answer := t.exchange(t.net.resolve(string(to)), args, data); !errors.Is(answer.Error, errTimedOut) {
 			done <- answer
 		}
 	})
@@ -126,7 +127,7 @@ func (t *transport) exchange(to string, args any, data []byte) raft.RPCResponse 
 	if m.kind == lateRequest || m.kind == repeatedRequest {
 		t.net.wg.Go(func() { // even if the sender has crashed by then
 			time.Sleep(m.delay)
-			if end := t.net.end(to); t.net.awaitRunning(to, end.closed) == nil {
+			if end := t.net.end(to); t.net.awaitRunning(to, end.closed) == nil && end.era == t.era {
 				end.handleFrom(sender, args, data)
 			}
 		})

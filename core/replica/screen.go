@@ -87,8 +87,8 @@ type meeting struct {
 	at       time.Time
 }
 
-// admit returns a strangerError unless a node belongs with this one, and remembers the stranger.
-func (r *Replica) admit(id string, other Introduction) error {
+// Admit returns an error unless a node belongs with this one, and remembers the stranger. It is for handshakes.
+func (r *Replica) Admit(id string, other Introduction) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	own := r.note.introduction()
@@ -138,7 +138,7 @@ func (r *Replica) ask(ctx context.Context, m Member) (Status, error) {
 	if err != nil {
 		return st, err
 	}
-	if err := r.admit(m.ID, st.Introduction); err != nil {
+	if err := r.Admit(m.ID, st.Introduction); err != nil {
 		return Status{}, err
 	}
 	return st, nil
@@ -162,7 +162,7 @@ func Screen(guard Guard, rpc raft.RPC, sender Introduction) error {
 		}
 		g.leadership.poke() // the service announces the identity
 	}
-	return g.r.admit(string(rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID), sender)
+	return g.r.Admit(string(rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID), sender)
 }
 
 // joins reports whether a request makes a node take the sender's lineage. A blank node takes only that of a leader,
@@ -191,7 +191,7 @@ func (s linkScreen) Admit(id string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return s.r.admit(id, other)
+	return s.r.Admit(id, other)
 }
 
 func decodeIntroduction(data []byte) (i Introduction, err error) {

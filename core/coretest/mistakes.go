@@ -1,0 +1,219 @@
+package coretest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+// This file has the ordinary mistakes of an operator. Where docs/guarantees.md admits an overlap of holders after one, the
+// operator keeps the clients away for that time. All other checks apply.
+
+var (
+	forgetting     = procedure{"switch on an old node after a restore", (*operator).forgetNode}
+	hastyRecovery  = procedure{"recover beside the majority", (*operator).recoverBesideMajority}
+	reverting      = procedure{"return to a copy of all disks", (*operator).revert}
+	emptyDirectory = procedure{"start on empty directories", (*operator).startEmpty}
+)
+
+// mistakes is a set of procedures for one run.
+var mistakes = []procedure{replacement, forgetting, hastyRecovery, reverting, emptyDirectory}
+
+// maxClockWait is how long the operator waits for the clock to overtake the tokens.
+const maxClockWait = 20 * time.Second
+
+// forgetNode restores a backup into nodes that take over the old addresses. Then it starts one of the old nodes again.
+func (o *operator) forgetNode() error {
+	old := o.c.existing()
+	if err := o.restore(); err != nil {
+		return err
+	}
+	forgotten, successors := pick(o.random, old), o.c.existing()
+	for _, n := range old {
+		if n != forgotten {
+			o.c.Network.redirect(n.raftAddr(), pick(o.random, successors).raftAddr())
+		}
+	}
+	o.c.Network.events.count("forgotten nodes that were switched on")
+	forgotten.restart()
+	for _, n := range successors { // so that it can take part in an election
+		n.reboot()
+	}
+	time.Sleep(upTo(o.random, 10*time.Second))
+	forgotten.stop()
+	return nil
+}
+
+// recoverBesideMajority recovers one node alone, while the others run. If that is refused, it withdraws the plan.
+// In a partition it succeeds, and the others must stop when they find out.
+func (o *operator) recoverBesideMajority() error {
+	nodes := o.c.existing()
+	hasty := pick(o.random, nodes)
+	if hasty.isNew() {
+		return nil
+	}
+	file, err := writePeers([]*Node{hasty})
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file)
+
+	o.c.Ledger.fork(false)
+	hasty.hidden.Store(true)
+	defer hasty.hidden.Store(false)
+	hasty.stop()
+	if o.random.IntN(3) == 0 {
+		o.c.isolateFor(hasty, upTo(o.random, 10*time.Second))
+	}
+	err = o.repeat("plan the recovery", func() error {
+		options := hasty.options()
+		options.Ask = nil // so that the start must notice it
+		_, err := replica.Recover(options, file, false)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	hasty.restart()
+	time.Sleep(upTo(o.random, 6*time.Second))
+
+	hasty.stop()
+	withdrawn := false
+	err = o.repeat("withdraw the plan", func() (err error) {
+		withdrawn, err = replica.WithdrawRecovery(hasty.options())
+		if _, begun := errors.AsType[*replica.Refusal](err); begun {
+			return nil
+		}
+		return err
+	})
+	hasty.restart()
+	if withdrawn || err != nil {
+		o.c.Network.events.count("recoveries that were withdrawn")
+		return err
+	}
+	return o.leaveClusterTo(hasty, slices.DeleteFunc(nodes, func(n *Node) bool { return n == hasty }))
+}
+
+// leaveClusterTo waits until the others have stopped for a recovered node, and adds new voters to that.
+func (o *operator) leaveClusterTo(recovered *Node, others []*Node) error {
+	o.c.Network.events.count("clusters that stopped for a later life")
+	err := o.repeat("see the old nodes stop", func() error {
+		for _, n := range others {
+			r := n.Replica()
+			if r == nil {
+				return fmt.Errorf("%s: %w", n.Name, errDown)
+			}
+			if st := r.Status(); st.Role != replica.Stopped || st.Successor == nil && !st.Diverged {
+				return fmt.Errorf("%s still runs: %+v", n.Name, st)
+			}
+		}
+		return nil
+	})
+	for _, n := range others {
+		n.destroy()
+	}
+	time.Sleep(o.c.config.Timers.Grace)
+	recovered.hidden.Store(false)
+	for err == nil && len(o.c.existing()) < 3 {
+		err = o.grow()
+	}
+	return err
+}
+
+// revert copies all disks, lets the cluster go on, and then returns to the copies.
+func (o *operator) revert() error {
+	nodes := o.c.existing()
+	var skipped uint64
+	err := o.repeat("find the leader", func() error {
+		r, err := o.c.servingRun()
+		if err == nil {
+			skipped = r.skipped()
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	stopAll(nodes)
+	var returns []func()
+	for _, n := range nodes {
+		returns = append(returns, n.Disk.copy())
+	}
+	restartAll(nodes)
+	time.Sleep(upTo(o.random, 8*time.Second))
+
+	stopAll(nodes)
+	defer restartAll(nodes)
+	wait := o.c.untilClockPassesTokens(skipped)
+	if wait > maxClockWait { // the copy is older than a recovery
+		return nil
+	}
+	time.Sleep(max(wait, o.c.config.Timers.Grace))
+	o.c.Ledger.fork(true)
+	o.c.Network.rewind()
+	for _, toCopy := range returns {
+		toCopy()
+	}
+	o.c.Network.events.count("returns to a copy")
+	return nil
+}
+
+// startEmpty replaces all nodes by empty ones, whose machines have served before. The clients keep coming.
+func (o *operator) startEmpty() error {
+	nodes := o.c.existing()
+	stopAll(nodes)
+	if o.c.untilClockPassesTokens(0) > 0 { // nothing tells the new cluster about skipped tokens
+		restartAll(nodes)
+		return nil
+	}
+	o.c.hasServed.Store(true)
+	defer o.c.hasServed.Store(false)
+	o.c.rebuild()
+	o.c.Network.events.count("starts on empty directories")
+	return o.repeat("see the new cluster start", o.c.keepsUp)
+}
+
+// untilClockPassesTokens returns how long it takes until every node's clock, with these skipped tokens, is ahead of all
+// tokens so far.
+func (c *Cluster) untilClockPassesTokens(skipped uint64) time.Duration {
+	var highest uint64
+	for _, g := range c.Ledger.Grants() {
+		highest = max(highest, g.Token)
+	}
+	clock := time.Now()
+	if c.config.clockSteps {
+		clock = clock.Add(-maxClockSkew)
+	}
+	return time.UnixMicro(int64(highest) - int64(skipped)).Sub(clock)
+}
+
+func stopAll(nodes []*Node) {
+	for _, n := range nodes {
+		n.stop()
+	}
+}
+
+func restartAll(nodes []*Node) {
+	for _, n := range nodes {
+		n.restart()
+	}
+}
+
+// copy copies the disk of a stopped node. The result returns the disk to that copy.
+func (d *Disk) copy() (toCopy func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	log, values, snapshots := maps.Clone(d.log), maps.Clone(d.values), slices.Clone(d.snapshots)
+	first, last, note, unsynced, torn, cut, batch := d.first, d.last, d.note, d.unsynced, d.torn, d.cut, d.batch
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.log, d.values, d.snapshots = log, values, snapshots
+		d.first, d.last, d.note, d.unsynced, d.torn, d.cut, d.batch = first, last, note, unsynced, torn, cut, batch
+	}
+}

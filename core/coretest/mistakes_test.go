@@ -1,0 +1,352 @@
+package coretest
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+// scene is a cluster of three without faults or a workload, in which a test makes one mistake.
+type scene struct {
+	*Cluster
+	t *testing.T
+}
+
+func inScene(t *testing.T, do func(s scene)) { inSceneAt(t, lock.Level, do) }
+
+func inSceneAt(t *testing.T, level uint32, do func(s scene)) {
+	synctest.Test(t, func(t *testing.T) {
+		timers := replica.DefaultTimers()
+		timers.Grace = time.Second
+		s := scene{prepare(Config{Seed: 1, Nodes: 3, Timers: timers}), t}
+		defer s.Close()
+		for _, n := range s.Nodes() {
+			n.level = level
+			n.Start()
+		}
+		s.exited = func(n *Node, err error) { t.Errorf("%s exited: %v", n.Name, err) }
+		s.Ledger.fork(false)
+		s.settle()
+		do(s)
+	})
+}
+
+func (s scene) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s scene) settle() {
+	s.t.Helper()
+	time.Sleep(settleTime)
+	s.must(await(healTimeout, s.agrees))
+}
+
+// grant returns the token of a new lock, which it releases.
+func (s scene) grant() uint64 {
+	s.t.Helper()
+	client := s.NewClient(0)
+	defer client.Close()
+	o := client.Acquire(within(s.t, settleTime), "k", 0, time.Second)
+	if o == nil || o.Outcome != Granted {
+		s.t.Fatalf("no grant: %v", o)
+	}
+	client.Release(within(s.t, settleTime), o.Key, o.Token)
+	return o.Token
+}
+
+func (s scene) identity() lock.Identity { return s.Leader().Replica().Identity() }
+
+func (s scene) follower() *Node {
+	leader := s.Leader()
+	nodes := s.existing()
+	return nodes[slices.IndexFunc(nodes, func(n *Node) bool { return n != leader })]
+}
+
+func (s scene) backup() *bytes.Buffer {
+	var b bytes.Buffer
+	s.must(s.Leader().Replica().SaveSnapshot(s.t.Context(), &b))
+	return &b
+}
+
+// plan stops the nodes, and runs recover on them with themselves as the voters.
+func (s scene) plan(nodes ...*Node) (err error) {
+	file, err := writePeers(nodes)
+	s.must(err)
+	defer os.Remove(file)
+	stopAll(nodes)
+	time.Sleep(settleTime)
+	for _, n := range nodes {
+		_, errNode := replica.Recover(n.options(), file, false)
+		err = errors.Join(err, errNode)
+	}
+	return err
+}
+
+func (s scene) wantStranger(at *Node, id string) {
+	s.t.Helper()
+	if got := at.Replica().Strangers(); !slices.ContainsFunc(got, func(x replica.Stranger) bool { return x.ID == id }) {
+		s.t.Errorf("%s names the strangers %v, want %s", at.Name, got, id)
+	}
+}
+
+func loseStatuses(_ string, request any) mishap {
+	if kindOf(request) == statusRPC {
+		return mishap{kind: lostRequest}
+	}
+	return mishap{}
+}
+
+func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
+	inScene(t, func(s scene) {
+		before, old, backup := s.identity(), s.existing(), s.backup()
+		for range 5 { // so that the old log looks newer than the restored one
+			s.must(s.Leader().TransferTo("", time.Minute))
+			s.settle()
+		}
+		s.rebuild()
+		s.settle()
+		s.must(s.Leader().Replica().RestoreSnapshot(s.t.Context(), backup, false))
+		s.settle()
+		after, token := s.identity(), s.grant()
+		if !after.Supersedes(before) || after.Life == before.Life {
+			s.t.Fatalf("got the identity %v after %v", after, before)
+		}
+
+		// It can't ask for the status, so it keeps campaigning while the others restart.
+		forgotten, restored := old[2], s.existing()
+		s.Network.redirect(old[0].raftAddr(), restored[0].raftAddr())
+		s.Network.redirect(old[1].raftAddr(), restored[1].raftAddr())
+		s.Network.setMishaps(loseStatuses)
+		kept := forgotten.Disk.Last()
+		stopAll(restored)
+		forgotten.restart()
+		restartAll(restored[:1])
+		time.Sleep(settleTime)
+		restartAll(restored[1:])
+		s.Network.setMishaps(nil)
+		s.settle()
+
+		if next := s.grant(); s.identity() != after || next <= token {
+			s.t.Errorf("got %v and token %d, after %v and token %d", s.identity(), next, after, token)
+		}
+		if st := forgotten.Replica().Status(); st.Successor == nil || st.Role != replica.Stopped || forgotten.Disk.Last() != kept {
+			s.t.Errorf("the forgotten node has not stopped with its log: %+v", st)
+		}
+		time.Sleep(2 * time.Minute)
+		s.wantStranger(s.Leader(), forgotten.Name)
+	})
+}
+
+func TestMemberThatMissedARestoreGetsIn(t *testing.T) {
+	inScene(t, func(s scene) {
+		s.grant()
+		backup := s.backup()
+		s.rebuild()
+		s.settle()
+		absent, leader := s.follower(), s.Leader()
+		absent.stop()
+		s.must(leader.Replica().RestoreSnapshot(s.t.Context(), backup, false))
+		want := leader.Replica().Identity()
+		time.Sleep(time.Second)
+		leader.destroy() // so its vote is needed
+		absent.restart()
+		s.settle()
+		if got := absent.Replica().Identity(); got != want {
+			s.t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func TestMemberThatMissedFinalizeGetsIn(t *testing.T) {
+	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+		for _, n := range s.Nodes() {
+			n.stop()
+			time.Sleep(settleTime)
+			n.level = lock.Level
+			n.restart()
+			s.settle()
+		}
+		if s.identity() != (lock.Identity{}) {
+			s.t.Fatalf("got the identity %v before finalize", s.identity())
+		}
+		absent, leader := s.follower(), s.Leader()
+		absent.Disk.Hang()
+		s.must(leader.Replica().Finalize(s.t.Context()))
+		absent.stop()
+		absent.Disk.Resume()
+		want := s.identity()
+		time.Sleep(time.Second)
+		leader.destroy() // so its vote is needed
+		absent.restart()
+		s.settle()
+		if got := absent.Replica().Identity(); got != want || want == (lock.Identity{}) {
+			s.t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func TestSurvivorThatMissedARecoveryGetsIn(t *testing.T) {
+	inScene(t, func(s scene) {
+		nodes, before := s.existing(), s.identity()
+		nodes[2].destroy()
+		s.must(s.plan(nodes[:2]...))
+		restartAll(nodes[:2])
+		hasBegun := func(n *Node) bool { return n.Replica().Identity() != before }
+		for !slices.ContainsFunc(nodes[:2], hasBegun) {
+			time.Sleep(time.Millisecond)
+		}
+		late := nodes[slices.IndexFunc(nodes[:2], func(n *Node) bool { return !hasBegun(n) })]
+		late.stop()
+		time.Sleep(time.Minute)
+		late.restart()
+		s.settle()
+		if got := late.Replica().Identity(); got != s.identity() || !got.Supersedes(before) {
+			s.t.Errorf("got %v in the cluster %v, after %v", got, s.identity(), before)
+		}
+	})
+}
+
+func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
+	inScene(t, func(s scene) {
+		hasty, before := s.follower(), s.identity()
+		if err := s.plan(hasty); !errors.Is(err, replica.ErrAlive) {
+			s.t.Fatalf("got %v, want ErrAlive", err)
+		}
+
+		s.Isolate(hasty)
+		s.must(s.plan(hasty))
+		s.Network.Heal()
+		hasty.restart()
+		time.Sleep(time.Minute)
+		if st := hasty.Replica().Status(); !st.RecoveryRefused || !strings.Contains(st.Reason, "--withdraw") {
+			s.t.Fatalf("its start has not refused the plan: %+v", st)
+		}
+
+		hasty.stop()
+		withdrawn, err := replica.WithdrawRecovery(hasty.options())
+		s.must(err)
+		hasty.restart()
+		s.settle()
+		if !withdrawn || s.identity() != before {
+			s.t.Errorf("withdrawn: %v; got %v, want %v", withdrawn, s.identity(), before)
+		}
+	})
+}
+
+func TestOldNodesStopForARecoveryAndCanBeRecoveredThemselves(t *testing.T) {
+	inScene(t, func(s scene) {
+		hasty, old := s.existing()[0], s.existing()[1:]
+		stopAll(old)
+		s.must(s.plan(hasty))
+		hasty.restart()
+		time.Sleep(settleTime)
+		token, recovered := s.grant(), s.identity()
+
+		s.Network.Slow(hasty.raftAddr(), old[0].raftAddr(), time.Second)
+		periods := s.periods.Load()
+		restartAll(old)
+		time.Sleep(settleTime)
+		s.wantStranger(hasty, old[0].Name)
+		s.wantStranger(old[0], hasty.Name)
+		if err := s.plan(old...); !errors.Is(err, replica.ErrAlive) {
+			s.t.Errorf("recover beside the later life: got %v", err)
+		}
+		hasty.destroy()
+		restartAll(old)
+		time.Sleep(settleTime)
+		if s.periods.Load() != periods {
+			s.t.Fatal("the old nodes have served")
+		}
+
+		s.must(s.plan(old...))
+		restartAll(old)
+		s.settle()
+		if next := s.grant(); !s.identity().Supersedes(recovered) || next <= token {
+			s.t.Errorf("got %v and token %d, after %v and token %d", s.identity(), next, recovered, token)
+		}
+	})
+}
+
+func TestRestoreDrillDoesNotStopProduction(t *testing.T) {
+	inScene(t, func(s scene) {
+		production, backup := s.Leader(), s.backup()
+		drill := s.newNode("drill", []replica.Member{(&Node{Name: "drill"}).member()})
+		s.must(production.Replica().AddMember(s.t.Context(), drill.member())) // by mistake, before it runs
+		s.Isolate(drill)
+		drill.Start()
+		time.Sleep(time.Minute)
+		s.must(drill.Replica().RestoreSnapshot(s.t.Context(), backup, false))
+		s.Network.Heal()
+		if err := drill.Replica().AddMember(s.t.Context(), production.member()); err == nil {
+			s.t.Error("the drill has added a node of production")
+		}
+		time.Sleep(time.Minute)
+		if !production.Serves() || !drill.Replica().Identity().Supersedes(production.Replica().Identity()) {
+			s.t.Errorf("got %+v", production.Replica().Status())
+		}
+		s.wantStranger(production, drill.Name)
+	})
+}
+
+func TestTokensRiseAfterAReturnToACopy(t *testing.T) {
+	inScene(t, func(s scene) {
+		s.grant()
+		nodes := s.existing()
+		stopAll(nodes)
+		var returns []func()
+		for _, n := range nodes {
+			returns = append(returns, n.Disk.copy())
+		}
+		restartAll(nodes)
+		s.settle()
+		s.grant()
+		lost := s.grant()
+
+		stopAll(nodes)
+		for i, n := range nodes {
+			returns[i]()
+			n.clock.skew.Store(-int64(time.Hour)) // as in a copy that includes the running process
+		}
+		restartAll(nodes)
+		s.settle()
+		for _, n := range nodes {
+			n.clock.skew.Store(0)
+		}
+		if got := s.grant(); got <= lost {
+			s.t.Errorf("got token %d after %d", got, lost)
+		}
+	})
+}
+
+func TestWrongClockGainsAYearPerStart(t *testing.T) {
+	const year = uint64(365 * 24 * time.Hour / time.Microsecond)
+	inScene(t, func(s scene) {
+		nodes, last := s.existing(), s.grant()
+		for _, n := range nodes {
+			n.clock.skew.Store(int64(100 * 365 * 24 * time.Hour))
+		}
+		for range 2 {
+			s.grant()
+			time.Sleep(time.Minute)
+			token := s.grant()
+			if gain := token - last; gain < year || gain > year+year/365 {
+				s.t.Errorf("the tokens gained %d, want about %d", gain, year)
+			}
+			last = token
+			stopAll(nodes)
+			restartAll(nodes)
+			s.settle()
+		}
+	})
+}
