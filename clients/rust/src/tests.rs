@@ -13,6 +13,7 @@ mod input;
 mod jobs;
 mod lab;
 mod mismatch;
+mod mistakes;
 mod observers;
 mod outcomes;
 mod parent;
