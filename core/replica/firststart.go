@@ -222,6 +222,10 @@ func (r *Replica) decide(answers []answer) (step, error) {
 	case 2*notVoter > asked || quorumAnswered(answers):
 		// If this node had been made a voter, one member of any majority would know it.
 		return stepJoin, nil
+	case len(r.opts.Members) == 0:
+		// The caller may know only a wildcard address of itself.
+		waiting = append(waiting, "no majority has said whether this node is a voter: list today's members in cluster.members")
+		return stepWait, errors.New(strings.Join(waiting, "; "))
 	case len(waiting) > 0:
 		return stepWait, errors.New(strings.Join(waiting, "; "))
 	case !listed:
