@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // Raft assumes that all nodes which reach each other share one log. This file makes that true.
@@ -198,7 +199,7 @@ func decodeIntroduction(data []byte) (i Introduction, err error) {
 	if len(data) == 0 {
 		return i, nil
 	}
-	if err := json.Unmarshal(data, &i); err != nil {
+	if err := bounded.Records.JSON(data, &i); err != nil {
 		return i, fmt.Errorf("invalid introduction: %w", err)
 	}
 	if !i.Valid() {
