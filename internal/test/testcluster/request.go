@@ -44,15 +44,47 @@ func (n *Node) Post(operation, format string, args ...any) Answer {
 	return answer
 }
 
+// State is what a node says about itself.
+type State struct {
+	Role string
+	Term uint64
+}
+
+// State asks the node's admin server. It returns zero if that doesn't answer.
+func (n *Node) State() (state State) {
+	c := n.cluster
+	request, err := http.NewRequest(http.MethodGet, n.AdminURL+"/api/v1/node", nil)
+	c.check(err)
+	request.Header.Set("Authorization", "Bearer "+c.AdminToken())
+	response, err := c.web.Do(request)
+	if err != nil {
+		return State{}
+	}
+	defer response.Body.Close()
+	c.check(json.NewDecoder(response.Body).Decode(&state))
+	return state
+}
+
 // Result is how a command has ended.
 type Result struct {
 	Code   int
 	Output string // standard output and standard error
 }
 
-// Command runs an operator's command on the node's machine, with the node's program and configuration.
+// Command runs an operator's command on the node's machine, with the node's program and configuration. The command
+// may ask any member in that configuration.
 func (n *Node) Command(args ...string) Result {
 	return n.cluster.command(n.host, n.env(), n.Program, slices.Concat(args, []string{"--config", n.Config}))
+}
+
+// RemoteCommand runs an operator's command that asks only this node, through its admin server.
+func (n *Node) RemoteCommand(args ...string) Result {
+	c := n.cluster
+	flags := []string{"--admin", n.AdminURL, "--credential-file", c.AdminTokenFile}
+	if c.CAFile != "" {
+		flags = append(flags, "--ca", c.CAFile)
+	}
+	return c.Command(slices.Concat(args, flags)...)
 }
 
 // Command runs a client's command with today's program and Env.

@@ -1,0 +1,86 @@
+//go:build e2e && unix
+
+package mistakes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// closeElections is how many elections a test provokes. Not each of them has both candidates in one term.
+const closeElections = 2
+
+// secondVote is how long after the first winner a second one would have its vote.
+const secondVote = 700 * time.Millisecond
+
+// Two nodes were added without a bundle, and have the same cluster.listen. The third must vote for only one of them.
+func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
+	t.Parallel()
+	current, old := testenv.Program(t), released.Program(t, released.Fourth)
+	for name, programs := range map[string]struct{ first, voter, candidates string }{
+		"today's nodes":  {current, current, current},
+		"old voter":      {old, old, current},
+		"old candidates": {old, current, old},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, Program: programs.first})
+			voter, one, other := c.Nodes[0], c.Spares[0], c.Spares[1]
+			for _, n := range c.Spares {
+				n.Program = programs.candidates
+				n.Set("cluster.listen", ":5226")
+				n.Start()
+				operate(t, c, voter, "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
+				operate(t, c, voter, "members", "promote", n.ID)
+			}
+			voter.Program = programs.voter
+
+			all := c.Of(voter, one, other)
+			for range closeElections {
+				electClosely(all, voter, one, other)
+				all.Await("a winner", func() bool { return termLed(one) != 0 || termLed(other) != 0 })
+				time.Sleep(secondVote)
+				if term := termLed(one); term != 0 && term == termLed(other) {
+					t.Fatalf("%s and %s both lead in the term %d", one.ID, other.ID, term)
+				}
+				one.Heal(other)
+			}
+			wantHolder(t, all, "k", grantOf(all, "k"))
+		})
+	}
+}
+
+// electClosely cuts two candidates off from each other, and lets the voter find the requests of both at once.
+func electClosely(all *testcluster.Cluster, voter, one, other *testcluster.Node) {
+	const campaign = 1200 * time.Millisecond // more than the longest timeout of an election
+	makeLeader(all, one)
+	voter.Kill()
+	all.Leader() // so the voter's log is the oldest, and it can't win
+	one.Cut(other)
+	voter.Cut(one, other)
+	voter.Start()
+	all.Await("the voter's start", func() bool { return voter.Post("holders", `{"key": "k"}`).Status != 0 })
+
+	voter.Freeze()
+	voter.Heal(one, other)
+	time.Sleep(campaign)
+	for range 20 { // it runs only in steps, so the faster candidate gains no lead
+		voter.Thaw()
+		time.Sleep(5 * time.Millisecond)
+		voter.Freeze()
+		time.Sleep(50 * time.Millisecond)
+	}
+	voter.Thaw()
+}
+
+// termLed returns the term in which a node leads, or 0. Its log wouldn't tell, because a second leader may never serve.
+func termLed(n *testcluster.Node) uint64 {
+	if state := n.State(); state.Role == "leader" {
+		return state.Term
+	}
+	return 0
+}
