@@ -33,6 +33,7 @@ func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 			for _, n := range c.Spares {
 				n.Program = programs.candidates
 				n.Set("cluster.listen", ":5226")
+				n.Set("cluster.election_timeout", "4s") // so its first campaign lasts until the voter answers
 				n.Start()
 				operate(t, c, voter, "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
 				operate(t, c, voter, "members", "promote", n.ID)
@@ -42,7 +43,6 @@ func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 			all := c.Of(voter, one, other)
 			for range closeElections {
 				electClosely(all, voter, one, other)
-				all.Await("a winner", func() bool { return termLed(one) != 0 || termLed(other) != 0 })
 				time.Sleep(secondVote)
 				if term := termLed(one); term != 0 && term == termLed(other) {
 					t.Fatalf("%s and %s both lead in the term %d", one.ID, other.ID, term)
@@ -56,24 +56,29 @@ func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 
 // electClosely cuts two candidates off from each other, and lets the voter find the requests of both at once.
 func electClosely(all *testcluster.Cluster, voter, one, other *testcluster.Node) {
-	const campaign = 1200 * time.Millisecond // more than the longest timeout of an election
 	makeLeader(all, one)
 	voter.Kill()
 	all.Leader() // so the voter's log is the oldest, and it can't win
-	one.Cut(other)
-	voter.Cut(one, other)
-	voter.Start()
-	all.Await("the voter's start", func() bool { return voter.Post("holders", `{"key": "k"}`).Status != 0 })
 
+	// The voter starts without a leader. The candidates are frozen meanwhile, so that they begin to campaign together.
+	other.Freeze()
+	one.Cut(other)
+	all.Await("the leader to step down", func() bool { return termLed(one) == 0 })
+	one.Freeze()
+	voter.Start()
+	all.Await("the voter's start", func() bool { return voter.State().Role != "" })
 	voter.Freeze()
-	voter.Heal(one, other)
-	time.Sleep(campaign)
-	for range 20 { // it runs only in steps, so the faster candidate gains no lead
+	one.Thaw()
+	other.Thaw()
+	time.Sleep(1200 * time.Millisecond) // more than twice the timeout of a heartbeat
+
+	// The voter runs only in steps, so the faster candidate gains no lead.
+	all.Await("a winner", func() bool {
 		voter.Thaw()
-		time.Sleep(5 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 		voter.Freeze()
-		time.Sleep(50 * time.Millisecond)
-	}
+		return termLed(one) != 0 || termLed(other) != 0
+	})
 	voter.Thaw()
 }
 
