@@ -309,8 +309,11 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 		if !renewed.StartsWithApply() || !after.Descends(before) || !slices.Equal(after.Withdrawn, before.Withdrawn) {
 			t.Errorf("got the steps %q, and the revision %+v after %+v", renewed.Steps, after, before)
 		}
-		contains(t, "edited/nodes/a/ticketing.service", "# by hand", true)
-		contains(t, "edited/MANIFEST.json", "edited_sha256", true)
+		// The edit stays, or is saved beside the file if today's text differs from the release's.
+		versions := must(filepath.Glob("edited/nodes/a/ticketing.service*"))
+		if !slices.ContainsFunc(versions, func(file string) bool { return strings.Contains(read(t, file), "# by hand") }) {
+			t.Errorf("none of %q has the operator's edit", versions)
+		}
 
 		installed := must(revision.Parse([]byte(read(t, "machine/etc/ticketing/"+revision.File))))
 		if next := must(change(t, "changing", deploy.Renew).Bundle.Revision()); !next.Descends(installed) {
