@@ -196,14 +196,35 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 	if finalizes {
 		s := all[0]
 		s.stop(t, syscall.SIGTERM)
-		s.start(t, old)
-		if s.exitCode(t) == 0 || !strings.Contains(s.output(), "newer version") {
-			t.Error("the old program didn't refuse the finalized data")
-		}
+		wantNoRollback(t, all, old)
 		all[:1].start(t, current)
 	}
 	for _, g := range append(held, all.acquire(t, current)) {
 		all.release(t, current, g)
+	}
+}
+
+// wantNoRollback starts the first server with an old program after finalizing, and ends it. The program exits when it
+// applies the new data. In a cluster, it gets that far only with a new snapshot, because the other nodes refuse it.
+func wantNoRollback(t *testing.T, all servers, old string) {
+	s := all[0]
+	refusals := func() (n int) {
+		for _, other := range all[1:] {
+			n += strings.Count(other.output(), "node n0 is refused")
+		}
+		return n
+	}
+	before := refusals()
+	s.start(t, old)
+	await(t, "the old program to exit or be refused", func() bool { return s.exited.Load() || refusals() > before })
+	if s.ready() {
+		t.Error("the old program serves with the finalized data")
+	}
+
+	s.Process.Kill() // it may have exited
+	const killed = -1
+	if code := s.exitCode(t); code != killed && (code == 0 || !strings.Contains(s.output(), "newer version")) {
+		t.Error("the old program didn't refuse the finalized data")
 	}
 }
 
