@@ -28,12 +28,10 @@ func (a *API) addStrangers(h *Health) {
 // health, because the stranger can do no harm. If it has a member's address, that member is unreachable too.
 func strangerWarnings(own lock.Identity, strangers []replica.Stranger) (warnings []Notice) {
 	for _, s := range strangers {
-		hint := "Stop that node: clients that reach it may get locks there. To use its machine here, add it with a new ID and an empty data directory."
-		switch {
-		case s.Identity.Supersedes(own):
-			hint = "Find out which of the two clusters the clients should use, and stop the other one."
-		case own == lock.Identity{}:
-			hint = "If that node's cluster has replaced this one, stop this node. Otherwise stop that one."
+		hint := "Find out which of the two clusters the clients should use, and stop the other one: both may grant locks. " +
+			"Stop a member before you remove it."
+		if own.Supersedes(s.Identity) {
+			hint = "Stop that node. To use its machine here, add it with a new ID and an empty data directory."
 		}
 		warnings = append(warnings, Notice{Kind: KindStranger, Message: "node " + s.ID + " is refused: it " + s.Relation(own), Hint: hint})
 	}

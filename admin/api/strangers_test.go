@@ -16,8 +16,8 @@ func TestWarningSaysWhichSideToStop(t *testing.T) {
 	}{
 		{later, earlier, "from before a restore", "Stop that node"},
 		{earlier, later, "continues this cluster", "which of the two"},
-		{later, lock.Identity{}, "a version before 0.4.0", "Stop that node"},
-		{lock.Identity{}, later, "belongs to another cluster", "stop this node"},
+		{later, lock.Identity{}, "a version before 0.4.0", "before you remove it"},
+		{lock.Identity{}, later, "belongs to another cluster", "which of the two"},
 	} {
 		got := strangerWarnings(c.own, []replica.Stranger{{ID: "c", Identity: c.stranger}})[0]
 		if !strings.HasPrefix(got.Message, "node c ") || !strings.Contains(got.Message, c.message) || !strings.Contains(got.Hint, c.hint) {

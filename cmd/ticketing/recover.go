@@ -216,8 +216,8 @@ func recoverFault(cfg config.Config, err error) error {
 	case refused:
 		f.exit, f.err, f.means, f.todo = exitRefused, refusal, "Nothing was changed.", "Correct the peers file, or run the command on another node."
 	case errors.Is(err, replica.ErrAlive):
-		f.exit, f.means = exitRefused, "A recovery would make a second cluster, which grants the same locks. Nothing was changed."
-		f.todo = "Start this node as it is, or replace it. To recover nevertheless, first stop the other nodes for good."
+		f.exit, f.means = exitRefused, "After a recovery, they could grant the same locks as this node. Nothing was changed."
+		f.todo = "If they are a working cluster, start this node as it is, or replace it. Otherwise stop them, and run this command again."
 	case errors.Is(err, replica.ErrInUse):
 		f.exit, f.means, f.todo = exitRefused, "The node is running. Nothing was changed.", "Stop the node first. A cluster that has a leader needs no recovery."
 	case errors.Is(err, replica.ErrDamaged):

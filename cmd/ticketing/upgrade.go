@@ -7,6 +7,8 @@ const rollbackEnded = "A rollback to an older version is no longer possible."
 // oldBackupsFail is about the programs that save only the snapshot formats that they know.
 const oldBackupsFail = "Programs before 0.4.0 can't save the new backups: upgrade those that run \"ticketing snapshot save\"."
 
+const saveNewBackup = "Save a new backup now: those from before 0.4.0 lack the identity of the cluster."
+
 func newUpgrade(p *program) *cobra.Command {
 	return group("upgrade", "Finish an upgrade", `An upgraded cluster or server keeps its feature level, and can be rolled back, until you finalize
 the upgrade. "ticketing status" says when that is due, and what it enables.
@@ -28,6 +30,6 @@ Locks stay held. Repeating the command is harmless.
 	}, change{
 		action: "finalize-upgrade",
 		fields: func([]string) (fields, error) { return fields{}, nil },
-		done:   "upgrade finalized: all features are enabled\n" + rollbackEnded + "\n" + oldBackupsFail,
+		done:   "upgrade finalized: all features are enabled\n" + rollbackEnded + "\n" + oldBackupsFail + "\n" + saveNewBackup,
 	})
 }

@@ -93,6 +93,17 @@ func (s scene) plan(nodes ...*Node) (err error) {
 	return err
 }
 
+// upgrade restarts one node after the other with this version.
+func (s scene) upgrade() {
+	for _, n := range s.Nodes() {
+		n.stop()
+		time.Sleep(settleTime)
+		n.level = lock.Level
+		n.restart()
+		s.settle()
+	}
+}
+
 func (s scene) wantStranger(at *Node, id string) {
 	s.t.Helper()
 	if got := at.Replica().Strangers(); !slices.ContainsFunc(got, func(x replica.Stranger) bool { return x.ID == id }) {
@@ -170,13 +181,7 @@ func TestMemberThatMissedARestoreGetsIn(t *testing.T) {
 
 func TestMemberThatMissedFinalizeGetsIn(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		for _, n := range s.Nodes() {
-			n.stop()
-			time.Sleep(settleTime)
-			n.level = lock.Level
-			n.restart()
-			s.settle()
-		}
+		s.upgrade()
 		if s.identity() != (lock.Identity{}) {
 			s.t.Fatalf("got the identity %v before finalize", s.identity())
 		}
@@ -274,6 +279,56 @@ func TestOldNodesStopForARecoveryAndCanBeRecoveredThemselves(t *testing.T) {
 		s.settle()
 		if next := s.grant(); !s.identity().Supersedes(recovered) || next <= token {
 			s.t.Errorf("got %v and token %d, after %v and token %d", s.identity(), next, recovered, token)
+		}
+	})
+}
+
+func TestManySupersededNodesCanBeRecoveredTogether(t *testing.T) {
+	inScene(t, func(s scene) {
+		o := &operator{c: s.Cluster, deadline: time.Now().Add(time.Hour)}
+		s.must(errors.Join(o.grow(), o.grow()))
+		s.settle()
+		hasty, old := s.existing()[0], s.existing()[1:]
+		stopAll(old)
+		s.must(s.plan(hasty))
+		restartAll(s.existing()[:1])
+		time.Sleep(settleTime)
+		restartAll(old)
+		time.Sleep(settleTime)
+		hasty.destroy()
+
+		s.must(s.plan(old...))
+		for _, n := range old {
+			n.restart()
+			time.Sleep(300 * time.Millisecond) // so that they finish their plans one after the other
+		}
+		s.settle()
+	})
+}
+
+func TestRecoveryOfANodeWithoutTheIdentityLeavesTheOthersAlone(t *testing.T) {
+	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+		s.upgrade()
+		hasty := s.follower()
+		hasty.stop()
+		toCopy := hasty.Disk.copy()
+		hasty.restart()
+		s.settle()
+		s.must(s.Leader().Replica().Finalize(s.t.Context()))
+		s.settle()
+
+		nodes := s.existing()
+		stopAll(nodes)
+		toCopy()
+		s.must(s.plan(hasty))
+		hasty.restart()
+		time.Sleep(settleTime)
+		restartAll(nodes)
+		time.Sleep(settleTime)
+		for _, n := range nodes {
+			if n != hasty {
+				s.wantStranger(hasty, n.Name)
+			}
 		}
 	})
 }

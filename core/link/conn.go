@@ -14,6 +14,7 @@ type Conn struct {
 	incoming bool
 
 	introduction []byte // of the other side; set during the handshake
+	admitsOlder  bool   // see DialOlder
 
 	// Guarded by link.mu. An incoming stream has its kind and peer after the hello.
 	kind    Kind

@@ -19,6 +19,10 @@ import (
 // The error is one of this package, or that of the network or the context. A timeout is
 // os.ErrDeadlineExceeded or context.DeadlineExceeded. Callers add the node and the address to the error.
 func (l *Link) Dial(ctx context.Context, kind Kind, addr, wantID string) (*Conn, error) {
+	return l.dial(ctx, kind, addr, wantID, false)
+}
+
+func (l *Link) dial(ctx context.Context, kind Kind, addr, wantID string, admitsOlder bool) (*Conn, error) {
 	if kind.betweenNodes() && (l.self().Operator || wantID == "") {
 		return nil, fmt.Errorf("%s connections need a node ID on both sides", kind)
 	}
@@ -46,6 +50,7 @@ func (l *Link) Dial(ctx context.Context, kind Kind, addr, wantID string) (*Conn,
 		raw.Close()
 		return nil, err
 	}
+	c.admitsOlder = admitsOlder
 	// The deadline of the connection, unlike that of the context, lets the error say what timed out.
 	unwatch := context.AfterFunc(ctx, c.abort)
 	deadline, _ := bounded.Deadline()
@@ -155,8 +160,10 @@ func (l *Link) request(ctx context.Context, c *Conn, h hello, addr string) error
 
 // requestOfOlder is request for a version without introductions.
 func (l *Link) requestOfOlder(ctx context.Context, c *Conn, h hello, addr string) error {
-	if err := l.screenOlder(c, h); err != nil {
-		return err
+	if !c.admitsOlder {
+		if err := l.checkScreen(c.kind, h.want, nil); err != nil {
+			return err
+		}
 	}
 	if err := l.checkRelease(ctx, h, h.want, addr); err != nil {
 		return err

@@ -164,6 +164,9 @@ func (l *Link) Addr() net.Addr {
 	return l.ln.Addr()
 }
 
+// NodeID returns the ID of this node.
+func (l *Link) NodeID() string { return l.cfg.NodeID }
+
 // self returns the identity of this side.
 func (l *Link) self() Identity {
 	if c := l.creds.Load(); c != nil {

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -65,15 +66,7 @@ func (c *Conn) readIntroduction() error {
 	return nil
 }
 
-// screenOlder checks a listening node that has no introductions.
-//
-// It sends a refused node a hello of a version that it doesn't support. If that node has lost its data, it then knows
-// that a cluster is calling, and starts no second one. A connection that only closes would look like a port scan.
-func (l *Link) screenOlder(c *Conn, h hello) error {
-	err := l.checkScreen(c.kind, h.want, nil)
-	if err != nil {
-		h.version = screenVersion
-		_ = c.writeHello(h) // the stream ends anyway
-	}
-	return err
+// DialOlder is Dial for a raft stream, but the Screen doesn't check a node of a version without introductions.
+func (l *Link) DialOlder(ctx context.Context, addr, wantID string) (*Conn, error) {
+	return l.dial(ctx, Raft, addr, wantID, true)
 }

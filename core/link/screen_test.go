@@ -52,22 +52,23 @@ func TestScreenKeepsOtherClustersOut(t *testing.T) {
 	})
 }
 
-// An older node that has lost its data must notice the calls of its cluster.
-func TestRefusedOlderNodeGetsAHelloThatItRejects(t *testing.T) {
+func TestOnlyDialOlderReachesAnOlderNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
-		ln := n.listen("old:1")
-		spoken := make(chan hello, 1)
+		ln, a := n.listen("old:1"), n.screened(t, "a", cluster("one"))
 		go func() {
-			c, _ := ln.Accept()
-			c.Write(appendHello(nil, hello{version: screenVersion - 1, id: "old"}))
-			h, _ := readHello(c)
-			spoken <- h
+			for range 2 {
+				c, _ := ln.Accept()
+				greeting := appendHello(nil, hello{version: screenVersion - 1, id: "old"})
+				c.Write(greeting)
+				readHello(c)
+				c.Write(greeting)
+			}
 		}()
-		checkDialFails(t, n.screened(t, "a", cluster("one")), Raft, "old:1", "old", errOtherCluster)
-		if h := <-spoken; h.version != screenVersion {
-			t.Errorf("got %+v", h)
+		checkDialFails(t, a, Raft, "old:1", "old", errOtherCluster)
+		if _, err := a.DialOlder(t.Context(), "old:1", "old"); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -27,6 +27,16 @@ func Read(r io.Reader) (*Machine, error) {
 	return m, nil
 }
 
+// ReadLineage returns the lineage at the start of a snapshot. It doesn't verify the checksum.
+func ReadLineage(from io.Reader) (Lineage, error) {
+	r := snapshotReader{from: bufio.NewReaderSize(from, snapshotChunk), sum: sha256.New()}
+	head, err := r.head()
+	if err != nil {
+		return Lineage{}, fmt.Errorf("read snapshot: %w", err)
+	}
+	return head.lineage, nil
+}
+
 func read(from io.Reader) (*Machine, error) {
 	r := snapshotReader{from: bufio.NewReaderSize(from, snapshotChunk), sum: sha256.New()}
 	head, err := r.head()

@@ -10,9 +10,9 @@ const MaxClockToken = 1<<53 - TokenJump
 //
 // It starts at a leader's wall clock in microseconds, plus the number of skipped tokens. A
 // cluster grants fewer than one token per microsecond, so the counter never overtakes the
-// clock plus the skipped tokens. So even if two clusters continue from the same old state,
-// they don't grant the same tokens: if both skipped equally many, the one that started
-// later has the higher tokens. If not, their tokens are about TokenJump apart, which is
+// clock plus the skipped tokens. So if two clusters continue from the same old state, one
+// after the other, they don't grant the same tokens: if both skipped equally many, the
+// later one has the higher tokens. If not, their tokens are about TokenJump apart, which is
 // more than two years in microseconds.
 type tokens struct {
 	seeded  bool   // an epoch has set the counter

@@ -138,7 +138,7 @@ func (g *generation) open() error {
 	r.hints.watch(stores)
 	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
 	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed}
-	if err := r.relearnLineage(log); err != nil {
+	if err := r.relearnLineage(stores); err != nil {
 		return err
 	}
 	if err := g.firstStart(log, stable); err != nil {

@@ -23,7 +23,7 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 		return err
 	}
 	defer done()
-	if r.level() >= level {
+	if r.level() >= level && !r.needsIdentity(level) {
 		return nil
 	}
 	if err := checkSupport(r.opts.NodeID, r.opts.Level, level); err != nil {
@@ -56,7 +56,7 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 // reaches lock.IdentityLevel without an identity, so that comes first.
 func (r *Replica) levelCommands(level uint32, members []answer) ([]lock.Command, error) {
 	raise := lock.Command{Kind: lock.KindLevel, Level: level}
-	if level < lock.IdentityLevel || r.Identity() != (lock.Identity{}) {
+	if !r.needsIdentity(level) {
 		return []lock.Command{raise}, nil
 	}
 	life, err := r.foundingLife(members)
@@ -64,6 +64,10 @@ func (r *Replica) levelCommands(level uint32, members []answer) ([]lock.Command,
 		return nil, err
 	}
 	return []lock.Command{life, raise}, nil
+}
+
+func (r *Replica) needsIdentity(level uint32) bool {
+	return level >= lock.IdentityLevel && r.Identity() == lock.Identity{}
 }
 
 // checkSupport returns a Refusal if a node would stop at the entries of a level.

@@ -109,22 +109,38 @@ func (r *Replica) recoveredLife() (commands []lock.Command) {
 	return commands
 }
 
-// relearnLineage takes the lineage from the log if the note was lost. Otherwise the other members would refuse this
-// node. Raft's start finds a lineage that is only in the snapshot.
-func (r *Replica) relearnLineage(log raft.LogStore) error {
+// relearnLineage takes the lineage from the stores if the note was lost. Otherwise the other members would refuse this node.
+func (r *Replica) relearnLineage(stores *Stores) error {
 	n, level := r.currentNote(), r.hints.level.value.Load()
 	noteIsNew := n.Directory == 0 && n.Lineage == nil
 	if !noteIsNew || level == nil || *level < lock.IdentityLevel {
 		return nil
 	}
-	l, err := lineageInLog(log)
+	l, err := storedLineage(stores)
 	if err != nil {
 		return err
 	}
 	return r.learnLineage(l)
 }
 
-// lineageInLog returns the newest lineage in a log, which may not be committed. It is zero if there is none.
+// storedLineage returns the newest lineage in the stores, which may not be committed. It is zero if there is none.
+func storedLineage(stores *Stores) (lock.Lineage, error) {
+	l, err := lineageInLog(stores.Log)
+	if err != nil || l.Generation > 0 {
+		return l, err
+	}
+	list, err := stores.Snapshots.List()
+	if err != nil || len(list) == 0 {
+		return l, err
+	}
+	_, file, err := stores.Snapshots.Open(list[0].ID)
+	if err != nil {
+		return l, err
+	}
+	defer file.Close()
+	return lock.ReadLineage(file)
+}
+
 func lineageInLog(log raft.LogStore) (l lock.Lineage, err error) {
 	err = searchBackward(log, func(entry *raft.Log) bool {
 		var e lock.Entry

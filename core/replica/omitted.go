@@ -12,8 +12,8 @@ import (
 
 // A recovery is for a cluster whose other members are gone. So it first asks them.
 
-// ErrAlive means that the members which a recovery leaves out still run as a cluster.
-var ErrAlive = errors.New("the cluster still runs without this node")
+// ErrAlive means that the members which a recovery leaves out may still grant locks.
+var ErrAlive = errors.New("nodes that the peers file leaves out still run")
 
 // omittedMembers returns the known members that a recovery leaves out or moves to another address.
 func (r *Replica) omittedMembers(stores *Stores, planned []raft.Server) ([]Member, error) {

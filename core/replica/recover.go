@@ -210,7 +210,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 		return cmp.Or(err, r.currentNote().retirement())
 	}
 	omitted, errOmitted := r.omittedMembers(g.stores, rec.Servers)
-	logged, errLogged := lineageInLog(log)
+	logged, errLogged := storedLineage(g.stores)
 	if err := errors.Join(errOmitted, errLogged); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
@@ -230,7 +230,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 		case waiting == nil && begins:
 			return r.finishPlan(&rec, entries, r.lifeAfterRecovery(logged.Identity, answers))
 		case waiting == nil:
-			return r.finishPlan(&rec, entries, nil)
+			return r.finishPlan(&rec, entries, r.lifeBegunBy(answers))
 		case time.Since(reminded) < askReminder:
 		case errors.Is(waiting, ErrAlive):
 			reminded = time.Now()
@@ -247,7 +247,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 	}
 }
 
-const withdrawAdvice = `To rejoin it, stop this node, run "ticketing recover --config FILE --withdraw", and start it. ` +
+const withdrawAdvice = `To rejoin them, stop this node, run "ticketing recover --config FILE --withdraw", and start it. ` +
 	"To recover nevertheless, stop the other nodes for good"
 
 // offerSurvivor lets the other listed nodes count on this one, unless the omitted members are alive. Only this node may
@@ -260,7 +260,7 @@ func (r *Replica) offerSurvivor(own *Survivor, alive error) {
 }
 
 // lifeAfterRecovery returns the lineage for this node and the other survivors, or nil if the cluster has no identity.
-// logged is the newest identity in the log, which no survivor may have applied.
+// logged is the newest identity in the stores, which no survivor may have applied.
 func (r *Replica) lifeAfterRecovery(logged lock.Identity, survivors []answer) *lock.Lineage {
 	newest := logged
 	var directories []uint64
@@ -279,8 +279,18 @@ func (r *Replica) lifeAfterRecovery(logged lock.Identity, survivors []answer) *l
 	return r.nextLife(newest, directories)
 }
 
-// finishPlan appends this node's entries, and then records that it is done. Only the node that begins the recovery has
-// a lineage. The others take it from that node's first request.
+// lifeBegunBy returns the lineage that another survivor has drawn for this node, or nil. Without it, this node would
+// stop for the Successor that a third one still reports.
+func (r *Replica) lifeBegunBy(survivors []answer) *lock.Lineage {
+	for _, a := range survivors {
+		if a.status.Introduction.continues(r.Introduction()) {
+			return &a.status.Introduction.Lineage
+		}
+	}
+	return nil
+}
+
+// finishPlan appends this node's entries, and then records that it is done. lineage may be nil.
 func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.Lineage) error {
 	if err := rec.append(entries); err != nil {
 		return fmt.Errorf("recover: %w", err)
@@ -289,6 +299,9 @@ func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.L
 	return r.updateNote(func(n *note) {
 		n.Plan, n.Diverged, n.Successor = nil, false, nil
 		n.Lineage = cmp.Or(lineage, n.Lineage)
+		if n.Lineage == nil { // the omitted nodes may have a life that continues this directory
+			n.Directory = drawID()
+		}
 		if len(entries) > 1 { // this recovery also makes up for a torn tail
 			n.mend()
 		}

@@ -76,6 +76,18 @@ func TestNodeThatLostItsNoteKeepsItsIdentity(t *testing.T) {
 	})
 }
 
+func TestRecoveryFindsALifeThatIsOnlyInTheSnapshot(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		n := m.leader(t)
+		noError(t, n.takeSnapshot())
+		stores, _ := n.opts.Stores()
+		stores.Log = raft.NewInmemStore()
+		if got, err := storedLineage(stores); err != nil || got.Identity != n.Identity() {
+			t.Errorf("got %v, %v, want %v", got, err, n.Identity())
+		}
+	})
+}
+
 func FuzzIntroduction(f *testing.F) {
 	f.Add([]byte(`{"origin":1,"life":2,"generation":3,"continues":[4],"directory":5}`))
 	f.Add([]byte(`{"generation":3}`))

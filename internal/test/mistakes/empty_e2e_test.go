@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
@@ -99,14 +100,8 @@ func wantNotReady(t *testing.T, n *testcluster.Node, reason string) {
 // The first node of a grown cluster boots from the image of its first day, before the others are back.
 func TestOldImageStartsNoSecondCluster(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2})
+	c := growFromOne(t)
 	first := c.Nodes[0]
-	for _, n := range c.Spares {
-		ageFiles(t, n) // that delays no node that joins
-		n.Start()
-		operate(t, c, first, "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
-		operate(t, c, first, "members", "promote", n.ID)
-	}
 	grown, others := c.Of(first, c.Spares[0], c.Spares[1]), c.Of(c.Spares...)
 	token := grantOf(grown, "job")
 	makeLeader(grown, c.Spares[0])
@@ -121,4 +116,32 @@ func TestOldImageStartsNoSecondCluster(t *testing.T) {
 	others.Start()
 	c.Await("the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
 	wantHolder(t, others, "job", token)
+}
+
+// growFromOne returns a cluster whose first node lists only itself. The other two are its Spares.
+func growFromOne(t *testing.T) *testcluster.Cluster {
+	c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2})
+	for _, n := range c.Spares {
+		ageFiles(t, n) // that delays no node that joins
+		n.Start()
+		operate(t, c, c.Nodes[0], "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
+		operate(t, c, c.Nodes[0], "members", "promote", n.ID)
+	}
+	return c
+}
+
+// The cluster refuses a node of that version. The node must notice it nevertheless, and for good.
+func TestImageOfTheLastReleaseStartsNoSecondCluster(t *testing.T) {
+	t.Parallel()
+	old := released.Program(t, released.Fourth)
+	c := growFromOne(t)
+	first := c.Nodes[0]
+	first.Kill()
+	c.Of(c.Spares...).Leader()
+
+	first.EmptyData()
+	first.Program = old
+	first.Set("cluster.election_timeout", "5s") // so that it listens for long enough on a busy machine
+	first.Start()
+	c.Await("the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
 }
