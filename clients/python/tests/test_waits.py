@@ -254,3 +254,13 @@ def test_polls_grow_up_to_their_limit(server, key, monkeypatch, variable, longes
 def test_an_answer_counts_only_when_it_is_complete(answer):
     assert not any(_http._parse(answer[:length], closed=False) for length in range(len(answer)))
     assert _http._parse(answer, closed=b"1.0" in answer).body == b"body"
+
+
+def test_unanswered_attempt_is_cancelled_after_held(locks, proxy, key):
+    """A paused follower may still forward it, when the key is free again."""
+    proxy.once["acquire"] = lambda send: None
+    with locks.hold(key):
+        with pytest.raises(tl.Held), proxy.locks.hold(key, wait=0):
+            pass
+        eventually(lambda: proxy.sent("cancel"))
+    assert proxy.sent("cancel")[0]["claim"] == proxy.sent("acquire")[0]["claim"]

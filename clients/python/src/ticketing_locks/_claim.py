@@ -75,6 +75,7 @@ class Claim:
         self._common = {"key": key, "name": caller.name}
         self._id = secrets.token_hex(16)
         self._may_hold = False  # an attempt may have been granted
+        self._unanswered = False  # an attempt may still arrive at the leader
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
@@ -141,7 +142,7 @@ class Claim:
                 self._report_wait(answer, is_first)
                 continue
             if answer.code in VERDICTS:
-                self._may_hold = False
+                self._may_hold = self._unanswered
                 if answer.code == "held":
                     self._check_ancestors()
                 raise self._verdict(answer)
@@ -199,6 +200,8 @@ class Claim:
             request.took_back = False
         if answer.code in ("ok", "waiting", "unknown", "superseded"):
             self._may_hold = True
+        if answer.code == "unknown":
+            self._unanswered = True
         return answer
 
     def _parse_grant(self, fields: dict[str, Any]) -> Grant:
