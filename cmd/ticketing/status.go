@@ -71,6 +71,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 		if err != nil {
 			return err
 		}
+		o = viewOfRefusedNode(ctx, c.remote, o)
 		addLocalNode(o, c.Servers[0].ID)
 		if err := c.show(o, statusText(o)); err != nil {
 			return err
@@ -161,6 +162,25 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 		}
 	}
 	return &o, nil
+}
+
+// viewOfRefusedNode returns the view of this machine's node if the cluster that has answered refuses it, and otherwise
+// that answer. Such a node has no leader, so the command has gone on to the addresses of its former members.
+func viewOfRefusedNode(ctx context.Context, r *remote, answered *api.Overview) *api.Overview {
+	own := r.Servers[0].ID
+	if own == "" || own == answered.Node.ID || !namesStranger(&answered.Health) {
+		return answered
+	}
+	for _, view := range adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview") {
+		if view.Node.ID == own && !view.Node.Ready && namesStranger(&view.Health) {
+			return &view
+		}
+	}
+	return answered
+}
+
+func namesStranger(h *api.Health) bool {
+	return slices.ContainsFunc(slices.Concat(h.Problems, h.Warnings), func(n api.Notice) bool { return n.Kind == api.KindStranger })
 }
 
 // removedTodo is the advice on the machine of a node that was removed.

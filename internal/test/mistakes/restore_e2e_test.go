@@ -67,9 +67,8 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 			forgotten.Start()
 			awaitInStatus(t, restored, a, "node "+forgotten.ID+" is refused")
 			if program == old.Program {
-				// With its configuration, the command would ask the nodes at the old addresses, and show their view.
 				old.Await("the forgotten node to name its successor", func() bool {
-					return strings.Contains(forgotten.RemoteCommand("status").Output, namesSuccessor)
+					return strings.Contains(forgotten.Command("status").Output, namesSuccessor)
 				})
 			}
 
