@@ -88,6 +88,7 @@ func (b *Broker) review(now time.Duration) {
 	if decision.Best.Identity != before.Best.Identity && decision.Best.Identity != followed {
 		b.endBackoffs() // the other addresses may have changed too
 	}
+	b.admitHeldBack(now)
 	b.useOtherRoute(now)
 	b.recallBlocked(now)
 	b.unpark(now)

@@ -378,3 +378,26 @@ func TestOnlyAReleaseThatMayBeLostIsExtended(t *testing.T) {
 		}
 	})
 }
+
+func TestALeaderThatWaitedForTheRoundServesWhateverWasNamedLater(t *testing.T) {
+	t.Run("by a follower", func(t *testing.T) {
+		inLab(t, func(l *lab) {
+			b, first, second := l.list()
+			leader := first.join(production, "a:1")
+			second.join(production, "former:1") // it has not heard of the election yet
+			l.holdFrom(b, leader)
+		})
+	})
+	t.Run("by a former leader that is cut off", func(t *testing.T) {
+		inLab(t, func(l *lab) {
+			b, first, second := l.list()
+			leader := first.join(production, "a:1")
+			former := second.join(production, "b:1")
+			former.announce(follow.Identity{}, false)
+			second.set(func(n *fakeNode) { n.refuse = true })
+			l.sleep(time.Second)
+			leader.wantClosed(true) // the later claim has replaced it
+			l.holdFrom(b, first.join(production, "a:1"))
+		})
+	})
+}

@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/follow"
@@ -48,8 +50,9 @@ func (b *Broker) noteLeader() {
 func (b *Broker) chooseServing(s *session, now time.Duration) {
 	// Two addresses of one leader would replace each other forever.
 	secondRoute := b.serving != nil && b.serving.node != s.node && b.serving.leader == s.leader
+	s.heldBack = s.leads && s.state == sessionStandby && !b.admits(s)
 	switch {
-	case s.leads && s.state == sessionStandby && !b.admits(s):
+	case s.heldBack:
 		s.askIdentity()
 	case s.leads && s.state == sessionStandby && !secondRoute:
 		b.startServing(s, now)
@@ -60,7 +63,18 @@ func (b *Broker) chooseServing(s *session, now time.Duration) {
 	b.searchLeader(now)
 }
 
-// useOtherRoute lets a session to the leader serve if none does: a second one, or one that had to wait for a decision.
+// admitHeldBack gives the leaders that had to wait for a decision their turn, in the order of their claims. What other
+// nodes have named meanwhile may be outdated, and a leader doesn't repeat its L.
+func (b *Broker) admitHeldBack(now time.Duration) {
+	byNaming := func(x, y *session) int { return cmp.Compare(x.naming, y.naming) }
+	for _, s := range slices.SortedFunc(b.sessions, byNaming) {
+		if s.heldBack && b.admits(s) {
+			b.chooseServing(s, now)
+		}
+	}
+}
+
+// useOtherRoute lets a second session to the leader serve if none does.
 func (b *Broker) useOtherRoute(now time.Duration) {
 	for s := range b.sessions {
 		if b.serving == nil && s.state == sessionStandby && s.leads && s.leader == b.named.addr && b.admits(s) {

@@ -84,6 +84,7 @@ type session struct {
 	leader     string // the address in its last L; empty for a single server
 	naming     uint64 // the order of that L, or of a single server's ready frame
 	leads      bool   // its node says that it is the leader, or it is a single server
+	heldBack   bool   // it leads, but waits until the decision admits it
 	extended   bool   // an S has arrived
 	level      uint64 // the server's feature level; 0 without the extension
 	negotiated bool   // extended and level are known
