@@ -188,6 +188,28 @@ def test_one_address_with_another_identity_is_used_after_250_s(proxy, server, ke
     assert "nothing else has served for 250 s" in caplog.text
 
 
+def test_a_late_take_back_ends_no_accepted_grant(proxy, server, key):
+    late_cancels = []
+
+    def before_finalize(send):
+        proxy.headers["Ticketing-Identity"] = IDENTITIES["none"]
+        proxy.once["ready"] = lambda send: become(proxy, "A1") or send()
+        proxy.once["cancel"] = late_cancels.append
+        proxy.once["acquire"] = overtake_cancel
+        return send()
+
+    def overtake_cancel(send):
+        answer = send()
+        late_cancels.pop()()
+        return answer
+
+    become(proxy, "A1")
+    use(proxy.locks, key)
+    proxy.once["acquire"] = before_finalize
+    with proxy.locks.hold(key, wait=TIMEOUT):
+        assert json.loads(post(server, "holders", key=key)[1])["count"] == 1
+
+
 def test_a_limited_wait_says_why_and_for_how_long(proxy, key):
     become(proxy, "A1")
     use(proxy.locks, key)

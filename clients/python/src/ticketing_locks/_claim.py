@@ -195,7 +195,7 @@ class Claim:
         answer = request.send(body, hold=min(left, poll))
         if "stamp" in answer.body:
             body["stamp"] = answer.body["stamp"]
-        if answer.code == "superseded" and request.took_back:  # that server is followed now, and remembers the cancel
+        if request.took_back:  # that cancel may still be on its way, and would end a later grant of the same claim
             self._id = body["claim"] = secrets.token_hex(16)
             request.took_back = False
         if answer.code in ("ok", "waiting", "unknown", "superseded"):

@@ -159,7 +159,7 @@ class Request:
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
-        self.took_back = False  # a server that this client didn't follow has cancelled the claim
+        self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
         self.round = max(len(transport.config.urls), MIN_ROUND)
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._trace = op, breaker, trace

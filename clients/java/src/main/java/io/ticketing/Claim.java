@@ -34,8 +34,6 @@ final class Claim {
     private final Terms terms;
     private final JsonObject body;
     private String secret = UUID.randomUUID().toString();
-    /** A server that this client didn't follow has cancelled the secret. */
-    private boolean wasTakenBack;
     private boolean isQueued;
     private boolean mayHold;
 
@@ -104,11 +102,9 @@ final class Claim {
             case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive
             default -> earlierMayHold;
         };
-        wasTakenBack |= answer.flag(Transport.TAKEN_BACK);
-        if (wasTakenBack && answer.is("superseded")) { // that server is followed now, and remembers the cancel
+        if (answer.flag(Transport.TAKEN_BACK)) { // that cancel may still be on its way, and would end a later grant
             secret = UUID.randomUUID().toString();
             body.addProperty("claim", secret);
-            wasTakenBack = false;
         }
         isQueued = answer.is("waiting");
         answer.text("stamp").ifPresent(stamp -> body.addProperty("stamp", stamp));

@@ -1,7 +1,6 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +24,7 @@ final class Transport {
 
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
     private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
-    private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(5);
+    private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(1);
 
     final Scout scout;
 
@@ -104,6 +103,9 @@ final class Transport {
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
+        if (answer.flag(TAKEN_BACK)) {
+            takeBack(endpoint, body, sent.plus(timeout).left());
+        }
 
         // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
         boolean hasFailed = answer.is(Answer.UNKNOWN) || answer.is("no_leader");
@@ -147,21 +149,19 @@ final class Transport {
         String problem = "the server has the identity " + answer.identity() + ", but this client follows " + followed;
         Answer refusal = Answer.failure(Answer.Kind.FAILURE, Answer.OTHER_CLUSTER, problem, null);
         boolean hasClaim = operation.equals("acquire") && (answer.is(Answer.OK) || answer.is("waiting"));
-        if (!hasClaim) {
-            return refusal;
-        }
-        THREADS.execute(() -> takeBack(endpoint, JsonParser.parseString(json).getAsJsonObject()));
-        return refusal.withFlag(TAKEN_BACK);
+        return hasClaim ? refusal.withFlag(TAKEN_BACK) : refusal;
     }
 
-    /** Cancels a claim at a server that has ignored the followed identity. If this fails, the lease ends it. */
-    private void takeBack(Endpoint endpoint, JsonObject acquire) {
+    /**
+     * Cancels a claim at a server that has ignored the followed identity. If this fails, the lease ends it. It waits
+     * for the answer, so that the next attempt doesn't find the key held by this one.
+     */
+    private void takeBack(Endpoint endpoint, JsonObject acquire, Duration limit) throws InterruptedException {
         JsonObject cancel = request(acquire.get("key").getAsString());
         cancel.add("claim", acquire.get("claim"));
         try (Exchanges single = new Exchanges()) {
-            single.add(() -> endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), TAKE_BACK_TIME);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            Duration timeout = Deadline.min(limit, TAKE_BACK_TIME);
+            single.add(() -> endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), timeout);
         }
     }
 

@@ -207,6 +207,20 @@ class IdentityTest {
     }
 
     @Test
+    void claimThatWasTakenBackIsNotUsedAgain() throws Exception {
+        become(first, "A1");
+        one.hold(key).close();
+        first.once.put("acquire", (exchange, status, body) -> {
+            exchange.getResponseHeaders().remove(Identity.HEADER); // it was granted just before "upgrade finalize"
+            Proxy.pass(exchange, status, body);
+        });
+        one.hold(key).close();
+        Server.await(() -> !first.sent("cancel").isEmpty());
+        var cancelled = first.sent("cancel").get(0).get("claim");
+        assertThat(first.sent("acquire")).filteredOn(sent -> sent.get("claim").equals(cancelled)).hasSize(1);
+    }
+
+    @Test
     void limitedWaitSaysWhyAndForHowLong() throws Exception {
         become(first, "A1");
         one.hold(key).close();
