@@ -69,6 +69,17 @@ func TestStateFollowsTheHelloAndEachChange(t *testing.T) {
 	})
 }
 
+// Clients repeat the hello to tell a frozen node from one that serves.
+func TestEachHelloGetsTheState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		svc := service.New(local.New(1), service.Config{Limits: service.DefaultLimits()})
+		t.Cleanup(svc.Close)
+		c := newTestServerWith(t, svc, Config{}).connectExtended()
+		c.send(identify(wire.Hello))
+		c.expect(stateFrame(lock.Level))
+	})
+}
+
 func TestAStopReachesItsWatchAndTheLongestOutputIsAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		svc := service.New(local.New(1), service.Config{Limits: service.DefaultLimits()})
