@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/facts"
@@ -41,12 +42,16 @@ var errDown = errors.New("node is down")
 func TestClientReceivesTheWholeStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := replica.Member{ID: "b", Raft: "[fd00::b]:5226", Client: "b:5225", Admin: "b:5280"}
+		life := lock.Identity{Origin: 1<<63 + 1, Life: 2, Generation: 3}
 		said := replica.Status{
 			Self: b, Role: replica.Leader, Ready: true, Reason: "why", Draining: true, Leader: b, Term: 7, Voters: []string{"a", "b"},
 			Storage: replica.HasState, List: "4f1d", LastTerm: 6, Last: 1203, Commit: 1202, Applied: 1201, Held: 42,
 			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
 			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", Survivor: &replica.Survivor{},
 			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
+			Introduction: replica.Introduction{Lineage: lock.Lineage{Identity: life, Continues: []uint64{1<<63 + 1}}, Directory: 4, Replaces: 5},
+			Strangers:    []replica.Stranger{{ID: "c", Identity: life}}, Successor: &replica.Successor{Member: b, Identity: life},
+			RecoveryRefused: true, VoterAddresses: []replica.Member{b}, Delayed: true, LeasesEnded: true,
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
 			Facts:      &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}

@@ -38,7 +38,7 @@ func TestVoteBelongsToOneNodeWhateverItsAddress(t *testing.T) {
 
 func TestOnlyTheLeaderMayCampaignWhileItLeads(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
-		n.send(&raft.AppendEntriesRequest{RPCHeader: fromWildcard("b"), Term: 1}, nil)
+		n.send(&raft.AppendEntriesRequest{RPCHeader: fromWildcard("b"), Term: 1, PrevLogEntry: 1, PrevLogTerm: 1}, nil)
 		if n.preVotesForWildcard("c", 2) || n.votesForWildcard("c", 2) {
 			t.Error("another node passed for the leader")
 		}
