@@ -9,8 +9,8 @@ import (
 const KindStranger = "stranger"
 
 // supersededHint is for a node that has stopped because of a later life of its cluster.
-const supersededHint = "Stop this node, and use the restored or recovered cluster. If that was a mistake, stop the other cluster, " +
-	`and run "ticketing recover" on the nodes of this one. They have kept their data.`
+const supersededHint = "Stop this node, and use the restored or recovered cluster. If that was a mistake, stop the other cluster for good. " +
+	`Then run "ticketing recover" on all nodes that show this message, and list only those in the peers file. They have kept their data.`
 
 // addStrangers adds what this node knows about other clusters, and other lives of its own.
 func (a *API) addStrangers(h *Health) {

@@ -193,7 +193,7 @@ func withdrawRecovery(p *program, cfg config.Config) error {
 	case err != nil:
 		return &fault{exitError, err, advice{"The recovery was not withdrawn.", "Correct the error and try again."}}
 	case !withdrawn:
-		return printText(p.stdout, "node %q has no recovery waiting. Nothing was changed: a finished recovery can't be withdrawn.", o.NodeID)
+		return printText(p.stdout, "node %q has no recovery waiting. Nothing was changed.", o.NodeID)
 	}
 	return printText(p.stdout, "withdrew the recovery of node %q\nDo the same on all other nodes of the peers file, then start them.", o.NodeID)
 }

@@ -206,7 +206,9 @@ func TestSurvivorThatMissedARecoveryGetsIn(t *testing.T) {
 		nodes, before := s.existing(), s.identity()
 		nodes[2].destroy()
 		s.must(s.plan(nodes[:2]...))
-		restartAll(nodes[:2])
+		nodes[0].restart()
+		time.Sleep(500 * time.Millisecond) // so that they don't look at each other at the same time
+		nodes[1].restart()
 		hasBegun := func(n *Node) bool { return n.Replica().Identity() != before }
 		for !slices.ContainsFunc(nodes[:2], hasBegun) {
 			time.Sleep(time.Millisecond)
@@ -227,6 +229,13 @@ func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
 		hasty, before := s.follower(), s.identity()
 		if err := s.plan(hasty); !errors.Is(err, replica.ErrAlive) {
 			s.t.Fatalf("got %v, want ErrAlive", err)
+		}
+
+		withLeader, err := writePeers([]*Node{hasty, s.Leader()})
+		s.must(err)
+		defer os.Remove(withLeader)
+		if _, err := replica.Recover(hasty.options(), withLeader, false); !errors.Is(err, replica.ErrAlive) {
+			s.t.Fatalf("with the leader in the file: got %v, want ErrAlive", err)
 		}
 
 		s.Isolate(hasty)
@@ -267,7 +276,7 @@ func TestOldNodesStopForARecoveryAndCanBeRecoveredThemselves(t *testing.T) {
 		if err := s.plan(old...); !errors.Is(err, replica.ErrAlive) {
 			s.t.Errorf("recover beside the later life: got %v", err)
 		}
-		hasty.destroy()
+		hasty.stop()
 		restartAll(old)
 		time.Sleep(settleTime)
 		if s.periods.Load() != periods {
@@ -276,9 +285,16 @@ func TestOldNodesStopForARecoveryAndCanBeRecoveredThemselves(t *testing.T) {
 
 		s.must(s.plan(old...))
 		restartAll(old)
-		s.settle()
+		time.Sleep(settleTime)
 		if next := s.grant(); !s.identity().Supersedes(recovered) || next <= token {
 			s.t.Errorf("got %v and token %d, after %v and token %d", s.identity(), next, recovered, token)
+		}
+
+		periods = s.periods.Load()
+		hasty.restart()
+		time.Sleep(settleTime)
+		if st := hasty.Replica().Status(); s.periods.Load() != periods || st.Successor == nil {
+			s.t.Errorf("the abandoned node has served: %+v", st)
 		}
 	})
 }

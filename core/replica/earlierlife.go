@@ -20,7 +20,8 @@ type delay struct {
 }
 
 // waiverAdvice names the command that calls WaiveGracePeriod.
-const waiverAdvice = "If no client still uses a lock of that time, end the wait: ticketing waive-grace-period no-lease-is-live"
+const waiverAdvice = "If it should have data, stop the server and check its mount. " +
+	"If no client still uses a lock of that time, end the wait: ticketing waive-grace-period no-lease-is-live"
 
 // Error returns the reason, the remaining time and the way out.
 func (d *delay) Error() string {

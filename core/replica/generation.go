@@ -105,6 +105,7 @@ func (r *Replica) runGeneration() error {
 		r.log.Info("the data directory is open again")
 	}
 	g.wg.Go(g.lookForSuccessor)
+	g.wg.Go(g.watchOmitted)
 	g.wg.Go(g.lead)
 	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)

@@ -45,6 +45,8 @@ type note struct {
 	Lineage *lock.Lineage `json:"lineage,omitempty"`
 	// Successor is set when this node has found a later life of its cluster.
 	Successor *Successor `json:"successor,omitempty"`
+	// Recovered is set when this node has taken part in an operator's recovery.
+	Recovered *recovered `json:"recovered,omitempty"`
 	// Plan is the recovery that the next start carries out.
 	Plan *plan `json:"recovery_plan,omitempty"`
 	// Tail is not TailIntact while this node may lack entries that it acknowledged.

@@ -58,20 +58,31 @@ func (r *Replica) checkGone(omitted []Member, planned []raft.Server) error {
 	answers := r.askAll(omitted)
 	for _, a := range answers {
 		stranger, refused := errors.AsType[*strangerError](a.err)
-		leader := a.status.Leader.ID
-		leaderIsOmitted := leader == a.member.ID || leader != "" && !hasServer(planned, leader)
 		switch {
 		case refused && !r.Identity().Supersedes(stranger.Identity):
 			return fmt.Errorf("%w: node %s %s", ErrAlive, a.member.ID, stranger.Relation(r.Identity()))
 		case errors.Is(a.err, link.ErrRemoved):
 			return fmt.Errorf("%w: node %s reports that this node was removed", ErrAlive, a.member.ID)
-		case leaderIsOmitted:
-			return fmt.Errorf("%w: node %s reports that %s is the leader", ErrAlive, a.member.ID, leader)
+		case r.hasLeader(a, planned):
+			return fmt.Errorf("%w: node %s reports that %s is the leader", ErrAlive, a.member.ID, a.status.Leader.ID)
 		case majorityRuns(a.status.Voters, answers):
 			return fmt.Errorf("%w: node %s and a majority of its voters are up, and can elect a leader", ErrAlive, a.member.ID)
 		}
 	}
 	return nil
+}
+
+// hasLeader reports whether an omitted member has a leader. A listed one may have just been stopped for the recovery,
+// so that must confirm it.
+func (r *Replica) hasLeader(a answer, planned []raft.Server) bool {
+	leader := a.status.Leader
+	if leader.ID == "" {
+		return false
+	}
+	if leader.ID == a.member.ID || !hasServer(planned, leader.ID) {
+		return true
+	}
+	return r.askAll([]Member{leader})[0].status.Role == Leader
 }
 
 // majorityRuns reports whether most voters have answered, and run raft.

@@ -185,12 +185,13 @@ func configurationDigest(servers []raft.Server) string {
 // recovery carries out a plan on the log of a node whose raft has not started.
 type recovery struct {
 	*plan
-	self   string
-	timers Timers
-	own    Survivor
-	last   raft.Log // the last entry; zero if the log is empty
-	log    raft.LogStore
-	stable raft.StableStore
+	self    string
+	timers  Timers
+	omitted []Member
+	own     Survivor
+	last    raft.Log // the last entry; zero if the log is empty
+	log     raft.LogStore
+	stable  raft.StableStore
 }
 
 // followPlan waits until this node has done its part of a planned recovery, if there is one.
@@ -209,7 +210,8 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 		err := r.updateNote(func(n *note) { n.Plan = nil })
 		return cmp.Or(err, r.currentNote().retirement())
 	}
-	omitted, errOmitted := r.omittedMembers(g.stores, rec.Servers)
+	var errOmitted error
+	rec.omitted, errOmitted = r.omittedMembers(g.stores, rec.Servers)
 	logged, errLogged := storedLineage(g.stores)
 	if err := errors.Join(errOmitted, errLogged); err != nil {
 		return fmt.Errorf("recover: %w", err)
@@ -217,7 +219,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 	defer r.survivor.Store(nil)
 	reminded := time.Now().Add(askGrace - askReminder)
 	for {
-		alive := r.checkGone(omitted, rec.Servers)
+		alive := r.checkGone(rec.omitted, rec.Servers)
 		r.offerSurvivor(&rec.own, alive)
 		answers := r.askAll(others(membersOf(rec.Servers), rec.self))
 		entries, waiting := rec.decide(answers)
@@ -297,7 +299,11 @@ func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.L
 	}
 	r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
 	return r.updateNote(func(n *note) {
-		n.Plan, n.Diverged, n.Successor = nil, false, nil
+		last := recovered{Omitted: rec.omitted, Replaces: n.lastRecovery().Replaces}
+		if n.Successor != nil {
+			last.Replaces = n.Successor.Identity.Life
+		}
+		n.Plan, n.Diverged, n.Successor, n.Recovered = nil, false, nil, &last
 		n.Lineage = cmp.Or(lineage, n.Lineage)
 		if n.Lineage == nil { // the omitted nodes may have a life that continues this directory
 			n.Directory = drawID()

@@ -31,6 +31,8 @@ type Introduction struct {
 	lock.Lineage
 	// Directory is the random ID of its data directory. It is 0 before the node has prepared or stored anything.
 	Directory uint64 `json:"directory,omitempty"`
+	// Replaces is the life for which it had stopped, before an operator recovered it.
+	Replaces uint64 `json:"replaces,omitempty"`
 	// Blank means that it has never been in a cluster.
 	Blank bool `json:"blank,omitempty"`
 }
@@ -39,7 +41,7 @@ type Introduction struct {
 func (r *Replica) Introduction() Introduction { return r.currentNote().introduction() }
 
 func (n note) introduction() Introduction {
-	return Introduction{Lineage: n.lineage(), Directory: n.Directory, Blank: !n.HadState && n.Lineage == nil}
+	return Introduction{Lineage: n.lineage(), Directory: n.Directory, Replaces: n.lastRecovery().Replaces, Blank: !n.HadState && n.Lineage == nil}
 }
 
 // belongsWith reports whether two nodes share a log. Nodes without an identity can't tell, and trust each other.
@@ -75,7 +77,8 @@ func (s Stranger) Relation(to lock.Identity) string {
 // strangerError is the error for a stream, a request or a status of a Stranger.
 type strangerError struct {
 	Stranger
-	own lock.Identity
+	own         lock.Identity
+	replacesOwn bool // see Introduction.Replaces
 }
 
 func (e *strangerError) Error() string {
@@ -100,7 +103,7 @@ func (r *Replica) Admit(id string, other Introduction) error {
 	if _, known := r.strangers[id]; known || len(r.strangers) < maxStrangers {
 		r.strangers[id] = meeting{other.Identity, time.Now()}
 	}
-	return &strangerError{Stranger{id, other.Identity}, own.Identity}
+	return &strangerError{Stranger{id, other.Identity}, own.Identity, other.Replaces == own.Life}
 }
 
 // forgetStrangers forgets those that have gone. The caller holds r.mu.

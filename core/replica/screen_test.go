@@ -55,7 +55,7 @@ func TestNewNodeJoinsOnlyALeader(t *testing.T) {
 func TestLongestIntroductionFitsTheHandshake(t *testing.T) {
 	const most = math.MaxUint64
 	longest := lock.Lineage{Identity: lock.Identity{Origin: most, Life: most, Generation: most}, Continues: slices.Repeat([]uint64{most}, lock.MaxContinued)}
-	r := &Replica{note: note{Lineage: &longest, Directory: most}}
+	r := &Replica{note: note{Lineage: &longest, Directory: most, Recovered: &recovered{Replaces: most}}}
 	if got := len(linkScreen{r}.Introduce()); got > link.MaxIntroduction {
 		t.Errorf("got %d bytes", got)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -14,8 +16,11 @@ import (
 // Invariant: a node stops only for what it finds at the address of one of its own voters, and never for a caller. So a
 // copy of the cluster on other addresses can't stop it. It stays stopped until an operator recovers it: the later life
 // has granted higher tokens, and may still run behind a partition.
+//
+// That recovery is the one exception. The life that it replaces has other voters, so it watches the members that it
+// has left out. It stops only if they name it, which no drill does.
 
-// successorPause is the time between the calls of a superseded node. They let the later life name it.
+// successorPause is the time between the calls to another life. They also let that life name the caller.
 const successorPause = 10 * time.Second
 
 var errSuperseded = errors.New("this node has stopped granting locks")
@@ -26,24 +31,42 @@ type Successor struct {
 	Identity lock.Identity `json:"identity"`
 }
 
+// recovered is what a node remembers of its last recovery.
+type recovered struct {
+	Omitted  []Member `json:"omitted,omitempty"`
+	Replaces uint64   `json:"replaces,omitempty"` // the life of the Successor that it had before
+}
+
+func (n note) lastRecovery() recovered {
+	if n.Recovered == nil {
+		return recovered{}
+	}
+	return *n.Recovered
+}
+
 func (s *Successor) err() error {
 	return fmt.Errorf("%w: node %s continues its cluster after a restore or recovery", errSuperseded, s.Member.ID)
 }
 
-// successorIn returns the later life that a voter has, or that it has found.
-func successorIn(a answer) *Successor {
-	if stranger, refused := errors.AsType[*strangerError](a.err); refused {
+// successorIn returns the other life that an answer shows, if this node may stop for it.
+func (g *generation) successorIn(a answer) *Successor {
+	isVoter := g.votes(a.member.ID)
+	stranger, refused := errors.AsType[*strangerError](a.err)
+	switch {
+	case refused && (isVoter || stranger.replacesOwn):
 		return &Successor{a.member, stranger.Identity}
+	case isVoter:
+		return a.status.Successor
 	}
-	return a.status.Successor
+	return nil
 }
 
-// yieldToSuccessor takes this node out of service if the answer of a voter shows a later life.
+// yieldToSuccessor takes this node out of service if an answer shows a later life.
 func (g *generation) yieldToSuccessor(answers []answer) {
 	for _, a := range answers {
-		s := successorIn(a)
+		s := g.successorIn(a)
 		isLater := s != nil && s.Identity.Supersedes(g.r.Identity())
-		if !isLater || !g.votes(a.member.ID) {
+		if !isLater {
 			continue
 		}
 		g.fail(s.err())
@@ -54,7 +77,7 @@ func (g *generation) yieldToSuccessor(answers []answer) {
 	}
 }
 
-// lookForSuccessor asks the voters once, at the start. A leader waits for that, because the cluster may have been
+// lookForSuccessor asks the voters and the omitted members once, at the start. A leader waits for that, because the cluster may have been
 // replaced while this node was down.
 func (g *generation) lookForSuccessor() {
 	defer close(g.looked)
@@ -62,7 +85,27 @@ func (g *generation) lookForSuccessor() {
 		return
 	}
 	voters := slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return !g.votes(m.ID) })
-	g.yieldToSuccessor(g.r.askAll(voters))
+	g.yieldToSuccessor(g.r.askAll(slices.Concat(voters, g.omitted())))
+}
+
+// omitted returns the members that this node's last recovery has left out, unless a member has taken their address.
+func (g *generation) omitted() []Member {
+	servers := g.servers()
+	return slices.DeleteFunc(slices.Clone(g.r.currentNote().lastRecovery().Omitted), func(m Member) bool {
+		return slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.Address) == m.Raft })
+	})
+}
+
+// watchOmitted keeps asking the omitted members. watchPeers asks the voters.
+func (g *generation) watchOmitted() {
+	for len(g.omitted()) > 0 {
+		select {
+		case <-time.After(successorPause):
+		case <-g.stop:
+			return
+		}
+		g.yieldToSuccessor(g.r.askAll(g.omitted()))
+	}
 }
 
 // callSuccessor calls the later life until the replica stops.
