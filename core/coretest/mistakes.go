@@ -1,6 +1,7 @@
 package coretest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -83,14 +84,19 @@ func (o *operator) recoverBesideMajority() error {
 	time.Sleep(upTo(o.random, 6*time.Second))
 
 	hasty.stop()
-	withdrawn := false
-	err = o.repeat("withdraw the plan", func() (err error) {
-		withdrawn, err = replica.WithdrawRecovery(hasty.options())
-		if _, begun := errors.AsType[*replica.Refusal](err); begun {
+	withdrawn, interrupted := false, false
+	err = o.repeat("withdraw the plan", func() error {
+		hadPlan, err := replica.WithdrawRecovery(hasty.options())
+		withdrawn = withdrawn || hadPlan // a write that has failed may have taken effect
+		_, interrupted = errors.AsType[*replica.Refusal](err)
+		if interrupted {
 			return nil
 		}
 		return err
 	})
+	if interrupted { // its log has the recovery, so it can't go back
+		return errors.Join(o.remove(hasty), o.grow())
+	}
 	hasty.restart()
 	if withdrawn || err != nil {
 		o.c.Network.events.count("recoveries that were withdrawn")
@@ -140,7 +146,7 @@ func (o *operator) revert() error {
 		return err
 	}
 	stopAll(nodes)
-	var returns []func()
+	returns := []func(){o.c.Ledger.copy()}
 	for _, n := range nodes {
 		returns = append(returns, n.Disk.copy())
 	}
@@ -148,19 +154,28 @@ func (o *operator) revert() error {
 	time.Sleep(upTo(o.random, 8*time.Second))
 
 	stopAll(nodes)
-	defer restartAll(nodes)
 	wait := o.c.untilClockPassesTokens(skipped)
 	if wait > maxClockWait { // the copy is older than a recovery
+		restartAll(nodes)
 		return nil
 	}
 	time.Sleep(max(wait, o.c.config.Timers.Grace))
-	o.c.Ledger.fork(true)
 	o.c.Network.rewind()
 	for _, toCopy := range returns {
 		toCopy()
 	}
 	o.c.Network.events.count("returns to a copy")
-	return nil
+
+	// The copy would accept a late renewal of a lease that has ended since.
+	o.c.hidden.Store(true)
+	defer o.c.hidden.Store(false)
+	restartAll(nodes)
+	return o.command("see the locks of the copy expire", func(_ context.Context, r *replica.Replica) error {
+		if held := r.Status().Held; held > 0 {
+			return fmt.Errorf("%d are held", held)
+		}
+		return nil
+	})
 }
 
 // startEmpty replaces all nodes by empty ones, whose machines have served before. The clients keep coming.
@@ -215,5 +230,23 @@ func (d *Disk) copy() (toCopy func()) {
 		defer d.mu.Unlock()
 		d.log, d.values, d.snapshots = log, values, snapshots
 		d.first, d.last, d.note, d.unsynced, d.torn, d.cut, d.batch = first, last, note, unsynced, torn, cut, batch
+	}
+}
+
+// copy remembers what has been applied so far. The result returns the ledger to that, and gives up the single history.
+func (l *Ledger) copy() (toCopy func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	outcomes, attempts := maps.Clone(l.outcomes), map[*Grant]uint32{}
+	for _, g := range l.grants {
+		attempts[g] = g.attempt
+	}
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.forked, l.outcomes = true, outcomes
+		for _, g := range l.grants {
+			g.attempt = attempts[g] // 0 for a later one, whose entry may be in the copy
+		}
 	}
 }
