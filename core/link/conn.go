@@ -13,7 +13,7 @@ type Conn struct {
 	link     *Link
 	incoming bool
 
-	introduction []byte // of the other side; set during the handshake
+	introduction string // of the other side; set during the handshake
 	admitsOlder  bool   // see DialOlder
 
 	// Guarded by link.mu. An incoming stream has its kind and peer after the hello.

@@ -155,7 +155,7 @@ func (l *Link) request(ctx context.Context, c *Conn, h hello, addr string) error
 	if err := c.readIntroduction(); err != nil {
 		return err
 	}
-	return cmp.Or(l.checkScreen(c.kind, h.want, c.introduction), answerErr)
+	return cmp.Or(l.checkScreen(c.kind, h.want, c.Introduction()), answerErr)
 }
 
 // requestOfOlder is request for a version without introductions.

@@ -176,7 +176,7 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 	case kind.betweenNodes() && peer.Operator:
 		return answerRefused, "only nodes may open " + kind.String() + " connections"
 	}
-	if err := l.checkScreen(kind, peer.ID, c.introduction); err != nil {
+	if err := l.checkScreen(kind, peer.ID, c.Introduction()); err != nil {
 		return answerForeign, err.Error()
 	}
 	switch {

@@ -28,7 +28,7 @@ type Screen interface {
 func (l *Link) SetScreen(s Screen) { l.screen = s }
 
 // Introduction returns what the other node has told about itself in the handshake.
-func (c *Conn) Introduction() []byte { return c.introduction }
+func (c *Conn) Introduction() []byte { return []byte(c.introduction) }
 
 func (l *Link) screens(kind Kind) bool { return l.screen != nil && kind.betweenNodes() }
 
@@ -59,10 +59,11 @@ func (c *Conn) readIntroduction() error {
 	if length > MaxIntroduction {
 		return fmt.Errorf("%w: an introduction of %d bytes exceeds the limit of %d", errNoHello, length, MaxIntroduction)
 	}
-	c.introduction = make([]byte, length)
-	if _, err := io.ReadFull(c, c.introduction); err != nil {
+	data := make([]byte, length)
+	if _, err := io.ReadFull(c, data); err != nil {
 		return fmt.Errorf("read cluster handshake: %w", err)
 	}
+	c.introduction = string(data)
 	return nil
 }
 

@@ -63,7 +63,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	}
 	c.peers = newPeers(c.link)
 	o := replicaOptions(cfg, c, log, fail)
-	o.Observer, o.EarlierLife = given.Replica, given.EarlierLife
+	o.Observer, o.EarlierLife = given.Replica, given.Signs.EarlierLife
 	c.replica, err = replica.New(o)
 	if err != nil {
 		c.cancel()

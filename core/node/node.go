@@ -44,6 +44,12 @@ type Options struct {
 	Replica replica.Observer
 	// Profile is service.Config.Profile.
 	Profile bool
+	// Signs may be nil.
+	Signs *Signs
+}
+
+// Signs reads and leaves the signs, outside the data directory, that a node has served.
+type Signs struct {
 	// EarlierLife is replica.Options.EarlierLife.
 	EarlierLife func() string
 	// Serving is called before a node with a data directory opens its client port. It may be nil.
@@ -97,6 +103,9 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		n.log = slog.New(slog.DiscardHandler)
 	}
 	n.lost.log = n.log
+	if o.Signs == nil {
+		o.Signs = &Signs{}
+	}
 	listenerTLS, err := cfg.ListenerTLS()
 	if err != nil {
 		return nil, err
@@ -132,7 +141,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	if n.cluster != nil {
 		listener.Close()
 		n.cluster.start(n.service)
-		go n.serveWhenReady(cfg.Listen, o.Serving)
+		go n.serveWhenReady(cfg.Listen, o.Signs.Serving)
 		return n, nil
 	}
 	n.serve(listener)

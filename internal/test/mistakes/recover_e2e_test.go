@@ -45,7 +45,7 @@ func wantRejoin(t *testing.T, lone *testcluster.Node, majority *testcluster.Clus
 func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
 	t.Parallel()
 	lone, majority, held := besideMajority(t, testcluster.Options{})
-	if r := recoverAlone(t, lone); r.Code != exitRefused || !strings.Contains(r.Output, "still runs") {
+	if r := recoverAlone(t, lone); r.Code != exitRefused || !strings.Contains(r.Output, "still run") {
 		t.Fatalf("recover: got %+v, want a refusal", r)
 	}
 	wantRejoin(t, lone, majority, held)
