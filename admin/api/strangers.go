@@ -24,8 +24,8 @@ func (a *API) addStrangers(h *Health) {
 	}
 }
 
-// strangerWarnings returns a warning for each node that the cluster with this identity refuses. It is no problem of the
-// health, because the stranger can do no harm. If it has a member's address, that member is unreachable too.
+// strangerWarnings returns a warning for each node that the cluster with this identity refuses. It leaves the
+// health alone, because the stranger changes nothing here. If it has a member's address, that member is unreachable too.
 func strangerWarnings(own lock.Identity, strangers []replica.Stranger) (warnings []Notice) {
 	for _, s := range strangers {
 		hint := "Find out which of the two clusters the clients should use, and stop the other one: both may grant locks. " +

@@ -488,7 +488,7 @@ func TestCloseAfterRaftFailedToStart(t *testing.T) {
 		m := &mesh{transports: make(map[string]*raft.InmemTransport)}
 		n := m.start(t, meshMember("a"), nil, func(o *Options) {
 			stores, _ := o.Stores()
-			noError(t, stores.Stable.SetUint64(raftTermKey, 1)) // so that this is no first start
+			noError(t, stores.Stable.SetUint64(raftTermKey, 1)) // to skip the first start
 			o.Timers = Timers{}                                 // invalid, so raft doesn't start
 			o.Transport = func(g Guard) (Transport, error) {
 				return &closeWithVote{m.join("a:1"), g}, nil
