@@ -16,7 +16,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/appliance"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/appliance"
 )
 
 // newApplianceService returns the commands that the appliance's services run.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 

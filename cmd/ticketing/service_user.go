@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
 )
 
 func newSupport(p *program) *cobra.Command {

@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 )

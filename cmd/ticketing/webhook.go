@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/webhook"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/webhook"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 

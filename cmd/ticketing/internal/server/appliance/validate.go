@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/support"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/webhook"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/webhook"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/nodeconfig"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/durable"
 	"github.com/ticketing-io/ticketing/internal/revision"
