@@ -21,11 +21,11 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/instance"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/instance"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // agingCluster is three nodes in this process, so that the test can move the clock of their certificates.
@@ -74,7 +74,7 @@ func startAgingCluster(t *testing.T) *agingCluster {
 	})
 
 	port := func() int {
-		addr, err := net.ResolveTCPAddr("tcp", testcluster.FreeAddr(t))
+		addr, err := net.ResolveTCPAddr("tcp", testenv.FreeAddr(t))
 		c.check(err)
 		return addr.Port
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestEveryNodeAnnouncesTheIdentityAndRefusesAClientOfAnother(t *testing.T) {
@@ -20,7 +21,7 @@ func TestEveryNodeAnnouncesTheIdentityAndRefusesAClientOfAnother(t *testing.T) {
 	ask := func(method, url, follows string) (status int, identity string) {
 		request, _ := http.NewRequest(method, url, strings.NewReader(`{"key": "k"}`))
 		request.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + c.Token()}, header: {follows}}
-		c.Await("an answer with an identity from "+url, func() bool {
+		testenv.Await(t, "an answer with an identity from "+url, func() bool {
 			request.Body, _ = request.GetBody()
 			response, err := client.Do(request)
 			if err != nil {

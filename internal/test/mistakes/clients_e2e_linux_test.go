@@ -16,6 +16,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // twoClusters returns a running cluster and one that is not started, with the same credentials. both has all nodes.
@@ -42,7 +43,7 @@ func brokerFor(t *testing.T, c *testcluster.Cluster) *client.Broker {
 
 // ticketFrom returns a grant with the longest lease.
 func ticketFrom(t *testing.T, c *testcluster.Cluster, broker *client.Broker, key string) (ticket *client.Ticket) {
-	c.Await("a ticket for "+key, func() bool {
+	testenv.Await(t, "a ticket for "+key, func() bool {
 		ticket, _ = broker.Acquire(t.Context(), key, 0, 250*time.Second, 0)
 		return ticket != nil
 	})
@@ -82,8 +83,8 @@ func (b *background) output() string {
 	return string(text)
 }
 
-func (b *background) await(c *testcluster.Cluster, text string) {
-	c.Await(fmt.Sprintf("the output %q", text), func() bool { return strings.Contains(b.output(), text) })
+func (b *background) await(t *testing.T, text string) {
+	testenv.Await(t, fmt.Sprintf("the output %q", text), func() bool { return strings.Contains(b.output(), text) })
 }
 
 func TestTheCommandsRefuseAListOfTwoClusters(t *testing.T) {
@@ -101,7 +102,7 @@ func TestTheCommandsRefuseAListOfTwoClusters(t *testing.T) {
 	} {
 		// A busy machine can delay a node for longer than a command waits for its answer.
 		var r testcluster.Result
-		both.Await(fmt.Sprint("the refusal of ", test.args), func() bool {
+		testenv.Await(t, fmt.Sprint("the refusal of ", test.args), func() bool {
 			r = both.Command(test.args...)
 			return strings.Contains(r.Output, "belong to different clusters")
 		})
@@ -124,7 +125,7 @@ func TestTheGoLibraryRefusesAListOfTwoClustersAndKeepsItsLocks(t *testing.T) {
 	held := ticketFrom(t, first, broker, "held")
 
 	second.Start()
-	both.Await("the refusal", func() bool { return errors.Is(broker.WaitReady(t.Context()), client.ErrConfig) })
+	testenv.Await(t, "the refusal", func() bool { return errors.Is(broker.WaitReady(t.Context()), client.ErrConfig) })
 	if _, err := broker.Acquire(t.Context(), "held", 0, time.Second, 0); !errors.Is(err, client.ErrConfig) {
 		t.Errorf("acquire: got %v, want ErrConfig", err)
 	}
@@ -144,25 +145,25 @@ func TestRunningClientsFollowARestoreAtOnce(t *testing.T) {
 	broker := brokerFor(t, both)
 	ticket := ticketFrom(t, old, broker, "key")
 	waiter := startInBackground(t, both, "run", "key", "--", "echo", "the work has begun")
-	waiter.await(both, "still waiting")
+	waiter.await(t, "still waiting")
 
 	// Until the restore, the new cluster is a stranger.
 	old.Kill()
 	restored.Start()
-	waiter.await(both, "this client waits until only the new one has served")
+	waiter.await(t, "this client waits until only the new one has served")
 	if err := ticket.Renew(t.Context(), time.Minute); !errors.Is(err, client.ErrDataLost) {
 		t.Errorf("renew: got %v, want ErrDataLost", err)
 	}
 
 	operate(t, restored, restored.Leader(), "snapshot", "restore", backup, "--without-grace-period", "no-lease-is-live")
-	waiter.await(both, "was restored or recovered")
-	waiter.await(both, "the work has begun")
+	waiter.await(t, "was restored or recovered")
+	waiter.await(t, "the work has begun")
 	ticketFrom(t, restored, broker, "first")
 
 	// Neither a running client nor a new one goes back to the forgotten nodes.
 	old.Start()
 	wantHolder(t, restored, "second", ticketFrom(t, restored, broker, "second").Token())
-	both.Await("a new client to see the held key", func() bool { return both.Command("acquire", "second", "--try", "--lease", "1s").Code == 3 })
+	testenv.Await(t, "a new client to see the held key", func() bool { return both.Command("acquire", "second", "--try", "--lease", "1s").Code == 3 })
 }
 
 func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {
@@ -175,9 +176,9 @@ func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {
 			server.Freeze()
 			older := server.CopyData()
 			server.Thaw()
-			token := fmt.Sprint(grantOf(c, "by-token"))
+			token := fmt.Sprint(grantOf(t, c, "by-token"))
 			run := startInBackground(t, c, "run", "key", "--lease", "2m", "--", "sh", "-c", "echo begun; sleep 600")
-			run.await(c, "begun")
+			run.await(t, "begun")
 
 			server.Kill()
 			server.EmptyData()

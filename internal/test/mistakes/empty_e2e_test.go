@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // usualStart is much longer than a first start without a sign takes on loopback.
@@ -55,8 +56,8 @@ func TestEmptiedServerWaits(t *testing.T) {
 			installed, last := c.Nodes[0], c.Nodes[len(c.Nodes)-1]
 			putBesideConfig(t, installed, revision.ServedFile, nil) // as a package or install.sh does
 			c.Start()
-			first := grantOf(c, "job")
-			c.Await("the client port", func() bool { return strings.Contains(installed.Log(), "max_connections") })
+			first := grantOf(t, c, "job")
+			testenv.Await(t, "the client port", func() bool { return strings.Contains(installed.Log(), "max_connections") })
 
 			c.Kill()
 			for _, n := range c.Nodes {
@@ -73,7 +74,7 @@ func TestEmptiedServerWaits(t *testing.T) {
 				t.Errorf("a waiver without the confirmation: %s", result.Output)
 			}
 			operate(t, c, last, "waive-grace-period", "no-lease-is-live", "--reason", "all jobs are stopped")
-			if second := grantOf(c, "job"); second <= first {
+			if second := grantOf(t, c, "job"); second <= first {
 				t.Errorf("got the token %d after %d", second, first)
 			}
 			audit, err := os.ReadFile(filepath.Join(last.DataDir, "audit.jsonl"))
@@ -103,9 +104,9 @@ func TestOldImageStartsNoSecondCluster(t *testing.T) {
 	c := growFromOne(t)
 	first := c.Nodes[0]
 	grown, others := c.Of(first, c.Spares[0], c.Spares[1]), c.Of(c.Spares...)
-	token := grantOf(grown, "job")
-	makeLeader(grown, c.Spares[0])
-	grantOf(others, "another")
+	token := grantOf(t, grown, "job")
+	makeLeader(t, grown, c.Spares[0])
+	grantOf(t, others, "another")
 	grown.Kill()
 
 	first.EmptyData()
@@ -114,7 +115,7 @@ func TestOldImageStartsNoSecondCluster(t *testing.T) {
 	wantWaitForSign(t, c, "more than a day old", "job")
 
 	others.Start()
-	c.Await("the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
+	testenv.Await(t, "the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
 	wantHolder(t, others, "job", token)
 }
 
@@ -143,5 +144,5 @@ func TestImageOfTheLastReleaseStartsNoSecondCluster(t *testing.T) {
 	first.Program = old
 	first.Set("cluster.election_timeout", "5s") // so that it listens for long enough on a busy machine
 	first.Start()
-	c.Await("the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
+	testenv.Await(t, "the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // parallelTests is more than the cores of a small machine, because the tests mostly wait for elections.
@@ -23,10 +24,10 @@ func TestMain(m *testing.M) {
 }
 
 // grantOf returns the token of a new grant with the longest lease. It asks the nodes in turn until one grants the key.
-func grantOf(c *testcluster.Cluster, key string) (token uint64) {
+func grantOf(t *testing.T, c *testcluster.Cluster, key string) (token uint64) {
 	claim := make([]byte, 16)
 	rand.Read(claim) // never fails
-	c.Await("a grant of "+key, func() bool {
+	testenv.Await(t, "a grant of "+key, func() bool {
 		for _, n := range c.Nodes {
 			token = n.Post("acquire", `{"key": %q, "lease": "250s", "claim": "%x"}`, key, claim).Token
 			if token != 0 {
@@ -42,7 +43,7 @@ func grantOf(c *testcluster.Cluster, key string) (token uint64) {
 func wantHolder(t *testing.T, c *testcluster.Cluster, key string, token uint64) {
 	t.Helper()
 	var answer testcluster.Answer
-	c.Await("the holders of "+key, func() bool {
+	testenv.Await(t, "the holders of "+key, func() bool {
 		answer = c.Leader().Post("holders", `{"key": %q}`, key)
 		return answer.Status == 200
 	})
@@ -71,15 +72,15 @@ func awaitResult(t *testing.T, c *testcluster.Cluster, n *testcluster.Node, args
 			t.Logf("%v on %s: exit code %d:\n%s", args, n.ID, last.Code, last.Output)
 		}
 	}()
-	c.Await(fmt.Sprint(args, " on ", n.ID), func() bool {
+	testenv.Await(t, fmt.Sprint(args, " on ", n.ID), func() bool {
 		last = n.Command(args...)
 		return good(last)
 	})
 }
 
 // makeLeader transfers the leadership to a node.
-func makeLeader(c *testcluster.Cluster, n *testcluster.Node) {
-	c.Await(n.ID+" to lead", func() bool {
+func makeLeader(t *testing.T, c *testcluster.Cluster, n *testcluster.Node) {
+	testenv.Await(t, n.ID+" to lead", func() bool {
 		n.Command("members", "transfer-leader", n.ID) // it fails if the node leads already, or hasn't caught up
 		return c.Leader() == n
 	})

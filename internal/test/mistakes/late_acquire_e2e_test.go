@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // delayed sends an acquire to a proxy that keeps it, as the network does while a node's machine is paused. The caller
@@ -51,7 +52,7 @@ func TestLateAcquireTakesNoKeyAfterItsJobHasEnded(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	var key, answer string
 	round := 0
-	c.Await("a job without an election, which a busy machine can cause", func() bool {
+	testenv.Await(t, "a job without an election, which a busy machine can cause", func() bool {
 		round++
 		key = fmt.Sprint("report-", round)
 		leader, follower := c.Leader(), c.Follower()
@@ -71,5 +72,5 @@ func TestLateAcquireTakesNoKeyAfterItsJobHasEnded(t *testing.T) {
 	awaitResult(t, c, c.Leader(), []string{"jobs", key, "--json"}, func(r testcluster.Result) bool {
 		return strings.Contains(r.Output, `"state":"succeeded"`)
 	})
-	grantOf(c, key)
+	grantOf(t, c, key)
 }

@@ -8,14 +8,15 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestWarningOfLostGrantsOutlivesTheLeadershipAndChangesNoExitCode(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{})
-	unknown := grantOf(c, "other") + 1<<40
+	unknown := grantOf(t, c, "other") + 1<<40
 	var answer testcluster.Answer
-	c.Await("an answer to the renewal", func() bool {
+	testenv.Await(t, "an answer to the renewal", func() bool {
 		answer = c.Follower().Post("renew", `{"key": "payroll", "token": "%d", "name": "web-3"}`, unknown)
 		return answer.Status == http.StatusGone
 	})
@@ -24,7 +25,7 @@ func TestWarningOfLostGrantsOutlivesTheLeadershipAndChangesNoExitCode(t *testing
 	}
 
 	next := c.Follower()
-	makeLeader(c, next)
+	makeLeader(t, c, next)
 	for _, flag := range []string{"--strict", "--can-restart"} {
 		awaitResult(t, c, next, []string{"status", flag}, func(r testcluster.Result) bool {
 			warns := strings.Contains(r.Output, "WARNING: lost grants") && strings.Contains(r.Output, `"payroll", from "web-3`)

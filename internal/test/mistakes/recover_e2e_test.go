@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // exitRefused is the exit code of a command that has changed nothing, for a reason that it prints.
@@ -19,9 +20,9 @@ const exitRefused = 7
 func besideMajority(t *testing.T, o testcluster.Options) (lone *testcluster.Node, majority *testcluster.Cluster, held uint64) {
 	c := testcluster.Start(t, o)
 	lone, majority = c.Nodes[0], c.Of(c.Nodes[1:]...)
-	makeLeader(c, lone) // so it has the whole log
+	makeLeader(t, c, lone) // so it has the whole log
 	lone.Kill()
-	return lone, majority, grantOf(majority, "held")
+	return lone, majority, grantOf(t, majority, "held")
 }
 
 // recoverAlone runs "ticketing recover" to make a node the only voter.
@@ -38,7 +39,7 @@ func wantRejoin(t *testing.T, lone *testcluster.Node, majority *testcluster.Clus
 	t.Helper()
 	lone.Start()
 	all := majority.Of(append(majority.Nodes, lone)...)
-	makeLeader(all, lone)
+	makeLeader(t, all, lone)
 	wantHolder(t, all, "held", held)
 }
 
@@ -61,7 +62,7 @@ func TestRecoveryIsRefusedIfTheMajorityReturnsAndCanBeWithdrawn(t *testing.T) {
 	majority.Start()
 
 	lone.Start()
-	majority.Await("the refusal, and how to withdraw", func() bool {
+	testenv.Await(t, "the refusal, and how to withdraw", func() bool {
 		log := lone.Log()
 		return strings.Contains(log, "recovery refused") && strings.Contains(log, "--withdraw")
 	})
@@ -88,8 +89,8 @@ func TestMajorityStopsWhenItMeetsTheNodeThatWasRecoveredInAPartition(t *testing.
 	}
 	recovered := majority.Of(lone)
 	recovered.Start()
-	newer := grantOf(recovered, "only-in-the-new-life")
-	if older := grantOf(majority, "only-in-the-old-life"); older >= newer {
+	newer := grantOf(t, recovered, "only-in-the-new-life")
+	if older := grantOf(t, majority, "only-in-the-old-life"); older >= newer {
 		t.Errorf("got the token %d after the recovery, and %d on the old side", newer, older)
 	}
 
@@ -104,7 +105,7 @@ func TestMajorityStopsWhenItMeetsTheNodeThatWasRecoveredInAPartition(t *testing.
 		}
 	}
 	wantHolder(t, recovered, "only-in-the-new-life", newer)
-	grantOf(recovered, "after-the-meeting")
+	grantOf(t, recovered, "after-the-meeting")
 	for _, n := range majority.Nodes {
 		wantDataOf(t, n, "only-in-the-old-life", "only-in-the-new-life")
 	}

@@ -52,22 +52,22 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program})
 			a, b, forgotten := old.Nodes[0], old.Nodes[1], old.Nodes[2]
 			for _, n := range []*testcluster.Node{a, b, forgotten, a, b, forgotten} { // the elections of some months
-				makeLeader(old, n)
+				makeLeader(t, old, n)
 			}
-			saved := grantOf(old, "saved")
+			saved := grantOf(t, old, "saved")
 			backup := saveBackup(t, old)
-			grantOf(old, "only-in-the-old-life")
+			grantOf(t, old, "only-in-the-old-life")
 			old.Kill()
 			a.EmptyData()
 			b.EmptyData()
 
 			restored := old.Of(a, b, old.Spares[0])
 			restoreInto(t, restored, backup)
-			held := grantOf(restored, "only-in-the-new-life")
+			held := grantOf(t, restored, "only-in-the-new-life")
 			forgotten.Start()
 			awaitInStatus(t, restored, a, "node "+forgotten.ID+" is refused")
 			if program == old.Program {
-				old.Await("the forgotten node to name its successor", func() bool {
+				testenv.Await(t, "the forgotten node to name its successor", func() bool {
 					return strings.Contains(forgotten.Command("status").Output, namesSuccessor)
 				})
 			}
@@ -83,7 +83,7 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 			}
 			wantHolder(t, restored, "saved", saved)
 			wantHolder(t, restored, "only-in-the-new-life", held)
-			if next := grantOf(restored, "next"); next <= held {
+			if next := grantOf(t, restored, "next"); next <= held {
 				t.Errorf("got the token %d after %d", next, held)
 			}
 			wantDataOf(t, forgotten, "only-in-the-old-life", "only-in-the-new-life")
@@ -95,11 +95,11 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 func TestRestoreDrillDoesNotStopProduction(t *testing.T) {
 	t.Parallel()
 	production := testcluster.Start(t, testcluster.Options{Spares: 1})
-	held := grantOf(production, "held")
+	held := grantOf(t, production, "held")
 	drill := production.Of(production.Spares...)
 	restoreInto(t, drill, saveBackup(t, production))
 	wantHolder(t, drill, "held", held)
-	inDrill := grantOf(drill, "in-the-drill")
+	inDrill := grantOf(t, drill, "in-the-drill")
 
 	// Production runs into the drill's node, both while it serves and at its start.
 	stray := drill.Nodes[0]
@@ -112,7 +112,7 @@ func TestRestoreDrillDoesNotStopProduction(t *testing.T) {
 	time.Sleep(severalElections)
 	for round := range 2 {
 		wantHolder(t, production, "held", held)
-		if token := grantOf(production, fmt.Sprint("next-", round)); token >= inDrill {
+		if token := grantOf(t, production, fmt.Sprint("next-", round)); token >= inDrill {
 			t.Errorf("production has the token %d, which follows the drill's %d", token, inDrill)
 		}
 		production.Kill()

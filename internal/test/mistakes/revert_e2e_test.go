@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // All machines return to a snapshot of their disks. A grant is lost, but its token is not repeated, and its holder is told.
@@ -17,12 +18,12 @@ func TestTokensRiseAfterAReturnToAnOlderCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.Start(t, o)
-			kept := grantOf(c, "kept")
+			kept := grantOf(t, c, "kept")
 			copies := copyAll(c)
-			lost := grantOf(c, "lost")
+			lost := grantOf(t, c, "lost")
 			highest := lost
 			for i := range 5 {
-				highest = grantOf(c, fmt.Sprint("later-", i))
+				highest = grantOf(t, c, fmt.Sprint("later-", i))
 			}
 
 			for range 2 { // the second return also loses the grants after the first
@@ -31,7 +32,7 @@ func TestTokensRiseAfterAReturnToAnOlderCopy(t *testing.T) {
 					n.RevertData(copies[i])
 				}
 				c.Start()
-				next := grantOf(c, "lost")
+				next := grantOf(t, c, "lost")
 				if next <= highest {
 					t.Errorf("got the token %d after %d", next, highest)
 				}
@@ -40,7 +41,7 @@ func TestTokensRiseAfterAReturnToAnOlderCopy(t *testing.T) {
 			wantHolder(t, c, "kept", kept)
 
 			var answer testcluster.Answer
-			c.Await("the answer to a renewal", func() bool {
+			testenv.Await(t, "the answer to a renewal", func() bool {
 				answer = c.Leader().Post("renew", `{"key": "lost", "token": "%d"}`, lost)
 				return answer.Status != 0 && answer.Status < 500
 			})

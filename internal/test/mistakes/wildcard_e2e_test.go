@@ -42,38 +42,38 @@ func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 
 			all := c.Of(voter, one, other)
 			for range closeElections {
-				electClosely(all, voter, one, other)
+				electClosely(t, all, voter, one, other)
 				time.Sleep(secondVote)
 				if term := termLed(one); term != 0 && term == termLed(other) {
 					t.Fatalf("%s and %s both lead in the term %d", one.ID, other.ID, term)
 				}
 				one.Heal(other)
 			}
-			wantHolder(t, all, "k", grantOf(all, "k"))
+			wantHolder(t, all, "k", grantOf(t, all, "k"))
 		})
 	}
 }
 
 // electClosely cuts two candidates off from each other, and lets the voter find the requests of both at once.
-func electClosely(all *testcluster.Cluster, voter, one, other *testcluster.Node) {
-	makeLeader(all, one)
+func electClosely(t *testing.T, all *testcluster.Cluster, voter, one, other *testcluster.Node) {
+	makeLeader(t, all, one)
 	voter.Kill()
 	all.Leader() // so the voter's log is the oldest, and it can't win
 
 	// The voter starts without a leader. The candidates are frozen meanwhile, so that they begin to campaign together.
 	other.Freeze()
 	one.Cut(other)
-	all.Await("the leader to step down", func() bool { return termLed(one) == 0 })
+	testenv.Await(t, "the leader to step down", func() bool { return termLed(one) == 0 })
 	one.Freeze()
 	voter.Start()
-	all.Await("the voter's start", func() bool { return voter.State().Role != "" })
+	testenv.Await(t, "the voter's start", func() bool { return voter.State().Role != "" })
 	voter.Freeze()
 	one.Thaw()
 	other.Thaw()
 	time.Sleep(1200 * time.Millisecond) // more than twice the timeout of a heartbeat
 
 	// The voter runs only in steps, so the faster candidate gains no lead.
-	all.Await("a winner", func() bool {
+	testenv.Await(t, "a winner", func() bool {
 		voter.Thaw()
 		time.Sleep(10 * time.Millisecond)
 		voter.Freeze()

@@ -45,7 +45,7 @@ type Proxy struct {
 func (c *Cluster) StartProxy(program string, edits ...string) Proxy {
 	c.t.Helper()
 	path, dir := need.Tool(c.t, program), c.t.TempDir()
-	web, locks := FreeAddr(c.t), FreeAddr(c.t)
+	web, locks := testenv.FreeAddr(c.t), testenv.FreeAddr(c.t)
 	proxy := Proxy{URL: "https://" + web, Addr: locks}
 	proxy.Env = c.env(proxy.Addr, proxy.URL)
 
@@ -89,7 +89,7 @@ func (c *Cluster) documented(language string) string {
 
 func (c *Cluster) awaitReady(url string) {
 	c.t.Helper()
-	c.Await(url+" to be ready", func() bool {
+	testenv.Await(c.t, url+" to be ready", func() bool {
 		response, err := c.web.Get(url + "/v1/ready")
 		if err != nil {
 			return false

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // Answer is an answer of the HTTP API for locks.
@@ -93,7 +95,7 @@ func (c *Cluster) Command(args ...string) Result {
 }
 
 func (c *Cluster) command(on *host, env []string, program string, args []string) Result {
-	ctx, cancel := context.WithTimeout(c.t.Context(), electionLimit)
+	ctx, cancel := context.WithTimeout(c.t.Context(), testenv.Patience)
 	defer cancel()
 	var output strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)

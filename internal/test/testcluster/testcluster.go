@@ -7,8 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,14 +18,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-const (
-	// electionLimit is so long that only a real failure reaches it on a busy machine.
-	electionLimit = time.Minute
-	// lookLimit is how long a node has to say whether it leads.
-	lookLimit = 2 * time.Second
-	// Linux doesn't use these ports for outgoing connections, so none takes the port of a node that is down.
-	lowestPort, highestPort = 61000, 65535
-)
+// lookLimit is how long a node has to say whether it leads.
+const lookLimit = 2 * time.Second
 
 // proxyName is in the certificates of all nodes, as the proxies of docs/http-api.md need it.
 const proxyName = "locks.example.com"
@@ -150,7 +142,8 @@ func (c *Cluster) place(number int) (deploy.Node, *host) {
 	n := deploy.Node{ID: fmt.Sprint("n", number), SANs: []string{proxyName}, DataDir: "data"}
 	if c.hub == nil {
 		n.Hosts = []string{"127.0.0.1"}
-		n.ClientPort, n.RaftPort, n.AdminPort, n.HTTPPort = freePort(c.t), freePort(c.t), freePort(c.t), freePort(c.t)
+		n.ClientPort, n.RaftPort = testenv.FreePort(c.t), testenv.FreePort(c.t)
+		n.AdminPort, n.HTTPPort = testenv.FreePort(c.t), testenv.FreePort(c.t)
 		return n, nil
 	}
 	machine := c.hub.attach(number)
@@ -180,16 +173,6 @@ func (c *Cluster) Kill() {
 	for _, n := range c.Nodes {
 		if n.cmd != nil {
 			n.Kill()
-		}
-	}
-}
-
-// Await repeats done until it returns true. It fails the test if that takes longer than any election.
-func (c *Cluster) Await(what string, done func() bool) {
-	c.t.Helper()
-	for end := time.Now().Add(electionLimit); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatalf("waited %v for %s", electionLimit, what)
 		}
 	}
 }
@@ -248,7 +231,7 @@ func (c *Cluster) env(addrs, urls string) []string {
 // Leader waits until all running nodes reach one leader, and returns it. Frozen nodes don't count.
 func (c *Cluster) Leader() (leader *Node) {
 	c.t.Helper()
-	c.Await("a leader", func() bool {
+	testenv.Await(c.t, "a leader", func() bool {
 		leader = c.agreedLeader()
 		return leader != nil
 	})
@@ -284,27 +267,3 @@ func (c *Cluster) agreedLeader() (leader *Node) {
 	}
 	return leader
 }
-
-// FreeAddr returns an unused address on loopback.
-func FreeAddr(t testing.TB) string { return loopback(freePort(t)) }
-
-// freePort returns a TCP port that stays reserved while its server is down or not yet up. The UDP port with the same
-// number is the reservation, so it also holds against the tests in other processes.
-func freePort(t testing.TB) int {
-	for range highestPort - lowestPort {
-		port := lowestPort + rand.IntN(highestPort-lowestPort)
-		reservation, err := net.ListenPacket("udp", loopback(port))
-		if err != nil {
-			continue
-		}
-		t.Cleanup(func() { reservation.Close() })
-		if listener, err := net.Listen("tcp", loopback(port)); err == nil {
-			listener.Close()
-			return port
-		}
-	}
-	t.Fatal("no free port")
-	return 0
-}
-
-func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }

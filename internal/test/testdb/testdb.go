@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // startLimit is so long that only a real failure reaches it on a busy machine.
@@ -71,7 +71,7 @@ type server struct {
 // newServer makes a directory with a path that is short enough for a socket. PostgreSQL refuses to run as root, so
 // the servers of root run as nobody.
 func newServer(t testing.TB) *server {
-	s := &server{t: t, addr: testcluster.FreeAddr(t)}
+	s := &server{t: t, addr: testenv.FreeAddr(t)}
 	s.host, s.port, _ = net.SplitHostPort(s.addr)
 	dir, err := os.MkdirTemp("", "testdb")
 	s.check(err)
