@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // Limits for everything that these tests wait for. They are long, because qemu emulates the processor.
@@ -60,20 +61,11 @@ type machine struct {
 func newMachine(t *testing.T, size string) *machine {
 	t.Helper()
 	dir := t.TempDir()
-	m := &machine{t: t, disk: filepath.Join(dir, "disk.qcow2"), locks: freeAddress(t), console: freeAddress(t)}
+	m := &machine{t: t, disk: filepath.Join(dir, "disk.qcow2"), locks: testenv.FreeAddr(t), console: testenv.FreeAddr(t)}
 	m.must("qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", image(t, "qcow2"), m.disk, size)
 	m.must("cp", "/usr/share/OVMF/OVMF_VARS_4M.fd", m.disk+".vars")
 	m.network = fmt.Sprintf("user,id=net,restrict=on,hostfwd=tcp:%s-:5225,hostfwd=tcp:%s-:5280", m.locks, m.console)
 	return m
-}
-
-func freeAddress(t *testing.T) string {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
 }
 
 // must runs a command on this machine and returns its output.
@@ -128,11 +120,7 @@ func (m *machine) pullPower() {
 // await waits until a condition is true. The screen is part of the error.
 func (m *machine) await(what string, condition func() bool) {
 	m.t.Helper()
-	for begun := time.Now(); !condition(); time.Sleep(time.Second) {
-		if time.Since(begun) > bootTime {
-			m.t.Fatalf("waited %s for %s", bootTime, what)
-		}
-	}
+	testenv.AwaitWithin(m.t, bootTime, what, condition)
 }
 
 // awaitScreen waits until the serial console shows a text.

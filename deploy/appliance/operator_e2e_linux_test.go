@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // operator manages a cluster of one appliance from a shell. The same steps run with and without qemu.
@@ -79,16 +81,15 @@ func (o *operator) must(script string, wants ...string) {
 // await repeats a script until it succeeds.
 func (o *operator) await(script string) {
 	o.t.Helper()
-	for begun := time.Now(); ; time.Sleep(o.timeout / 300) {
+	begun := time.Now()
+	testenv.AwaitNoError(o.t, o.timeout, func() error {
 		out, err := o.try(script)
-		if err == nil {
-			o.t.Logf("after %.0f s: %s", time.Since(begun).Seconds(), script)
-			return
+		if err != nil {
+			return fmt.Errorf("%s: %w\n%s", script, err, out)
 		}
-		if time.Since(begun) > o.timeout {
-			o.t.Fatalf("%s: %v\n%s", script, err, out)
-		}
-	}
+		return nil
+	})
+	o.t.Logf("after %.0f s: %s", time.Since(begun).Seconds(), script)
 }
 
 // rotateDuringJob replaces the job's own token and all certificates. The job then runs for longer than its

@@ -12,11 +12,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // inside makes a script use the working directory as the appliance's root.
@@ -33,10 +34,7 @@ func newSimulated(t *testing.T) *simulated {
 	dir := t.TempDir()
 	// The ports of an appliance are fixed, so it gets a loopback address of its own.
 	host := fmt.Sprintf("127.77.%d.%d", rand.N(256), 1+rand.N(254))
-	s := &simulated{operator{t, dir, filepath.Join(dir, "bin/ticketing"), host, time.Minute}, func() {}}
-	if out, err := exec.Command("go", "build", "-o", s.program, "../../cmd/ticketing").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	s := &simulated{operator{t, dir, testenv.Program(t), host, testenv.Patience}, func() {}}
 	s.must(`mkdir -p stubs dev/disk/by-label run/appliance/volume var/lib/ticketing-update var/lib/ticketing-backup usr/share/ticketing
 		openssl genpkey -algorithm ed25519 | openssl pkey -pubout > usr/share/ticketing/update-key.pem
 		for name in mount umount udevadm hostname systemctl journalctl; do

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // managed is a cluster from the package, and the operator's machine with its bundle.
@@ -39,7 +41,7 @@ func TestApplyOnPackages(t *testing.T) {
 	if err := job.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the job", func() bool { return c.desk.command("test -e /srv/started").Run() == nil })
+	testenv.AwaitWithin(t, timeout, "the job", func() bool { return c.desk.command("test -e /srv/started").Run() == nil })
 
 	c.addTeam()
 	c.restartForSetting()
@@ -127,7 +129,7 @@ func (c *managed) revokeTeam() {
 		tool(c.t, "cp", c.desk.root+packageFile, m.root+packageFile)
 		m.run("dpkg --install " + packageFile + " < /dev/null")
 		m.says(countStarts, "3\n")
-		eventually(c.t, "a healthy cluster", func() bool { return m.command("ticketing status").Run() == nil })
+		testenv.AwaitWithin(c.t, timeout, "a healthy cluster", func() bool { return m.command("ticketing status").Run() == nil })
 	}
 	c.nodes[0].run("grep -q billing /etc/ticketing/tokens")
 	c.desk.says("! "+asBilling+"run other --try -- true", "token")
@@ -141,6 +143,6 @@ func (c *managed) installAgain() {
 		c.install(i, "--no-program")
 	}
 	asLate := "TICKETING_CLIENT_FILE=" + bundleDir + "/clients/late/client.json ticketing run other -- true"
-	eventually(c.t, "the installed token", func() bool { return c.desk.command(asLate).Run() == nil })
+	testenv.AwaitWithin(c.t, timeout, "the installed token", func() bool { return c.desk.command(asLate).Run() == nil })
 	c.desk.run("ticketing apply " + bundleDir + " --dry-run")
 }

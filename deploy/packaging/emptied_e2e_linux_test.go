@@ -5,19 +5,21 @@ package main
 import (
 	"runtime"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const waive = "ticketing waive-grace-period no-lease-is-live"
 
 func (m *machine) awaitServing() {
 	m.t.Helper()
-	eventually(m.t, "a server that grants locks", func() bool { return m.command("ticketing locks list").Run() == nil })
+	testenv.AwaitWithin(m.t, timeout, "a server that grants locks", func() bool { return m.command("ticketing locks list").Run() == nil })
 }
 
 // wantWait checks that the service runs, says why it grants nothing, and goes on after the waiver.
 func (m *machine) wantWait(sign string) {
 	m.t.Helper()
-	eventually(m.t, sign, func() bool { return m.command("ticketing status | grep '"+sign+".*"+waive+"'").Run() == nil })
+	testenv.AwaitWithin(m.t, timeout, sign, func() bool { return m.command("ticketing status | grep '"+sign+".*"+waive+"'").Run() == nil })
 	m.run("systemctl is-active ticketing")
 	m.run(waive)
 	m.awaitServing()
@@ -44,7 +46,7 @@ func TestInstalledNodeNeedsItsMountAndWaitsAfterLosingItsData(t *testing.T) {
 		sed -i '/^ *data_dir/d; /^hosts/a data_dir = "/srv/mount"' locks/cluster.toml; ticketing generate render locks`)
 	m.run(install)
 	m.awaitServing()
-	eventually(t, "the note that the node has served", func() bool { return m.command("test -s /etc/ticketing/has-served").Run() == nil })
+	testenv.AwaitWithin(t, timeout, "the note that the node has served", func() bool { return m.command("test -s /etc/ticketing/has-served").Run() == nil })
 
 	t.Log("the mount fails")
 	m.run("systemctl stop srv-mount.mount; systemctl mask --runtime srv-mount.mount")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,10 +10,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // podman runs containers. It consists of the arguments for all calls.
@@ -70,15 +71,13 @@ func container(args ...string) []string {
 func (p podman) awaitHealth(t *testing.T, r *release, name string) {
 	t.Helper()
 	check := r.containerConfig().Healthcheck.Test[1:]
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
 		out, err := p.try(append([]string{"exec", name}, check...)...)
-		if err == nil {
-			return
+		if err != nil {
+			return fmt.Errorf("the health check fails: %s\n%s", out, p.run(t, "logs", name))
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the health check fails: %s\n%s", out, p.run(t, "logs", name))
-		}
-	}
+		return nil
+	})
 }
 
 func TestContainers(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // timeout is the limit for everything that these tests wait for.
@@ -57,7 +59,7 @@ func boot(t *testing.T, name, addr string) *machine {
 		exec.Command("kill", "-KILL", m.pid).Run() // ends the whole machine
 		cmd.Wait()
 	})
-	eventually(t, name+" starting", func() bool {
+	testenv.AwaitWithin(t, timeout, name+" starting", func() bool {
 		children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", cmd.Process.Pid))
 		m.pid = strings.TrimSpace(string(children))
 		return err == nil && m.pid != "" && m.command("systemctl is-active multi-user.target").Run() == nil
@@ -97,16 +99,6 @@ func tool(t *testing.T, name string, args ...string) string {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
 	}
 	return string(out)
-}
-
-// eventually waits until condition returns true.
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(timeout); !condition(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for: %s", what)
-		}
-	}
 }
 
 // built returns the path of a file that "make dist" has built, by its suffix.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // older builds packages with a lower version, and returns their directory.
@@ -132,7 +134,7 @@ printf '[Service]\nWatchdogSec=2\n' > /run/systemd/system/ticketing.service.d/te
 systemctl daemon-reload && systemctl restart ticketing`)
 	before = pid()
 	m.run("kill -STOP " + before)
-	eventually(t, "the watchdog", func() bool { return pid() != before && m.command("ticketing status").Run() == nil })
+	testenv.AwaitWithin(t, timeout, "the watchdog", func() bool { return pid() != before && m.command("ticketing status").Run() == nil })
 	held("after a hang")
 
 	m.run(remove)
@@ -161,7 +163,7 @@ func TestPackageOnACluster(t *testing.T) {
 		m.run("dpkg --install /srv/ticketing.deb && /srv/node/install.sh --start")
 		nodes = append(nodes, m)
 	}
-	eventually(t, "a healthy cluster", func() bool { return nodes[0].command("ticketing status").Run() == nil })
+	testenv.AwaitWithin(t, timeout, "a healthy cluster", func() bool { return nodes[0].command("ticketing status").Run() == nil })
 
 	upgrades := make(chan string)
 	for _, m := range nodes {

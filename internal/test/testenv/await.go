@@ -10,13 +10,20 @@ import (
 // busy machine.
 const Patience = time.Minute
 
-// The pause between two looks doubles. So a quick test stays quick, and a long wait leaves the processors to the servers.
-const firstPause, longestPause = 2 * time.Millisecond, 100 * time.Millisecond
+// The pause between two looks doubles, up to a part of the limit: 100 ms with Patience. So a quick test stays quick, and a
+// long wait leaves the processors to the servers.
+const firstPause, pausesPerLimit = 2 * time.Millisecond, 600
 
 // Await repeats done until it returns true. After Patience, it fails the test with what it has waited for.
 func Await(t testing.TB, what string, done func() bool) {
 	t.Helper()
-	AwaitNoError(t, Patience, func() error {
+	AwaitWithin(t, Patience, what, done)
+}
+
+// AwaitWithin is Await with another limit.
+func AwaitWithin(t testing.TB, limit time.Duration, what string, done func() bool) {
+	t.Helper()
+	AwaitNoError(t, limit, func() error {
 		if done() {
 			return nil
 		}
@@ -28,6 +35,7 @@ func Await(t testing.TB, what string, done func() bool) {
 func AwaitNoError(t testing.TB, limit time.Duration, look func() error) {
 	t.Helper()
 	end := time.Now().Add(limit)
+	longestPause := max(firstPause, limit/pausesPerLimit)
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		err := look()
 		if err == nil {
