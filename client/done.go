@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/duration"
 )
 
 // A start counts as early if it precedes a period by at most maxEarly, and by at most this share of the period.
@@ -75,7 +76,7 @@ func (h *holder) doubtOfTick() Warning {
 	case a.SucceededFor >= a.periodEnd:
 		return h.laterSuccess()
 	case delay > cmp.Or(h.options.LateAfter, wire.DefaultLateAfter):
-		return warningf(WarnOffSchedule, "this run started %s after its tick, %s", brief(delay.Round(time.Second)), tick.Format(time.RFC3339))
+		return warningf(WarnOffSchedule, "this run started %s after its tick, %s", duration.Flag(delay.Round(time.Second)), tick.Format(time.RFC3339))
 	case a.SucceededAgain:
 		return repeatedSuccess
 	}
@@ -90,7 +91,7 @@ func (h *holder) doubtOfPeriod() Warning {
 	expected := a.Expected || !named && a.periodEnd == ownEnd
 	switch {
 	case expected && left <= min(maxEarly, h.options.OncePer/earlyShare):
-		return warningf(WarnEarlyStart, "this run started only %s before the next period", brief(left))
+		return warningf(WarnEarlyStart, "this run started only %s before the next period", duration.Flag(left))
 	case expected:
 		return Warning{}
 	case h.otherPeriod().Kind != 0:

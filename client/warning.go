@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/duration"
 	"github.com/ticketing-io/ticketing/internal/period"
 )
 
@@ -120,7 +121,7 @@ func (h *holder) shortOverdue() Warning {
 	if h.options.Overdue == 0 || h.options.Overdue > length {
 		return Warning{}
 	}
-	return warningf(WarnShortOverdue, "the job is overdue after %s, but succeeds only once in %s", brief(h.options.Overdue), brief(length))
+	return warningf(WarnShortOverdue, "the job is overdue after %s, but succeeds only once in %s", duration.Flag(h.options.Overdue), duration.Flag(length))
 }
 
 func (h *holder) keptOverdue() Warning {
@@ -173,21 +174,9 @@ func (h *holder) otherPeriod() Warning {
 		return warningf(WarnOtherPeriod, "this repeat completes no tick, because the job has the schedule %q in %q", a.OtherSchedule, a.OtherZone)
 	case h.options.OncePer == 0:
 	case a.OtherSchedule != "":
-		return warningf(WarnOtherPeriod, "this run has the period %s, while %q uses the key with the schedule %q", brief(h.options.OncePer), a.OtherHolder, a.OtherSchedule)
+		return warningf(WarnOtherPeriod, "this run has the period %s, while %q uses the key with the schedule %q", duration.Flag(h.options.OncePer), a.OtherHolder, a.OtherSchedule)
 	case a.OtherPeriod != 0:
-		return warningf(WarnOtherPeriod, "this run has the period %s, while the key was last used with the period %s", brief(h.options.OncePer), brief(a.OtherPeriod))
+		return warningf(WarnOtherPeriod, "this run has the period %s, while the key was last used with the period %s", duration.Flag(h.options.OncePer), duration.Flag(a.OtherPeriod))
 	}
 	return Warning{}
-}
-
-// brief returns a duration without its zero minutes and seconds, such as 26h.
-func brief(d time.Duration) string {
-	text := d.String()
-	if d >= time.Minute && d%time.Minute == 0 {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if d >= time.Hour && d%time.Hour == 0 {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
 }

@@ -42,7 +42,7 @@ func connectionsText(c *api.ConnectionList) string {
 	fmt.Fprintln(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING")
 	for _, o := range c.Open {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d\n", printable(o.ID), shortened(printable(cmp.Or(o.Client, "-")), maxClient),
-			printable(o.Address), o.TLS, printable(o.State), rounded(o.Age), o.Pending)
+			printable(o.Address), o.TLS, printable(o.State), measured(o.Age), o.Pending)
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d connections, the limit is %d", len(c.Open), c.Total, c.Limit)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/duration"
 )
 
 // maxClient is the width in characters of a column with client names.
@@ -20,7 +21,7 @@ func printKeys(b *strings.Builder, title string, keys []table.Form) {
 	fmt.Fprintf(t, "%s\tWAITERS\tHOLDER\tADDRESS\tHELD FOR\tRENEWALS\tEXPIRES IN\tTOKEN\n", title)
 	for _, k := range keys {
 		if k.Cooldown > 0 {
-			fmt.Fprintf(t, "%s\t%d\t(cooling down, %s left)\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters, rounded(k.Cooldown))
+			fmt.Fprintf(t, "%s\t%d\t(cooling down, %s left)\t-\t-\t-\t-\t-\n", printable(k.Key), k.Waiters, measured(k.Cooldown))
 			continue
 		}
 		if !k.Held && k.Paused {
@@ -39,7 +40,7 @@ func printKeys(b *strings.Builder, title string, keys []table.Form) {
 			holder += " (" + lockMode(k.Slots) + ")"
 		}
 		fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\t%d\t%s\t%s\n", printable(k.Key), k.Waiters,
-			holder, printable(cmp.Or(k.Address, "-")), rounded(k.HeldFor), k.Renewals, rounded(k.Expires), k.Token)
+			holder, printable(cmp.Or(k.Address, "-")), measured(k.HeldFor), k.Renewals, measured(k.Expires), k.Token)
 	}
 }
 
@@ -54,17 +55,6 @@ func shortened(text string, most int) string {
 	return string(letters[:most-end-1]) + "…" + string(letters[len(letters)-end:])
 }
 
-// formatWait formats a percentile of the wait time.
-func formatWait(ms float64) string {
-	if ms < 1000 {
-		return fmt.Sprintf("%.1f ms", ms)
-	}
-	if millis(int64(ms)) > 5*time.Minute {
-		return rounded(int64(ms))
-	}
-	return fmt.Sprintf("%.1f s", ms/1000)
-}
-
 // coolingText returns what follows a number of held locks if keys are cooling down.
 func coolingText(keys int) string {
 	if keys == 0 {
@@ -75,17 +65,7 @@ func coolingText(keys int) string {
 
 func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// rounded formats a duration with its two largest units: 2.3s, 4m10s, 5h12m, 92d4h.
-func rounded(ms int64) string {
-	const day = 24 * time.Hour
-	switch d := millis(ms); {
-	case d < 10*time.Second:
-		return d.Round(100 * time.Millisecond).String()
-	case d < time.Hour:
-		return d.Round(time.Second).String()
-	case d < 2*day:
-		return fmt.Sprintf("%dh%dm", d/time.Hour, d%time.Hour/time.Minute)
-	default:
-		return fmt.Sprintf("%dd%dh", d/day, d%day/time.Hour)
-	}
+// measured formats a duration of the admin API, which counts in milliseconds.
+func measured[T int64 | float64](ms T) string {
+	return duration.Measured(time.Duration(ms * T(time.Millisecond)))
 }

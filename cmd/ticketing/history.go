@@ -173,7 +173,7 @@ func totalsText(t *api.Timeline) string {
 	}
 	text += fmt.Sprintf("%d expired), %d timed out, %d rejected", sum.Expired, sum.Timeout, sum.Rejected)
 	if longest > 0 {
-		text += "; the longest wait took " + roundedToMillis(longest)
+		text += "; the longest wait took " + measured(longest)
 	}
 	return text
 }
@@ -182,7 +182,7 @@ func totalsText(t *api.Timeline) string {
 func details(e *api.TimelineEvent) string {
 	list := grantFacts(&e.Details)
 	if e.Waited > 0 {
-		text := "waited " + roundedToMillis(e.Waited)
+		text := "waited " + measured(e.Waited)
 		if h := cmp.Or(e.Holder, e.CooldownAfter); h != nil {
 			if text += " for "; e.Holder == nil {
 				text += "the cooldown after "
@@ -194,17 +194,17 @@ func details(e *api.TimelineEvent) string {
 	switch kind := events.Kind(e.Kind); {
 	case e.HeldFor == 0:
 	case kind.OfNode():
-		list = append(list, "was down for "+roundedToMillis(e.HeldFor))
+		list = append(list, "was down for "+measured(e.HeldFor))
 	case kind.OfDeadlock() || kind == events.Outage:
-		list = append(list, "lasted "+roundedToMillis(e.HeldFor))
+		list = append(list, "lasted "+measured(e.HeldFor))
 	default:
-		list = append(list, "held for "+roundedToMillis(e.HeldFor))
+		list = append(list, "held for "+measured(e.HeldFor))
 	}
 	if o := e.Outage; o != nil && e.Key != "" {
-		list = append(list, "because of an outage of "+roundedToMillis(o.To-o.From))
+		list = append(list, "because of an outage of "+measured(o.To-o.From))
 	}
 	if e.Cooldown > 0 {
-		list = append(list, "cooling down for "+roundedToMillis(e.Cooldown))
+		list = append(list, "cooling down for "+measured(e.Cooldown))
 	}
 	if e.Operator != nil {
 		list = append(list, operatorFacts(e.Operator)...)
@@ -227,7 +227,7 @@ func operatorFacts(o *events.Operator) []string {
 	}
 	ms, err := strconv.ParseInt(match[1], 10, 64)
 	if err == nil && ms > 0 {
-		list = append(list, "with a pause of "+roundedToMillis(ms))
+		list = append(list, "with a pause of "+measured(ms))
 	}
 	return list
 }
@@ -267,12 +267,4 @@ func lockMode(slots uint32) string {
 		return "shared"
 	}
 	return fmt.Sprintf("%d slots", slots)
-}
-
-// roundedToMillis is like rounded, but shows durations below one second in milliseconds.
-func roundedToMillis(ms int64) string {
-	if ms < 1000 {
-		return millis(ms).String()
-	}
-	return rounded(ms)
 }

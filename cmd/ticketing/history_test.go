@@ -92,8 +92,8 @@ func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
 	for target, want := range map[string]string{
 		"token 5":                  "by alice, stop, done: stuck",
 		"pause_ms 0, token 5":      "by alice, stop, done: stuck",
-		"pause_ms 120000, token 5": "by alice, with a pause of 2m0s, stop, done: stuck",
-		"for_ms 120000":            "by alice, with a pause of 2m0s, stop, done: stuck",
+		"pause_ms 120000, token 5": "by alice, with a pause of 2m, stop, done: stuck",
+		"for_ms 120000":            "by alice, with a pause of 2m, stop, done: stuck",
 	} {
 		e := api.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
 		if got := details(&e); got != want {

@@ -126,7 +126,7 @@ func cooldownCaveat(ctx context.Context, c *call) string {
 	if k.Row.Cooldown == 0 {
 		return ""
 	}
-	return ", but only after its cooldown (" + rounded(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
+	return ", but only after its cooldown (" + measured(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
 }
 
 // stateCaveat names a bad state that a reset has not ended.

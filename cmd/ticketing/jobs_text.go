@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -77,13 +78,13 @@ func jobListText(list *jobs.List) string {
 	for _, j := range list.Rows {
 		success, host, took, details := "-", "-", "-", "-"
 		if r := j.LastSuccess; r != nil {
-			success = rounded(max(0, j.Now.Sub(r.End).Milliseconds())) + " ago"
+			success = measured(max(0, j.Now.Sub(r.End).Milliseconds())) + " ago"
 			if r.End.Sub(j.Now) > time.Minute { // more than the clocks of two leaders may differ
 				success = "in the future"
 			}
 		}
 		if r := j.LastRun; r != nil {
-			host, took = shortened(printable(r.Host), maxClient), roundedToMillis(r.Duration)
+			host, took = shortened(printable(r.Host), maxClient), measured(r.Duration)
 		}
 		details = cmp.Or(jobReasonText(&j), details)
 		var strip strings.Builder
@@ -117,7 +118,7 @@ func adviceText(j *jobs.Job) string { return printable(j.Advice) + "\n" }
 
 // printJobLimits prints the rows that say when a job raises an alert, and what operators have done to it.
 func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location) {
-	limit := jobs.Brief(millis(j.WarnAfter).Round(min(time.Second, millis(j.WarnAfter))))
+	limit := duration.Flag(millis(j.WarnAfter).Round(min(time.Second, millis(j.WarnAfter))))
 	switch {
 	case !j.SlowAt.IsZero():
 		fmt.Fprintf(t, "slow after\t%s, for this run at %s\n", limit, j.SlowAt.In(zone).Format(time.DateTime))
@@ -184,14 +185,14 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
-		fmt.Fprintf(t, "next tick\t%s, late after %s\n", withZone(s.NextTick), jobs.Brief(millis(s.LateAfter)))
+		fmt.Fprintf(t, "next tick\t%s, late after %s\n", withZone(s.NextTick), duration.Flag(millis(s.LateAfter)))
 	}
 	if s := j.Conflict; s != nil {
 		fmt.Fprintf(t, "last used by\t%s\n", printable(j.Schedule.Client))
 		fmt.Fprintf(t, "in conflict with\t%s, last used by %s\n", scheduleText(s), printable(s.Client))
 	}
 	if j.Period > 0 {
-		fmt.Fprintf(t, "once per\t%s, in %s\n", jobs.Brief(millis(j.Period)), printable(zoneText(j.Zone)))
+		fmt.Fprintf(t, "once per\t%s, in %s\n", duration.Flag(millis(j.Period)), printable(zoneText(j.Zone)))
 	}
 	onlyUntilNextTick := j.Schedule != nil && j.DoneUntil.Equal(j.Schedule.NextTick)
 	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick {
@@ -201,7 +202,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 		fmt.Fprintf(t, "cooldown until\t%s\n", at(j.CooldownUntil))
 	}
 	if j.Overdue > 0 {
-		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), jobs.Brief(millis(j.Overdue)))
+		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), duration.Flag(millis(j.Overdue)))
 	}
 	printJobLimits(t, j, zone)
 	t.Flush()
@@ -219,7 +220,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	for _, r := range slices.Backward(j.Runs) {
 		started, took := "-", "-"
 		if r.Token != "" {
-			started, took = at(r.Start), roundedToMillis(r.Duration)
+			started, took = at(r.Start), measured(r.Duration)
 		}
 		period, outcome := r.PeriodEnd, printable(r.Text)
 		if j.Schedule != nil {

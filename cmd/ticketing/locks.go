@@ -89,7 +89,7 @@ func pastKeysText(found *api.Search) string {
 		if g := k.Last; g != nil {
 			holder, result = cmp.Or(g.Client, g.Address), strings.Join(append([]string{g.End}, grantFacts(&g.Details)...), ", ")
 		}
-		fmt.Fprintf(t, "%s\t%s ago\t%s\t%s\n", printable(k.Key), rounded(k.Ago), shortened(printable(holder), maxClient), printable(result))
+		fmt.Fprintf(t, "%s\t%s ago\t%s\t%s\n", printable(k.Key), measured(k.Ago), shortened(printable(holder), maxClient), printable(result))
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d matching keys", len(found.Keys), found.Matched)

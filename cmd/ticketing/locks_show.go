@@ -68,12 +68,12 @@ func keyText(k *api.KeyDetails) string {
 	case row.Holders > 0:
 		printSharedKey(t, k)
 	case row.Held:
-		fmt.Fprintf(t, "%s\theld for %s\n", printable(row.Key), rounded(row.HeldFor))
+		fmt.Fprintf(t, "%s\theld for %s\n", printable(row.Key), measured(row.HeldFor))
 		fmt.Fprintf(t, "token\t%s\n", row.Token)
 		fmt.Fprintf(t, "holder\t%s\n", printable(cmp.Or(row.Client, "-")))
 		fmt.Fprintf(t, "address\t%s\n", printable(cmp.Or(row.Address, "-")))
 		fmt.Fprintf(t, "connection\t%s\n", printable(cmp.Or(k.Holder.Connection, "closed, or on another node")))
-		fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", rounded(row.Expires), row.Renewals)
+		fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", measured(row.Expires), row.Renewals)
 		if row.Note != "" {
 			fmt.Fprintf(t, "note\t%s\n", printable(strconv.Quote(row.Note)))
 		}
@@ -81,7 +81,7 @@ func keyText(k *api.KeyDetails) string {
 			fmt.Fprintf(t, "asked to stop\t%s\n", stopText(row.Stop, time.Local))
 		}
 	case row.Cooldown > 0:
-		fmt.Fprintf(t, "%s\tcooling down, %s left\n", printable(row.Key), rounded(row.Cooldown))
+		fmt.Fprintf(t, "%s\tcooling down, %s left\n", printable(row.Key), measured(row.Cooldown))
 		fmt.Fprintf(t, "last token\t%s\n", printable(row.CooldownToken))
 	default:
 		fmt.Fprintf(t, "%s\tnot held\n", printable(row.Key))
@@ -100,14 +100,14 @@ func keyText(k *api.KeyDetails) string {
 		}
 		fmt.Fprintln(t, head)
 		for _, w := range k.Queue {
-			left := rounded(w.Left)
+			left := measured(w.Left)
 			if w.Unlimited {
 				left = "no limit"
 			}
 			if shared {
 				left += "\t" + lockMode(w.Slots)
 			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", printable(w.ID), client(w.Client, w.Address), rounded(w.Waited), left)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", printable(w.ID), client(w.Client, w.Address), measured(w.Waited), left)
 		}
 		t.Flush()
 		if more := k.Total - len(k.Queue); more > 0 {
@@ -117,14 +117,14 @@ func keyText(k *api.KeyDetails) string {
 	if len(k.Grants) > 0 {
 		fmt.Fprintln(t, "\nRECENT GRANTS\tCLIENT\tADDRESS\tHELD FOR\tENDED")
 		for _, g := range k.Grants {
-			ended := printable(g.End) + " " + rounded(g.Ago) + " ago"
+			ended := printable(g.End) + " " + measured(g.Ago) + " ago"
 			for _, fact := range grantFacts(&g.Details) {
 				ended += ", " + printable(fact)
 			}
 			if g.Cooldown > 0 {
-				ended += ", cooldown " + roundedToMillis(g.Cooldown)
+				ended += ", cooldown " + measured(g.Cooldown)
 			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", g.Token, client(g.Client, g.Address), rounded(g.HeldFor), ended)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", g.Token, client(g.Client, g.Address), measured(g.HeldFor), ended)
 		}
 		t.Flush()
 	}
@@ -150,6 +150,6 @@ func printSharedKey(t io.Writer, k *api.KeyDetails) {
 			note = strings.TrimPrefix(note+" (asked to stop by "+h.Stop.By+")", "- ")
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(h.Token), printable(cmp.Or(h.Client, "-")), printable(cmp.Or(h.Address, "-")),
-			lockMode(h.Slots), rounded(h.HeldFor), rounded(h.Expires), printable(note))
+			lockMode(h.Slots), measured(h.HeldFor), measured(h.Expires), printable(note))
 	}
 }

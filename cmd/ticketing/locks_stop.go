@@ -162,7 +162,7 @@ func (f *stopFlags) choose(k *api.KeyDetails) (table.Form, error) {
 func choicesText(holders []table.Form) string {
 	var b strings.Builder
 	for _, h := range holders[:min(len(holders), maxChoices)] {
-		fmt.Fprintf(&b, "\n  --token %s  %s, for %s", printable(h.Token), printable(cmp.Or(h.Client, h.Address)), rounded(h.HeldFor))
+		fmt.Fprintf(&b, "\n  --token %s  %s, for %s", printable(h.Token), printable(cmp.Or(h.Client, h.Address)), measured(h.HeldFor))
 	}
 	if len(holders) > maxChoices {
 		fmt.Fprintf(&b, "\n  and %d more: see \"ticketing locks show\"", len(holders)-maxChoices)

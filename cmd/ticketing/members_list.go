@@ -101,7 +101,7 @@ func healthOf(m *api.Member) string {
 		api.Unreachable: "UNREACHABLE", api.OutOfService: "OUT OF SERVICE", api.Unheard: "not known yet",
 	}[m.Health]
 	if m.For > 0 {
-		health += " " + rounded(m.For)
+		health += " " + measured(m.For)
 	}
 	return cmp.Or(health, printable(m.Health))
 }

@@ -35,11 +35,11 @@ func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	text := profileText(exampleProfile())
 	words := strings.Join(strings.Fields(text), " ")
 	for _, want := range []string{
-		"checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480 ms on average. From",
-		"7.1 s 71 % 20 1 480 ms stock/* 7.1 s 71 % 20 1 480 ms api-0 checkout 7.1 s 71 % 20 1 <- web-1 shop",
-		"2.9 s 29 % 6 0 (other keys) 2.9 s 29 % 6 0 (election) 1.4 s 14 % 1 0 <- w0",
-		"400 ms 4 % 3 0 <- (3 more) Standbys of elections and jobs waited another 60.0 s",
-		"60.0 s 100 % 0 0 leader",
+		"checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480ms on average. From",
+		"7.1s 71 % 20 1 480ms stock/* 7.1s 71 % 20 1 480ms api-0 checkout 7.1s 71 % 20 1 <- web-1 shop",
+		"2.9s 29 % 6 0 (other keys) 2.9s 29 % 6 0 (election) 1.4s 14 % 1 0 <- w0",
+		"400ms 4 % 3 0 <- (3 more) Standbys of elections and jobs waited another 1m",
+		"1m 100 % 0 0 leader",
 	} {
 		if !strings.Contains(words, want) || strings.Contains(text, "\x1b") {
 			t.Errorf("missing %q, or not escaped:\n%s", want, text)

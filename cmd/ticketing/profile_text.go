@@ -84,13 +84,13 @@ func profileText(c *api.Contention) string {
 	var b strings.Builder
 	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
 	fmt.Fprintf(&b, "%s\n\nFrom %s to %s: %s of waiting; %d waits ended, %d of them in a timeout.\n",
-		topSentence(c.Top), at(c.From), at(c.To), formatMillis(c.Waiting.Wait), c.Waiting.Waits, c.Waiting.Timeouts)
+		topSentence(c.Top), at(c.From), at(c.To), measured(c.Waiting.Wait), c.Waiting.Waits, c.Waiting.Timeouts)
 	if c.KnownSince > c.From {
 		fmt.Fprintf(&b, "Nothing is known about the time before %s.\n", at(c.KnownSince))
 	}
 	printProfile(&b, c, false)
 	if c.Standbys.Wait > 0 {
-		fmt.Fprintf(&b, "\nStandbys of elections and jobs waited another %s, on purpose:\n", formatMillis(c.Standbys.Wait))
+		fmt.Fprintf(&b, "\nStandbys of elections and jobs waited another %s, on purpose:\n", measured(c.Standbys.Wait))
 		printProfile(&b, c, true)
 	}
 	return b.String()
@@ -111,10 +111,10 @@ func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
 	line := func(g *profileGroup, prefix string, withHold bool) {
 		hold := ""
 		if withHold && g.Holds > 0 {
-			hold = formatMillis(g.Hold / float64(g.Holds))
+			hold = measured(g.Hold / float64(g.Holds))
 		}
 		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%s\t  %s%s\n",
-			formatMillis(g.Wait), percent(g.Wait/total), g.Waits, g.Timeouts, hold, prefix, g.name)
+			measured(g.Wait), percent(g.Wait/total), g.Waits, g.Timeouts, hold, prefix, g.name)
 	}
 	rows := slices.DeleteFunc(slices.Clone(c.Rows), func(r api.ContentionRow) bool { return r.Standby != standbys })
 	for _, pattern := range largestGroups(rows, patternName, shownPatterns) {
@@ -143,7 +143,7 @@ func topSentence(top *api.TopCause) string {
 		who = printable(command) + " on " + printable(host)
 	}
 	if top.MeanHold > 0 {
-		keys += " for " + formatMillis(top.MeanHold) + " on average"
+		keys += " for " + measured(top.MeanHold) + " on average"
 	}
 	return fmt.Sprintf("%s caused %s of all waiting, by holding %s.", who, share, keys)
 }
@@ -153,15 +153,4 @@ func percent(part float64) string {
 		return "<1 %"
 	}
 	return fmt.Sprintf("%.0f %%", 100*part)
-}
-
-// formatMillis is like formatWait, with three digits below a second.
-func formatMillis(ms float64) string {
-	switch {
-	case ms > 0 && ms < 1:
-		return fmt.Sprintf("%.0f µs", 1000*ms)
-	case ms >= 100 && ms < 1000:
-		return fmt.Sprintf("%.0f ms", ms)
-	}
-	return formatWait(ms)
 }

@@ -275,7 +275,7 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	if n.Clustered {
 		name = fmt.Sprintf("node %s (%s), term %d", n.ID, n.Role, n.Term)
 	}
-	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", printable(name), rounded(n.Uptime), printable(n.Version))
+	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", printable(name), measured(n.Uptime), printable(n.Version))
 	if n.Outage != "" {
 		fmt.Fprint(t, "locks\tunknown: they may still be held\n")
 		return
@@ -297,16 +297,16 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
 		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)
 	if o.Waits.P50 != nil && o.Waits.P99 != nil {
-		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", formatWait(*o.Waits.P50), formatWait(*o.Waits.P99))
+		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", measured(*o.Waits.P50), measured(*o.Waits.P99))
 	}
 }
 
 // oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.
 func oldestWaitText(o *api.Overview) string {
 	if len(o.Standbys) == 0 {
-		return rounded(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
+		return measured(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
 	}
-	return rounded(o.Locks.LongestWait) + " without standbys"
+	return measured(o.Locks.LongestWait) + " without standbys"
 }
 
 // minHeldLong is the minimum time for which a lock is held before status lists it under HELD LONGEST.

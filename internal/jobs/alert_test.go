@@ -66,7 +66,7 @@ func TestAHungDailyJobAlertsWithinMinutes(t *testing.T) {
 	w.run(nightly, "1 02:00", lock.Succeeded)
 	token := w.start(nightly, "2 02:00", lock.Alerts{})
 	w.want("2 02:05", Running, "", "running")
-	j := w.want("2 02:06", Slow, "succeeded running", "still running for 6 min, normally 1 s")
+	j := w.want("2 02:06", Slow, "succeeded running", "still running for 6m, normally 1s")
 	if !j.Alerting || !j.SlowAt.Equal(w.time("2 02:05").Add(time.Second)) || !strings.Contains(j.Advice, "locks stop") {
 		t.Errorf("got %+v", j)
 	}
@@ -75,7 +75,7 @@ func TestAHungDailyJobAlertsWithinMinutes(t *testing.T) {
 }
 
 func TestTheSummaryBeginsWithTheNewestProblem(t *testing.T) {
-	for warnAfter, begin := range map[time.Duration]string{0: "still running for 5 min, normally 1 s; ", time.Hour: ""} {
+	for warnAfter, begin := range map[time.Duration]string{0: "still running for 5m, normally 1s; ", time.Hour: ""} {
 		w := newTable(t)
 		w.run(minutely, "1 02:00", lock.Succeeded)
 		w.run(minutely, "1 02:01", lock.Failed)
@@ -197,7 +197,7 @@ func TestAlertAfterDoesNotHideAHungRetry(t *testing.T) {
 	w.end(w.start(nightly, "1 02:00", alerts), "1 02:00", lock.Failed)
 	w.start(nightly, "1 02:01", alerts)
 	w.wantProblems("1 02:03", "", true)
-	w.want("1 02:03", Failing, "failed running", "still running for 2 min, with no earlier success to compare; before that: failed")
+	w.want("1 02:03", Failing, "failed running", "still running for 2m, with no earlier success to compare; before that: failed")
 	_, sum := Survey([]*lock.Job{w.record(), daily(on(1, lock.Failed))}, w.time("1 02:03"))
 	if sum.Message != "2 jobs need attention (1 failing, 1 slow)" {
 		t.Errorf("got %+v", sum)

@@ -94,8 +94,3 @@ func lastRun(j *lock.Job) lock.Run {
 	}
 	return j.LastSuccess
 }
-
-// Brief formats a duration as people write it in flags: 26h, not 26h0m0s.
-func Brief(d time.Duration) string {
-	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
-}

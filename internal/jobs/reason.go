@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
 )
 
 // summary explains the state of a job whose other fields are set. The newest problem comes first.
@@ -95,7 +96,7 @@ func successReason(j *lock.Job, success lock.Run, now time.Time) string {
 	startedByCron := success.PlanID != 0 && !success.Chosen && !success.Again
 	delay := success.Start - success.For
 	if startedByCron && delay > j.Plan.LateAfter {
-		return "started " + Brief(delay.Round(time.Second)) + " after its tick"
+		return "started " + duration.Flag(delay.Round(time.Second)) + " after its tick"
 	}
 	return RunOf(success, now).Text
 }
@@ -118,7 +119,7 @@ func (f *Job) lateReason() string {
 }
 
 func (f *Job) overdueReason(j *lock.Job) string {
-	text := "no success for more than " + Brief(j.Overdue)
+	text := "no success for more than " + duration.Flag(j.Overdue)
 	if len(f.Runs) == 0 {
 		return text
 	}

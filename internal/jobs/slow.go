@@ -2,10 +2,10 @@ package jobs
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
 )
 
 // The default limit for the duration of a run.
@@ -81,28 +81,10 @@ func periodLength(j *lock.Job) time.Duration {
 
 // SlowReason describes a current run that is too long.
 func SlowReason(j *lock.Job, now time.Time) string {
-	text := "still running for " + roughly(unix(now)-j.Running.Start)
+	text := "still running for " + duration.Measured(unix(now)-j.Running.Start)
 	longest, known := longestSuccess(j)
 	if !known {
 		return text + ", with no earlier success to compare"
 	}
-	return text + ", normally " + roughly(longest)
-}
-
-// roughly formats a duration for a sentence: 40 ms, 2 s, 6 min, 3 h 10 min, 4 days.
-func roughly(d time.Duration) string {
-	const day = 24 * time.Hour
-	switch {
-	case d < time.Second:
-		return fmt.Sprintf("%d ms", d.Milliseconds())
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%d s", d/time.Second)
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%d min", d/time.Minute)
-	case d >= 2*day:
-		return fmt.Sprintf("%d days", d/day)
-	case d%time.Hour < time.Minute:
-		return fmt.Sprintf("%d h", d/time.Hour)
-	}
-	return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+	return text + ", normally " + duration.Measured(longest)
 }

@@ -94,7 +94,7 @@ func TestARetryThatHangsIsAProblemOfItsOwn(t *testing.T) {
 		w.run("a", lock.Failed)
 		w.want(time.Minute, `job "a": failed`)
 		w.edit("a").Running = w.newRun()
-		m := w.want(aWhile, `job "a" is slow: still running for 5 min`)[0]
+		m := w.want(aWhile, `job "a" is slow: still running for 5m`)[0]
 		if e := m.Events[0]; e.Kind != kindSlow || !strings.HasSuffix(e.URL, "#/run?key=a&token=3") {
 			w.t.Errorf("got %+v", e)
 		}
