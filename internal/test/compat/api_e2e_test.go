@@ -31,10 +31,10 @@ var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$
 func breaks(t *testing.T, apidiff, before, after string) (found []string) {
 	export := filepath.Join(t.TempDir(), "api")
 	execute(t, before, apidiff, "-m", "-w", export, module)
-	importable := strings.Fields(execute(t, before, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./..."))
+	packages := importable(t, before)
 	for line := range strings.Lines(execute(t, after, apidiff, "-m", "-incompatible", export, module)) {
 		line = strings.TrimPrefix(strings.TrimSpace(line), "- ")
-		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(importable, m[1]) {
+		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(packages, m[1]) {
 			continue
 		}
 		m := valueChange.FindStringSubmatch(line)
@@ -45,13 +45,20 @@ func breaks(t *testing.T, apidiff, before, after string) (found []string) {
 	return found
 }
 
-// sample returns a module that has only the package core/lock.
-func sample(t *testing.T, source string) string {
+// sample returns a module with these files.
+func sample(t *testing.T, files map[string]string) string {
 	dir := t.TempDir()
-	check(t, os.MkdirAll(filepath.Join(dir, "core/lock"), 0o755))
 	check(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o644))
-	check(t, os.WriteFile(filepath.Join(dir, "core/lock/lock.go"), []byte("package lock\n"+source), 0o644))
+	for name, text := range files {
+		check(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755))
+		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
 	return dir
+}
+
+// importable returns the packages of a module that are neither programs nor only tests.
+func importable(t *testing.T, dir string) []string {
+	return strings.Fields(execute(t, dir, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./..."))
 }
 
 // Of the first release, only package client was meant for use: see testdata/98929e1/client.go.
@@ -64,7 +71,8 @@ func TestGoPackagesStayCompatible(t *testing.T) {
 		}
 	}
 
-	older, newer := sample(t, "const Level = 1"), sample(t, "const Level = 2\nfunc Added() {}")
+	older := sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 1"})
+	newer := sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 2\nfunc Added() {}"})
 	if forth, back := breaks(t, apidiff, older, newer), breaks(t, apidiff, newer, older); len(forth) != 0 || len(back) != 2 {
 		t.Errorf("a higher version and a new function: %q; the reverse: %q", forth, back)
 	}

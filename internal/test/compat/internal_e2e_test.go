@@ -1,0 +1,173 @@
+//go:build e2e
+
+package compat
+
+import (
+	"go/importer"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/released"
+)
+
+// Programs can use a type of an internal package if an exported name leads to it. A release then freezes that type
+// with its package's path. Those that the last release has frozen stay.
+func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
+	t.Parallel()
+	earlier := internalUses(t, released.Source(t, releases[len(releases)-1]))
+	for _, use := range internalUses(t, root) {
+		if !slices.Contains(earlier, use) {
+			t.Errorf("%s, which a release would freeze: declare the type beside the name, or don't export the name", use)
+		}
+	}
+}
+
+func TestEachKindOfInternalUseIsFound(t *testing.T) {
+	t.Parallel()
+	dir := sample(t, map[string]string{
+		"internal/x/x.go": "package x\ntype T int\ntype Box[E any] struct{}",
+		"core/lock/lock.go": `package lock
+			import "` + module + `/internal/x"
+			const Constant = x.T(1)
+			var Variable = func() map[string][]*x.T { return nil }
+			type Alias = x.T
+			type Defined x.T
+			type Generic[E x.T] struct{ Field *Generic[x.T] }
+			type Struct struct { x.T; hidden x.T; inner; Nested struct{ Deep chan x.Box[int] } }
+			type inner struct{ Promoted x.T }
+			type Interface interface{ Method(x.T) }
+			type unreachable struct{ Field x.T }
+			func (*Struct) Method() (t [1]x.T) { return t }
+			func (Struct) private(x.T) {}
+			func Function(...x.T) {}`,
+	})
+	var want []string
+	for _, name := range []string{
+		"Alias", "Constant", "Function", "Generic", "Generic.Field", "Interface.Method", "Struct.Method",
+		"Struct.T", "Variable", "inner.Promoted",
+	} {
+		want = append(want, "core/lock."+name+" uses internal/x.T")
+	}
+	want = append(want, "core/lock.Struct.Nested.Deep uses internal/x.Box")
+	slices.Sort(want)
+	if got := internalUses(t, dir); !slices.Equal(got, want) {
+		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+// internalUses returns a sorted line for each exported name of a module that uses a type of an internal package.
+func internalUses(t *testing.T, dir string) []string {
+	public := slices.DeleteFunc(importable(t, dir), isInternal)
+
+	exportFiles := map[string]string{}
+	list := execute(t, dir, "go", append([]string{"list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, public...)...)
+	for line := range strings.Lines(list) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		exportFiles[path] = file
+	}
+	open := func(path string) (io.ReadCloser, error) { return os.Open(exportFiles[path]) }
+	packages := importer.ForCompiler(token.NewFileSet(), "gc", open)
+
+	w := typeWalk{declared: map[*types.TypeName]bool{}}
+	for _, path := range public {
+		scope := must(packages.Import(path)).Scope()
+		for _, name := range scope.Names() {
+			if object := scope.Lookup(name); object.Exported() {
+				w.visit(nameOf(object), object.Type())
+			}
+		}
+	}
+	slices.Sort(w.uses)
+	return slices.Compact(w.uses)
+}
+
+func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+func nameOf(object types.Object) string {
+	return strings.TrimPrefix(object.Pkg().Path(), module+"/") + "." + object.Name()
+}
+
+// typeWalk follows all that a program can reach from exported names, as far as the first internal type.
+type typeWalk struct {
+	declared map[*types.TypeName]bool // whose declaration was visited
+	uses     []string
+}
+
+// visit follows a type that the name user has.
+func (w *typeWalk) visit(user string, t types.Type) {
+	switch t := types.Unalias(t).(type) {
+	case *types.Named:
+		w.visitNamed(user, t)
+	case *types.Map:
+		w.visit(user, t.Key())
+		w.visit(user, t.Elem())
+	case interface{ Elem() types.Type }:
+		w.visit(user, t.Elem())
+	case *types.Signature:
+		w.visitConstraints(user, t.TypeParams())
+		for v := range t.Params().Variables() {
+			w.visit(user, v.Type())
+		}
+		for v := range t.Results().Variables() {
+			w.visit(user, v.Type())
+		}
+	case *types.Struct:
+		for field := range t.Fields() {
+			if field.Exported() || field.Embedded() {
+				w.visit(user+"."+field.Name(), field.Type())
+			}
+		}
+	case *types.Interface:
+		for embedded := range t.EmbeddedTypes() {
+			w.visit(user, embedded)
+		}
+		for method := range t.ExplicitMethods() {
+			w.visitMethod(user, method)
+		}
+	case *types.Union:
+		for term := range t.Terms() {
+			w.visit(user, term.Type())
+		}
+	}
+}
+
+func (w *typeWalk) visitNamed(user string, t *types.Named) {
+	for argument := range t.TypeArgs().Types() {
+		w.visit(user, argument)
+	}
+
+	declaration := t.Obj()
+	isOurs := declaration.Pkg() != nil && strings.HasPrefix(declaration.Pkg().Path(), module+"/")
+	if !isOurs || w.declared[declaration] {
+		return
+	}
+	name := nameOf(declaration)
+	if isInternal(declaration.Pkg().Path()) {
+		w.uses = append(w.uses, user+" uses "+name)
+		return
+	}
+
+	w.declared[declaration] = true
+	w.visitConstraints(name, t.TypeParams())
+	w.visit(name, t.Origin().Underlying())
+	for method := range t.Origin().Methods() {
+		w.visitMethod(name, method)
+	}
+}
+
+func (w *typeWalk) visitMethod(receiver string, method *types.Func) {
+	if method.Exported() {
+		w.visit(receiver+"."+method.Name(), method.Type())
+	}
+}
+
+func (w *typeWalk) visitConstraints(user string, parameters *types.TypeParamList) {
+	for parameter := range parameters.TypeParams() {
+		w.visit(user, parameter.Constraint())
+	}
+}
