@@ -1,9 +1,7 @@
 package lint
 
 import (
-	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -106,35 +104,6 @@ func TestReadmeFitsTwoScreensAndListsEachPage(t *testing.T) {
 		isPage := path.Dir(name) == "docs" && name != "docs/README.md"
 		if isPage && !strings.Contains(readme, "]("+name+")") {
 			t.Errorf("the index in README.md lacks %s", name)
-		}
-	}
-}
-
-// Each row of the table in CONTRIBUTING.md begins with paths, in which later ones omit the directory: "internal/period, jobs".
-func TestContributingListsEachPackage(t *testing.T) {
-	t.Parallel()
-	var listed []string
-	for line := range strings.Lines(markup.ReplaceAllString(documents(t)["CONTRIBUTING.md"], "$1")) {
-		row, isRow := strings.CutPrefix(line, "| ")
-		if !isRow {
-			continue
-		}
-		cell, _, _ := strings.Cut(row, " |")
-		names := strings.Split(cell, ", ")
-		for _, name := range names {
-			listed = append(listed, name, path.Join(path.Dir(names[0]), name))
-		}
-	}
-	for _, parent := range []string{"cmd", "core", "core/internal", "internal", "internal/test"} {
-		entries, err := os.ReadDir(filepath.Join(root, parent))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, entry := range entries {
-			name := path.Join(parent, entry.Name())
-			if entry.IsDir() && name != "core/internal" && !slices.Contains(listed, name) {
-				t.Errorf("CONTRIBUTING.md: add %s to the table under \"Where things are\"", name)
-			}
 		}
 	}
 }

@@ -51,6 +51,8 @@ var layers = map[string][]string{
 	"internal/openid":       {"core/loopback"},
 	"internal/jobs":         {"core/lock"},
 
+	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
+
 	"internal/test/testcluster": {"deploy"},
 }
 
@@ -209,6 +211,7 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/replica", module + "/core/replica/internal/shiny", 0},
 
 		{"shiny", "fmt", 1},
+		{"cmd/ticketing/internal/server/instance", module + "/cmd/ticketing/internal/rollout", 1},
 		{"core/lock", module + "/internal/bootclock", 1},
 		{"internal/bootclock", module + "/core/wire", 1},
 		{"core/shiny", "fmt", 1},
