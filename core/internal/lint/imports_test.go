@@ -53,7 +53,7 @@ var layers = map[string][]string{
 
 	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
 
-	"internal/test/testcluster": {"deploy"},
+	"internal/test/testcluster": {"core/wire", "deploy"},
 }
 
 // allowed returns what a package may import under an entry of layers. The root internal/ reads clocks

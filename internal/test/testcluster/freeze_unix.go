@@ -4,14 +4,14 @@ package testcluster
 
 import "syscall"
 
-// Freeze stops the node's process. Its ports still accept connections, but nothing answers.
-func (n *Node) Freeze() {
-	if n.frozen {
+// Freeze stops the process. Its ports still accept connections, but nothing answers.
+func (p *Process) Freeze() {
+	if p.frozen {
 		return
 	}
-	n.cluster.check(n.cmd.Process.Signal(syscall.SIGSTOP))
-	n.frozen = true
-	n.cluster.check(awaitStop(n.cmd.Process.Pid))
+	p.Signal(syscall.SIGSTOP)
+	p.frozen = true
+	check(p.t, awaitStop(p.PID()))
 }
 
 // awaitStop returns when all threads of a child have stopped. On a busy machine, some run for a while after the signal.
@@ -24,8 +24,8 @@ func awaitStop(pid int) error {
 	}
 }
 
-// Thaw lets a frozen node go on.
-func (n *Node) Thaw() {
-	n.cluster.check(n.cmd.Process.Signal(syscall.SIGCONT))
-	n.frozen = false
+// Thaw lets a frozen process go on.
+func (p *Process) Thaw() {
+	p.Signal(syscall.SIGCONT)
+	p.frozen = false
 }

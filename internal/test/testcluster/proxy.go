@@ -2,7 +2,6 @@ package testcluster
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -72,7 +71,7 @@ func (c *Cluster) StartProxy(program string, edits ...string) Proxy {
 	}
 	c.check(os.WriteFile(file, []byte(config), 0o600))
 	run(c.t, program, cmd, nil)
-	c.awaitReady(proxy.URL)
+	testenv.Await(c.t, program+" to be ready", func() bool { return c.answersOK(proxy.URL + "/v1/ready") })
 	return proxy
 }
 
@@ -85,16 +84,4 @@ func (c *Cluster) documented(language string) string {
 	}
 	block, _, _ = strings.Cut(block, "```")
 	return block
-}
-
-func (c *Cluster) awaitReady(url string) {
-	c.t.Helper()
-	testenv.Await(c.t, url+" to be ready", func() bool {
-		response, err := c.web.Get(url + "/v1/ready")
-		if err != nil {
-			return false
-		}
-		response.Body.Close()
-		return response.StatusCode == http.StatusOK
-	})
 }

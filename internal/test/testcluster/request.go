@@ -46,6 +46,15 @@ func (n *Node) Post(operation, format string, args ...any) Answer {
 	return answer
 }
 
+func (c *Cluster) answersOK(url string) bool {
+	response, err := c.web.Get(url)
+	if err != nil {
+		return false
+	}
+	response.Body.Close()
+	return response.StatusCode == http.StatusOK
+}
+
 // State is what a node says about itself.
 type State struct {
 	Role string
@@ -74,9 +83,13 @@ type Result struct {
 }
 
 // Command runs an operator's command on the node's machine, with the node's program and configuration. The command
-// may ask any member in that configuration.
+// may ask any member in that configuration. Without a configuration file, it asks the node's admin server.
 func (n *Node) Command(args ...string) Result {
-	return n.cluster.command(n.host, n.env(), n.Program, slices.Concat(args, []string{"--config", n.Config}))
+	flags := []string{"--config", n.Config}
+	if n.Config == "" {
+		flags = []string{"--admin", n.AdminURL}
+	}
+	return n.cluster.command(n.host, n.env(), n.Program, slices.Concat(args, flags))
 }
 
 // RemoteCommand runs an operator's command that asks only this node, through its admin server.

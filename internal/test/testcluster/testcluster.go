@@ -1,16 +1,20 @@
-// Package testcluster runs a cluster of real processes, for end-to-end tests. The nodes are those of a generated
-// bundle, with the HTTP API, client tokens and an admin credential. They use loopback, or a private network.
+// Package testcluster runs real servers for end-to-end tests, on loopback or a private network.
+//
+//   - Start and New make a cluster, or a single server with a data directory. Its files are those of a generated bundle,
+//     with the HTTP API, a client token and an admin credential, unless it is Bare.
+//   - Serve and NewServer make one server from flags alone.
+//   - Run starts any other program in the background.
+//
+// New and NewServer start nothing, so a test can first change each Node: its program, flags, variables and settings.
 package testcluster
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -21,26 +25,28 @@ import (
 // lookLimit is how long a node has to say whether it leads.
 const lookLimit = 2 * time.Second
 
-// proxyName is in the certificates of all nodes, as the proxies of docs/http-api.md need it.
-const proxyName = "locks.example.com"
-
 // Client is the name of the client whose token Env has.
 const Client = "app"
 
 // Options configure a cluster. The zero value has three nodes on loopback, plain connections and the default timers.
 type Options struct {
 	TLS                bool
-	ClientCertificates bool     // needs TLS
-	Flags              []string // more flags of "ticketing serve"
+	ClientCertificates bool // needs TLS
+	// Bare nodes have no bundle, and so no TLS, credentials or HTTP API. Every release can run such a cluster. If Flags give
+	// them client tokens, set Cluster.TokenFile before Start.
+	Bare bool
 
-	Size    int    // number of members; 3 by default
-	Spares  int    // further nodes with the same CA and credentials, which are neither members nor started
-	Single  bool   // one server with a data directory, instead of a cluster
-	Program string // of the nodes; today's by default
+	Size   int  // number of members; 3 by default
+	Spares int  // further nodes with the same CA and credentials, which are neither members nor started
+	Single bool // one server with a data directory, instead of a cluster
 	// Hosts gives each node a network namespace of its own, in which it listens on the default ports of all addresses.
 	// Such nodes have Cut and Heal, and only the methods of this package reach them. It needs TLS. Without root on Linux,
 	// the test is skipped.
 	Hosts bool
+
+	// Each Node begins with these.
+	Program          string // today's by default
+	Flags, Variables []string
 }
 
 // Cluster is a set of nodes. They end with the test, which then shows their logs if it has failed.
@@ -53,9 +59,10 @@ type Cluster struct {
 	// CAFile is empty without TLS. CertFile and KeyFile are the client's, and empty without ClientCertificates.
 	CAFile, CertFile, KeyFile string
 
-	t   testing.TB
-	web *http.Client
-	hub *host // where the clients are; nil on loopback
+	t    testing.TB
+	bare bool
+	web  *http.Client
+	hub  *host // where the clients are; nil on loopback
 }
 
 // Start returns a cluster in which every node knows the leader.
@@ -69,50 +76,32 @@ func Start(t testing.TB, o Options) *Cluster {
 // New returns a cluster whose nodes have their files, but are not started.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
-	dir := shortTempDir(t)
-	c := &Cluster{
-		t: t, Program: testenv.Program(t),
-		TokenFile: filepath.Join(dir, "clients", Client, "token"), AdminTokenFile: filepath.Join(dir, "admins/ops/admin-token"),
-	}
-	spec := deploy.Spec{
-		Name: "test", HTTP: true, ClientTLS: deploy.ClientTLS{Mode: deploy.TLSOff, ClientCertificates: o.ClientCertificates},
-		Clients: []deploy.Client{{Name: Client}}, Admins: []deploy.Admin{{Name: "ops", Role: "admin"}},
-	}
-	scheme := "http://"
-	if o.TLS {
-		scheme, spec.ClientTLS.Mode = "https://", deploy.TLSGenerated
-		c.CAFile = filepath.Join(dir, "clients", Client, "ca.pem")
-	}
-	if o.ClientCertificates {
-		c.CertFile = filepath.Join(dir, "clients", Client, "client.pem")
-		c.KeyFile = filepath.Join(dir, "clients", Client, "client-key.pem")
-	}
+	c := &Cluster{t: t, Program: testenv.Program(t), bare: o.Bare}
 	if o.Hosts {
 		c.hub = newHub(t)
 	}
-
 	size := cmp.Or(o.Size, 3)
 	if o.Single {
 		size = 1
 	}
+
+	dir := shortTempDir(t)
 	var all []*Node
+	var places []deploy.Node
 	for number := 1; number <= size+o.Spares; number++ {
 		place, machine := c.place(number)
-		spec.Nodes = append(spec.Nodes, place)
-		at := func(port int) string { return fmt.Sprint(place.Hosts[0], ":", port) }
-		files := filepath.Join(dir, "nodes", place.ID)
-		all = append(all, &Node{
-			ID: place.ID, Dir: files, Config: filepath.Join(files, "ticketing.toml"), DataDir: filepath.Join(files, place.DataDir),
-			Addr: at(place.ClientPort), HTTP: at(place.HTTPPort), Raft: at(place.RaftPort),
-			URL: scheme + at(place.HTTPPort), AdminURL: scheme + at(place.AdminPort),
-			Program: cmp.Or(o.Program, c.Program), cluster: c, flags: o.Flags, host: machine,
-		})
+		places = append(places, place)
+		all = append(all, c.newNode(dir, place, machine, o))
 	}
 	c.Nodes, c.Spares = all[:size:size], all[size:]
-	bundle, err := deploy.Render(spec, deploy.Options{})
-	c.check(err)
-	c.check(bundle.Write(dir))
 
+	if o.Bare {
+		for _, n := range all {
+			n.writeBareConfig()
+		}
+	} else {
+		c.writeBundle(dir, places, o)
+	}
 	for _, n := range all {
 		switch {
 		case o.Single:
@@ -122,6 +111,7 @@ func New(t testing.TB, o Options) *Cluster {
 			n.SetMembers(c.Nodes...)
 		}
 	}
+
 	transport := &http.Transport{DialContext: c.hub.dial, TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}
 	c.web = &http.Client{Timeout: lookLimit, Transport: transport}
 	return c
@@ -130,9 +120,7 @@ func New(t testing.TB, o Options) *Cluster {
 // shortTempDir is t.TempDir without the test's name, which can make the path of a node's local socket too long.
 func shortTempDir(t testing.TB) string {
 	dir, err := os.MkdirTemp("", "cluster")
-	if err != nil {
-		t.Fatal(err)
-	}
+	check(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	return dir
 }
@@ -152,11 +140,39 @@ func (c *Cluster) place(number int) (deploy.Node, *host) {
 	return n, machine
 }
 
+// newNode returns the node at a place. Its files are where a bundle in dir has them.
+func (c *Cluster) newNode(dir string, place deploy.Node, machine *host, o Options) *Node {
+	at := func(port int) string { return fmt.Sprint(place.Hosts[0], ":", port) }
+	files := filepath.Join(dir, "nodes", place.ID)
+	n := &Node{
+		ID: place.ID, Dir: files, Config: filepath.Join(files, "ticketing.toml"), DataDir: filepath.Join(files, place.DataDir),
+		Addr: at(place.ClientPort), Admin: at(place.AdminPort), Raft: at(place.RaftPort),
+		Program: cmp.Or(o.Program, c.Program), Flags: slices.Clone(o.Flags), Variables: slices.Clone(o.Variables),
+		cluster: c, host: machine,
+	}
+
+	scheme := "http://"
+	if o.TLS {
+		scheme = "https://"
+	}
+	n.AdminURL = scheme + n.Admin
+	if !o.Bare {
+		n.HTTP = at(place.HTTPPort)
+		n.URL = scheme + n.HTTP
+	}
+	return n
+}
+
 // Of returns some nodes or spares as a Cluster with the same credentials. It changes none of them.
 func (c *Cluster) Of(nodes ...*Node) *Cluster {
 	part := *c
 	part.Nodes, part.Spares = nodes, nil
 	return &part
+}
+
+// Running returns the Nodes that run, without the given ones.
+func (c *Cluster) Running(except ...*Node) []*Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return !n.Runs() || slices.Contains(except, n) })
 }
 
 // Start starts all nodes, and waits until they know the leader.
@@ -171,7 +187,7 @@ func (c *Cluster) Start() {
 // Kill ends all nodes that have a process.
 func (c *Cluster) Kill() {
 	for _, n := range c.Nodes {
-		if n.cmd != nil {
+		if n.Process != nil {
 			n.Kill()
 		}
 	}
@@ -179,91 +195,20 @@ func (c *Cluster) Kill() {
 
 func (c *Cluster) check(err error) {
 	c.t.Helper()
+	check(c.t, err)
+}
+
+func (c *Cluster) read(file string) []byte { return read(c.t, file) }
+
+func check(t testing.TB, err error) {
+	t.Helper()
 	if err != nil {
-		c.t.Fatal(err)
+		t.Fatal(err)
 	}
 }
 
-func (c *Cluster) read(file string) []byte {
+func read(t testing.TB, file string) []byte {
 	data, err := os.ReadFile(file)
-	c.check(err)
+	check(t, err)
 	return data
-}
-
-// Token returns the client's token.
-func (c *Cluster) Token() string { return strings.TrimSpace(string(c.read(c.TokenFile))) }
-
-// AdminToken returns the admin credential.
-func (c *Cluster) AdminToken() string { return strings.TrimSpace(string(c.read(c.AdminTokenFile))) }
-
-// TLSConfig returns what a client needs to connect, or nil without TLS.
-func (c *Cluster) TLSConfig() *tls.Config {
-	if c.CAFile == "" {
-		return nil
-	}
-	config := &tls.Config{RootCAs: x509.NewCertPool()}
-	config.RootCAs.AppendCertsFromPEM(c.read(c.CAFile))
-	if c.CertFile != "" {
-		pair, err := tls.LoadX509KeyPair(c.CertFile, c.KeyFile)
-		c.check(err)
-		config.Certificates = []tls.Certificate{pair}
-	}
-	return config
-}
-
-// Env returns the variables with which the libraries and the commands use all nodes. They replace the developer's.
-func (c *Cluster) Env() []string {
-	var addrs, urls []string
-	for _, n := range c.Nodes {
-		addrs, urls = append(addrs, n.Addr), append(urls, n.URL)
-	}
-	return c.env(strings.Join(addrs, ","), strings.Join(urls, ","))
-}
-
-func (c *Cluster) env(addrs, urls string) []string {
-	return []string{
-		"TICKETING_ADDR=" + addrs, "TICKETING_URL=" + urls,
-		"TICKETING_CLIENT_FILE=", "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + c.TokenFile,
-		"TICKETING_CA=" + c.CAFile, "TICKETING_CLIENT_CERT=" + c.CertFile, "TICKETING_CLIENT_KEY=" + c.KeyFile,
-	}
-}
-
-// Leader waits until all running nodes reach one leader, and returns it. Frozen nodes don't count.
-func (c *Cluster) Leader() (leader *Node) {
-	c.t.Helper()
-	testenv.Await(c.t, "a leader", func() bool {
-		leader = c.agreedLeader()
-		return leader != nil
-	})
-	return leader
-}
-
-// Follower returns a running node that is not the leader.
-func (c *Cluster) Follower() *Node {
-	c.t.Helper()
-	leader := c.Leader()
-	for _, n := range c.Nodes {
-		if n != leader && n.runs() {
-			return n
-		}
-	}
-	c.t.Fatal("no follower runs")
-	return nil
-}
-
-// agreedLeader returns nil unless all running nodes can answer a request.
-func (c *Cluster) agreedLeader() (leader *Node) {
-	for _, n := range c.Nodes {
-		if !n.runs() {
-			continue
-		}
-		answer := n.Post("holders", `{"key": "any"}`)
-		if answer.Status != http.StatusOK {
-			return nil
-		}
-		if !answer.Forwarded {
-			leader = n
-		}
-	}
-	return leader
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -61,5 +62,50 @@ func TestSingleServerReturnsToACopyOfItsData(t *testing.T) {
 	c.Start()
 	if result := n.Command("locks", "list", "--json"); result.Code != 0 || strings.Contains(result.Output, `"k"`) {
 		t.Errorf("locks list: %+v", result)
+	}
+}
+
+func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
+	t.Parallel()
+	c := Start(t, Options{Bare: true, Spares: 1})
+	first, spare := c.Leader(), c.Spares[0]
+	if code := first.Stop(); code != 0 {
+		t.Errorf("exit code %d", code)
+	}
+	if c.Leader() == first || len(c.Running()) != 2 || first.LeaderAddr() != "" {
+		t.Fatal("the stopped node still counts")
+	}
+	spare.Start()
+	testenv.Await(t, "a new member", func() bool {
+		return c.Leader().Command("members", "add", spare.ID, "--raft", spare.Raft, "--client", spare.Addr).Code == 0
+	})
+	spare.AwaitReady()
+	if result := c.Command("acquire", "k", "--wait=1m"); result.Code != 0 {
+		t.Errorf("acquire: %+v", result)
+	}
+}
+
+func TestOldestReleaseRunsBare(t *testing.T) {
+	t.Parallel()
+	c := Start(t, Options{Bare: true, Program: released.Program(t, released.First)})
+	c.Leader().AwaitReady()
+}
+
+func TestServerGetsItsFlagsVariablesAndWrapper(t *testing.T) {
+	t.Parallel()
+	n := NewServer(t, testenv.Program(t), "--log-level", "debug")
+	n.Variables = []string{"TICKETING_LOG_FORMAT=json"}
+	n.Wrapper = []string{"sh", "-c", `echo wrapped; exec "$@"`, "sh"}
+	n.Start()
+	n.AwaitReady()
+	n.AwaitStdout("wrapped")
+	if line := n.AwaitLog(`"msg":"serving"`); !strings.Contains(line, n.Addr) || n.LeaderAddr() != n.Addr {
+		t.Errorf("the server is not at %s: %s", n.Addr, line)
+	}
+	if result := n.Command("status"); result.Code != 0 {
+		t.Errorf("status: %+v", result)
+	}
+	if code := n.Stop(); code != 0 || n.Ready() {
+		t.Errorf("exit code %d", code)
 	}
 }
