@@ -55,6 +55,15 @@ def run_python(address, code, *args, cwd=None):
     return subprocess.check_output(command, env=env, cwd=cwd, text=True, timeout=TIMEOUT)
 
 
+def logged(directory):
+    """Return the complete lines in the log of a server. Only the error with which it exits is not JSON."""
+    text = (directory / "log").read_text()
+    try:
+        return [json.loads(line) for line in text.split("\n")[:-1]]
+    except ValueError:
+        pytest.fail(f"the server has failed:\n{text}")
+
+
 @contextmanager
 def serve(directory, *flags):
     log = directory / "log"
@@ -64,8 +73,7 @@ def serve(directory, *flags):
 
     def address():
         assert process.poll() is None, log.read_text()
-        lines = map(json.loads, log.read_text().split("\n")[:-1])
-        return next((line["http"] for line in lines if line["msg"] == "serving"), None)
+        return next((line["http"] for line in logged(directory) if line["msg"] == "serving"), None)
 
     with log.open("w") as file, subprocess.Popen(command, stderr=file, env=env) as process:
         try:
@@ -76,8 +84,7 @@ def serve(directory, *flags):
 
 def lock_port(directory):
     """Return the address for the commands of the server that `serve` runs in a directory."""
-    lines = map(json.loads, (directory / "log").read_text().split("\n")[:-1])
-    return next(line["listen"] for line in lines if line["msg"] == "serving")
+    return next(line["listen"] for line in logged(directory) if line["msg"] == "serving")
 
 
 @pytest.fixture(scope="session")
@@ -99,8 +106,7 @@ def server(server_directory):
 @pytest.fixture(scope="session")
 def admin(server, server_directory):
     """Return a function that uses the admin API as the operator ana. With fields, it sends a POST."""
-    lines = map(json.loads, (server_directory / "log").read_text().split("\n")[:-1])
-    console = urlsplit(next(line["console"] for line in lines if "console" in line)).netloc
+    console = urlsplit(next(line["console"] for line in logged(server_directory) if "console" in line)).netloc
     token = (server_directory / "admin-token").read_text().strip()
     headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
 

@@ -1,6 +1,7 @@
 """An operator's mistakes with real processes."""
 
 import socket
+import sys
 import time
 from contextlib import ExitStack
 
@@ -20,9 +21,19 @@ def start(stack, directory, *flags):
     return address
 
 
+def reserve_address(stack):
+    """Linux gives the port of a bound socket to nobody else, but lets a server listen on it."""
+    reservation = stack.enter_context(socket.socket())
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    port = reservation.getsockname()[1]
+    if sys.platform != "linux":
+        reservation.close()
+    return f"127.0.0.1:{port}"
+
+
 def start_cluster_of_one(stack, directory):
-    with socket.create_server(("127.0.0.1", 0)) as raft, socket.create_server(("127.0.0.1", 0)) as client:
-        raft_address, client_address = (f"127.0.0.1:{sock.getsockname()[1]}" for sock in (raft, client))
+    raft_address, client_address = reserve_address(stack), reserve_address(stack)
     flags = ["--cluster-node-id=n1", f"--cluster-data-dir={directory}/data", f"--cluster-listen={raft_address}"]
     return start(stack, directory, *flags, f"--cluster-members=n1={raft_address}={client_address}")
 
@@ -56,8 +67,9 @@ def test_a_list_of_two_clusters_is_refused_until_one_stops(tmp_path, key):
 
 @pytest.mark.parametrize("op", ["renew", "release"])
 def test_a_holder_is_told_that_an_emptied_server_has_lost_its_data(tmp_path, key, op, suspend):
-    with ExitStack() as stack:
-        address = start(stack, tmp_path / "1", f"--data-dir={tmp_path}/1/data")
+    with ExitStack() as reservations, ExitStack() as stack:
+        address = reserve_address(reservations)
+        start(stack, tmp_path / "1", f"--data-dir={tmp_path}/1/data", f"--http-listen={address}")
         locks = tl.Locks(address)
         with pytest.raises(tl.LockLost, match="the server has lost its data"), locks.hold(key, lease=250) as lock:
             stack.close()

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,16 +32,27 @@ class ClustersTest {
     @TempDir
     private Path root;
     private final List<Process> processes = new ArrayList<>();
+    private final List<Socket> reservations = new ArrayList<>();
 
     @AfterEach
-    void stopAll() {
+    void stopAll() throws IOException {
         processes.forEach(process -> process.destroyForcibly().onExit().join());
+        for (Socket reservation : reservations) {
+            reservation.close();
+        }
     }
 
-    private static String freeAddress() throws IOException {
-        try (var socket = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
-            return "127.0.0.1:" + socket.getLocalPort();
+    /** Linux gives the port of a bound socket to nobody else, but lets a server listen on it. */
+    private String reserveAddress() throws IOException {
+        var reservation = new Socket();
+        reservations.add(reservation);
+        reservation.setReuseAddress(true);
+        reservation.bind(new InetSocketAddress("127.0.0.1", 0));
+        int port = reservation.getLocalPort();
+        if (!OS.LINUX.isCurrentOs()) {
+            reservation.close();
         }
+        return "127.0.0.1:" + port;
     }
 
     private static Locks.Builder client(String... urls) {
@@ -62,10 +74,10 @@ class ClustersTest {
     }
 
     private String startClusterOfOne() throws Exception {
-        String http = freeAddress();
-        String raft = freeAddress();
+        String http = reserveAddress();
+        String raft = reserveAddress();
         start(http, "--cluster-node-id=n1", "--cluster-data-dir=data", "--cluster-listen=" + raft,
-                "--cluster-members=n1=" + raft + "=" + freeAddress());
+                "--cluster-members=n1=" + raft + "=" + reserveAddress());
         return http;
     }
 
@@ -84,7 +96,7 @@ class ClustersTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void holderIsToldThatAnEmptiedServerHasLostItsData(boolean renews) throws Exception {
-        String http = freeAddress();
+        String http = reserveAddress();
         start(http, "--data-dir=data");
         AtomicLong nanos = new AtomicLong();
         Locks locks = client(http).clock(nanos::get).build();
