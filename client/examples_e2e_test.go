@@ -5,7 +5,6 @@ package client_test
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"net"
@@ -24,7 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // exampleAddr is replaced in each example, so that it connects only to a server of the test.
@@ -62,33 +61,17 @@ func TestGoExamplesNeverSkipWorkInSilence(t *testing.T) {
 	t.Parallel()
 	testExamples(t, findExamples(t, "go", "acquire.go"), func(dir, source string) {
 		main := save(t, dir, "main.go", strings.ReplaceAll(source, exampleAddr, "testAddr"))
-		output(t, ".", "go", "build", "-o", filepath.Join(dir, "main"), main, save(t, dir, "support.go", goSupport))
+		testenv.Run(t, "", nil, "go", "build", "-o", filepath.Join(dir, "main"), main, save(t, dir, "support.go", goSupport))
 	})
 }
 
 func TestRustExamplesNeverSkipWorkInSilence(t *testing.T) {
 	t.Parallel()
-	const crate = "../clients/rust"
-	flags := []string{"--edition=2024", "-Cstrip=debuginfo"}
-	for line := range bytes.Lines(output(t, crate, need.Tool(t, "cargo"), "build", "--locked", "--example=first_lock", "--message-format=json")) {
-		var built struct {
-			Target    struct{ Name string }
-			Filenames []string
-		}
-		if json.Unmarshal(line, &built) == nil && len(built.Filenames) > 0 {
-			flags = append(flags, "-Ldependency="+filepath.Dir(built.Filenames[0]))
-			if name := built.Target.Name; name == "ticketing" || name == "tokio" {
-				for _, file := range built.Filenames {
-					flags = append(flags, "--extern="+name+"="+file)
-				}
-			}
-		}
-	}
 	sources := findExamples(t, "rust", "acquire.rs")
-	sources[load(t, crate+"/examples/first_lock.rs")] = "first_lock.rs"
+	sources[load(t, "../clients/rust/examples/first_lock.rs")] = "first_lock.rs"
 	testExamples(t, sources, func(dir, source string) {
 		main := save(t, dir, "main.rs", strings.ReplaceAll(source, exampleAddr, `std::env::var("ADDR").unwrap()`))
-		output(t, crate, "rustc", append(flags, "--out-dir", dir, main)...)
+		testenv.Rustc(t, "--out-dir", dir, main)
 	})
 }
 
@@ -197,14 +180,4 @@ func save(t *testing.T, dir, name, text string) string {
 		t.Fatal(err)
 	}
 	return name
-}
-
-func output(t *testing.T, dir, program string, args ...string) []byte {
-	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Dir, cmd.Stderr = dir, t.Output()
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v", program, err)
-	}
-	return out
 }

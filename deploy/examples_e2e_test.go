@@ -3,20 +3,21 @@
 package deploy
 
 import (
-	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+// distinctExamples are the golden cases whose examples differ. Each other case has the code of one of them.
+var distinctExamples = []string{"one-plain", "three-systemd", "three-own", "three-off"}
 
 func TestGoExampleCompiles(t *testing.T) {
 	for _, c := range goldenCases {
-		if !slices.Contains([]string{"one-plain", "three-systemd", "three-own", "three-off"}, c.name) {
-			continue // same code as another case
+		if !slices.Contains(distinctExamples, c.name) {
+			continue
 		}
 		b := render(t, c.make(), Options{})
 		file := filepath.Join(t.TempDir(), "main.go")
@@ -30,35 +31,15 @@ func TestGoExampleCompiles(t *testing.T) {
 }
 
 func TestRustExampleCompiles(t *testing.T) {
-	need.Tool(t, "cargo")
-	crate, err := filepath.Abs("../clients/rust")
-	if err != nil {
-		t.Fatal(err)
-	}
-	locked, err := os.ReadFile(filepath.Join(crate, "Cargo.lock"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	// With the same features as the library's own tests, cargo reuses their build.
-	manifest := fmt.Sprintf("[package]\nname = \"examples\"\nedition = \"2024\"\n\n[dependencies]\nticketing = { path = %q }\n"+
-		"tokio = { version = \"1\", features = [\"io-util\", \"macros\", \"net\", \"rt-multi-thread\", \"sync\", \"test-util\", \"time\"] }\n", crate)
-	dir := t.TempDir()
-	files := map[string][]byte{"Cargo.toml": []byte(manifest), "Cargo.lock": locked}
 	for _, c := range goldenCases {
-		if slices.Contains([]string{"one-plain", "three-systemd", "three-own", "three-off"}, c.name) {
-			files["src/bin/"+c.name+".rs"] = render(t, c.make(), Options{}).File("clients/web/acquire.rs")
+		if !slices.Contains(distinctExamples, c.name) {
+			continue
 		}
-	}
-	if err := os.MkdirAll(filepath.Join(dir, "src/bin"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for name, data := range files {
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
+		dir := t.TempDir()
+		file := filepath.Join(dir, "main.rs")
+		if err := os.WriteFile(file, render(t, c.make(), Options{}).File("clients/web/acquire.rs"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	}
-	target := cmp.Or(os.Getenv("CARGO_TARGET_DIR"), filepath.Join(crate, "target"))
-	if out, err := run(t, dir, []string{"CARGO_TARGET_DIR=" + target}, "cargo", "check", "--quiet"); err != nil || out != "" {
-		t.Errorf("%v\n%s", err, out)
+		t.Run(c.name, func(t *testing.T) { testenv.Rustc(t, "--emit=metadata", "--deny=warnings", "--out-dir", dir, file) })
 	}
 }

@@ -1,4 +1,4 @@
-"""The driver for TestFourLibrariesExcludeEachOther in cmd/ticketing. libraryDriver describes the commands."""
+"""The Python client in internal/test/librarytest, where libraryDriver describes the commands."""
 
 import queue
 import sys

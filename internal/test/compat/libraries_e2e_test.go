@@ -80,7 +80,7 @@ var javaType = regexp.MustCompile(`^(public )?.*?(class|interface) (\S+)(.*) \{$
 
 // javaAPI returns the public types with their supertypes and members, as javap prints them.
 func javaAPI(t *testing.T, source string) (facts []string) {
-	classes := testenv.Maven(t, nil, "--file", must(filepath.Abs(source+"/clients/java/pom.xml")), "compile") + "/classes"
+	classes := testenv.JavaLibrary(t, source) + "/classes"
 	files := strings.Fields(execute(t, classes, "find", ".", "-name", "*.class"))
 	public := "" // the current type, if it is public
 	for _, line := range lines(execute(t, classes, need.Tool(t, "javap"), append([]string{"-protected", "-constants"}, files...)...)) {
@@ -103,5 +103,5 @@ func javaAPI(t *testing.T, source string) (facts []string) {
 
 func TestJavaLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, "java.txt", javaAPI(t, root))
+	checkAPI(t, "java.txt", javaAPI(t, testenv.Root(t)))
 }

@@ -24,11 +24,6 @@ const underscoreHost = "lock_server"
 func saveCertificates(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	check := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	encode := func(label string, der []byte) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}))
 	}
@@ -38,22 +33,22 @@ func saveCertificates(t *testing.T) (dir string) {
 			DNSNames: []string{underscoreHost}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-		check(err)
+		check(t, err)
 		save(t, dir, name+"-key.pem", encode(label, keyDER))
 		return load(t, save(t, dir, name+".pem", encode("CERTIFICATE", der)))
 	}
 	saveEC := func(name, label string, marshal func(*ecdsa.PrivateKey) ([]byte, error)) string {
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-		check(err)
+		check(t, err)
 		der, err := marshal(key)
-		check(err)
+		check(t, err)
 		return savePair(name, key, label, der)
 	}
 	pkcs8 := func(key *ecdsa.PrivateKey) ([]byte, error) { return x509.MarshalPKCS8PrivateKey(key) }
 
 	saveEC("server", "PRIVATE KEY", pkcs8)
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
-	check(err)
+	check(t, err)
 	clients := savePair("rsa", rsaKey, "RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(rsaKey))
 	clients += saveEC("pkcs8", "PRIVATE KEY", pkcs8)
 	clients += saveEC("ec", "EC PRIVATE KEY", x509.MarshalECPrivateKey)

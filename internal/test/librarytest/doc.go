@@ -1,2 +1,3 @@
-// Package librarytest runs the tests of the Java and Rust libraries that need a real server. They have the tag e2e.
+// Package librarytest tests the libraries against real servers: the Java and Rust libraries each by itself, and all
+// four against each other. Its tests have the tag e2e.
 package librarytest

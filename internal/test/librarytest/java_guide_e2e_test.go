@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -41,7 +42,7 @@ class Examples {
 }`
 
 // testJavaGuide runs all examples of the guide with the jar in target. The first is a whole program.
-func testJavaGuide(t *testing.T, target string, plain, secure server, certificates string) {
+func testJavaGuide(t *testing.T, target string, plain, secure *testcluster.Node, certificates string) {
 	var blocks []string
 	for _, match := range javaBlock.FindAllStringSubmatch(load(t, "../../../docs/java-library.md"), -1) {
 		blocks = append(blocks, match[1])
@@ -79,7 +80,7 @@ func testJavaGuide(t *testing.T, target string, plain, secure server, certificat
 	expect(withTLS(underscoreHost), importer, "importing with token ")
 	expect(withTLS("other_name"), importer, "doesn't list the name other_name")
 
-	run := []string{testenv.Program(t), "run", "--addr", plain.Listen, "nightly-import", "--"}
+	run := []string{testenv.Program(t), "run", "--addr", plain.Addr, "nightly-import", "--"}
 	env := []string{url, "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + save(t, dir, "token", token)}
 	expect(env, slices.Concat(run, importer), `nested: the enclosing "ticketing run" holds it`)
 }

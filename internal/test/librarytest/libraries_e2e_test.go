@@ -8,13 +8,38 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+const token = "the-client-token-of-these-tests"
+
+// clientEnv replaces the settings of the developer.
+var clientEnv = []string{
+	"TICKETING_TOKEN=" + token, "TICKETING_TOKEN_FILE=", "TICKETING_CA=",
+	"TICKETING_CLIENT_CERT=", "TICKETING_CLIENT_KEY=", "TICKETING_POLL=", "TICKETING_HOLDING=",
+}
+
+// slowTimers prevent unwanted elections on a busy machine.
+var slowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
+
+// serve starts the server that the libraries' own tests expect: it has the HTTP API, and a namespace that is closed to them.
+func serve(t *testing.T, flags ...string) *testcluster.Node {
+	t.Helper()
+	n := testcluster.NewServer(t, testenv.Program(t), flags...)
+	n.HTTP = testenv.FreeAddr(t)
+	n.Config = save(t, n.Dir, "ticketing.toml", `namespace = [{prefix = "theirs/", clients = ["them"]}]`)
+	n.Set("client_tokens_file", save(t, n.Dir, "tokens", "us "+token+"\nthem another-token-than-that-of-the-tests\n"))
+	n.Set("http.listen", n.HTTP)
+	n.Start()
+	n.AwaitReady()
+	return n
+}
 
 func TestRustLibrary(t *testing.T) {
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
-	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, t.TempDir(), "--data-dir=data").Listen)
+	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, "--data-dir", t.TempDir()).Addr)
 	out := testenv.Run(t, "../../../clients/rust", env, cargo, "test", "--locked", "--lib", "tests::server::", "--", "--ignored")
 	if !strings.Contains(out, " 4 passed") {
 		t.Errorf("want 4 tests:\n%s", out)
@@ -23,15 +48,15 @@ func TestRustLibrary(t *testing.T) {
 
 func TestJavaLibrary(t *testing.T) {
 	t.Parallel()
-	dir, ticketing := t.TempDir(), testenv.Program(t)
-	save(t, dir, "viewer", testenv.Run(t, dir, nil, ticketing, "admin", "credential", "add", "test", "--role=viewer", "--file=credentials"))
-	admin := testenv.Run(t, dir, nil, ticketing, "admin", "credential", "add", "ana", "--role=admin", "--file=credentials")
-	s := serve(t, dir, "--admin-credentials-file=credentials", "--data-dir=data")
+	dir, program := t.TempDir(), testenv.Program(t)
+	save(t, dir, "viewer", testenv.Run(t, dir, nil, program, "admin", "credential", "add", "test", "--role=viewer", "--file=credentials"))
+	admin := testenv.Run(t, dir, nil, program, "admin", "credential", "add", "ana", "--role=admin", "--file=credentials")
+	s := serve(t, "--admin-credentials-file", dir+"/credentials", "--data-dir", dir+"/data")
 	certificates := saveCertificates(t)
-	secure := serve(t, certificates, "--tls-cert=server.pem", "--tls-key=server-key.pem", "--tls-client-ca=clients.pem")
-	env := append(clientEnv, "TEST_URL=http://"+s.HTTP, "TEST_ADDR="+s.Listen, "TEST_CONSOLE="+s.Console)
+	secure := serve(t, "--tls-cert", certificates+"/server.pem", "--tls-key", certificates+"/server-key.pem", "--tls-client-ca", certificates+"/clients.pem")
+	env := append(clientEnv, "TEST_URL=http://"+s.HTTP, "TEST_ADDR="+s.Addr, "TEST_CONSOLE="+s.AdminURL)
 	env = append(env, "TEST_TLS_ADDR="+secure.HTTP, "TEST_TLS_DIR="+certificates, "TEST_ADMIN_TOKEN="+strings.TrimSpace(admin))
-	env = append(env, "TEST_PROGRAM="+ticketing)
+	env = append(env, "TEST_PROGRAM="+program)
 	target := testenv.Maven(t, env, "checkstyle:check", "package")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {
@@ -45,7 +70,7 @@ func TestJavaLibrary(t *testing.T) {
 		}
 	})
 	t.Run("a run appears as finished", func(t *testing.T) {
-		out := testenv.Run(t, dir, nil, ticketing, "jobs", "spring-report", "--admin", s.Console, "--credential-file=viewer")
+		out := testenv.Run(t, dir, nil, program, "jobs", "spring-report", "--admin", s.AdminURL, "--credential-file=viewer")
 		if !strings.Contains(out, "finished") {
 			t.Errorf("got:\n%s", out)
 		}

@@ -22,13 +22,7 @@ func newRoute(t *testing.T, c *testcluster.Cluster) *route {
 	r := new(route)
 	var urls []string
 	for _, n := range c.Nodes {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { listener.Close() })
-		go r.forward(listener, n.HTTP)
-		urls = append(urls, "http://"+listener.Addr().String())
+		urls = append(urls, "http://"+accept(t, "127.0.0.1:0", func(client net.Conn) { r.forward(client, n.HTTP) }))
 	}
 	r.urls = strings.Join(urls, ",")
 	return r
@@ -40,20 +34,13 @@ func (r *route) cut() (mend func()) {
 	return sync.OnceFunc(r.gate.Unlock)
 }
 
-func (r *route) forward(listener net.Listener, node string) {
-	for {
-		client, err := listener.Accept()
-		if err != nil {
-			return
-		}
-		server, err := net.Dial("tcp", node)
-		if err != nil {
-			client.Close()
-			continue
-		}
-		go r.copy(server, client)
-		go r.copy(client, server)
+func (r *route) forward(client net.Conn, node string) {
+	server, err := net.Dial("tcp", node)
+	if err != nil {
+		return
 	}
+	go r.copy(server, client)
+	r.copy(client, server)
 }
 
 func (r *route) copy(to, from net.Conn) {

@@ -3,17 +3,14 @@
 package librarytest
 
 import (
-	"bufio"
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -31,15 +28,11 @@ const (
 
 func TestJDBCFenceAndSpringBoot(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{Flags: []string{
-		"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s",
-	}})
+	cluster := testcluster.Start(t, testcluster.Options{Flags: slowTimers})
 	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t), "TEST_MARIADB="+testdb.MariaDB(t))
 
-	// MAVEN_ARGS selects other versions, such as "-Dspring-boot.version=4.2.0 -Dshedlock.version=7.9.0".
 	jars := filepath.Join(t.TempDir(), "jars")
-	args := append(strings.Fields(os.Getenv("MAVEN_ARGS")), "-Dtest=FenceIT", "-Dmdep.outputFile="+jars)
-	target := testenv.Maven(t, env, append(args, "test", "dependency:build-classpath")...)
+	target := testenv.Maven(t, env, "-Dtest=FenceIT", "-Dmdep.outputFile="+jars, "test", "dependency:build-classpath")
 	var report struct {
 		Tests   int `xml:"tests,attr"`
 		Skipped int `xml:"skipped,attr"`
@@ -125,7 +118,7 @@ func (k *bank) testCutOff(t *testing.T) {
 func (k *bank) testTriggers(t *testing.T) {
 	runs := func(i *instance, trigger time.Time) int { return len(i.lines(fmt.Sprint("tick ", trigger.Unix()))) }
 	nextTrigger := func() time.Time { return time.Now().Add(time.Second).Truncate(tickPeriod).Add(tickPeriod) }
-	eventually(t, "A runs a trigger while B is cut off", func() bool {
+	testenv.AwaitWithin(t, eventLimit, "A runs a trigger while B is cut off", func() bool {
 		trigger := nextTrigger()
 		mend := k.b.route.cut()
 		defer mend()
@@ -136,7 +129,7 @@ func (k *bank) testTriggers(t *testing.T) {
 
 	// B's late request must leave nothing locked.
 	mended := time.Now()
-	eventually(t, "a later trigger runs", func() bool {
+	testenv.AwaitWithin(t, eventLimit, "a later trigger runs", func() bool {
 		trigger := time.Now().Truncate(tickPeriod)
 		return trigger.After(mended) && runs(k.a, trigger)+runs(k.b, trigger) > 0
 	})
@@ -168,60 +161,35 @@ func (k *bank) job(t *testing.T, key string) (j job) {
 
 func (k *bank) awaitJob(t *testing.T, key, what string, holds func(job) bool) {
 	t.Helper()
-	eventually(t, "the job "+key+" "+what, func() bool { return holds(k.job(t, key)) })
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(eventLimit); !holds(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timeout: %s", what)
-		}
-	}
+	testenv.AwaitWithin(t, eventLimit, "the job "+key+" "+what, func() bool { return holds(k.job(t, key)) })
 }
 
 // instance is a process of the application. It takes commands on its input, and answers "COMMAND: RESULT".
 type instance struct {
+	*testcluster.Process
 	route *route
 	input io.Writer
-
-	mu     sync.Mutex
-	output []string
 }
 
 func startInstance(t *testing.T, cluster *testcluster.Cluster, env []string, classPath string) *instance {
 	i := &instance{route: newRoute(t, cluster)}
-	cmd := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, "bank.Bank")
+	cmd := exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, "bank.Bank")
 	cmd.Env = append(append(cmd.Environ(), env...), "TICKETING_URL="+i.route.urls)
-	i.input, _ = cmd.StdinPipe() // both fail only if the stream is set
-	output, _ := cmd.StdoutPipe()
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		for lines := bufio.NewScanner(output); lines.Scan(); {
-			i.mu.Lock()
-			i.output = append(i.output, lines.Text())
-			i.mu.Unlock()
-		}
-	}()
-	t.Cleanup(func() {
-		cmd.Wait()
-		if t.Failed() {
-			t.Logf("an instance printed:\n%s", strings.Join(i.lines(""), "\n"))
-		}
-	})
+	var err error
+	i.input, err = cmd.StdinPipe()
+	check(t, err)
+	i.Process = testcluster.Run(t, cmd)
 	return i
 }
 
-// lines returns the lines so far that start with a text.
+// lines returns the complete lines so far that start with a text.
 func (i *instance) lines(start string) (found []string) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	for _, line := range i.output {
-		if strings.HasPrefix(line, start) {
-			found = append(found, line)
+	for _, output := range []string{i.Stdout(), i.Log()} {
+		for line := range strings.Lines(output) {
+			line, complete := strings.CutSuffix(line, "\n")
+			if complete && strings.HasPrefix(line, start) {
+				found = append(found, line)
+			}
 		}
 	}
 	return found
@@ -230,7 +198,7 @@ func (i *instance) lines(start string) (found []string) {
 // await returns the first line that starts with a text.
 func (i *instance) await(t *testing.T, start string) string {
 	t.Helper()
-	eventually(t, "a line that starts with "+start, func() bool { return len(i.lines(start)) > 0 })
+	testenv.AwaitWithin(t, eventLimit, "a line that starts with "+start, func() bool { return len(i.lines(start)) > 0 })
 	return i.lines(start)[0]
 }
 
@@ -246,14 +214,14 @@ func (i *instance) ask(t *testing.T, command string) string {
 	start := command + ": "
 	earlier := len(i.lines(start))
 	i.send(t, command)
-	eventually(t, "an answer to "+command, func() bool { return len(i.lines(start)) > earlier })
+	testenv.AwaitWithin(t, eventLimit, "an answer to "+command, func() bool { return len(i.lines(start)) > earlier })
 	return i.lines(start)[earlier]
 }
 
 // run repeats a command until ShedLock doesn't skip it. The guard of the run before may take a moment to end.
 func (i *instance) run(t *testing.T, command string) (answer string) {
 	t.Helper()
-	eventually(t, "a run of "+command, func() bool {
+	testenv.AwaitWithin(t, eventLimit, "a run of "+command, func() bool {
 		answer = i.ask(t, command)
 		return !strings.HasSuffix(answer, "skipped")
 	})

@@ -38,7 +38,7 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 			}
 			t.Run("Python", func(t *testing.T) { use(t, need.Tool(t, "python3"), "-B", "client.py") })
 			t.Run("Java", func(t *testing.T) {
-				target := testenv.Maven(t, nil, "--file", c.source+"/clients/java/pom.xml", "compile")
+				target := testenv.JavaLibrary(t, c.source)
 				use(t, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/classes:"+target+"/lib/*", "Client.java")
 			})
 		})

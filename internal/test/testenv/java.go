@@ -1,31 +1,80 @@
 package testenv
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
-// Maven builds clients/java in a new directory, which it returns. Only one Maven runs at a time, because
-// they share their downloads without a lock.
-func Maven(t testing.TB, env []string, args ...string) string {
+// JavaLibrary returns Maven's target directory for clients/java in the sources of a release, or in Root. It has the
+// directories classes and lib, and for Root also test-classes. All suites share it, so tests must not change it.
+func JavaLibrary(t testing.TB, source string) string {
 	t.Helper()
-	need.Tool(t, "javac")
-	target := t.TempDir()
-	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "maven.lock"), need.Tool(t, "mvn"), "--batch-mode", "--quiet", "-Dticketing.target=" + target}
-	env = append([]string{"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"}, env...) // for short runs
-	// By default, Maven remembers a failed download, and waits half an hour for a silent server.
-	command = append(command, "--update-snapshots", "-Daether.connector.requestTimeout=120000")
-	if err := download(t, "Could not transfer", filepath.Join(Root(t), "clients/java"), env, append(command, args...)...); err != nil {
-		t.Fatal(err)
+	phase := "compile"
+	if source == Root(t) {
+		phase = "test-compile"
 	}
+	project := filepath.Join(source, "clients/java")
+	target := filepath.Join(cache(t), fmt.Sprintf("java-%.6x", hashProject(t, project, phase)))
+	runMaven(t, project, nil, once(t, target, mavenCommand(t, target, phase)...))
 	return target
 }
 
-// JavaScenario returns the command line of the Java client in the test of all libraries.
-func JavaScenario(t testing.TB) []string {
+// Maven runs goals such as "test" on today's library, in a new target directory, which it returns. That starts as a
+// copy of JavaLibrary, so Maven has nothing left to compile.
+func Maven(t testing.TB, env []string, args ...string) string {
 	t.Helper()
-	target := Maven(t, nil, "test-compile")
-	return []string{"java", "-XX:TieredStopAtLevel=1", "-cp", target + "/classes:" + target + "/test-classes:" + target + "/lib/*", "Scenario"}
+	root, target := Root(t), filepath.Join(t.TempDir(), "target")
+	Run(t, "", nil, "cp", "-a", JavaLibrary(t, root), target)
+	runMaven(t, filepath.Join(root, "clients/java"), env, mavenCommand(t, target, args...))
+	return target
+}
+
+// mavenArgs may select other versions, such as "-Dspring-boot.version=4.2.0 -Dshedlock.version=7.9.0".
+var mavenArgs = strings.Fields(os.Getenv("MAVEN_ARGS"))
+
+// mavenCommand lets only one Maven run at a time, because they share their downloads without a lock.
+func mavenCommand(t testing.TB, target string, args ...string) []string {
+	t.Helper()
+	need.Tool(t, "javac")
+	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "maven.lock"), need.Tool(t, "mvn"), "--batch-mode", "--quiet", "-Dticketing.target=" + target}
+	// By default, Maven remembers a failed download, and waits half an hour for a silent server.
+	command = append(command, "--update-snapshots", "-Daether.connector.requestTimeout=120000")
+	return slices.Concat(command, mavenArgs, args)
+}
+
+func runMaven(t testing.TB, project string, env, command []string) {
+	t.Helper()
+	env = append([]string{"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"}, env...) // for short runs
+	if err := download(t, "Could not transfer", project, env, command...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// hashProject returns a hash of all that decides what Maven compiles.
+func hashProject(t testing.TB, project, phase string) []byte {
+	t.Helper()
+	hash, files := sha256.New(), os.DirFS(project)
+	fmt.Fprintln(hash, phase, mavenArgs)
+	for _, top := range []string{"pom.xml", "src"} {
+		err := fs.WalkDir(files, top, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			content, err := fs.ReadFile(files, name)
+			fmt.Fprintf(hash, "%s %d\n%s", name, len(content), content)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return hash.Sum(nil)
 }

@@ -1,5 +1,5 @@
-// Package testenv builds and downloads what end-to-end tests need. The program and Python packages are
-// kept in the directory build, so suites and later runs share them.
+// Package testenv builds and downloads what end-to-end tests need. The program, Java classes and Python
+// packages are kept in the directory build, so suites and later runs share them.
 package testenv
 
 import (
@@ -91,6 +91,14 @@ func cache(t testing.TB) string {
 	return dir
 }
 
+// once returns a command line that fills a directory of the cache by command, unless that has succeeded before.
+// Other processes wait for it.
+func once(t testing.TB, dir string, command ...string) []string {
+	t.Helper()
+	const script = `[ -e "$0/complete" ] || { rm -rf "$0" && "$@" && touch "$0/complete"; }`
+	return append([]string{need.Tool(t, "flock"), dir + ".lock", "sh", "-c", script, dir}, command...)
+}
+
 // program has the result of Program. Even an unchanged one takes Go a second, for which parallel tests would queue.
 var program struct {
 	sync.Mutex
@@ -126,9 +134,8 @@ func Venv(t testing.TB, requirements ...string) string {
 		t.Fatal(err)
 	}
 	dir := filepath.Join(cache(t), fmt.Sprintf("venv-%.6x", sha256.Sum256(fmt.Append(version, requirements, pinned))))
-	const script = `[ -e "$0/complete" ] || {
-		python3 -m venv --clear "$0" && "$0/bin/pip" install --quiet --no-compile "$@" && touch "$0/complete"; }`
-	command := []string{need.Tool(t, "flock"), dir + ".lock", "sh", "-c", script, dir, "--constraint", constraints}
+	const script = `python3 -m venv "$0" && "$0/bin/pip" install --quiet --no-compile "$@"`
+	command := once(t, dir, "sh", "-c", script, dir, "--constraint", constraints)
 	if err := download(t, "", "", nil, append(command, requirements...)...); err != nil {
 		t.Fatal(err)
 	}

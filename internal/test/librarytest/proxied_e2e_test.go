@@ -1,0 +1,63 @@
+//go:build e2e && unix
+
+package librarytest
+
+import (
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+)
+
+// In seconds: the lease that must survive a frozen node, and the wait that must get a free key.
+const frozenLease, frozenWait = 10, 3
+
+// The libraries know only the address of a proxy from docs/http-api.md. Go and Rust pass it in TCP mode.
+func TestFourLibrariesThroughProxies(t *testing.T) {
+	commands := libraryCommands(t)
+	for _, program := range testcluster.Proxies {
+		t.Run(program, func(t *testing.T) {
+			t.Parallel()
+			c := testcluster.Start(t, testcluster.Options{TLS: true})
+			env := append(os.Environ(), c.StartProxy(program).Env...)
+			s := startRivalry(t, commands, env, env)
+			s.ask("plain", scenarioLongLease)
+			s.queue()
+			s.handOver()
+			s.frozenNode(c, "follower", c.Follower())
+			s.frozenNode(c, "leader", c.Leader())
+			s.pause()
+		})
+	}
+}
+
+// frozenNode freezes a node for longer than the lease of the first of each pair. Meanwhile, the second gets free
+// keys within a short wait, and then waits for the first.
+func (s *rivalry) frozenNode(c *testcluster.Cluster, step string, n *testcluster.Node) {
+	s.ask(step, frozenLease)
+	for _, p := range s.pairs {
+		p.token = p.first.held(0)
+	}
+	n.Freeze()
+	leaseOver := time.After((frozenLease + 1) * time.Second)
+	c.Leader() // on a busy machine, an election can outlast the short wait
+
+	for round := range c.Nodes { // so that the proxy's turn comes to the frozen node
+		for _, p := range s.pairs {
+			p.second.send("hold", fmt.Sprint(p.key, "/free-", round), scenarioLongLease, frozenWait)
+		}
+		for _, p := range s.pairs {
+			p.second.held(0)
+			p.second.release()
+		}
+	}
+	for _, p := range s.pairs {
+		p.second.send("hold", p.key, scenarioLongLease)
+	}
+	<-leaseOver
+	s.handOver()
+	n.Thaw()
+	c.Leader()
+}
