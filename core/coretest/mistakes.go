@@ -109,16 +109,11 @@ func (o *operator) recoverBesideMajority() error {
 func (o *operator) leaveClusterTo(recovered *Node, others []*Node) error {
 	o.c.Network.events.count("clusters that stopped for a later life")
 	err := o.repeat("see the old nodes stop", func() error {
+		var running []error
 		for _, n := range others {
-			r := n.Replica()
-			if r == nil {
-				return fmt.Errorf("%s: %w", n.Name, errDown)
-			}
-			if st := r.Status(); st.Role != replica.Stopped || st.Successor == nil && !st.Diverged {
-				return fmt.Errorf("%s still runs: %+v", n.Name, st)
-			}
+			running = append(running, n.hasYieldedTo(recovered))
 		}
-		return nil
+		return errors.Join(running...)
 	})
 	for _, n := range others {
 		n.destroy()
@@ -129,6 +124,22 @@ func (o *operator) leaveClusterTo(recovered *Node, others []*Node) error {
 		err = o.grow()
 	}
 	return err
+}
+
+// hasYieldedTo returns an error unless the node has stopped for a recovered one. A member that has missed a restore has
+// another origin, for which no node stops. It is in a minority, so it only must not serve.
+func (n *Node) hasYieldedTo(recovered *Node) error {
+	old, successor := n.Replica(), recovered.Replica()
+	if old == nil || successor == nil {
+		return fmt.Errorf("%s or %s: %w", n.Name, recovered.Name, errDown)
+	}
+	st := old.Status()
+	hasStopped := st.Role == replica.Stopped && (st.Successor != nil || st.Diverged)
+	hasMissedRestore := st.Introduction.Origin != successor.Identity().Origin && st.Held == 0 && !st.Ready
+	if hasStopped || hasMissedRestore {
+		return nil
+	}
+	return fmt.Errorf("%s still runs: %+v", n.Name, st)
 }
 
 // revert copies all disks, lets the cluster go on, and then returns to the copies.
@@ -190,7 +201,12 @@ func (o *operator) startEmpty() error {
 	defer o.c.hasServed.Store(false)
 	o.c.rebuild()
 	o.c.Network.events.count("starts on empty directories")
-	return o.repeat("see the new cluster start", o.c.keepsUp)
+	if err := o.repeat("see the new cluster start", o.c.keepsUp); err != nil {
+		return err
+	}
+
+	// If a founder was down during the first election, the cluster has no identity yet, and its status asks for this.
+	return o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
 }
 
 // untilClockPassesTokens returns how long it takes until every node's clock, with these skipped tokens, is ahead of all
