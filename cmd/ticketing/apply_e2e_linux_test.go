@@ -122,12 +122,12 @@ func (h *hosts) startJob(prefix string) (finish func(node string)) {
 		h.t.Fatal(err)
 	}
 
-	grant := h.eventually(prefix+` holder job --json | grep -o '"token":"[0-9]*"'`, "token")
+	grant := h.await(prefix+` holder job --json | grep -o '"token":"[0-9]*"'`, "token")
 	return func(node string) {
 		h.t.Helper()
 		show := "ssh root@" + node + " ticketing locks show job --json"
 		renewals := h.run(show + ` | grep -o '"renewals":[0-9]*,' | sed -n 1p`)
-		h.eventually(show+" | grep -v -F '"+strings.TrimSpace(renewals)+"'", strings.TrimSpace(grant))
+		h.await(show+" | grep -v -F '"+strings.TrimSpace(renewals)+"'", strings.TrimSpace(grant))
 
 		input.Close()
 		if err := job.Wait(); err != nil {
@@ -189,11 +189,11 @@ func TestTasksOfAnOperator(t *testing.T) {
 			t.Errorf("a node still serves with its old key: got\n%safter\n%s", after, before)
 		}
 	}
-	h.eventually(status, "healthy voters: 3 of 3")
+	h.await(status, "healthy voters: 3 of 3")
 
 	h.powerOff("c.example.com")
 	wantParts(t, h.task(operateGuide, "Replace a node", 3), "removed node c", "promoted node d")
-	wantParts(t, h.eventually(status, "healthy voters: 3 of 3"), "d.example.com:5226")
+	wantParts(t, h.await(status, "healthy voters: 3 of 3"), "d.example.com:5226")
 
 	finishJob("a.example.com")
 	for _, node := range []string{"a", "b"} {
@@ -242,13 +242,13 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.exits(exitError, "ssh root@a ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/empty-disk",
 		"its data is missing: reported by")
 	h.run("ssh root@a systemctl start ticketing")
-	h.eventually("ssh root@a ticketing status --can-restart", "")
+	h.await("ssh root@a ticketing status --can-restart", "")
 
 	t.Log("a node misses a change")
 	h.run("cp -a locks outdated; ssh root@c systemctl stop ticketing")
 	h.exits(exitDegraded, "ticketing generate add-client locks web --apply", "updated node b", "INCOMPLETE", "node c at c:5226 is unreachable")
 	h.run("ssh root@c systemctl start ticketing")
-	h.eventually("ssh root@a ticketing status", "WARNING: node c is behind")
+	h.await("ssh root@a ticketing status", "WARNING: node c is behind")
 	h.exits(0, "ticketing apply locks --dry-run", "add      client token web (on c)")
 	h.exits(0, "ticketing apply locks --json", `"result":"done"`, `"steps":[{"action":"update","node":"c","done":true}]`)
 
@@ -279,7 +279,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 		t.Errorf("the node doesn't wait:\n%s", out)
 	}
 	h.run("ssh root@a systemctl start ticketing")
-	h.eventually("ssh root@a ticketing status --can-restart", "")
+	h.await("ssh root@a ticketing status --can-restart", "")
 
 	t.Log("a former admin")
 	const asEve = " --cert eve/operator.pem --key eve/operator-key.pem"
@@ -315,7 +315,7 @@ func TestApplyRecognizesANodeOfAnEarlierRelease(t *testing.T) {
 	m.add("x")
 	m.run("x", "ticketing generate init locks --nodes 1 && cp -a locks/nodes/a old && sed -i /allow_apply/d old/ticketing.toml")
 	m.start("x", released.Program(t, released.Third)+" serve --config old/ticketing.toml")
-	m.eventually("x", fmt.Sprintf("ticketing apply locks; [ $? = %d ]", exitRefused), func(out string) bool {
+	m.await("x", fmt.Sprintf("ticketing apply locks; [ $? = %d ]", exitRefused), func(out string) bool {
 		return strings.Contains(out, "node a runs a release before 0.3.0")
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -73,11 +74,7 @@ func startAgingCluster(t *testing.T) *agingCluster {
 		}
 	})
 
-	port := func() int {
-		addr, err := net.ResolveTCPAddr("tcp", testenv.FreeAddr(t))
-		c.check(err)
-		return addr.Port
-	}
+	port := func() int { return testenv.FreePort(t) }
 	c.spec = deploy.Spec{
 		Name: "locks", HTTP: true, ClientTLS: deploy.ClientTLS{ClientCertificates: true},
 		Clients: []deploy.Client{{Name: "app"}}, Admins: []deploy.Admin{{Name: "ops", Role: "admin"}},
@@ -146,21 +143,18 @@ func (c *agingCluster) command(args ...string) (code int, output string) {
 }
 
 // expect repeats a command until it has an exit code and prints all texts. It returns the output.
-func (c *agingCluster) expect(args []string, code int, texts ...string) string {
+func (c *agingCluster) expect(args []string, code int, texts ...string) (output string) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		got, output := c.command(args...)
-		matches := got == code
-		for _, text := range texts {
-			matches = matches && strings.Contains(output, text)
+	testenv.AwaitNoError(c.t, testenv.Patience, func() error {
+		var got int
+		got, output = c.command(args...)
+		lacksText := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(output, text) })
+		if got != code || lacksText {
+			return fmt.Errorf("%s: want exit code %d and %q, got %d:\n%s", args, code, texts, got, output)
 		}
-		if matches {
-			return output
-		}
-		if time.Now().After(end) {
-			c.t.Fatalf("%s: want exit code %d and %q, got %d:\n%s", args, code, texts, got, output)
-		}
-	}
+		return nil
+	})
+	return output
 }
 
 func (c *agingCluster) statusOn(id string, flags ...string) []string {
@@ -261,7 +255,7 @@ func (c *agingCluster) underLoad(during func(awaitPairs func())) {
 	}
 	during(func() {
 		first, second := pairs[0].Load()+2, pairs[1].Load()+2
-		eventually(c.t, "more locks", func() bool { return pairs[0].Load() >= first && pairs[1].Load() >= second })
+		testenv.Await(c.t, "more locks", func() bool { return pairs[0].Load() >= first && pairs[1].Load() >= second })
 	})
 }
 
@@ -324,7 +318,7 @@ func TestClusterPassesTheLifeOfItsCertificates(t *testing.T) {
 	}
 	for _, who := range []string{"server", "node"} {
 		text := `the certificate \"locks ` + who + ` a\" expired at`
-		eventually(t, text+" in the log", func() bool { return strings.Contains(c.log.String(), text) })
+		testenv.Await(t, text+" in the log", func() bool { return strings.Contains(c.log.String(), text) })
 	}
 
 	// A renewal that misses nodes doesn't look done, whichever node is the leader.

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -15,10 +14,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // commandsOf returns the commands in a section of a README. It joins continued lines.
@@ -58,11 +58,13 @@ func leaderOf(text string) (leader string, healthy int) {
 //  2. The first node is lost and replaced, with the steps that the commands print.
 //  3. All nodes lose their data. They start a new cluster from the bundle, with all voters.
 func TestBundleOnSeparateMachines(t *testing.T) {
+	t.Parallel()
 	for name, addr := range map[string]func(i int) string{
 		"IPv4": func(i int) string { return fmt.Sprintf("10.77.0.%d", i) },
 		"IPv6": func(i int) string { return fmt.Sprintf("fd77::%d", i) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			m := newMachines(t)
 			mask := map[string]string{"IPv4": "/24", "IPv6": "/64"}[name]
 			for i, machine := range []string{"a", "b", "c", "d", "e", "w"} {
@@ -71,36 +73,36 @@ func TestBundleOnSeparateMachines(t *testing.T) {
 			m.run("w", fmt.Sprintf("ticketing generate init --name shop --host %s --host %s --host %s --data-dir data --client web --client-certificates --admin alice < /dev/null", addr(1), addr(2), addr(3)))
 			m.run("w", "ticketing generate render cluster.toml")
 			m.run("w", "ticketing generate verify shop")
-			nodes := map[string]*machineProcess{}
+			nodes := map[string]*testcluster.Process{}
 			for _, id := range []string{"a", "b", "c"} {
 				nodes[id] = m.start(id, "ticketing serve --config shop/nodes/"+id+"/ticketing.toml")
 			}
 			listCmd := membersListCommand(t, m)
-			out := m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
-			first := m.eventually("w", `shop/clients/web/acquire.sh order-42 --lease 20s -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
+			out := m.await("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
+			first := m.await("w", `shop/clients/web/acquire.sh order-42 --lease 20s -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
 
 			leader, _ := leaderOf(out)
-			nodes[leader].end(syscall.SIGKILL)
-			second := m.eventually("w", `shop/clients/web/acquire.sh order-42 -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
+			nodes[leader].Kill()
+			second := m.await("w", `shop/clients/web/acquire.sh order-42 -- sh -c 'echo $TICKETING_FENCE'`, func(string) bool { return true })
 			if tokenIn(t, second) <= tokenIn(t, first) {
 				t.Errorf("got token %s after %s", second, first)
 			}
 			nodes[leader] = m.start(leader, "ticketing serve --config shop/nodes/"+leader+"/ticketing.toml")
-			m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
-			nodes["a"].end(syscall.SIGKILL)
+			m.await("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 3 })
+			nodes["a"].Kill()
 			m.run("w", "ticketing generate remove-node shop a")
 			addNode(t, m, nodes, "d", addr(4), listCmd, 3)
 			delete(nodes, "a")
 			listCmd = membersListCommand(t, m)
 			addNode(t, m, nodes, "e", addr(5), listCmd, 4)
 			for _, node := range nodes {
-				node.end(syscall.SIGKILL)
+				node.Kill()
 			}
 			for id := range nodes {
 				m.run("w", "rm -r shop/nodes/"+id+"/data")
 				nodes[id] = m.start(id, "ticketing serve --config shop/nodes/"+id+"/ticketing.toml")
 			}
-			m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 4 })
+			m.await("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == 4 })
 			m.run("w", "ticketing generate verify shop")
 			m.run("w", "shop/clients/web/acquire.sh order-42 -- true")
 
@@ -136,7 +138,7 @@ func tokenIn(t *testing.T, text string) (n uint64) {
 }
 
 // addNode adds a node to the cluster, with the steps that add-node prints.
-func addNode(t *testing.T, m *machines, nodes map[string]*machineProcess, id, addr, listCmd string, voters int) {
+func addNode(t *testing.T, m *machines, nodes map[string]*testcluster.Process, id, addr, listCmd string, voters int) {
 	t.Helper()
 	printed := m.run("w", fmt.Sprintf("ticketing generate add-node shop --id %s --host %s", id, addr))
 	start := "ticketing serve --config shop/nodes/" + id + "/ticketing.toml"
@@ -144,19 +146,20 @@ func addNode(t *testing.T, m *machines, nodes map[string]*machineProcess, id, ad
 		t.Fatalf("unexpected steps:\n%s", printed)
 	}
 	nodes[id] = m.start(id, start)
-	m.eventually("w", "ticketing apply shop", func(string) bool { return true })
-	m.eventually("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == voters })
+	m.await("w", "ticketing apply shop", func(string) bool { return true })
+	m.await("w", listCmd+" --json", func(out string) bool { _, n := leaderOf(out); return n == voters })
 }
 
 // Runs the command of the bundle's daily backup service. It saves a snapshot, and the node's metrics
 // have the time of the backup.
 func TestBundleBackup(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t)
 	m.add("x")
 	m.run("x", "ticketing generate init --nodes 1 --name shop < /dev/null && ticketing generate render cluster.toml")
 	m.run("x", "ticketing generate init --nodes 1 --name unit --target systemd --out unit.toml < /dev/null && ticketing generate render unit.toml")
 	m.start("x", "ticketing serve --config shop/nodes/a/ticketing.toml")
-	m.eventually("x", "shop/clients/app/acquire.sh k -- true", func(string) bool { return true })
+	m.await("x", "shop/clients/app/acquire.sh k -- true", func(string) bool { return true })
 	unit, err := os.ReadFile(filepath.Join(m.dir, "unit/nodes/a/ticketing-backup.service"))
 	if err != nil {
 		t.Fatal(err)
@@ -168,7 +171,7 @@ func TestBundleBackup(t *testing.T) {
 	if files, err := filepath.Glob(filepath.Join(m.dir, "*day.snapshot")); err != nil || len(files) != 1 {
 		t.Errorf("got snapshots %v, %v, want one", files, err)
 	}
-	m.eventually("x", `curl -sS --cacert shop/monitoring/ca.pem -H "Authorization: Bearer $(cat shop/monitoring/metrics-token)" https://127.0.0.1:5280/metrics`, func(out string) bool {
+	m.await("x", `curl -sS --cacert shop/monitoring/ca.pem -H "Authorization: Bearer $(cat shop/monitoring/metrics-token)" https://127.0.0.1:5280/metrics`, func(out string) bool {
 		return regexp.MustCompile(`\nticketing_raft_backup_timestamp_seconds 1\.\d+e\+09\n`).MatchString(out)
 	})
 }
@@ -176,6 +179,7 @@ func TestBundleBackup(t *testing.T) {
 // acquirers run "ticketing run" again and again. So each acquire uses a new connection, and the
 // client's current certificate and token.
 type acquirers struct {
+	t      *testing.T
 	done   chan struct{}
 	wg     sync.WaitGroup
 	took   atomic.Int64
@@ -184,7 +188,7 @@ type acquirers struct {
 }
 
 func newAcquirers(m *machines, machine, folder string) *acquirers {
-	c := &acquirers{done: make(chan struct{})}
+	c := &acquirers{t: m.t, done: make(chan struct{})}
 	for i := range 3 {
 		c.wg.Go(func() {
 			for {
@@ -207,19 +211,23 @@ func newAcquirers(m *machines, machine, folder string) *acquirers {
 
 // awaitMore waits until further locks were acquired.
 func (c *acquirers) awaitMore() {
-	for until := c.took.Load() + 9; c.took.Load() < until; {
-		time.Sleep(20 * time.Millisecond)
-	}
+	until := c.took.Load() + 9
+	testenv.AwaitNoError(c.t, 3*testenv.Patience, func() error { // each acquire may wait for a minute
+		if missing := until - c.took.Load(); missing > 0 {
+			return fmt.Errorf("%d more acquires", missing)
+		}
+		return nil
+	})
 }
 
-func (c *acquirers) end(t *testing.T) {
-	t.Helper()
+func (c *acquirers) end() {
+	c.t.Helper()
 	close(c.done)
 	c.wg.Wait()
 	for _, f := range c.failed {
-		t.Errorf("acquire failed: %s", f)
+		c.t.Errorf("acquire failed: %s", f)
 	}
-	t.Logf("%d acquires with new connections", c.took.Load())
+	c.t.Logf("%d acquires with new connections", c.took.Load())
 }
 
 // Replaces tokens, certificates and both CAs while clients acquire locks. It follows the steps that each
@@ -229,7 +237,7 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 	m.add("x")
 	m.run("x", "ticketing generate init --name shop --client web --client-certificates < /dev/null")
 	m.run("x", "ticketing generate render cluster.toml")
-	nodes := map[string]*machineProcess{}
+	nodes := map[string]*testcluster.Process{}
 	start := func(id string) {
 		nodes[id] = m.start("x", "ticketing serve --config shop/nodes/"+id+"/ticketing.toml "+strings.Join(slowTimers, " "))
 	}
@@ -243,37 +251,27 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 		m.run("x", fmt.Sprintf("cp -rp shop/clients/web web.%[1]d && ln -s web.%[1]d web.new && mv -T web.new web", copies))
 	}
 	update()
-	m.eventually("x", "web/acquire.sh k -- true", func(string) bool { return true })
+	m.await("x", "web/acquire.sh k -- true", func(string) bool { return true })
 	listCmd := "ticketing members list --node 127.0.0.1:5226 --cert shop/admins/admin/operator.pem --key shop/admins/admin/operator-key.pem --ca shop/admins/admin/cluster-ca.pem --json"
 	healthy := func() (leader string) {
-		out := m.eventually("x", listCmd, func(out string) bool { _, n := leaderOf(out); return n == 3 })
+		out := m.await("x", listCmd, func(out string) bool { _, n := leaderOf(out); return n == 3 })
 		leader, _ = leaderOf(out)
 		return leader
 	}
 	healthy()
 	reload := func() {
 		for _, id := range []string{"a", "b", "c"} {
-			reloads := func() int { return strings.Count(nodes[id].log.String(), `"configuration reloaded"`) }
+			reloads := func() int { return strings.Count(nodes[id].Log(), `"configuration reloaded"`) }
 			before := reloads()
-			nodes[id].hup()
-			for end := time.Now().Add(timeout); reloads() == before; time.Sleep(20 * time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatalf("%s has not reloaded its configuration within %s", id, timeout)
-				}
-			}
+			nodes[id].Signal(syscall.SIGHUP)
+			testenv.Await(t, id+" to reload its configuration", func() bool { return reloads() > before })
 		}
 	}
 	need.Tool(t, "prometheus")
 	prometheus := m.start("x", "prometheus --config.file=shop/monitoring/prometheus.yml --storage.tsdb.path=tsdb --web.listen-address=127.0.0.1:9090")
 	acquirers := newAcquirers(m, "x", "web")
 	// Also test a client with long-lived connections.
-	long := m.command("x", "exec ticketing bench --duration 10m --workers 4 --keys 2 --hold 2ms --wait 60s --json --addr 127.0.0.1:5225 --addr 127.0.0.1:5235 --addr 127.0.0.1:5245 --token-file web/token --ca web/ca.pem --cert web/client.pem --key web/client-key.pem")
-	var figures bytes.Buffer
-	long.Stdout, long.Stderr = &figures, os.Stderr
-	if err := long.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer long.Process.Kill()
+	long := m.start("x", "ticketing bench --duration 10m --workers 4 --keys 2 --hold 2ms --wait 60s --json --addr 127.0.0.1:5225 --addr 127.0.0.1:5235 --addr 127.0.0.1:5245 --token-file web/token --ca web/ca.pem --cert web/client.pem --key web/client-key.pem")
 	closed := regexp.MustCompile(`"closed":.*`) // on each line
 	connections := `for port in 5280 5290 5300; do curl -sS --cacert shop/admins/admin/ca.pem -H "Authorization: Bearer $(cat shop/admins/admin/admin-token)" "https://127.0.0.1:$port/api/v1/connections?local=1"; done`
 	for _, step := range []struct {
@@ -295,7 +293,7 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 		if strings.Contains(step.command, "--finish") {
 			// Update the clients first. Then wait until no connection uses the old token.
 			update()
-			m.eventually("x", connections, func(out string) bool {
+			m.await("x", connections, func(out string) bool {
 				open := closed.ReplaceAllString(out, "")
 				return !strings.Contains(open, `"web"`) && strings.Contains(open, `"web.new"`)
 			})
@@ -310,7 +308,7 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 		if step.restart {
 			for id := range nodes {
 				if id != leader {
-					nodes[id].end(syscall.SIGTERM)
+					nodes[id].Stop()
 					start(id)
 					break
 				}
@@ -320,13 +318,11 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 		m.run("x", "ticketing generate verify shop")
 		acquirers.awaitMore()
 	}
-	acquirers.end(t)
+	acquirers.end()
 	// Prometheus can still scrape all nodes.
-	m.eventually("x", "curl -sS '127.0.0.1:9090/api/v1/query?query=count(up==1)'", func(out string) bool { return strings.Contains(out, `"3"]`) })
-	prometheus.end(syscall.SIGTERM)
-	if err := long.Process.Signal(syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
+	m.await("x", "curl -sS '127.0.0.1:9090/api/v1/query?query=count(up==1)'", func(out string) bool { return strings.Contains(out, `"3"]`) })
+	prometheus.Stop()
+	long.Signal(syscall.SIGINT)
 	long.Wait()
 	var result struct {
 		Pairs         int64
@@ -334,8 +330,8 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 		DoubleGrants  int64 `json:"double_grants"`
 		FallingTokens int64 `json:"non_increasing_tokens"`
 	}
-	if err := json.Unmarshal(figures.Bytes(), &result); err != nil {
-		t.Fatalf("%v: %q", err, &figures)
+	if err := json.Unmarshal([]byte(long.Stdout()), &result); err != nil {
+		t.Fatal(err)
 	}
 	if len(result.Errors) > 0 || result.DoubleGrants > 0 || result.FallingTokens > 0 || result.Pairs == 0 {
 		t.Errorf("client with long-lived connections: %+v", result)

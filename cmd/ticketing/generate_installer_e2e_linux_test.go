@@ -12,6 +12,7 @@ import (
 // A server that 0.2.0 has generated and installed moves to "ticketing apply" with the steps of docs/upgrade.md.
 // Later installers tell the truth about restarts and about older revisions.
 func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
+	t.Parallel()
 	const server, web = "ssh root@a.example.com ", "ssh root@web.example.com "
 	h := newHosts(t, "a.example.com", "web.example.com")
 	h.installProgram()
@@ -35,13 +36,13 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 		./old generate render cluster.toml
 		cp -r locks/nodes/a node && cp old node/ticketing
 		tar -c node | ` + server + `'tar -x && node/install.sh --start && rm -r node'`)
-	h.eventually("locks/clients/app/acquire.sh k -- echo works", "works")
+	h.await("locks/clients/app/acquire.sh k -- echo works", "works")
 	h.run("ticketing acquire held --lease 250s --addr a.example.com:5225 --ca locks/clients/app/ca.pem --token-file locks/clients/app/token")
 
 	want(h.run("ticketing generate render locks"), "installer locks ID | ssh root@HOST sh -s -- --restart", true)
 	fails("ticketing generate installer locks a --no-program | "+server+"sh", "older than this bundle: nothing was changed")
 	h.run("ticketing generate installer locks a | " + server + "sh -s -- --restart")
-	h.eventually("ticketing apply locks", "up to date")
+	h.await("ticketing apply locks", "up to date")
 
 	fails("script -qec 'ticketing generate installer locks a' /dev/null < /dev/null", "not printed on a terminal")
 	want(h.run("umask 022; ticketing generate installer locks --client app > web.sh; stat -c %a web.sh"), "600", true)
@@ -52,12 +53,12 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 
 	h.run("cp -rp locks older && ticketing generate remove-client locks gone --apply")
 	want(h.run("ticketing generate installer older a --no-program | "+server+"sh"), "becomes valid: the token of the client gone", true)
-	h.eventually("older/clients/gone/acquire.sh k -- echo works", "works")
+	h.await("older/clients/gone/acquire.sh k -- echo works", "works")
 
 	const install = "ticketing generate installer locks a --no-program | " + server + "sh"
 	h.run("ticketing generate add-client locks billing --prefix billing/")
 	want(h.run(install), "restart", false)
-	h.eventually("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
+	h.await("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
 	h.run("printf '[node.settings]\\nmax_waiters = 7\\n' > setting && sed -i -e '/^hosts/r setting' locks/cluster.toml")
 	h.run("ticketing generate render locks")
 	want(h.run(install), "A restart is due", true)

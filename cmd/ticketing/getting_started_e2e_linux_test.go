@@ -5,7 +5,6 @@ package main
 import (
 	"encoding/json"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -89,18 +88,18 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 
 	// After a failure, the other machine takes over. The chat and the guide's last command report the problem.
 	runs := startEverywhere(tick, 3)
-	h.eventually("sort "+runs, strings.Join(guideMachines, "\n"))
+	h.await("sort "+runs, strings.Join(guideMachines, "\n"))
 	awaitMessage(t, messages, guideKey, "exit code 3")
-	h.eventually(watch, "FAILING")
+	h.await(watch, "FAILING")
 
 	// Only one machine runs the repaired job. The other one is skipped.
 	runs = startEverywhere(ticks.Next(tick), 0)
-	h.eventually(onServer+"history "+guideKey, "skipped")
+	h.await(onServer+"history "+guideKey, "skipped")
 	ranOn := strings.Fields(document(t, runs))
 	if len(ranOn) != 1 {
 		t.Fatalf("the job ran on %v, want one machine", ranOn)
 	}
-	h.eventually(watch, "succeeded")
+	h.await(watch, "succeeded")
 }
 
 // printedCommands returns the commands in the indented blocks of a text. A pipe, a here-document and a continued line
@@ -159,17 +158,12 @@ func printedSchedule(t *testing.T, text string) *schedule.Schedule {
 // awaitRoomInPeriod waits until starts within the next 20 s count for one tick. Jobs choose it by the real clock.
 func awaitRoomInPeriod(t *testing.T, s *schedule.Schedule) {
 	t.Helper()
-	for {
+	testenv.Await(t, "room in the period", func() bool {
 		now, err := s.PeriodOfStart(time.Now())
 		soon, soonErr := s.PeriodOfStart(time.Now().Add(20 * time.Second))
-		if err := errors.Join(err, soonErr); err != nil {
-			t.Fatal(err)
-		}
-		if now.Tick.Equal(soon.Tick) {
-			return
-		}
-		time.Sleep(time.Second)
-	}
+		noErrors(t, err, soonErr)
+		return now.Tick.Equal(soon.Tick)
+	})
 }
 
 // makeBuild stands in for "make build" on the workstation. It checks what make would do, and then takes the program
@@ -211,7 +205,7 @@ func serveChat(h *hosts) <-chan string {
 // awaitMessage waits for a message that contains all of the texts.
 func awaitMessage(t *testing.T, messages <-chan string, texts ...string) {
 	t.Helper()
-	deadline := time.After(2 * timeout)
+	deadline := time.After(2 * testenv.Patience)
 	for {
 		select {
 		case message := <-messages:

@@ -3,46 +3,27 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// The tests with clusters start real processes that write to disk. They take minutes, so they have the
-// build tag e2e, which "make test" sets.
-
-// clusterNode is a node of a cluster, with its process while it is running.
-type clusterNode struct {
-	id, dir             string
-	client, raft, admin string // addresses
-	flags               []string
-	wrap                []string // a command that starts the program, with its arguments
-	cmd                 *exec.Cmd
-	log                 *lines
-}
-
-// testCluster is a cluster with its members and spare nodes. Spare nodes can be added as members later.
+// testCluster is a cluster without credentials, with the commands that tests send to it. Its Nodes end with the spares,
+// which can be added as members later.
 type testCluster struct {
-	t     *testing.T
-	nodes []*clusterNode
+	*testcluster.Cluster
+	t *testing.T
 }
 
 // slowTimers prevent unwanted elections on a busy machine. Most tests don't depend on how fast a new leader
@@ -56,199 +37,77 @@ var defaultTimers = []string{"--cluster-heartbeat-timeout", "500ms", "--cluster-
 // nodes, and override the timers.
 func newCluster(t *testing.T, size, spares int, flags ...string) *testCluster {
 	t.Helper()
-	c := &testCluster{t: t}
-	ports := freePorts(t, 3*(size+spares))
-	dir := t.TempDir()
-	var members []string
-	for i := range size + spares {
-		n := &clusterNode{
-			id: fmt.Sprintf("n%d", i+1), client: ports[3*i], raft: ports[3*i+1], admin: ports[3*i+2],
-		}
-		n.dir = filepath.Join(dir, n.id)
-		if i < size {
-			members = append(members, n.id+"="+n.raft+"="+n.client)
-		}
-		c.nodes = append(c.nodes, n)
+	if size+spares > 1 { // a node that is alone can't lose an election
+		flags = slices.Concat(slowTimers, flags)
 	}
-	for i, n := range c.nodes {
-		n.flags = []string{"--cluster-node-id", n.id, "--cluster-data-dir", n.dir, "--cluster-listen", n.raft,
-			"--listen", n.client, "--admin-listen", n.admin, "--log-format", "json"}
-		if i < size {
-			n.flags = append(n.flags, "--cluster-members", strings.Join(members, ","))
-		} else {
-			n.flags = append(n.flags, "--advertise", n.client)
-		}
-		n.flags = slices.Concat(n.flags, slowTimers, flags)
+	c := testcluster.New(t, testcluster.Options{Bare: true, Size: size, Spares: spares, Program: thisTest, Variables: serverVariables(), Flags: flags})
+	for _, n := range c.Spares {
+		n.Set("cluster.members", nil)
 	}
-	return c
+	return &testCluster{c.Of(slices.Concat(c.Nodes, c.Spares)...), t}
 }
 
-// startCluster starts a cluster and waits until it has a leader.
+// startCluster starts the members of a newCluster, and waits until they know the leader.
 func startCluster(t *testing.T, size, spares int, flags ...string) *testCluster {
 	t.Helper()
 	c := newCluster(t, size, spares, flags...)
-	for _, n := range c.nodes[:size] {
-		c.start(n)
-	}
-	for _, n := range c.nodes[:size] {
-		c.awaitReady(n)
-	}
+	c.Of(c.Nodes[:size]...).Start()
 	return c
 }
 
-// Ports of nodes. They are outside the range that the kernel uses for outgoing connections. Otherwise, a
-// connection could take the port of a node that is down, or even connect to itself. The dashboards' tests,
-// which run at the same time, use the ports above.
-const lowestPort, highestPort = 20000, 28000
-
-// lastPort is the last port that freePorts has returned.
-var lastPort atomic.Int64
-
-// freePorts returns unused loopback addresses. Each call returns others, because nodes may be down.
-func freePorts(t *testing.T, n int) (addrs []string) {
-	t.Helper()
-	for range highestPort - lowestPort {
-		port := lowestPort + lastPort.Add(1)%(highestPort-lowestPort)
-		addr := net.JoinHostPort("127.0.0.1", strconv.FormatInt(port, 10))
-		if l, err := net.Listen("tcp", addr); err == nil {
-			l.Close()
-			addrs = append(addrs, addr)
-		}
-		if len(addrs) == n {
-			return addrs
-		}
+// announce replaces the addresses that the nodes have of each other, and that they give to clients. It needs nodes
+// that have never run.
+func (c *testCluster) announce(addresses func(n *testcluster.Node) (raft, client string)) {
+	var members []string
+	for _, n := range c.Nodes {
+		raft, client := addresses(n)
+		members = append(members, n.ID+"="+raft+"="+client)
 	}
-	t.Fatal("no free ports")
-	return nil
+	for _, n := range c.Nodes {
+		n.Flags = append(n.Flags, "--cluster-members", strings.Join(members, ","))
+	}
 }
 
-// start starts a node with its existing data.
-func (c *testCluster) start(n *clusterNode) {
+// stop shuts a node down, and checks its exit code.
+func (c *testCluster) stop(n *testcluster.Node) {
 	c.t.Helper()
-	n.cmd = programCommand(nil, append([]string{"serve"}, n.flags...)...)
-	if len(n.wrap) > 0 {
-		path, err := exec.LookPath(n.wrap[0])
-		if err != nil {
-			c.t.Fatal(err)
-		}
-		n.cmd.Path, n.cmd.Args = path, append(append([]string{}, n.wrap...), n.cmd.Args...)
+	if code := n.Stop(); code != exitOK {
+		c.t.Errorf("%s: exit code %d, want %d", n.ID, code, exitOK)
 	}
-	n.log = readLines(c.t, &n.cmd.Stderr)
-	if err := n.cmd.Start(); err != nil {
-		c.t.Fatal(err)
-	}
-	cmd, log := n.cmd, n.log
-	c.t.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-		if c.t.Failed() {
-			c.t.Logf("%s, pid %d, logged:\n%s", n.id, cmd.Process.Pid, log)
-		}
-	})
 }
 
-// kill kills a node, as a crash would.
-func (c *testCluster) kill(n *clusterNode) {
+// serving waits for a node that serves as the leader, and returns it. Unlike Leader, it doesn't wait for the other
+// nodes, which may be removed, broken or still starting.
+func (c *testCluster) serving() (leader *testcluster.Node) {
 	c.t.Helper()
-	n.cmd.Process.Kill()
-	n.cmd.Wait()
-	n.cmd = nil
-}
-
-// stop shuts a node down with TERM and waits for its end.
-func (c *testCluster) stop(n *clusterNode) {
-	c.t.Helper()
-	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		c.t.Fatal(err)
-	}
-	if code := waitExit(c.t, n.cmd); code != exitOK {
-		c.t.Errorf("%s: exit code %d, want %d:\n%s", n.id, code, exitOK, n.log)
-	}
-	n.cmd = nil
-}
-
-// leaderFrom returns the address of the leader from a node's ready frame.
-func leaderFrom(addr string) (string, error) {
-	conn, err := net.DialTimeout("tcp", addr, time.Second)
-	if err != nil {
-		return "", err
-	}
-	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(2 * time.Second)) // a stopped process accepts connections but doesn't answer
-	in := bufio.NewReader(conn)
-	challenge, err := in.ReadBytes('\n')
-	if err != nil {
-		return "", err
-	}
-	nonce, err := wire.ParseChallenge(bytes.TrimSuffix(challenge, []byte("\n")))
-	if err != nil {
-		return "", err
-	}
-	digest := wire.Digest(nil, nonce)
-	if _, err := conn.Write(append(digest[:], '\n')); err != nil {
-		return "", err
-	}
-	ready, err := in.ReadString('\n')
-	if err != nil {
-		return "", err
-	}
-	if ready[0] != byte(wire.OpLeader) {
-		return "", fmt.Errorf("unexpected ready frame %q", ready)
-	}
-	return strings.TrimSuffix(ready[1:], "\n"), nil
-}
-
-// leader waits for a node that serves as the leader, and returns it.
-func (c *testCluster) leader() *clusterNode {
-	c.t.Helper()
-	var found *clusterNode
-	eventually(c.t, "a leader", func() bool {
-		for _, n := range c.nodes {
-			if n.cmd == nil {
-				continue
-			}
-			if addr, err := leaderFrom(n.client); err == nil && addr == n.client {
-				found = n
-				return true
+	testenv.Await(c.t, "a node that serves", func() bool {
+		for _, n := range c.Running() {
+			if n.LeaderAddr() == n.Addr {
+				leader = n
 			}
 		}
-		return false
+		return leader != nil
 	})
-	return found
+	return leader
 }
 
-// awaitReady waits until a node is the leader or knows it.
-func (c *testCluster) awaitReady(n *clusterNode) {
+// transferTo makes a node the leader.
+func (c *testCluster) transferTo(n *testcluster.Node) {
 	c.t.Helper()
-	eventually(c.t, n.id+" knowing a leader", func() bool {
-		_, err := leaderFrom(n.client)
-		return err == nil
-	})
-}
-
-// others returns all running nodes except one.
-func (c *testCluster) others(but *clusterNode) (list []*clusterNode) {
-	for _, n := range c.nodes {
-		if n != but && n.cmd != nil {
-			list = append(list, n)
-		}
-	}
-	return list
+	c.mustOperate(n, "members", "transfer-leader", n.ID)
+	c.Of(n).Leader()
 }
 
 // addrs returns the client addresses of all running nodes.
 func (c *testCluster) addrs() (addrs []string) {
-	for _, n := range c.nodes {
-		if n.cmd != nil {
-			addrs = append(addrs, n.client)
-		}
+	for _, n := range c.Running() {
+		addrs = append(addrs, n.Addr)
 	}
 	return addrs
 }
 
-// env returns the environment with which client commands use all running nodes.
-func (c *testCluster) env() []string {
-	return []string{"TICKETING_ADDR=" + strings.Join(c.addrs(), ",")}
+func (c *testCluster) env(more ...string) []string {
+	return address(strings.Join(c.addrs(), ",")).env(more...)
 }
 
 // broker returns a broker for all running nodes. It is closed at the end of the test.
@@ -267,8 +126,8 @@ func (c *testCluster) broker() *client.Broker {
 func (c *testCluster) acquire(key string, lease time.Duration) uint64 {
 	c.t.Helper()
 	var r result
-	eventually(c.t, "a leader that grants "+key, func() bool {
-		c.leader()
+	testenv.Await(c.t, "a leader that grants "+key, func() bool {
+		c.serving()
 		r = ticketing(c.t, c.env(), "acquire", key, "--lease", lease.String(), "--wait", "20s")
 		return r.code != exitBusy
 	})
@@ -281,7 +140,7 @@ func (c *testCluster) acquire(key string, lease time.Duration) uint64 {
 // isHeld reports whether a key is held. If it is free, isHeld acquires it and leaves it held.
 func (c *testCluster) isHeld(key string) bool {
 	c.t.Helper()
-	c.leader()
+	c.serving()
 	r := ticketing(c.t, c.env(), "acquire", key, "--wait", "0s")
 	if r.code != exitOK && r.code != exitTimeout {
 		c.t.Fatalf("acquire %s --wait 0s: %v", key, r)
@@ -290,27 +149,25 @@ func (c *testCluster) isHeld(key string) bool {
 }
 
 // operate runs a command that manages the cluster, and sends it to a node.
-func (c *testCluster) operate(n *clusterNode, args ...string) result {
+func (c *testCluster) operate(n *testcluster.Node, args ...string) result {
 	c.t.Helper()
-	return ticketing(c.t, nil, append(args, "--node", n.raft)...)
+	return ticketing(c.t, nil, append(args, "--node", n.Raft)...)
 }
 
 // mustOperate repeats a command until it succeeds. It may fail at first because a node has not caught up,
 // or because the leader has just changed.
-func (c *testCluster) mustOperate(n *clusterNode, args ...string) {
+func (c *testCluster) mustOperate(n *testcluster.Node, args ...string) {
 	c.t.Helper()
-	var last result
-	eventually(c.t, strings.Join(args, " "), func() bool {
-		last = c.operate(n, args...)
-		if last.code != exitOK {
-			time.Sleep(200 * time.Millisecond)
+	testenv.AwaitNoError(c.t, testenv.Patience, func() error {
+		if r := c.operate(n, args...); r.code != exitOK {
+			return fmt.Errorf("%s: %v", args, r)
 		}
-		return last.code == exitOK
+		return nil
 	})
 }
 
 // members returns the members by ID.
-func (c *testCluster) members(n *clusterNode) (map[string]api.Member, error) {
+func (c *testCluster) members(n *testcluster.Node) (map[string]api.Member, error) {
 	c.t.Helper()
 	r := c.operate(n, "members", "list", "--json")
 	if r.code != exitOK {
@@ -328,9 +185,9 @@ func (c *testCluster) members(n *clusterNode) (map[string]api.Member, error) {
 }
 
 // awaitMembers waits until right returns true for the members. what describes the expected state.
-func (c *testCluster) awaitMembers(n *clusterNode, what string, right func(map[string]api.Member) bool) {
+func (c *testCluster) awaitMembers(n *testcluster.Node, what string, right func(map[string]api.Member) bool) {
 	c.t.Helper()
-	eventually(c.t, what, func() bool {
+	testenv.Await(c.t, what, func() bool {
 		members, err := c.members(n)
 		return err == nil && right(members)
 	})

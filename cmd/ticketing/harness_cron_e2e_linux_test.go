@@ -33,7 +33,7 @@ func (h *hosts) startCron(host string, minute time.Time) *hostCron {
 	h.write(host, "/etc/cron.d/started", "@reboot root touch /run/cron-started\n")
 	h.run(fmt.Sprintf("ssh root@%s 'TZ=UTC LD_PRELOAD=%s FAKETIME_TIMESTAMP_FILE=/run/clock FAKETIME_FMT=%%s FAKETIME_NO_CACHE=1 "+
 		"setsid --fork %s -f -L 0 </dev/null >/var/log/cron 2>&1'", host, libraries[0], program))
-	h.eventually("ssh root@"+host+" ls /run", "cron-started")
+	h.await("ssh root@"+host+" ls /run", "cron-started")
 	return c
 }
 

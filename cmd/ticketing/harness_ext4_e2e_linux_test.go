@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // ownMounts moves the test's goroutine, and all programs that it starts, into a mount namespace of its own.
@@ -77,7 +79,7 @@ func newExt4Disk(t *testing.T, image string, size int64) *ext4Disk {
 // remount empties the page cache, as a reboot does.
 func (d *ext4Disk) remount() {
 	d.t.Helper()
-	eventually(d.t, "unmounting "+d.dir, func() bool { return unix.Unmount(d.dir, 0) == nil })
+	testenv.Await(d.t, "unmounting "+d.dir, func() bool { return unix.Unmount(d.dir, 0) == nil })
 	runTool(d.t, "mount", "-o", "loop", d.image, d.dir)
 }
 

@@ -121,7 +121,7 @@ func (h *hosts) command(ctx context.Context, line string) *exec.Cmd {
 
 // try runs a line on the workstation, and returns its output. "ssh root@HOST COMMAND" reaches the other hosts.
 func (h *hosts) try(line string) (string, error) {
-	ctx, cancel := context.WithTimeout(h.t.Context(), 3*timeout)
+	ctx, cancel := context.WithTimeout(h.t.Context(), 3*testenv.Patience)
 	defer cancel()
 	out, err := h.command(ctx, line).CombinedOutput()
 	return string(out), err
@@ -137,20 +137,10 @@ func (h *hosts) run(line string) string {
 	return out
 }
 
-// eventually repeats a line until it succeeds and its output contains want. It returns that output.
-func (h *hosts) eventually(line, want string) string {
+// await repeats a line until it succeeds and its output contains want. It returns that output.
+func (h *hosts) await(line, want string) string {
 	h.t.Helper()
-	deadline := time.Now().Add(2 * timeout)
-	for {
-		out, err := h.try(line)
-		if err == nil && strings.Contains(out, want) {
-			return out
-		}
-		if time.Now().After(deadline) {
-			h.t.Fatalf("%s: timed out before it printed %q: %v\n%s", line, want, err, out)
-		}
-		time.Sleep(300 * time.Millisecond)
-	}
+	return awaitOutput(h.t, line, h.try, func(out string) bool { return strings.Contains(out, want) })
 }
 
 // powerOff kills all processes of a host for good. Its address then refuses connections.

@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // machines simulates a network of machines. Each machine is a network namespace with its own addresses, and
@@ -60,6 +60,7 @@ func (m *machines) ip(args ...string) {
 // add adds a machine with addresses in CIDR notation.
 func (m *machines) add(name string, addrs ...string) {
 	m.t.Helper()
+	noErrors(m.t, os.MkdirAll(m.runtimeDir(name), 0o700))
 	ns := m.prefix + name
 	m.ip("netns", "add", ns)
 	m.t.Cleanup(func() { exec.Command("ip", "netns", "del", ns).Run() })
@@ -76,11 +77,14 @@ func (m *machines) add(name string, addrs ...string) {
 	m.ip("-n", ns, "link", "set", "eth0", "up")
 }
 
+// runtimeDir has the local sockets of a machine. Their names have only a port, which other machines use too.
+func (m *machines) runtimeDir(machine string) string { return filepath.Join(m.dir, "run", machine) }
+
 // command returns a shell command that runs on a machine.
 func (m *machines) command(machine, line string) *exec.Cmd {
 	cmd := exec.Command("ip", "netns", "exec", m.prefix+machine, "bash", "-c", line)
 	cmd.Dir = m.dir
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Join(m.dir, "bin")+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Join(m.dir, "bin")+":"+os.Getenv("PATH"), "XDG_RUNTIME_DIR="+m.runtimeDir(machine))
 	return cmd
 }
 
@@ -94,57 +98,31 @@ func (m *machines) run(machine, line string) string {
 	return string(out)
 }
 
-// eventually repeats a command line until it succeeds and good accepts its output, which it returns.
-func (m *machines) eventually(machine, line string, good func(out string) bool) string {
+// await repeats a command line until it succeeds and good accepts its output, which it returns.
+func (m *machines) await(machine, line string, good func(out string) bool) string {
 	m.t.Helper()
-	var out []byte
-	for end := time.Now().Add(2 * timeout); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		var err error
-		if out, err = m.command(machine, line).CombinedOutput(); err == nil && good(string(out)) {
-			return string(out)
-		}
+	try := func(line string) (string, error) {
+		out, err := m.command(machine, line).CombinedOutput()
+		return string(out), err
 	}
-	m.t.Fatalf("%s: timed out; last output:\n%s", line, out)
-	return ""
+	return awaitOutput(m.t, line, try, good)
 }
 
-// machineProcess is a running process on a machine.
-type machineProcess struct {
-	t   *testing.T
-	cmd *exec.Cmd
-	log *lines
+// awaitOutput is await for any way to run a line. One attempt can take long, so it waits twice as long as usual.
+func awaitOutput(t *testing.T, line string, try func(line string) (string, error), good func(out string) bool) (out string) {
+	t.Helper()
+	testenv.AwaitNoError(t, 2*testenv.Patience, func() (err error) {
+		out, err = try(line)
+		if err != nil || !good(out) {
+			return fmt.Errorf("%s: error %v, output:\n%s", line, err, out)
+		}
+		return nil
+	})
+	return out
 }
 
 // start starts a command line in the background.
-func (m *machines) start(machine, line string) *machineProcess {
+func (m *machines) start(machine, line string) *testcluster.Process {
 	m.t.Helper()
-	p := &machineProcess{t: m.t, cmd: m.command(machine, "exec "+line)}
-	p.log = readLines(m.t, &p.cmd.Stderr)
-	if err := p.cmd.Start(); err != nil {
-		m.t.Fatal(err)
-	}
-	m.t.Cleanup(func() {
-		p.end(syscall.SIGKILL)
-		if m.t.Failed() {
-			p.log.mu.Lock()
-			defer p.log.mu.Unlock()
-			m.t.Logf("%s: %s\n%s", machine, line, strings.Join(p.log.all[max(0, len(p.log.all)-15):], "\n"))
-		}
-	})
-	return p
-}
-
-// end sends a signal to a process and waits for its end. It does nothing if the process has ended.
-func (p *machineProcess) end(sig syscall.Signal) {
-	if p.cmd.ProcessState == nil {
-		p.cmd.Process.Signal(sig)
-		p.cmd.Wait()
-	}
-}
-
-func (p *machineProcess) hup() {
-	p.t.Helper()
-	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
-		p.t.Fatal(err)
-	}
+	return testcluster.Run(m.t, m.command(machine, "exec "+line))
 }

@@ -16,6 +16,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // history shows who held a key while a job waited for it. It still does after the leader was killed, and on
@@ -50,31 +52,31 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 			acquire(web, fmt.Sprintf("order-%d", n)).Close()
 		}
 	}
-	check := func(n *clusterNode) {
+	check := func(n *testcluster.Node) {
 		t.Helper()
 		for i := range slow {
 			var r result
-			eventually(t, "the history of "+n.id, func() bool {
+			testenv.Await(t, "the history of "+n.ID, func() bool {
 				r = c.operate(n, "history", fmt.Sprintf("report-%d", i))
 				return r.code == exitOK && strings.Contains(r.stdout, " for nightly")
 			})
 			if !strings.Contains(r.stdout, "waited 1.") {
-				t.Errorf("history of %s: missing the wait:\n%v", n.id, r)
+				t.Errorf("history of %s: missing the wait:\n%v", n.ID, r)
 			}
 		}
 	}
 	time.Sleep(time.Second) // until the followers have copied the history
-	first := c.leader()
-	c.kill(first)
-	second := c.leader()
+	first := c.serving()
+	first.Kill()
+	second := c.serving()
 	check(second)
 
-	c.start(first)
-	c.awaitReady(first)
+	first.Start()
+	first.AwaitReady()
 	time.Sleep(2 * time.Second)
-	c.kill(second)
-	check(c.leader())
-	eventually(t, "all three changes of leader in the history", func() bool {
+	second.Kill()
+	check(c.serving())
+	testenv.Await(t, "all three changes of leader in the history", func() bool {
 		var all api.Timeline
 		r := c.operate(first, "history", "--json")
 		if err := json.Unmarshal([]byte(r.stdout), &all); err != nil {
@@ -88,6 +90,7 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 // Damage to the history's file affects neither the locks nor the start, and neither does a leftover file in
 // an emptied directory.
 func TestHistorySurvivesRestarts(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, ".history")
 	damage := func() {
@@ -101,22 +104,21 @@ func TestHistorySurvivesRestarts(t *testing.T) {
 	for _, stop := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		key := fmt.Sprintf("report-%d", stop)
 		ticketing(t, env, "release", key, acquireToken(t, env, key))
-		eventually(t, "the release is in the file", func() bool {
+		testenv.Await(t, "the release is in the file", func() bool {
 			text, _ := exec.Command("gzip", "-dc", file).Output() // the last record may be incomplete
 			return stop == syscall.SIGTERM || strings.Contains(string(text), `"released"`)
 		})
-		s.signal(stop)
-		s.wait()
-		s, env = consoleServer(t, "--data-dir", dir)
-		eventually(t, "the history of "+key, func() bool {
+		s.Signal(stop)
+		s.Wait()
+		s.start()
+		testenv.Await(t, "the history of "+key, func() bool {
 			return strings.Contains(ticketing(t, env, "history", key).stdout, "released") &&
 				strings.Contains(ticketing(t, env, "locks", "list", "--past", "--match", "report").stdout, key)
 		})
 	}
-	s.signal(syscall.SIGKILL)
-	s.wait()
+	s.Kill()
 	damage()
-	_, env = consoleServer(t, "--data-dir", dir)
+	s.start()
 	if r := ticketing(t, env, "acquire", "held", "--wait", "0s"); r.code != exitTimeout {
 		t.Errorf("acquire of a held key: %v", r)
 	}

@@ -15,10 +15,12 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // pastOf returns the answer of "history --json", or the zero answer if that fails.
-func (c *testCluster) pastOf(n *clusterNode, args ...string) (past api.Timeline) {
+func (c *testCluster) pastOf(n *testcluster.Node, args ...string) (past api.Timeline) {
 	r := c.operate(n, append([]string{"history", "--json"}, args...)...)
 	if err := json.Unmarshal([]byte(r.stdout), &past); err != nil || past.Totals == nil {
 		return api.Timeline{Totals: new(api.Totals)}
@@ -59,9 +61,9 @@ func TestHistoryIsTrueAcrossAFailoverAndARestart(t *testing.T) {
 	c := startCluster(t, 3, 0)
 	check := func(runs uint64) {
 		t.Helper()
-		leader := c.leader()
+		leader := c.serving()
 		for _, args := range [][]string{{"report"}, {"--client", "web-1 report"}, {}} {
-			eventually(t, "the totals of history "+strings.Join(args, " "), func() bool {
+			testenv.Await(t, "the totals of history "+strings.Join(args, " "), func() bool {
 				got := c.pastOf(leader, args...).Totals
 				return got.Grants == runs && got.Failed == runs/20 && got.Succeeded == runs-runs/20
 			})
@@ -78,26 +80,26 @@ func TestHistoryIsTrueAcrossAFailoverAndARestart(t *testing.T) {
 	check(100)
 
 	time.Sleep(3 * time.Second) // until the followers have copied the history
-	first := c.leader()
-	c.kill(first)
-	c.awaitReady(c.leader())
+	first := c.serving()
+	first.Kill()
+	c.Leader()
 	c.contend("report")
 	check(200)
 	has := func(kind, node string, least int) {
 		t.Helper()
-		eventually(t, kind+" "+node+" in the history", func() bool {
-			list := c.pastOf(c.leader()).Events
+		testenv.Await(t, kind+" "+node+" in the history", func() bool {
+			list := c.pastOf(c.serving()).Events
 			return len(slices.DeleteFunc(list, func(e api.TimelineEvent) bool { return e.Kind != kind || e.Client != node })) >= least
 		})
 	}
 	has("outage", "", 1)
-	has("node_down", first.id, 1)
+	has("node_down", first.ID, 1)
 
-	for _, n := range c.others(first) {
+	for _, n := range c.Running(first) {
 		c.stop(n)
 	}
-	c.startAll()
+	c.Start()
 	check(200)
 	has("outage", "", 2)
-	has("node_up", first.id, 1)
+	has("node_up", first.ID, 1)
 }

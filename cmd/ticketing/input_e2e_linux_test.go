@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // savedAs has the ways in which editors and shells change a text.
@@ -63,14 +64,13 @@ func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
 
 			const node, ca = "locks/nodes/a/", "locks/clients/app/ca.pem"
 			wantOutput(t, 0, ": ok", nil, "check-config", node+"ticketing.toml")
-			admin := freePorts(t, 1)[0]
 			s := startServer(t, "--client-tokens-file", node+"tokens", "--tls-cert", node+"tls/server.pem", "--tls-key", node+"tls/server-key.pem",
-				"--admin-listen", admin, "--admin-credentials-file", node+"admin-credentials", "--admin-audit-file", filepath.Join(t.TempDir(), "audit"),
+				"--admin-credentials-file", node+"admin-credentials", "--admin-audit-file", filepath.Join(t.TempDir(), "audit"),
 				"--admin-cert", node+"tls/admin.pem", "--admin-key", node+"tls/admin-key.pem")
 			acquireToken(t, s.env(), "k", "--token-file", "locks/clients/app/token", "--ca", ca)
 			acquireToken(t, s.env("TICKETING_TOKEN="+clean["locks/clients/app/token"], "TICKETING_CA="+ca+"\r"), "k2")
-			locks := []string{"locks", "list", "--admin", "https://" + admin, "--ca", ca, "--credential-file"}
-			eventually(t, "the admin server", func() bool { return ticketing(t, nil, append(locks, "locks/admins/admin/admin-token")...).code == 0 })
+			locks := []string{"locks", "list", "--admin", "https://" + s.Admin, "--ca", ca, "--credential-file"}
+			testenv.Await(t, "the admin server", func() bool { return ticketing(t, nil, append(locks, "locks/admins/admin/admin-token")...).code == 0 })
 
 			for token, hint := range map[string]string{`"secret"`: "quotes", "app=secret": "name=TOKEN", "# app\nsecret": "several lines", strings.Repeat("x", 5000): "4096 bytes"} {
 				file := writeFile(t, "token", change(token))
@@ -129,8 +129,7 @@ func TestUnknownVariables(t *testing.T) {
 		t.Error(warnings)
 	}
 
-	t.Setenv("TICKETING_DATADIR", "secret")
-	if line := startServer(t).log.await("TICKETING_DATA_DIR"); !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
+	if line := startServerWith(t, []string{"TICKETING_DATADIR=secret"}).AwaitLog("TICKETING_DATA_DIR"); !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
 		t.Errorf("got log line %s", line)
 	}
 }
@@ -161,7 +160,7 @@ func TestHugeFilesAreRefused(t *testing.T) {
 		"status --admin https://ADDR --ca FILE", "status --node ADDR --cert FILE --key FILE --ca FILE", "appliance update FILE --admin https://ADDR",
 		"check-config FILE", "generate render FILE", "admin credential list --file FILE",
 	} {
-		args := strings.Fields(strings.NewReplacer("FILE", file, "ADDR", freePorts(t, 1)[0]).Replace(line))
+		args := strings.Fields(strings.NewReplacer("FILE", file, "ADDR", testenv.FreeAddr(t)).Replace(line))
 		if r := ticketing(t, nil, args...); r.code == 0 || !strings.Contains(r.stderr, "too large: the limit is") {
 			t.Errorf("%s: %v", line, r)
 		}

@@ -13,8 +13,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // keptSecret is what the job prints. Its command line doesn't contain it.
@@ -33,68 +35,61 @@ func TestKeptOutputSurvivesAFailoverAndARestart(t *testing.T) {
 	c := startCluster(t, 3, 0)
 	check := func(when string) {
 		t.Helper()
-		eventually(t, "the output "+when, func() bool { return strings.Contains(c.operate(c.leader(), "jobs", "backup").stdout, keptSecret) })
+		testenv.Await(t, "the output "+when, func() bool { return strings.Contains(c.operate(c.serving(), "jobs", "backup").stdout, keptSecret) })
 	}
 	failWithSecret(t, c.env())
 	check("on the first leader")
-	first := c.leader()
-	others := c.others(first)
+	first := c.serving()
+	others := c.Running(first)
 	for _, n := range others {
-		eventually(t, "the copy of "+n.id, func() bool {
-			data, _ := os.ReadFile(filepath.Join(n.dir, ".runs"))
+		testenv.Await(t, "the copy of "+n.ID, func() bool {
+			data, _ := os.ReadFile(filepath.Join(n.DataDir, ".runs"))
 			return bytes.Contains(unzipped(data), []byte(`"output"`))
 		})
 	}
-	c.kill(first)
+	first.Kill()
 	check("after a failover")
 	for _, n := range others {
 		c.stop(n)
 	}
 	for _, n := range others {
-		c.start(n)
+		n.Start()
 	}
 	check("after a restart")
 }
 
 func TestKeptOutputIsNowhereElse(t *testing.T) {
-	var toPosts io.Writer
-	posts := readLines(t, &toPosts)
+	t.Parallel()
+	var posts sharedText
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		toPosts.Write(append(body, '\n'))
+		posts.Write(append(body, '\n'))
 	}))
 	defer receiver.Close()
-	t.Setenv("OTEL_TRACES_EXPORTER", "console")
 	dir := t.TempDir()
-	s, env := consoleServer(t, "--data-dir", dir, "--log-level", "debug", "--trace-sample-ratio", "1",
+	s := startServerWith(t, tracesOnStdout, "--data-dir", dir, "--log-level", "debug", "--trace-sample-ratio", "1",
 		"--webhook-url-file", writeFile(t, "url", receiver.URL))
+	env := s.operatorEnv()
 
-	watch := programCommand(env, "watch", "--json")
-	stream := readLines(t, &watch.Stdout)
-	if err := watch.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer watch.Wait()
-	defer watch.Process.Kill()
-	eventually(t, "the stream of events", func() bool {
+	watch := testcluster.Run(t, programCommand(env, "watch", "--json"))
+	testenv.Await(t, "the stream of events", func() bool {
 		ticketing(t, env, "release", "probe", acquireToken(t, env, "probe"))
-		return strings.Contains(stream.String(), "probe")
+		return strings.Contains(watch.Stdout(), "probe")
 	})
 
 	failWithSecret(t, env)
-	s.out.await("error.type=failed")
-	eventually(t, "the notification, the event and the output", func() bool {
-		return strings.Contains(posts.String(), "exit code 3") && strings.Contains(stream.String(), `"failed"`) &&
+	s.AwaitStdout("error.type=failed")
+	testenv.Await(t, "the notification, the event and the output", func() bool {
+		return strings.Contains(posts.String(), "exit code 3") && strings.Contains(watch.Stdout(), `"failed"`) &&
 			strings.Contains(ticketing(t, env, "jobs", "backup").stdout, keptSecret)
 	})
-	config := writeFile(t, "ticketing.toml", "data_dir = \""+dir+"\"\nadmin.listen = \""+s.adminAddr()+"\"\n")
+	config := writeFile(t, "ticketing.toml", "data_dir = \""+dir+"\"\nadmin.listen = \""+s.Admin+"\"\n")
 	places := unpacked(t, strings.NewReader(ticketing(t, nil, "support", "--config", config, "--output", "-").stdout))
 	if !strings.Contains(places["events.txt"], "exit code 3") {
 		t.Errorf("the support archive lacks the run: %s", places["events.txt"])
 	}
-	places["notifications"], places["events"], places["traces"], places["log"] = posts.String(), stream.String(), s.out.String(), s.log.String()
-	s.signal(syscall.SIGTERM)
-	s.wait()
+	places["notifications"], places["events"], places["traces"], places["log"] = posts.String(), watch.Stdout(), s.Stdout(), s.Log()
+	s.Stop()
 	filepath.WalkDir(dir, func(name string, _ fs.DirEntry, _ error) error { // with the raft log, the history and the audit log
 		if data, err := os.ReadFile(name); err == nil && filepath.Base(name) != ".runs" {
 			places[name] = string(data) + string(unzipped(data))

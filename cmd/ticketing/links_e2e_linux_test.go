@@ -9,6 +9,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 var printedLink = regexp.MustCompile(`https?://[^\s"]+`)
@@ -22,7 +25,7 @@ func wantLinksOpen(t *testing.T, output string) {
 	}
 	for _, link := range links {
 		jar, _ := cookiejar.New(nil)
-		answer, err := (&http.Client{Timeout: timeout, Jar: jar}).Get(link)
+		answer, err := (&http.Client{Timeout: testenv.Patience, Jar: jar}).Get(link)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,25 +39,18 @@ func wantLinksOpen(t *testing.T, output string) {
 }
 
 func TestPrintedLinksOpen(t *testing.T) {
+	t.Parallel()
 	s, env := consoleServer(t)
-	wantLinksOpen(t, s.out.await("/signin"))
-	wantLinksOpen(t, s.log.await("serving console"))
+	wantLinksOpen(t, s.AwaitStdout("/signin"))
+	wantLinksOpen(t, s.AwaitLog("serving console"))
 	wantLinksOpen(t, ticketing(t, env, "admin", "link").stdout)
 
-	page := programCommand(nil, "generate", "--web", "--listen", "127.0.0.1:0")
-	out := readLines(t, &page.Stdout)
-	if err := page.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		page.Process.Kill()
-		page.Wait()
-	})
-	wantLinksOpen(t, out.await("Open "))
+	page := testcluster.Run(t, programCommand(nil, "generate", "--web", "--listen", "127.0.0.1:0"))
+	wantLinksOpen(t, page.AwaitStdout("Open "))
 }
 
 func TestACommandThatUsesTheRaftPortPrintsALinkToTheConsole(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0, defaultTimers...)
-	wantLinksOpen(t, c.operate(c.nodes[0], "admin", "link").stdout)
+	wantLinksOpen(t, c.operate(c.Nodes[0], "admin", "link").stdout)
 }

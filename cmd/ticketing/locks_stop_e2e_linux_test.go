@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // wantPrinted checks the exit code of a command, and parts of what it has printed.
@@ -27,10 +30,10 @@ func wantPrinted(t *testing.T, r result, code int, parts ...string) {
 func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0, defaultTimers...)
-	operate := func(args ...string) result { return c.operate(c.nodes[0], args...) }
+	operate := func(args ...string) result { return c.operate(c.Nodes[0], args...) }
 	awaitJob := func(text string) {
 		t.Helper()
-		eventually(t, text, func() bool { return strings.Contains(operate("jobs", "report").stdout, text) })
+		testenv.Await(t, text, func() bool { return strings.Contains(operate("jobs", "report").stdout, text) })
 	}
 	env := append(c.env(), fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)) // where it is noon
 	job := func(script string, flags ...string) []string {
@@ -45,13 +48,8 @@ func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	wantPrinted(t, operate("status"), exitOK, "healthy: locks are granted, but 1 job needs attention (1 failing)")
 
 	cleanedUp := filepath.Join(t.TempDir(), "cleaned-up")
-	hung := programCommand(env, job("trap 'sleep 0.3; touch "+cleanedUp+"; exit 1' TERM; echo ready; while :; do sleep 0.1; done")...)
-	out := readLines(t, &hung.Stdout)
-	if err := hung.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { hung.Process.Kill() })
-	out.await("ready")
+	hung := testcluster.Run(t, programCommand(env, job("trap 'sleep 0.3; touch "+cleanedUp+"; exit 1' TERM; echo ready; while :; do sleep 0.1; done")...))
+	hung.AwaitStdout("ready")
 	awaitJob("FAILING (still running for")
 	wantPrinted(t, operate("jobs", "report"), exitOK, "locks stop", "slow after")
 
@@ -60,7 +58,7 @@ func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	if _, err := os.Stat(cleanedUp); err != nil {
 		t.Errorf("the command returned before the work had ended: %v", err)
 	}
-	waitExit(t, hung)
+	hung.Wait()
 
 	if skipped := programResult(t, env, job("echo it ran")...); skipped.stdout != "" || !strings.Contains(skipped.stderr, "it hangs") {
 		t.Errorf("a run during the pause: %v", skipped)

@@ -23,7 +23,15 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		main()
 	}
-	os.Exit(m.Run())
+
+	// The commands of the tests find the local sockets of their own servers, and not those of the developer.
+	sockets, err := os.MkdirTemp("", "sockets")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(sockets)
+	os.Setenv("XDG_RUNTIME_DIR", sockets)
+	m.Run()
 }
 
 // result is the result of a command line.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func decimal(token uint64) string { return strconv.FormatUint(token, 10) }
@@ -18,39 +19,36 @@ func TestReplaceADeadNode(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 1)
 	token := c.acquire("k", longLease)
-	spare := c.nodes[3]
-	dead := c.others(c.leader())[0]
-	c.kill(dead)
-	leader := c.leader()
+	spare := c.Nodes[3]
+	dead := c.Running(c.serving())[0]
+	dead.Kill()
+	leader := c.serving()
 
-	c.start(spare)
-	c.mustOperate(leader, "members", "add", spare.id, "--raft", spare.raft, "--client", spare.client)
-	c.awaitMembers(leader, spare.id+" as a member", func(m map[string]api.Member) bool {
-		return len(m) == 4 && m[dead.id].Health == api.Unreachable && m[spare.id].Level > 0
+	spare.Start()
+	c.mustOperate(leader, "members", "add", spare.ID, "--raft", spare.Raft, "--client", spare.Addr)
+	c.awaitMembers(leader, spare.ID+" as a member", func(m map[string]api.Member) bool {
+		return len(m) == 4 && m[dead.ID].Health == api.Unreachable && m[spare.ID].Level > 0
 	})
-	c.mustOperate(leader, "members", "promote", spare.id)
-	c.mustOperate(leader, "members", "remove", dead.id)
-	c.awaitMembers(spare, spare.id+" as a voter", func(m map[string]api.Member) bool {
-		return len(m) == 3 && m[spare.id].Role == api.RoleVoter
+	c.mustOperate(leader, "members", "promote", spare.ID)
+	c.mustOperate(leader, "members", "remove", dead.ID)
+	c.awaitMembers(spare, spare.ID+" as a voter", func(m map[string]api.Member) bool {
+		return len(m) == 3 && m[spare.ID].Role == api.RoleVoter
 	})
-	c.mustOperate(leader, "members", "transfer-leader", spare.id)
-	eventually(t, spare.id+" as the leader", func() bool {
-		addr, err := leaderFrom(spare.client)
-		return err == nil && addr == spare.client
-	})
+	c.mustOperate(leader, "members", "transfer-leader", spare.ID)
+	c.Of(spare).Leader()
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}
 	if again := c.acquire("another", longLease); again <= token {
 		t.Errorf("got token %d after %d", again, token)
 	}
-	if r := c.operate(leader, "members", "add", dead.id, "--raft", dead.raft, "--client", dead.client); r.code == exitOK {
+	if r := c.operate(leader, "members", "add", dead.ID, "--raft", dead.Raft, "--client", dead.Addr); r.code == exitOK {
 		t.Errorf("add a member with the ID of a removed one: %v", r)
 	}
 
 	// Two of three voters remain, so the vote of the new node is needed.
-	for _, n := range c.others(spare)[:1] {
-		c.kill(n)
+	for _, n := range c.Running(spare)[:1] {
+		n.Kill()
 	}
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
@@ -61,13 +59,13 @@ func TestReplaceADeadNode(t *testing.T) {
 func TestClientFollowsALeaderThatIsNotConfigured(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 1)
-	old, spare := c.nodes[0], c.nodes[1]
+	old, spare := c.Nodes[0], c.Nodes[1]
 	broker := c.broker()
-	c.start(spare)
-	c.mustOperate(old, "members", "add", spare.id, "--raft", spare.raft, "--client", spare.client)
-	c.mustOperate(old, "members", "promote", spare.id)
-	c.mustOperate(old, "members", "transfer-leader", spare.id)
-	eventually(t, "a grant by the new leader", func() bool {
+	spare.Start()
+	c.mustOperate(old, "members", "add", spare.ID, "--raft", spare.Raft, "--client", spare.Addr)
+	c.mustOperate(old, "members", "promote", spare.ID)
+	c.mustOperate(old, "members", "transfer-leader", spare.ID)
+	testenv.Await(t, "a grant by the new leader", func() bool {
 		ticket, err := broker.Acquire(t.Context(), "k", 5*time.Second, 5*time.Second, 0)
 		if err != nil {
 			return false
@@ -75,8 +73,8 @@ func TestClientFollowsALeaderThatIsNotConfigured(t *testing.T) {
 		ticket.Close()
 		return true
 	})
-	if addr, err := leaderFrom(old.client); err != nil || addr != spare.client {
-		t.Errorf("leader according to the old leader: got %q, %v, want %s", addr, err, spare.client)
+	if addr := old.LeaderAddr(); addr != spare.Addr {
+		t.Errorf("leader according to the old leader: got %q, want %s", addr, spare.Addr)
 	}
 }
 
@@ -84,14 +82,10 @@ func TestRemoveTheLeader(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
 	c.acquire("k", longLease)
-	leader := c.leader()
-	c.mustOperate(c.others(leader)[0], "members", "remove", leader.id)
-	leader.log.await("removed")
-	rest := c.others(leader)
-	eventually(t, "a new leader", func() bool {
-		addr, err := leaderFrom(rest[0].client)
-		return err == nil && (addr == rest[0].client || addr == rest[1].client)
-	})
+	leader := c.serving()
+	c.mustOperate(c.Running(leader)[0], "members", "remove", leader.ID)
+	leader.AwaitLog("removed")
+	c.Of(c.Running(leader)...).Leader()
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}
@@ -100,16 +94,16 @@ func TestRemoveTheLeader(t *testing.T) {
 func TestRemovalThatWouldLoseTheMajorityIsRejected(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
-	leader := c.leader()
-	others := c.others(leader)
+	leader := c.serving()
+	others := c.Running(leader)
 	dead, alive := others[0], others[1]
-	c.kill(dead)
-	c.awaitMembers(leader, dead.id+" unreachable", func(m map[string]api.Member) bool { return m[dead.id].Health == api.Unreachable })
-	if r := c.operate(leader, "members", "remove", alive.id); r.code == exitOK {
+	dead.Kill()
+	c.awaitMembers(leader, dead.ID+" unreachable", func(m map[string]api.Member) bool { return m[dead.ID].Health == api.Unreachable })
+	if r := c.operate(leader, "members", "remove", alive.ID); r.code == exitOK {
 		t.Fatalf("removed one of the two healthy nodes: %v", r)
 	}
 	c.acquire("k", longLease)
-	c.mustOperate(leader, "members", "remove", dead.id)
+	c.mustOperate(leader, "members", "remove", dead.ID)
 	c.acquire("another", longLease)
 }
 
@@ -117,13 +111,13 @@ func TestRemovalThatWouldLoseTheMajorityIsRejected(t *testing.T) {
 func TestRestartOfARemovedNodeIsHarmless(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
-	leader := c.leader()
-	removed := c.others(leader)[0]
-	c.kill(removed)
-	c.mustOperate(leader, "members", "remove", removed.id)
+	leader := c.serving()
+	removed := c.Running(leader)[0]
+	removed.Kill()
+	c.mustOperate(leader, "members", "remove", removed.ID)
 	broker := c.broker()
-	c.start(removed)
-	removed.log.await("removed")
+	removed.Start()
+	removed.AwaitLog("removed")
 	for range 80 { // longer than several election timeouts
 		ticket, err := broker.Acquire(t.Context(), "k", 5*time.Second, 5*time.Second, 0)
 		if err != nil {
@@ -135,13 +129,11 @@ func TestRestartOfARemovedNodeIsHarmless(t *testing.T) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	if addr, err := leaderFrom(leader.client); err != nil || addr != leader.client {
-		t.Errorf("leader: got %s, %v, want %s", addr, err, leader.client)
+	if addr := leader.LeaderAddr(); addr != leader.Addr {
+		t.Errorf("leader: got %q, want %s", addr, leader.Addr)
 	}
 	// The node remembers that it was removed.
-	if removed.cmd != nil {
-		c.kill(removed)
-	}
-	c.start(removed)
-	removed.log.await("removed")
+	removed.Kill()
+	removed.Start()
+	removed.AwaitLog("removed")
 }

@@ -12,14 +12,16 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// smallDisk mounts a file system with room for two segments of the log.
-func smallDisk(t *testing.T) string {
+// smallDisk mounts a file system with a size such as "160m".
+func smallDisk(t *testing.T, size string) string {
 	t.Helper()
 	needsRoot(t)
 	disk := t.TempDir()
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=160m"); err != nil {
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size="+size); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -33,7 +35,7 @@ func smallDisk(t *testing.T) string {
 // askHTTP sends a GET, or a POST if there is a body. It returns the status code and the answer.
 func askHTTP(t *testing.T, url, body string) (int, string) {
 	t.Helper()
-	client := &http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Timeout: testenv.Patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	send := func() (*http.Response, error) { return client.Get(url) }
 	if body != "" {
 		send = func() (*http.Response, error) { return client.Post(url, "application/json", strings.NewReader(body)) }
@@ -53,12 +55,12 @@ func askHTTP(t *testing.T, url, body string) (int, string) {
 // While its disk is full, a single server must never call a held lock free.
 func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 	const reason = "no space left on device"
-	disk, other, ports := smallDisk(t), t.TempDir(), freePorts(t, 2)
-	adminAddr, httpAddr := ports[0], ports[1]
+	disk, other, httpAddr := smallDisk(t, "160m"), t.TempDir(), testenv.FreeAddr(t) // room for two segments of the log
+	s := newServer(t)
 	config := writeFile(t, "ticketing.toml", fmt.Sprintf("data_dir = %q\n[admin]\nlisten = %q\naudit_file = %q\n[http]\nlisten = %q\n",
-		filepath.Join(disk, "data"), adminAddr, filepath.Join(other, "audit.jsonl"), httpAddr))
-	s := startServer(t, "--config", config)
-	s.log.await("serving console")
+		filepath.Join(disk, "data"), s.Admin, filepath.Join(other, "audit.jsonl"), httpAddr))
+	s.Config = config
+	s.start()
 	operate := func(line string) result {
 		return ticketing(t, nil, append(strings.Fields(line), "--config", config)...)
 	}
@@ -72,8 +74,7 @@ func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 	if err := fill(filler); err != nil {
 		t.Fatal(err)
 	}
-	load := &testCluster{t: t, nodes: []*clusterNode{{client: s.addr, cmd: s.cmd}}}
-	load.loadUntil(s.log, "node is out of service until the disk recovers")
+	loadUntilOutOfService(t, s.Node)
 
 	var commands sync.WaitGroup // each one waits a few seconds for the server
 	for _, line := range []string{
@@ -112,7 +113,7 @@ func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 			t.Errorf("/v1/%s: got %d %s", path, status, answer)
 		}
 	}
-	_, metrics := askHTTP(t, "http://"+adminAddr+"/metrics", "")
+	_, metrics := askHTTP(t, s.AdminURL+"/metrics", "")
 	if !strings.Contains(metrics, "\nticketing_ready 0") {
 		t.Error("the metrics don't say that the server is not ready")
 	}
@@ -126,7 +127,7 @@ func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the server serves again", func() bool {
+	testenv.Await(t, "the server serves again", func() bool {
 		r := operate("locks show cart/1")
 		if r.code == exitOK && !strings.Contains(r.stdout, token) {
 			t.Fatalf("the lock is not shown: %v", r)

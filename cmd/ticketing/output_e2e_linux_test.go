@@ -8,6 +8,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // brokenPipe returns the write end of a pipe whose read end is closed.
@@ -30,10 +33,7 @@ func TestAcquireWithABrokenPipe(t *testing.T) {
 		cmd := programCommand(s.env(), args...)
 		var stderr bytes.Buffer
 		cmd.Stdout, cmd.Stderr = brokenPipe(t), &stderr
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		if code := waitExit(t, cmd); code != exitError || !strings.Contains(stderr.String(), "was released") {
+		if code := testcluster.Run(t, cmd).Wait(); code != exitError || !strings.Contains(stderr.String(), "was released") {
 			t.Errorf("%v: exit code %d: %s", args, code, stderr.String())
 		}
 		if r := ticketing(t, s.env(), "release", "k", acquireToken(t, s.env(), "k", "--wait", "0s")); r.code != exitOK {
@@ -49,10 +49,7 @@ func TestAcquireWithAClosedOutput(t *testing.T) {
 		key := "k" + redirection
 		cmd := exec.Command("sh", "-c", `exec "$0" acquire "$1" `+redirection, thisTest, key)
 		cmd.Env = append(os.Environ(), s.env(asProgram+"=1")...)
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		if code := waitExit(t, cmd); code != want {
+		if code := testcluster.Run(t, cmd).Wait(); code != want {
 			t.Errorf("%s: exit code %d, want %d", redirection, code, want)
 		}
 		if want == exitError {
@@ -70,29 +67,19 @@ func TestServerSurvivesTheReaderOfItsLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := startServer(t)
-	addr := s.addr
-	s.signal(syscall.SIGKILL)
-	s.wait()
-	cmd := programCommand(nil, "serve", "--listen", addr, "--log-level", "debug")
+	s := address(testenv.FreeAddr(t))
+	cmd := programCommand(nil, "serve", "--listen", string(s), "--admin-listen", "127.0.0.1:0", "--admin-audit-file", writeFile(t, "audit", ""), "--log-level", "debug")
 	cmd.Stderr = w
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
+	server := testcluster.Run(t, cmd)
 	w.Close()
-	if _, err := r.Read(make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
-	acquireToken(t, s.env(), "k")
+	acquireToken(t, s.env(), "k", "--wait", "1m", "--lease", "250s")
 	r.Close()
 	for range 3 { // each reload writes to the log
-		cmd.Process.Signal(syscall.SIGHUP)
+		server.Signal(syscall.SIGHUP)
 		time.Sleep(50 * time.Millisecond)
 		wantHeld(t, s, "k")
 	}
-	cmd.Process.Signal(syscall.SIGTERM)
-	if code := waitExit(t, cmd); code != exitOK {
+	if code := server.Stop(); code != exitOK {
 		t.Errorf("exit code %d, want %d", code, exitOK)
 	}
 }
@@ -113,30 +100,24 @@ func TestRunHidesTheClientTokenFromTheCommand(t *testing.T) {
 func TestErrorNamesTheSignal(t *testing.T) {
 	t.Parallel()
 	for _, command := range [][]string{{"run", "k", "--wait", "100s", "--", "true"}, {"acquire", "k", "--wait", "100s"}} {
-		s := startServer(t, "--admin-listen", "127.0.0.1:0")
+		s := startServer(t)
 		acquireToken(t, s.env(), "k", "--lease", "250s")
 		cmd := programCommand(s.env(), command...)
-		var stderr bytes.Buffer
-		cmd.Stderr = &stderr
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "the waiter", func() bool {
-			_, scrape := get(t, s.adminAddr(), "/metrics")
-			return strings.Contains(scrape, "\nticketing_waiters 1\n")
-		})
+		waiter := testcluster.Run(t, cmd)
+		s.awaitWaiter()
 		cmd.Process.Signal(syscall.SIGTERM)
-		cmd.Process.Signal(syscall.SIGTERM) // timeout(1) signals twice
-		if code := waitExit(t, cmd); code == 143 && command[0] == "acquire" && stderr.Len() == 0 {
+		cmd.Process.Signal(syscall.SIGTERM) // timeout(1) signals twice, and the process may have ended by now
+		if code := waiter.Wait(); code == 143 && command[0] == "acquire" && waiter.Log() == "" {
 			t.Errorf("%v: killed by the repeated signal", command)
 		}
-		if text := stderr.String(); !strings.Contains(text, "terminated") || strings.Contains(text, "context canceled") {
+		if text := waiter.Log(); !strings.Contains(text, "terminated") || strings.Contains(text, "context canceled") {
 			t.Errorf("%v: %s", command, text)
 		}
 	}
 }
 
 func TestAdviceInsideAJobSaysThatTheTokenIsNotPassedOn(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, "--client-tokens-file", writeFile(t, "tokens", "the-first-token-of-all\n"))
 	for fence, want := range map[string]string{"": tokenTodo, "7": jobTokenTodo} {
 		if r := programResult(t, s.env("TICKETING_FENCE="+fence), "run", "inner", "--", "true"); !strings.Contains(r.stderr, want) {

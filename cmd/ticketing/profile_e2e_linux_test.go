@@ -17,6 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // pprofTop returns the cumulative time of each frame, as "go tool pprof -top" prints it.
@@ -41,7 +43,7 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 	t.Parallel()
 	const key, pause = "stock/42", 2500 * time.Millisecond
 	c := startCluster(t, 3, 0)
-	first := c.leader()
+	first := c.serving()
 	// hold returns when the client has asked. Its times are valid after holding.Wait.
 	type times struct{ asked, granted, releasing time.Time }
 	var holding sync.WaitGroup
@@ -66,8 +68,8 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 		})
 		return at
 	}
-	awaitWaiters := func(n *clusterNode, waiters int) time.Time {
-		eventually(t, "the waiters are queued", func() bool {
+	awaitWaiters := func(n *testcluster.Node, waiters int) time.Time {
+		testenv.Await(t, "the waiters are queued", func() bool {
 			out := c.operate(n, "locks", "show", key, "--json").stdout
 			return regexp.MustCompile(`"held":\s*true`).MatchString(out) &&
 				regexp.MustCompile(`"queue_total":\s*`+strconv.Itoa(waiters)).MatchString(out)
@@ -88,14 +90,14 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 	time.Sleep(pause)
 	lastCommit := time.Now()
 	c.acquire("another-key", time.Second)
-	c.kill(first)
-	second := c.leader()
+	first.Kill()
+	second := c.serving()
 	queuedAgain := awaitWaiters(second, 3)
 	time.Sleep(pause)
 	endCheckout()
 	holding.Wait()
 
-	check := func(n *clusterNode) {
+	check := func(n *testcluster.Node) {
 		t.Helper()
 		file := filepath.Join(t.TempDir(), "locks.pb.gz")
 		r := c.operate(n, "profile", "--pprof", file)
@@ -120,8 +122,8 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 		want("holder api-0 checkout", 3*certainly, 3*batch.granted.Sub(batch.asked)-top["(election)"])
 	}
 	// A new leader charges the time before its term when no more counts arrive. That can be late on a busy machine.
-	awaitAll := func(n *clusterNode) {
-		eventually(t, "the profile is complete", func() bool {
+	awaitAll := func(n *testcluster.Node) {
+		testenv.Await(t, "the profile is complete", func() bool {
 			var all api.Contention
 			err := json.Unmarshal([]byte(c.operate(n, "profile", "--json").stdout), &all)
 			least := checkout.releasing.Sub(queued) + 2*batch.releasing.Sub(queued)
@@ -132,11 +134,11 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 	check(second)
 
 	// The old leader brings its own counts from its file.
-	c.start(first)
-	c.awaitReady(first)
-	eventually(t, "the old leader leads again", func() bool {
-		c.operate(second, "members", "transfer-leader", first.id)
-		return c.leader() == first
+	first.Start()
+	first.AwaitReady()
+	testenv.Await(t, "the old leader leads again", func() bool {
+		c.operate(second, "members", "transfer-leader", first.ID)
+		return c.serving() == first
 	})
 	awaitAll(first)
 	check(first)

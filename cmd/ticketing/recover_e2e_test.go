@@ -5,22 +5,21 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
 // A damaged single server names the file and the command that brings it back.
 func TestRecoverADamagedSingleServer(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "my locks")
-	s := startServer(t, "--data-dir", dir, "--admin-listen", "127.0.0.1:0")
+	s := startServer(t, "--data-dir", dir)
 	kept := acquireToken(t, s.env(), "kept", "--lease", "250s")
 	acquireToken(t, s.env(), "lost-key", "--lease", "250s")
 	acquireToken(t, s.env(), "last", "--lease", "250s")
 	if r := ticketing(t, nil, "recover", "--data-dir", dir); r.code != exitRefused {
 		t.Errorf("recover while the server runs: %v", r)
 	}
-	s.signal(syscall.SIGKILL)
-	s.wait()
+	s.Kill()
 	segment := filepath.Join(dir, "log", "00000000000000000001-0000000000000000.wal")
 	data, err := os.ReadFile(segment)
 	if err != nil {
@@ -43,7 +42,7 @@ func TestRecoverADamagedSingleServer(t *testing.T) {
 			t.Fatalf("recover: %v, want %q", r, want)
 		}
 	}
-	s = startServer(t, "--data-dir", dir, "--admin-listen", "127.0.0.1:0")
+	s.start()
 	if r := ticketing(t, s.env(), "acquire", "lost-key", "--wait", "0s"); r.code != exitBusy {
 		t.Errorf("acquire in the grace period: %v", r)
 	}

@@ -4,33 +4,33 @@ package main
 
 import (
 	"os"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
+	t.Parallel()
 	file := writeFile(t, "ticketing.toml", "")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--config", file)
-	admin := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(s.log.await("serving console"))
-	config := "[admin]\nlisten = '" + admin + "'\n"
+	s := startServer(t, "--config", file)
+	config := "[admin]\nlisten = '" + s.Admin + "'\n"
 	if r := ticketing(t, nil, "reload", "--config", writeFile(t, "invalid.toml", config+"typo = 1\n")); r.code != exitError || !strings.Contains(r.stderr, "typo") {
 		t.Errorf("invalid configuration: %s", r)
 	}
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "reload succeeds", func() bool { return ticketing(t, nil, "reload", "--config", file).code == exitOK })
-	s.log.await("configuration reloaded")
+	testenv.Await(t, "reload succeeds", func() bool { return ticketing(t, nil, "reload", "--config", file).code == exitOK })
+	s.AwaitLog("configuration reloaded")
 	if r := ticketing(t, nil, "reload", "--config", writeFile(t, "other.toml", config)); r.code != exitError || !strings.Contains(r.stderr, file) {
 		t.Errorf("a file that the server doesn't use: %s", r)
 	}
-	if r := ticketing(t, []string{"TICKETING_ADMIN_LISTEN=" + admin}, "reload"); r.code != exitOK || !strings.Contains(r.stdout, "no configuration file was checked") {
+	if r := ticketing(t, []string{"TICKETING_ADMIN_LISTEN=" + s.Admin}, "reload"); r.code != exitOK || !strings.Contains(r.stdout, "no configuration file was checked") {
 		t.Errorf("without a file: %s", r)
 	}
-	s.cmd.Process.Kill()
-	s.wait()
+	s.Kill()
 	if r := ticketing(t, nil, "reload", "--config", file); r.code != exitError {
 		t.Errorf("without a server: %s", r)
 	}
@@ -39,22 +39,19 @@ func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
 // The leader warns about its own failed reload and those of its followers, until each has reloaded.
 func TestStatusWarnsOfFailedReloads(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "ticketing.toml", "")
-	c := startCluster(t, 3, 0, "--config", file)
+	c := startCluster(t, 3, 0)
 	for _, step := range []struct {
-		config           string
+		typo             any
 		warnings, strict int
-	}{{"typo = 1", 3, exitDegraded}, {"", 0, exitOK}} {
-		if err := os.WriteFile(file, []byte(step.config), 0o600); err != nil {
-			t.Fatal(err)
+	}{{1, 3, exitDegraded}, {nil, 0, exitOK}} {
+		for _, n := range c.Nodes {
+			n.Set("typo", step.typo)
+			n.Signal(syscall.SIGHUP)
 		}
-		for _, n := range c.nodes {
-			n.cmd.Process.Signal(syscall.SIGHUP)
-		}
-		eventually(t, "status has the result of each reload", func() bool {
-			r := c.operate(c.nodes[0], "status")
+		testenv.Await(t, "status has the result of each reload", func() bool {
+			r := c.operate(c.Nodes[0], "status")
 			return r.code == exitOK && strings.Count(r.stdout, "WARNING: the last reload of node") == step.warnings &&
-				c.operate(c.nodes[0], "status", "--strict").code == step.strict
+				c.operate(c.Nodes[0], "status", "--strict").code == step.strict
 		})
 	}
 }

@@ -8,12 +8,13 @@ import (
 
 // On the server's machine, commands need only the server's configuration, and no credential or address.
 func TestCommandsNeedOnlyTheConfiguration(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "credentials")
 	if r := ticketing(t, nil, "admin", "credential", "add", "alice", "--role", "viewer", "--file", file); r.code != exitOK {
 		t.Fatal(r)
 	}
 	s, _ := consoleServer(t, "--admin-credentials-file", file)
-	config := writeFile(t, "ticketing.toml", "[admin]\nlisten = \""+s.adminAddr()+"\"\n")
+	config := writeFile(t, "ticketing.toml", "[admin]\nlisten = \""+s.Admin+"\"\n")
 	token := acquireToken(t, s.env(), "k")
 	for _, c := range []struct {
 		args, want string
@@ -41,6 +42,7 @@ func TestCommandsNeedOnlyTheConfiguration(t *testing.T) {
 
 // A restart keeps the locks on disk, but not those in memory. So a package doesn't restart the latter server.
 func TestOnlyADurableServerRestartsInTurn(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		flags []string
 		want  string
@@ -50,7 +52,7 @@ func TestOnlyADurableServerRestartsInTurn(t *testing.T) {
 		{[]string{"--data-dir", t.TempDir()}, "drained", exitOK},
 	} {
 		s, _ := consoleServer(t, c.flags...)
-		r := ticketing(t, nil, "drain", "--in-turn", "--admin", "http://"+s.adminAddr())
+		r := ticketing(t, nil, "drain", "--in-turn", "--admin", s.AdminURL)
 		if r.code != c.exit || !strings.Contains(r.stdout+r.stderr, c.want) {
 			t.Errorf("%q: %v", c.flags, r)
 		}

@@ -22,9 +22,9 @@ func TestRunStopsProcessesInOtherSessions(t *testing.T) {
 		message string
 	}{
 		"timeout":   {"--timeout=3s", func(*server, *startedRun) {}, runTooLong, "timed out"},
-		"lost lock": {"--lease=4s", func(s *server, _ *startedRun) { s.signal(unix.SIGKILL) }, runLost, "was lost"},
-		"TERM":      {"--try", func(_ *server, r *startedRun) { r.signal(unix.SIGTERM) }, 143, "killed processes"},
-		"kill -9":   {"--try", func(_ *server, r *startedRun) { r.signal(unix.SIGKILL) }, 137, `run was killed while it held "k"`},
+		"lost lock": {"--lease=4s", func(s *server, _ *startedRun) { s.Signal(unix.SIGKILL) }, runLost, "was lost"},
+		"TERM":      {"--try", func(_ *server, r *startedRun) { r.Signal(unix.SIGTERM) }, 143, "killed processes"},
+		"kill -9":   {"--try", func(_ *server, r *startedRun) { r.Signal(unix.SIGKILL) }, 137, `run was killed while it held "k"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -36,10 +36,10 @@ func TestRunStopsProcessesInOtherSessions(t *testing.T) {
 			r := startRun(t, s, append(strings.Fields("k --kill-after 300ms "+c.flag+" -- "+wrapper), script)...)
 			pids := []int{r.announced("daemon"), r.announced("worker")}
 			c.stop(s, r)
-			if code := r.wait(); code != c.exit {
+			if code := r.Wait(); code != c.exit {
 				t.Errorf("exit code %d, want %d", code, c.exit)
 			}
-			r.stderr.await(c.message)
+			r.AwaitLog(c.message)
 			wantGone(t, "after the message", pids...)
 		})
 	}
@@ -77,7 +77,7 @@ func TestRunSupervisesScripts(t *testing.T) {
 		{"same key", `$LOCK -- $LOCK -- echo ran`, `exit=124 err=.*nested lock.*`, nil},
 		{"same key with a cooldown", `$LOCK --try --cooldown 1m -- $LOCK --try --cooldown 1m -- echo ran`, `exit=124 err=.*nested lock.*`, nil},
 		{"same key around another", `$LOCK -- ticketing run $KEY-2 -- env -i ` + asProgram + `=1 bin/$LOCK --addr $TICKETING_ADDR -- /bin/echo ran`, `exit=124 err=.*nested lock.*`, nil},
-		{"same key on another server", `$LOCK -- $LOCK --addr ` + other.addr + ` -- echo ran`, `exit=0 out=ran`, nil},
+		{"same key on another server", `$LOCK -- $LOCK --addr ` + other.Addr + ` -- echo ran`, `exit=0 out=ran`, nil},
 		{"same key in a daemon after the job", `$LOCK -- setsid -f sh -c 'await go; $LOCK -- echo ran'; : >go`, `exit=0 out=ran`, nil},
 
 		{"cooldown as long as the lease", `$LOCK --try --cooldown 15s -- true`, `exit=0`, nil},

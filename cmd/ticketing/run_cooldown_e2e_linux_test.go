@@ -1,11 +1,15 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestCooldownDoesNotDependOnTheLease(t *testing.T) {
@@ -26,9 +30,9 @@ func TestCooldownDoesNotDependOnTheLease(t *testing.T) {
 }
 
 // wantCooling waits until a key cools down. left is how the remaining time begins.
-func wantCooling(t *testing.T, s *server, key, left string) {
+func wantCooling(t *testing.T, s lockService, key, left string) {
 	t.Helper()
-	eventually(t, "the cooldown of "+key, func() bool {
+	testenv.Await(t, "the cooldown of "+key, func() bool {
 		r := runResult(t, s, key, "--try", "--", "true")
 		if r.code != runHeld {
 			t.Fatalf("%s is not held: %v", key, r)
@@ -50,11 +54,33 @@ func TestMinimumOutlastsAFailureAndACrash(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	crashed := startRun(t, s, "crashed", "--minimum", "2h", "--lease", "3s", "--", "sh", "-c", "echo ready; sleep 100")
-	crashed.stdout.await("ready")
-	crashed.signal(unix.SIGKILL)
+	crashed.AwaitStdout("ready")
+	crashed.Signal(unix.SIGKILL)
 	if r := runResult(t, s, "failed", "--minimum", "2h", "--", "false"); r != (result{code: 1}) {
 		t.Error(r)
 	}
 	wantCooling(t, s, "failed", "1h5")
 	wantCooling(t, s, "crashed", "1h5")
+}
+
+// Six machines have the same line in their crontab, and their clocks differ by more than the duration of
+// the job. Only one machine runs the job, and the others print nothing.
+func TestScheduledJobRunsOnOneMachine(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	file := filepath.Join(t.TempDir(), "ran")
+	var machines []*startedRun
+	for range 6 {
+		machines = append(machines, startRun(t, s, "nightly-report", "--try", "--cooldown", "1m", "--", "sh", "-c", `echo ran >> "$0"`, file))
+		time.Sleep(100 * time.Millisecond)
+	}
+	for _, r := range machines {
+		if code := r.Wait(); code != 0 || r.Stdout()+r.Log() != "" {
+			t.Errorf("exit code %d, want 0\n%s%s", code, r.Stdout(), r.Log())
+		}
+	}
+	if data, err := os.ReadFile(file); err != nil || string(data) != "ran\n" {
+		t.Errorf("output of the job: got %q, %v, want one line", data, err)
+	}
+	wantHeld(t, s, "nightly-report")
 }

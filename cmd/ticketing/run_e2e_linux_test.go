@@ -13,46 +13,32 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // runResult runs "ticketing run" and waits for its end.
-func runResult(t *testing.T, s *server, args ...string) result {
+func runResult(t *testing.T, s lockService, args ...string) result {
 	t.Helper()
 	return programResult(t, s.env(), append([]string{"run"}, args...)...)
 }
 
 // startedRun is a "ticketing run" in the background.
 type startedRun struct {
-	t      *testing.T
-	cmd    *exec.Cmd
-	stdout *lines
-	stderr *lines
+	*testcluster.Process
+	t *testing.T
 }
 
-func startRun(t *testing.T, s *server, args ...string) *startedRun {
+func startRun(t *testing.T, s lockService, args ...string) *startedRun {
 	t.Helper()
-	r := &startedRun{t: t, cmd: programCommand(s.env(), append([]string{"run"}, args...)...)}
-	r.stdout, r.stderr = readLines(t, &r.cmd.Stdout), readLines(t, &r.cmd.Stderr)
-	if err := r.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { r.cmd.Process.Kill(); r.cmd.Wait() })
-	return r
+	return &startedRun{testcluster.Run(t, programCommand(s.env(), append([]string{"run"}, args...)...)), t}
 }
-
-func (r *startedRun) signal(sig syscall.Signal) {
-	r.t.Helper()
-	if err := r.cmd.Process.Signal(sig); err != nil {
-		r.t.Fatal(err)
-	}
-}
-
-func (r *startedRun) wait() int { return waitExit(r.t, r.cmd) }
 
 // announced waits until the command prints "NAME=N", and returns the number N.
 func (r *startedRun) announced(name string) int {
 	r.t.Helper()
-	line := r.stdout.await(name + "=")
+	line := r.AwaitStdout(name + "=")
 	pid, err := strconv.Atoi(strings.TrimPrefix(line, name+"="))
 	if err != nil {
 		r.t.Fatal(err)
@@ -63,7 +49,7 @@ func (r *startedRun) announced(name string) int {
 // guard returns the PID of the guard.
 func (r *startedRun) guard() int {
 	r.t.Helper()
-	return childOf(r.t, r.cmd.Process.Pid)
+	return childOf(r.t, r.PID())
 }
 
 // childOf waits until a process has started another program, and returns the child's PID. It ignores
@@ -75,7 +61,7 @@ func childOf(t *testing.T, parent int) (child int) {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 		return string(text)
 	}
-	eventually(t, fmt.Sprintf("a child of process %d", parent), func() bool {
+	testenv.Await(t, fmt.Sprintf("a child of process %d", parent), func() bool {
 		all, _ := filepath.Glob("/proc/[0-9]*")
 		for _, process := range all {
 			pid, _ := strconv.Atoi(filepath.Base(process))
@@ -116,12 +102,12 @@ func wantGone(t *testing.T, when string, pids ...int) {
 	}
 }
 
-func wantFree(t *testing.T, s *server, key string) {
+func wantFree(t *testing.T, s lockService, key string) {
 	t.Helper()
 	acquireToken(t, s.env(), key, "--wait", "0s")
 }
 
-func wantHeld(t *testing.T, s *server, key string) {
+func wantHeld(t *testing.T, s lockService, key string) {
 	t.Helper()
 	if r := ticketing(t, s.env(), "acquire", key, "--wait", "0s"); r.code != exitTimeout {
 		t.Errorf("%s is not held: %v", key, r)
@@ -175,11 +161,9 @@ func TestRunPassesInputOutputAndDescriptorsThrough(t *testing.T) {
 	cmd.Stdin = strings.NewReader("from stdin\n")
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = &stdout, &stderr, []*os.File{w}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	run := testcluster.Run(t, cmd)
 	w.Close()
-	if code := waitExit(t, cmd); code != 0 || stdout.String() != "from stdin\n" || stderr.String() != "to stderr\n" {
+	if code := run.Wait(); code != 0 || stdout.String() != "from stdin\n" || stderr.String() != "to stderr\n" {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout.String(), stderr.String())
 	}
 	three := make([]byte, 100)
@@ -198,10 +182,10 @@ func TestRunForwardsSignals(t *testing.T) {
 	}{{"HUP", unix.SIGHUP}, {"INT", unix.SIGINT}, {"QUIT", unix.SIGQUIT}, {"TERM", unix.SIGTERM}, {"USR1", unix.SIGUSR1}, {"USR2", unix.SIGUSR2}} {
 		t.Run(sig.name, func(t *testing.T) {
 			r := startRun(t, s, "k-"+sig.name, "--", "sh", "-c", `trap 'echo got `+sig.name+`; exit 9' `+sig.name+`; echo ready; while :; do sleep 0.05; done`)
-			r.stdout.await("ready")
-			r.signal(sig.number)
-			r.stdout.await("got " + sig.name)
-			if code := r.wait(); code != 9 {
+			r.AwaitStdout("ready")
+			r.Signal(sig.number)
+			r.AwaitStdout("got " + sig.name)
+			if code := r.Wait(); code != 9 {
 				t.Errorf("exit code %d, want 9", code)
 			}
 			wantFree(t, s, "k-"+sig.name)
@@ -268,16 +252,31 @@ func TestSignalInterruptsAWaitingRun(t *testing.T) {
 	s := startServer(t)
 	token := acquireToken(t, s.env(), "k", "--lease", "250s")
 	r := startRun(t, s, "k", "--", "echo", "ran")
-	time.Sleep(300 * time.Millisecond) // normally, run is in the queue now; the test also passes if it isn't
-	r.signal(unix.SIGTERM)
-	if code := r.wait(); code != 143 {
-		t.Errorf("exit code %d, want 143\n%s", code, r.stderr)
+	s.awaitWaiter()
+	r.Signal(unix.SIGTERM)
+	if code := r.Wait(); code != 143 {
+		t.Errorf("exit code %d, want 143", code)
 	}
-	if r.stdout.String() != "" {
+	if r.Stdout() != "" {
 		t.Error("the command ran")
 	}
 	if r := ticketing(t, s.env(), "release", "k", token); r.code != exitOK {
 		t.Fatalf("got %v", r)
 	}
 	acquireToken(t, s.env(), "k", "--wait", "5s")
+}
+
+// A single server with its locks in memory forgets them when it restarts. run notices this whatever the lease.
+func TestRunReportsALockThatTheServerForgot(t *testing.T) {
+	t.Parallel()
+	s := startServer(t)
+	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo ready; exec sleep 600")
+	r.AwaitStdout("ready")
+	s.Kill()
+	s.start()
+	if code := r.Wait(); code != runLost {
+		t.Errorf("exit code %d, want %d", code, runLost)
+	}
+	r.AwaitLog("the server no longer has it")
+	r.AwaitLog("--data-dir")
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -12,6 +14,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // heartbeat returns a script that writes the time to a file until it is killed.
@@ -44,14 +49,13 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 	r := startRun(t, s, "k", "--lease", lease.String(), "--", "sh", "-c",
 		`trap 'echo got TERM' TERM; (trap '' TERM; `+beat+`) & echo child=$!; while :; do sleep 0.05; done`)
 	child := r.announced("child")
-	s.signal(unix.SIGKILL)
-	s.wait()
+	s.Kill()
 	end := time.Now().Add(lease) // the lease expires earlier, because the last renewal was before now
-	if code := r.wait(); code != runLost {
+	if code := r.Wait(); code != runLost {
 		t.Errorf("exit code %d, want %d", code, runLost)
 	}
-	r.stdout.await("got TERM")
-	r.stderr.await("was lost: no server renewed it")
+	r.AwaitStdout("got TERM")
+	r.AwaitLog("was lost: no server renewed it")
 	wantGone(t, "after the lease", child)
 	if last := lastBeat(t, file); last.After(end) {
 		t.Errorf("the command was running until %s, but the lease expired before %s", last, end)
@@ -70,11 +74,11 @@ func TestRunStopsTheCommandAfterTheTimeout(t *testing.T) {
 			t.Parallel()
 			key := strings.ReplaceAll(name, " ", "-")
 			r := startRun(t, s, key, "--lease", "3s", "--timeout", "1s", "--kill-after", c.killAfter, "--", "sh", "-c", c.script)
-			r.stdout.await("got TERM")
-			if code := r.wait(); code != runTooLong {
+			r.AwaitStdout("got TERM")
+			if code := r.Wait(); code != runTooLong {
 				t.Errorf("exit code %d, want %d", code, runTooLong)
 			}
-			r.stderr.await("command timed out after 1s")
+			r.AwaitLog("command timed out after 1s")
 			wantFree(t, s, key)
 		})
 	}
@@ -91,7 +95,7 @@ func TestRunStopsProcessesInOtherGroups(t *testing.T) {
 		 sh -c 'sh -c "echo c=\$\$; while :; do sleep 0.05; done" &'
 		 sleep 100`)
 	pids := []int{r.announced("a"), r.announced("b"), r.announced("c")}
-	if code := r.wait(); code != runTooLong {
+	if code := r.Wait(); code != runTooLong {
 		t.Errorf("exit code %d, want %d", code, runTooLong)
 	}
 	wantGone(t, "after the timeout", pids...)
@@ -107,12 +111,12 @@ func TestRunKillsRemainingProcesses(t *testing.T) {
 		 timeout 100 sh -c 'echo b=$$; while :; do sleep 0.05; done' &
 		 sleep 0.5; exit 3`)
 	pids := []int{r.announced("a"), r.announced("b")}
-	if code := r.wait(); code != 3 {
+	if code := r.Wait(); code != 3 {
 		t.Errorf("exit code %d, want 3", code)
 	}
 	wantGone(t, "after the command", pids...)
 	for message, pid := range map[string]int{"killed processes": pids[0], "stopped processes": pids[1]} {
-		if line := r.stderr.await(message); !strings.Contains(line, fmt.Sprintf("sh[%d]", pid)) {
+		if line := r.AwaitLog(message); !strings.Contains(line, fmt.Sprintf("sh[%d]", pid)) {
 			t.Errorf("process %d is not named in: %s", pid, line)
 		}
 	}
@@ -125,7 +129,7 @@ func TestRunDoesNotStopDaemons(t *testing.T) {
 	s := startServer(t)
 	r := startRun(t, s, "k", "--", "sh", "-c", `setsid sh -c 'echo daemon=$$; exec sleep 100' & sleep 0.5`)
 	pid := r.announced("daemon")
-	if code := r.wait(); code != 0 {
+	if code := r.Wait(); code != 0 {
 		t.Errorf("exit code %d, want 0", code)
 	}
 	if !isRunning(pid) {
@@ -135,66 +139,17 @@ func TestRunDoesNotStopDaemons(t *testing.T) {
 	wantFree(t, s, "k")
 }
 
-// processTree is a script with a child in its own process group and one in another. Each process prints its
-// PID.
-const processTree = `echo command=$$
-	sh -c 'echo child=$$; while :; do sleep 0.05; done' &
-	timeout 100 sh -c 'echo other=$$; while :; do sleep 0.05; done' &
-	while :; do sleep 0.05; done`
-
-// If run is killed, all processes of the command are killed too. The lock stays held until its lease
-// expires.
-func TestCommandIsKilledWithRun(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := startRun(t, s, "k", "--", "sh", "-c", processTree)
-	pids := []int{r.guard(), r.announced("command"), r.announced("child"), r.announced("other")}
-	r.signal(unix.SIGKILL)
-	r.wait()
-	eventually(t, "the end of the command", func() bool { return !slices.ContainsFunc(pids, isRunning) })
-	wantHeld(t, s, "k")
-}
-
-// If the guard is killed, run kills the command and releases the lock.
-func TestCommandIsKilledWithTheGuard(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := startRun(t, s, "k", "--", "sh", "-c", processTree)
-	pids := []int{r.announced("command"), r.announced("child"), r.announced("other")}
-	unix.Kill(r.guard(), unix.SIGKILL)
-	if code := r.wait(); code != 137 {
-		t.Errorf("exit code %d, want 137", code)
-	}
-	r.stderr.await("the guard process of run was killed")
-	wantGone(t, "after the guard was killed", pids...)
-	wantFree(t, s, "k")
-}
-
 // A stopped guard can't report the end of the command. run continues the guard at each renewal.
 func TestStoppedGuardDoesNotKeepTheLock(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	r := startRun(t, s, "k", "--lease", "6s", "--", "sh", "-c", "echo ready; sleep 1; exit 3")
-	r.stdout.await("ready")
+	r.AwaitStdout("ready")
 	unix.Kill(r.guard(), unix.SIGSTOP)
-	if code := r.wait(); code != 3 {
+	if code := r.Wait(); code != 3 {
 		t.Errorf("exit code %d, want 3", code)
 	}
 	wantFree(t, s, "k")
-}
-
-// If run and the guard are killed at the same time, the parent-death signal still ends the command itself.
-func TestCommandIsKilledWithRunAndGuard(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := startRun(t, s, "k", "--", "sleep", "100")
-	guard := r.guard()
-	command := childOf(t, guard)
-	unix.Kill(guard, unix.SIGSTOP) // so that it can't react to the end of run
-	r.signal(unix.SIGKILL)
-	r.wait()
-	unix.Kill(guard, unix.SIGKILL)
-	eventually(t, "the end of the command", func() bool { return !isRunning(command) })
 }
 
 // A stopped run can neither renew its lock nor end its command. The guard then ends the command before
@@ -208,15 +163,15 @@ func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 	pids := []int{r.announced("command"), r.announced("child"), r.announced("other")}
 	time.Sleep(lease + lease/2)
 	wantHeld(t, s, "k")
-	r.signal(unix.SIGSTOP)
+	r.Signal(unix.SIGSTOP)
 	acquireToken(t, s.env(), "k", "--wait", "60s")
 	next := time.Now()
-	eventually(t, "the end of the command", func() bool { return !slices.ContainsFunc(pids, isRunning) })
+	testenv.Await(t, "the end of the command", func() bool { return !slices.ContainsFunc(pids, isRunning) })
 	if last := lastBeat(t, file); last.After(next) {
 		t.Errorf("the command was running until %s, but another client had the lock at %s", last, next)
 	}
-	r.signal(unix.SIGCONT)
-	if code := r.wait(); code != runLost {
+	r.Signal(unix.SIGCONT)
+	if code := r.Wait(); code != runLost {
 		t.Errorf("exit code %d, want %d", code, runLost)
 	}
 }
@@ -235,26 +190,23 @@ func TestRunKeepsTheLockWhileAProcessCantBeKilled(t *testing.T) {
 			t.Parallel()
 			const nobody = 65534
 			key := fmt.Sprintf("k-%t", interrupt)
-			r := &startedRun{t: t, cmd: exec.Command(copyOfThis(t, 0o755), "run", key, "--lease", "3s", "--timeout", "2s", "--kill-after", "0s", "--", setuidRoot)}
-			r.cmd.Env = append(os.Environ(), s.env(asProgram+"=1", asRoot+"=1")...)
-			r.cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-			r.stdout, r.stderr = readLines(t, &r.cmd.Stdout), readLines(t, &r.cmd.Stderr)
-			if err := r.cmd.Start(); err != nil {
-				t.Fatal(err)
-			}
+			cmd := exec.Command(copyOfThis(t, 0o755), "run", key, "--lease", "3s", "--timeout", "2s", "--kill-after", "0s", "--", setuidRoot)
+			cmd.Env = append(os.Environ(), s.env(asProgram+"=1", asRoot+"=1")...)
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+			r := &startedRun{testcluster.Run(t, cmd), t}
 			pid := r.announced("root")
 			t.Cleanup(func() { unix.Kill(pid, unix.SIGKILL) })
-			r.stderr.await(fmt.Sprintf("cannot kill processes of the command: [%d]", pid))
+			r.AwaitLog(fmt.Sprintf("cannot kill processes of the command: [%d]", pid))
 			time.Sleep(4 * time.Second) // longer than the lease
 			wantHeld(t, s, key)
 			want := runTooLong
 			if interrupt {
 				want = runLost
-				r.signal(unix.SIGTERM)
+				r.Signal(unix.SIGTERM)
 			} else {
 				unix.Kill(pid, unix.SIGKILL)
 			}
-			if code := r.wait(); code != want {
+			if code := r.Wait(); code != want {
 				t.Errorf("exit code %d, want %d", code, want)
 			}
 			acquireToken(t, s.env(), key, "--wait", "60s")
@@ -298,6 +250,6 @@ func init() {
 		os.Exit(1)
 	}
 	fmt.Printf("root=%d\n", os.Getpid())
-	time.Sleep(timeout)
+	time.Sleep(testenv.Patience)
 	os.Exit(0)
 }

@@ -1,18 +1,17 @@
+//go:build e2e
+
 package main
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The commands in these tests try to continue after the lock is lost.
@@ -110,11 +109,10 @@ func TestRunStopsAJobThatKeepsForking(t *testing.T) {
 			t.Parallel()
 			key, file := "killed-"+group, filepath.Join(t.TempDir(), "chain")
 			r := startRun(t, s, key, "--", thisTest, asChain, file, "stay", group)
-			eventually(t, "the chain", func() bool { data, _ := os.ReadFile(file); return len(data) > 0 })
+			testenv.Await(t, "the chain", func() bool { data, _ := os.ReadFile(file); return len(data) > 0 })
 			guard := r.guard()
-			r.signal(unix.SIGKILL)
-			r.wait()
-			eventually(t, "the end of the guard", func() bool { return !isRunning(guard) })
+			r.Kill()
+			testenv.Await(t, "the end of the guard", func() bool { return !isRunning(guard) })
 			wantNoWrites(t, file)
 		})
 	}
@@ -133,88 +131,6 @@ func TestRunStopsAJobThatKeepsCreatingGroups(t *testing.T) {
 	wantFree(t, s, "k")
 }
 
-// If run is killed by a pattern of its command line, the guard must survive to end the command. So its own
-// command line must not match the pattern.
-func TestGuardHasADifferentCommandLine(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := startRun(t, s, "order-42", "--", "sleep", "100")
-	file := fmt.Sprintf("/proc/%d/cmdline", r.guard())
-	var line []byte
-	eventually(t, "the guard's command line", func() bool { // before its exec, it has that of run
-		line, _ = os.ReadFile(file)
-		return strings.Contains(string(line), job.GuardTitle)
-	})
-	for _, part := range []string{"ticketing", "run", "order-42", "sleep"} {
-		if strings.Contains(string(line), part) {
-			t.Errorf("the guard's command line %q contains %q", line, part)
-		}
-	}
-}
-
-// guardOrder is the order that run sends to its guard.
-type guardOrder struct {
-	KillAt time.Duration // by bootTime
-	Argv   [][]byte
-}
-
-// bootTime is the time since the machine started.
-func bootTime() time.Duration {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		panic(err)
-	}
-	return time.Duration(ts.Nano())
-}
-
-// The guard doesn't start the command if its lock may already be lost.
-func TestGuardDoesNotStartTheCommandTooLate(t *testing.T) {
-	t.Parallel()
-	for name, killAt := range map[string]time.Duration{"long ago": 0, "just now": bootTime()} {
-		order, err := json.Marshal(guardOrder{KillAt: killAt, Argv: [][]byte{[]byte("echo"), []byte("ran")}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if code, out := guardAlone(t, order); code != runLost || out != "" {
-			t.Errorf("%s: exit code %d, %q", name, code, out)
-		}
-	}
-	order, err := json.Marshal(guardOrder{Argv: [][]byte{[]byte("echo"), []byte("ran")}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	// If the guard starts slowly, the last renewal counts.
-	renewed := fmt.Appendf(order, "\n%d\n%d\n", 5, bootTime()+time.Minute)
-	if code, out := guardAlone(t, renewed); code != 0 || !strings.Contains(out, "ran") {
-		t.Errorf("renewed: exit code %d, %q", code, out)
-	}
-	if code, out := guardAlone(t, []byte("0\n")); code != runNotStarted || strings.Contains(out, "ran") {
-		t.Errorf("no order: exit code %d, %q", code, out)
-	}
-}
-
-// guardAlone starts a guard without run and sends it an order.
-func guardAlone(t *testing.T, order []byte) (int, string) {
-	t.Helper()
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	defer w.Close()
-	if _, err := w.Write(append(order, '\n')); err != nil {
-		t.Fatal(err)
-	}
-	cmd := programCommand(nil, job.GuardCommand, "3")
-	cmd.ExtraFiles = []*os.File{r}
-	var out strings.Builder
-	cmd.Stdout = &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	return waitExit(t, cmd), out.String()
-}
-
 // Without free file descriptors, run and the guard can't read /proc. They still end the command.
 func TestRunStopsTheCommandWithoutFileDescriptors(t *testing.T) {
 	t.Parallel()
@@ -223,16 +139,15 @@ func TestRunStopsTheCommandWithoutFileDescriptors(t *testing.T) {
 	const lease = 4 * time.Second
 	r := startRun(t, s, "k", "--lease", lease.String(), "--", "sh", "-c", `trap '' TERM; echo command=$$; `+beat)
 	command := r.announced("command")
-	for _, pid := range []int{r.cmd.Process.Pid, r.guard()} {
+	for _, pid := range []int{r.PID(), r.guard()} {
 		if err := unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s.signal(unix.SIGKILL)
-	s.wait()
+	s.Kill()
 	end := time.Now().Add(lease) // the lease expires earlier, because the last renewal was before now
-	if code := r.wait(); code != runLost {
-		t.Errorf("exit code %d, want %d\n%s", code, runLost, r.stderr)
+	if code := r.Wait(); code != runLost {
+		t.Errorf("exit code %d, want %d", code, runLost)
 	}
 	wantGone(t, "after the lease", command)
 	if last := lastBeat(t, file); last.After(end) {
@@ -250,16 +165,4 @@ func TestForkingDaemonDoesNotKeepTheLock(t *testing.T) {
 		t.Errorf("got %v", r)
 	}
 	wantFree(t, s, "k")
-}
-
-// The command leads its own process group, so that run and the guard can signal the whole group. It doesn't
-// inherit the socket between them.
-func TestCommandLeadsItsProcessGroup(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := runResult(t, s, "k", "--", "sh", "-c", `echo $$; cut -d' ' -f5 /proc/$$/stat; ls -l /proc/$$/fd`)
-	fields := strings.Fields(r.stdout)
-	if len(fields) < 3 || fields[0] != fields[1] || strings.Contains(r.stdout, "socket:") {
-		t.Errorf("got %v", r)
-	}
 }

@@ -10,7 +10,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,21 +19,23 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // startGatedRun starts a job that runs until finish is called, which checks that it succeeded.
-func startGatedRun(t *testing.T, s *server, args ...string) (finish func()) {
+func startGatedRun(t *testing.T, s lockService, args ...string) (finish func()) {
 	t.Helper()
 	gate := filepath.Join(t.TempDir(), "gate")
 	r := startRun(t, s, append(args, "--try", "--", "sh", "-c", `echo ready; until [ -e "$0" ]; do sleep 0.1; done`, gate)...)
-	r.stdout.await("ready")
+	r.AwaitStdout("ready")
 	return func() {
 		t.Helper()
 		if err := os.WriteFile(gate, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code := r.wait(); code != 0 || r.stderr.String() != "" {
-			t.Errorf("the holder ended with %d\n%s", code, r.stderr)
+		if code := r.Wait(); code != 0 || r.Log() != "" {
+			t.Errorf("the holder ended with %d", code)
 		}
 	}
 }
@@ -42,25 +43,26 @@ func startGatedRun(t *testing.T, s *server, args ...string) (finish func()) {
 func TestJobsRunBehindOneLoadBalancer(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, 0)
-	var members []string
-	var backends []*server
-	for _, n := range c.nodes {
-		members = append(members, n.id+"="+n.raft+"="+freePorts(t, 1)[0]) // nothing listens there
-		backends = append(backends, &server{addr: n.client})
-	}
-	for _, n := range c.nodes {
-		n.flags[slices.Index(n.flags, "--cluster-members")+1] = strings.Join(members, ",")
-		c.start(n)
+	var backends []string
+	announced := map[string]*testcluster.Node{}
+	c.announce(func(n *testcluster.Node) (raft, client string) {
+		client = testenv.FreeAddr(t) // nothing listens there
+		announced[client] = n
+		return n.Raft, client
+	})
+	for _, n := range c.Nodes {
+		backends = append(backends, n.Addr)
+		n.Start()
 	}
 	addr, _ := outageProxy(t, backends...)
-	balancer := &server{t: t, addr: addr}
+	balancer := address(addr)
 	finish := startGatedRun(t, balancer, "long", "--lease", "60s")
-	c.awaitReady(c.nodes[0])
-	leader, err := leaderFrom(c.nodes[0].client)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.kill(c.nodes[slices.IndexFunc(members, func(m string) bool { return strings.HasSuffix(m, leader) })])
+	var leader *testcluster.Node
+	testenv.Await(t, "a leader", func() bool {
+		leader = announced[c.Nodes[0].LeaderAddr()]
+		return leader != nil
+	})
+	leader.Kill()
 	for range 3 {
 		if r := runResult(t, balancer, "k", "--try", "--", "echo", "ran"); r != (result{stdout: "ran\n"}) {
 			t.Error(r)
@@ -72,24 +74,23 @@ func TestJobsRunBehindOneLoadBalancer(t *testing.T) {
 func TestJobsKeepTheirOrderThroughALeaderKill(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
-	s := &server{t: t, addr: strings.Join(c.addrs(), ",")}
-	finish := startGatedRun(t, s, "k", "--lease", "60s")
+	finish := startGatedRun(t, c, "k", "--lease", "60s")
 	awaitWaiters := func(n int) {
-		eventually(t, fmt.Sprint(n, " waiters"), func() bool {
-			return strings.Count(c.operate(c.leader(), "locks", "show", "k").stdout, "printenv") == n
+		testenv.Await(t, fmt.Sprint(n, " waiters"), func() bool {
+			return strings.Count(c.operate(c.serving(), "locks", "show", "k").stdout, "printenv") == n
 		})
 	}
 	var jobs []*startedRun
 	for range 6 {
-		jobs = append(jobs, startRun(t, s, "k", "--", "printenv", "TICKETING_FENCE"))
+		jobs = append(jobs, startRun(t, c, "k", "--", "printenv", "TICKETING_FENCE"))
 		awaitWaiters(len(jobs))
 	}
-	c.kill(c.leader())
+	c.serving().Kill()
 	awaitWaiters(len(jobs))
 	finish()
 	var tokens []string
 	for _, job := range jobs {
-		tokens = append(tokens, job.stdout.await(""))
+		tokens = append(tokens, job.AwaitStdout(""))
 	}
 	if !slices.IsSorted(tokens) {
 		t.Errorf("tokens in the order of arrival: %v", tokens)
@@ -99,13 +100,13 @@ func TestJobsKeepTheirOrderThroughALeaderKill(t *testing.T) {
 func TestWaitersDoNotLockOutAHolder(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, "--max-connections", "32")
-	addr, outage := outageProxy(t, s)
+	addr, outage := outageProxy(t, s.Addr)
 	acquireToken(t, s.env(), "busy", "--lease", "250s")
 	finish := startGatedRun(t, s, "other", "--addr", addr, "--lease", "8s")
 	var waiters sync.WaitGroup
 	t.Cleanup(waiters.Wait)
 	for range 100 {
-		broker, err := client.Connect(s.addr)
+		broker, err := client.Connect(s.Addr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +124,7 @@ func TestWaitersDoNotLockOutAHolder(t *testing.T) {
 func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 	t.Parallel()
 	const traceparent = "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01"
-	out, err := net.Dial("tcp", startServer(t).addr)
+	out, err := net.Dial("tcp", startServer(t).Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,13 +161,10 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 }
 
 func startReleasedServer(t *testing.T) *server {
-	s := &server{t: t, addr: freePorts(t, 1)[0]}
-	old := exec.CommandContext(t.Context(), released.Program(t, released.Second), "serve", "--listen", s.addr, "--admin-listen", "127.0.0.1:0")
-	if err := old.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { old.Wait() })
-	return s
+	n := testcluster.NewServer(t, released.Program(t, released.Second))
+	n.Start()
+	n.AwaitReady()
+	return &server{n, t}
 }
 
 // Without a watch, only a renewal or the release shows that the lock is gone.

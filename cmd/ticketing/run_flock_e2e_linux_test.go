@@ -16,6 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // These tests run the same shell line under flock(1) and under run. $LOCK is either of the two.
@@ -70,7 +72,7 @@ const (
 
 // observe runs a line in bash, and calls act with its PID when the file "up" exists. When all processes
 // have closed their output, it returns the exit code, the output and the files that are not empty.
-func observe(t *testing.T, s *server, lock, line string, act func(*testing.T, int)) string {
+func observe(t *testing.T, s lockService, lock, line string, act func(*testing.T, int)) string {
 	t.Helper()
 	if strings.Contains(line, asNobody) {
 		skipUnless(t, `[ $(id -u) = 0 ] && `+asNobody+" true")
@@ -85,15 +87,12 @@ func observe(t *testing.T, s *server, lock, line string, act func(*testing.T, in
 	key := filepath.Base(dir)
 	cmd.Env = append(os.Environ(), s.env(asProgram+"=1", "LC_ALL=C", "KEY="+key, "LOCK="+strings.ReplaceAll(lock, "KEY", key), "PATH="+dir+"/bin:"+os.Getenv("PATH"))...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cmd.Process.Kill() })
+	shell := testcluster.Run(t, cmd)
 	if act != nil {
-		eventually(t, "the job", func() bool { _, err := os.Stat(dir + "/up"); return err == nil })
-		act(t, cmd.Process.Pid)
+		testenv.Await(t, "the job", func() bool { _, err := os.Stat(dir + "/up"); return err == nil })
+		act(t, shell.PID())
 	}
-	seen := fmt.Sprintf("exit=%d", waitExit(t, cmd))
+	seen := fmt.Sprintf("exit=%d", shell.Wait())
 	add := func(name, text string) {
 		if text != "" {
 			seen += " " + name + "=" + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "|")

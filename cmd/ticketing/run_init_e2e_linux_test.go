@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // A health check enters the container from outside. The orphans that it leaves don't descend from the guard.
@@ -18,14 +20,10 @@ func TestProcessOneReapsEveryOrphan(t *testing.T) {
 	s := startServer(t)
 	token := acquireToken(t, s.env(), "k", "--lease", "250s")
 	words := append(strings.Fields(inContainer), "--kill-child", thisTest, "run", "k", "--", "sh", "-c", "echo ready; sleep 100")
-	container := exec.Command(words[0], words[1:]...)
-	container.Env = append(os.Environ(), s.env(asProgram+"=1")...)
-	output := readLines(t, &container.Stdout)
-	if err := container.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { container.Process.Kill(); container.Wait() })
-	first := strconv.Itoa(childOf(t, container.Process.Pid))
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Env = append(os.Environ(), s.env(asProgram+"=1")...)
+	container := testcluster.Run(t, cmd)
+	first := strconv.Itoa(childOf(t, container.PID()))
 
 	inside := func(script string) (string, error) {
 		out, err := exec.Command("nsenter", "--target", first, "--user", "--preserve-credentials", "--pid", "--mount", "sh", "-c", script).Output()
@@ -36,14 +34,13 @@ func TestProcessOneReapsEveryOrphan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the end of the zombie "+when, func() bool {
-			time.Sleep(50 * time.Millisecond)
+		testenv.Await(t, "the end of the zombie "+when, func() bool {
 			state, _ := inside("test -e /proc/" + orphan + " || echo gone")
 			return state == "gone"
 		})
 	}
 	leaveOrphan("while run waits")
 	ticketing(t, s.env(), "release", "k", token)
-	output.await("ready")
+	container.AwaitStdout("ready")
 	leaveOrphan("while the command runs")
 }

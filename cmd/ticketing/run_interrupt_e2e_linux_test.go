@@ -10,13 +10,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // stopsCleanly is a job that exits with 0 after a signal, although its work is incomplete.
 const stopsCleanly = `trap 'kill $! 2>/dev/null; exit 0' TERM INT QUIT HUP; sh -c 'echo pid=$PPID; exec sleep 100' & wait`
-
-// asServer returns the first node, for the helpers that start a run.
-func (c *testCluster) asServer() *server { return &server{t: c.t, addr: c.addrs()[0]} }
 
 // wantOutcomes checks how the runs of a job ended. Each has its outcome and its code.
 func (c *testCluster) wantOutcomes(key string, want ...string) {
@@ -34,8 +33,8 @@ func (c *testCluster) wantOutcomes(key string, want ...string) {
 
 func (c *testCluster) awaitWaiter(key string, r *startedRun) {
 	c.t.Helper()
-	eventually(c.t, "the waiter", func() bool {
-		return strings.Contains(c.operate(c.leader(), "locks", "show", key).stdout, fmt.Sprintf("[%d]", r.cmd.Process.Pid))
+	testenv.Await(c.t, "the waiter", func() bool {
+		return strings.Contains(c.operate(c.serving(), "locks", "show", key).stdout, fmt.Sprintf("[%d]", r.PID()))
 	})
 }
 
@@ -49,15 +48,15 @@ func TestAnotherMachineTakesOverFromADrainedOne(t *testing.T) {
 	} {
 		key := fmt.Sprint("k", int(sig))
 		line := strings.Fields(key + " " + flags + " -- sh -c")
-		drained := startRun(t, c.asServer(), append(line, stopsCleanly)...)
+		drained := startRun(t, c, append(line, stopsCleanly)...)
 		drained.announced("pid")
-		standby := startRun(t, c.asServer(), append(line, "echo finished")...)
+		standby := startRun(t, c, append(line, "echo finished")...)
 		c.awaitWaiter(key, standby)
 
-		drained.signal(sig)
-		drained.stderr.await("was interrupted")
-		standby.stdout.await("finished")
-		if first, second := drained.wait(), standby.wait(); first != 0 || second != 0 {
+		drained.Signal(sig)
+		drained.AwaitLog("was interrupted")
+		standby.AwaitStdout("finished")
+		if first, second := drained.Wait(), standby.Wait(); first != 0 || second != 0 {
 			t.Errorf("%s: exit codes %d and %d", sig, first, second)
 		}
 		c.wantOutcomes(key, fmt.Sprint("interrupted ", int(sig)), "succeeded 0")
@@ -70,12 +69,12 @@ func TestASignalToAllProcessesInterruptsTheRun(t *testing.T) {
 	c := startCluster(t, 1, 0)
 	const runs = 5
 	for range runs {
-		r := startRun(t, c.asServer(), "k", "--schedule", "@yearly", "--", "sh", "-c", stopsCleanly)
+		r := startRun(t, c, "k", "--schedule", "@yearly", "--", "sh", "-c", stopsCleanly)
 		command := r.announced("pid")
-		r.signal(syscall.SIGTERM)
+		r.Signal(syscall.SIGTERM)
 		syscall.Kill(command, syscall.SIGTERM)
-		r.stderr.await("was interrupted")
-		r.wait()
+		r.AwaitLog("was interrupted")
+		r.Wait()
 	}
 	c.wantOutcomes("k", slices.Repeat([]string{"interrupted 15"}, runs)...)
 }
@@ -89,11 +88,11 @@ func TestASignalThatDoesNotStopTheWorkLeavesASuccess(t *testing.T) {
 			continue
 		}
 		key := fmt.Sprint("k", int(sig))
-		r := startRun(t, c.asServer(), append(strings.Fields(key+onTime+flags+" -- sh -c"), stopsCleanly)...)
+		r := startRun(t, c, append(strings.Fields(key+onTime+flags+" -- sh -c"), stopsCleanly)...)
 		r.announced("pid")
-		r.signal(sig)
-		if code := r.wait(); code != 0 || r.stderr.String() != "" {
-			t.Errorf("%s: exit code %d, %s", sig, code, r.stderr)
+		r.Signal(sig)
+		if code := r.Wait(); code != 0 || r.Log() != "" {
+			t.Errorf("%s: exit code %d, %s", sig, code, r.Log())
 		}
 		c.wantOutcomes(key, "succeeded 0")
 	}
@@ -105,12 +104,12 @@ func TestCtrlCInterruptsAJobThatHandlesIt(t *testing.T) {
 	c := startCluster(t, 1, 0)
 	const awaitWitness = `until grep -qs "(exe) . $(cut -d' ' -f4 /proc/$PPID/stat) $$ " /proc/[0-9]*/stat; do sleep 0.05; done; `
 	const line = `ticketing run k --schedule @yearly -- sh -c "$0"; echo "exit $?."`
-	screen := onTerminal(t, c.asServer(), "sh", "-c", line, awaitWitness+stopsCleanly)
+	screen := onTerminal(t, c, "sh", "-c", line, awaitWitness+stopsCleanly)
 	screen.await("pid=")
 	screen.keys.WriteString("\x03")
 	screen.await("was interrupted by signal 2")
 	screen.await("exit 0.")
 
-	onTerminal(t, c.asServer(), "sh", "-c", line, awaitWitness+"true").await("exit 0.")
+	onTerminal(t, c, "sh", "-c", line, awaitWitness+"true").await("exit 0.")
 	c.wantOutcomes("k", "interrupted 2", "succeeded 0")
 }

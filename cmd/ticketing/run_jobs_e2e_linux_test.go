@@ -14,13 +14,15 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // recordedRuns returns the runs that "ticketing jobs" shows.
 func (c *testCluster) recordedRuns(key string) []jobs.Run {
 	var job jobs.Job
-	eventually(c.t, "the record of "+key, func() bool {
-		return json.Unmarshal([]byte(c.operate(c.leader(), "jobs", key, "--json").stdout), &job) == nil
+	testenv.Await(c.t, "the record of "+key, func() bool {
+		return json.Unmarshal([]byte(c.operate(c.serving(), "jobs", key, "--json").stdout), &job) == nil
 	})
 	return job.Runs
 }
@@ -70,7 +72,7 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 	}
 
 	c.acquire("taken", 250*time.Second)
-	r := programResult(t, append(c.env(), "TZ=UTC"), "run", "taken", "--once-per", "2s", "--cooldown", "1m", "--", "true")
+	r := programResult(t, c.env("TZ=UTC"), "run", "taken", "--once-per", "2s", "--cooldown", "1m", "--", "true")
 	if r.code != runHeld && r.code != runUnavailable || !strings.Contains(r.stderr, "the period ended") {
 		t.Errorf("a waiter at the end of its period: %v", r)
 	}
@@ -85,18 +87,18 @@ func TestCommandsNameADenial(t *testing.T) {
 	long := startRun(t, s, "long", "--token-file", tokenFile, "--lease", "8s", "--", "sh", "-c", "echo ready; sleep 100")
 	short := startRun(t, s, "short", "--token-file", tokenFile, "--lease", "250s", "--overdue", "1h", "--",
 		"sh", "-c", `echo ready; while [ -e "$0" ]; do sleep 0.1; done`, dir)
-	long.stdout.await("ready")
-	short.stdout.await("ready")
+	long.AwaitStdout("ready")
+	short.AwaitStdout("ready")
 	if err := os.WriteFile(config, []byte("[[namespace]]\nprefix = ''\nobservers = ['web']\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.signal(syscall.SIGHUP)
-	long.stderr.await("was lost: renew")
+	s.Signal(syscall.SIGHUP)
+	long.AwaitLog("was lost: renew")
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
-	short.stderr.await("may run again")
-	if lost, unrecorded := long.wait(), short.wait(); lost != runLost || unrecorded != 0 {
+	short.AwaitLog("may run again")
+	if lost, unrecorded := long.Wait(), short.Wait(); lost != runLost || unrecorded != 0 {
 		t.Errorf("exit codes %d and %d", lost, unrecorded)
 	}
 	for line, code := range map[string]int{
@@ -112,7 +114,7 @@ func TestRunSharesALock(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	for _, flag := range []string{"--shared", "--slots=2"} {
-		startRun(t, s, "k", flag, "--note="+flag, "--", "sh", "-c", "echo ready; sleep 100").stdout.await("ready")
+		startRun(t, s, "k", flag, "--note="+flag, "--", "sh", "-c", "echo ready; sleep 100").AwaitStdout("ready")
 	}
 	if r := runResult(t, s, "k", "--shared", "--try", "--", "true"); r.code != runHeld {
 		t.Errorf("a third holder: %v", r)
@@ -126,11 +128,11 @@ func TestRunSharesALock(t *testing.T) {
 func TestNestedRunsShowTheirDeadlock(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
-	s, dir := &server{t: t, addr: c.addrs()[0]}, t.TempDir()
+	dir := t.TempDir()
 	const script = `touch "$1/$TICKETING_KEY"; until [ -e "$1/$2" ]; do sleep 0.1; done; "$0" run "$2" -- true`
-	startRun(t, s, "a", "--", "sh", "-c", `[ "$TICKETING_HOLDING" = "$TICKETING_FENCE" ] || exit; `+script, thisTest, dir, "b")
-	startRun(t, s, "b", "--", "sh", "-c", "unset TICKETING_HOLDING; "+script, thisTest, dir, "a")
-	eventually(t, "the deadlock", func() bool { return strings.Contains(c.operate(c.leader(), "status").stdout, "DEADLOCK") })
+	startRun(t, c, "a", "--", "sh", "-c", `[ "$TICKETING_HOLDING" = "$TICKETING_FENCE" ] || exit; `+script, thisTest, dir, "b")
+	startRun(t, c, "b", "--", "sh", "-c", "unset TICKETING_HOLDING; "+script, thisTest, dir, "a")
+	testenv.Await(t, "the deadlock", func() bool { return strings.Contains(c.operate(c.serving(), "status").stdout, "DEADLOCK") })
 }
 
 // Six machines start a job in each of 30 periods. A machine's skew shifts the moment at which its scheduler
@@ -140,12 +142,12 @@ func TestEachPeriodHasOneSuccessOrAReason(t *testing.T) {
 	const periods, length = 30, 2 * time.Second
 	skews := [...]time.Duration{-900 * time.Millisecond, -20 * time.Millisecond, 0, 20 * time.Millisecond, 700 * time.Millisecond, 2500 * time.Millisecond}
 	c := startCluster(t, 3, 0)
-	env := append(c.env(), "TZ=UTC")
+	env := c.env("TZ=UTC")
 	fire := func(at time.Time, script string) result {
 		return programResult(t, env, "run", "job", "--once-per", length.String(), "--scheduled-at", at.Format(time.RFC3339), "--", "sh", "-c", script)
 	}
 	// The record explains only the periods between its runs.
-	bracket := func() { eventually(t, "a success", func() bool { return fire(time.Now(), "true").code == 0 }) }
+	bracket := func() { testenv.Await(t, "a success", func() bool { return fire(time.Now(), "true").code == 0 }) }
 	bracket()
 	first := time.Now().Truncate(length).Add(2 * length)
 	startOf := func(p int) time.Time { return first.Add(time.Duration(p) * length) }
@@ -154,7 +156,7 @@ func TestEachPeriodHasOneSuccessOrAReason(t *testing.T) {
 	var record []jobs.Run // it keeps only recent runs, so the test collects them
 	var machines sync.WaitGroup
 	defer machines.Wait()
-	var killed *clusterNode
+	var killed *testcluster.Node
 	for p := range periods {
 		time.Sleep(time.Until(startOf(p - 1)))
 		record = append(record, c.recordedRuns("job")...)
@@ -173,11 +175,11 @@ func TestEachPeriodHasOneSuccessOrAReason(t *testing.T) {
 		}
 		switch p % 10 {
 		case 4: // while the first machine works
-			killed = c.leader()
+			killed = c.serving()
 			time.Sleep(time.Until(startOf(p).Add(skews[0] + 150*time.Millisecond)))
-			c.kill(killed)
+			killed.Kill()
 		case 6:
-			c.start(killed)
+			killed.Start()
 		}
 	}
 	machines.Wait()
@@ -239,7 +241,7 @@ func TestJobsResetNamesACooldownThatContinues(t *testing.T) {
 		if r := programResult(t, c.env(), "run", key, "--try", "--"+key, "1h", "--", "true"); r.code != exitOK {
 			t.Fatal(r)
 		}
-		if r := c.operate(c.leader(), "jobs", "reset", key); r.code != exitOK || strings.Contains(r.stdout, "end-cooldown") != cooling {
+		if r := c.operate(c.serving(), "jobs", "reset", key); r.code != exitOK || strings.Contains(r.stdout, "end-cooldown") != cooling {
 			t.Errorf("%s: %v", key, r)
 		}
 	}

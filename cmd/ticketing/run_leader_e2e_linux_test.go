@@ -11,21 +11,20 @@ import (
 func TestJobsSurviveAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0, defaultTimers...)
-	s := &server{t: t, addr: c.env()[0][len("TICKETING_ADDR="):]}
-	first := startRun(t, s, "k", "--lease", "15s", "--", "sh", "-c", "echo ready; sleep 20; exit 4")
-	first.stdout.await("ready")
-	second := startRun(t, s, "k", "--", "echo", "ran")
-	time.Sleep(time.Second)
-	leader := c.leader()
-	c.kill(leader)
+	first := startRun(t, c, "k", "--lease", "15s", "--", "sh", "-c", "echo ready; sleep 20; exit 4")
+	first.AwaitStdout("ready")
+	second := startRun(t, c, "k", "--", "echo", "ran")
+	c.awaitWaiter("k", second)
+	leader := c.serving()
+	leader.Kill()
 	time.Sleep(5 * time.Second)
-	c.start(leader)
-	c.awaitReady(leader)
-	c.mustOperate(leader, "members", "transfer-leader", leader.id)
-	if code := first.wait(); code != 4 {
-		t.Errorf("exit code %d, want 4\n%s", code, first.stderr)
+	leader.Start()
+	leader.AwaitReady()
+	c.mustOperate(leader, "members", "transfer-leader", leader.ID)
+	if code := first.Wait(); code != 4 {
+		t.Errorf("exit code %d, want 4", code)
 	}
-	if code := second.wait(); code != 0 || second.stdout.String() != "ran" {
-		t.Errorf("exit code %d, %q\n%s", code, second.stdout, second.stderr)
+	if code := second.Wait(); code != 0 || second.Stdout() != "ran\n" {
+		t.Errorf("exit code %d, %q", code, second.Stdout())
 	}
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -19,17 +21,16 @@ func TestWaitingRunTakesOverAfterAKill(t *testing.T) {
 	first := startRun(t, s, "k", "--lease", "3s", "--", "sh", "-c", `echo fence=$TICKETING_FENCE; `+beat)
 	one := first.announced("fence")
 	second := startRun(t, s, "k", "--", "sh", "-c", `echo fence=$TICKETING_FENCE; date +%s.%N; exec sleep 100`)
-	time.Sleep(200 * time.Millisecond)
-	first.signal(unix.SIGKILL)
-	first.wait()
+	s.awaitWaiter()
+	first.Kill()
 	if two := second.announced("fence"); two <= one {
 		t.Errorf("got token %d after %d", two, one)
 	}
-	if started := startOf(t, second.stdout.await(".")); lastBeat(t, file).After(started) {
+	if started := startOf(t, second.AwaitStdout(".")); lastBeat(t, file).After(started) {
 		t.Errorf("the second command started at %s, but the first one was running until %s", started, lastBeat(t, file))
 	}
-	second.signal(unix.SIGTERM)
-	if code := second.wait(); code != 143 {
+	second.Signal(unix.SIGTERM)
+	if code := second.Wait(); code != 143 {
 		t.Errorf("exit code %d, want 143", code)
 	}
 }
@@ -43,38 +44,21 @@ func startOf(t *testing.T, unixTime string) time.Time {
 	return time.Unix(sec, nsec)
 }
 
-// A single server with its locks in memory forgets them when it restarts. run notices this whatever the lease.
-func TestRunReportsALockThatTheServerForgot(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo ready; exec sleep 600")
-	r.stdout.await("ready")
-	s.signal(unix.SIGKILL)
-	s.wait()
-	startServer(t, "--listen", s.addr)
-	if code := r.wait(); code != runLost {
-		t.Errorf("exit code %d, want %d\n%s", code, runLost, r.stderr)
-	}
-	r.stderr.await("the server no longer has it")
-	r.stderr.await("--data-dir")
-}
-
 // If the release fails, run prints a warning, but returns the exit code of the command.
 func TestRunWarnsWhenTheReleaseFails(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	r := startRun(t, s, "k", "--lease", "60s", "--", "sh", "-c", `echo ready; while [ ! -e `+gate+` ]; do sleep 0.05; done; exit 5`)
-	r.stdout.await("ready")
-	s.signal(unix.SIGKILL)
-	s.wait()
+	r.AwaitStdout("ready")
+	s.Kill()
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code := r.wait(); code != 5 {
+	if code := r.Wait(); code != 5 {
 		t.Errorf("exit code %d, want 5", code)
 	}
-	r.stderr.await("may still be held")
+	r.AwaitLog("may still be held")
 }
 
 // Runs can be nested. The timeout of the outer run also ends the inner one.
@@ -83,9 +67,9 @@ func TestNestedRuns(t *testing.T) {
 	s := startServer(t)
 	r := startRun(t, s, "outer", "--timeout", "3s", "--kill-after", "500ms", "--", thisTest, "run", "inner", "--", "sh", "-c",
 		`echo key=$TICKETING_KEY; trap '' TERM; echo pid=$$; while :; do sleep 0.05; done`)
-	r.stdout.await("key=inner")
+	r.AwaitStdout("key=inner")
 	pid := r.announced("pid")
-	if code := r.wait(); code != runTooLong {
+	if code := r.Wait(); code != runTooLong {
 		t.Errorf("exit code %d, want %d", code, runTooLong)
 	}
 	wantGone(t, "after the outer run", pid)

@@ -31,10 +31,10 @@ func TestANestedSharedRunDoesNotWaitBehindAWriter(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	reader := startRun(t, s, "k", "--shared", "--", "sh", "-c", "echo ready; while $0 run k --shared -- sleep 0.1; do :; done", thisTest)
-	reader.stdout.await("ready")
+	reader.AwaitStdout("ready")
 	writer := startRun(t, s, "k", "--", "true")
-	reader.stderr.await("another client waits for it and goes first")
-	if code := writer.wait(); code != 0 {
+	reader.AwaitLog("another client waits for it and goes first")
+	if code := writer.Wait(); code != 0 {
 		t.Errorf("the writer's exit code is %d", code)
 	}
 }

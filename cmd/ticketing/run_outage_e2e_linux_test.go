@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // outageProxy forwards connections to the servers in turn. outage closes them all, and new ones for the time d.
-func outageProxy(t *testing.T, servers ...*server) (addr string, outage func(d time.Duration)) {
+func outageProxy(t *testing.T, servers ...string) (addr string, outage func(d time.Duration)) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -33,18 +35,18 @@ func outageProxy(t *testing.T, servers ...*server) (addr string, outage func(d t
 			c.Close()
 		}
 	}
-	t.Cleanup(func() { l.Close(); outage(timeout) })
+	t.Cleanup(func() { l.Close(); outage(testenv.Patience) })
 	forward := func(in net.Conn) {
 		defer in.Close()
 		mu.Lock()
 		open = append(open, in)
-		s := servers[len(open)%len(servers)]
+		backend := servers[len(open)%len(servers)]
 		down := time.Now().Before(until)
 		mu.Unlock()
 		if down {
 			return
 		}
-		if out, err := net.Dial("tcp", s.addr); err == nil {
+		if out, err := net.Dial("tcp", backend); err == nil {
 			defer out.Close()
 			go func() { io.Copy(in, out); in.Close() }()
 			io.Copy(out, in)
@@ -62,12 +64,12 @@ func outageProxy(t *testing.T, servers ...*server) (addr string, outage func(d t
 func TestJobsSurviveAnOutageOfSevenSeconds(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	addr, outage := outageProxy(t, s)
+	addr, outage := outageProxy(t, s.Addr)
 	gate := filepath.Join(t.TempDir(), "gate")
 	var jobs []*startedRun
 	for i := range 16 {
 		r := startRun(t, s, fmt.Sprint("k", i), "--addr", addr, "--", "sh", "-c", `echo ready; while [ ! -e "$0" ]; do sleep 0.5; done`, gate)
-		r.stdout.await("ready")
+		r.AwaitStdout("ready")
 		jobs = append(jobs, r)
 		time.Sleep(300 * time.Millisecond)
 	}
@@ -78,8 +80,8 @@ func TestJobsSurviveAnOutageOfSevenSeconds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range jobs {
-		if code := r.wait(); code != 0 {
-			t.Errorf("exit code %d, want 0\n%s", code, r.stderr)
+		if code := r.Wait(); code != 0 {
+			t.Errorf("exit code %d, want 0", code)
 		}
 	}
 }
@@ -88,8 +90,8 @@ func TestJobsSurviveAnOutageOfSevenSeconds(t *testing.T) {
 func TestScheduledJobFailsIfNoServerAnswers(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	addr, outage := outageProxy(t, s)
-	outage(timeout)
+	addr, outage := outageProxy(t, s.Addr)
+	outage(testenv.Patience)
 	for _, wait := range []string{"1ns", "500ms"} {
 		if r := runResult(t, s, "k", "--addr", addr, "--wait", wait, "--cooldown", "1m", "--", "true"); r.code != runUnavailable || r.stderr == "" {
 			t.Errorf("--wait %s: got %v", wait, r)
@@ -103,14 +105,14 @@ func TestRunNamesARevokedToken(t *testing.T) {
 	tokens := writeFile(t, "tokens", token)
 	s := startServer(t, "--client-tokens-file", tokens)
 	r := startRun(t, s, "k", "--token-file", writeFile(t, "token", token), "--lease", "5s", "--", "sh", "-c", "echo ready; sleep 100")
-	r.stdout.await("ready")
+	r.AwaitStdout("ready")
 	if err := os.WriteFile(tokens, []byte("the-second-token-of-all\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.signal(unix.SIGHUP)
-	if code := r.wait(); code != runLost {
+	s.Signal(unix.SIGHUP)
+	if code := r.Wait(); code != runLost {
 		t.Errorf("exit code %d, want %d", code, runLost)
 	}
-	r.stderr.await("the server no longer accepts the client token")
-	r.stderr.await("revoked or replaced")
+	r.AwaitLog("the server no longer accepts the client token")
+	r.AwaitLog("revoked or replaced")
 }

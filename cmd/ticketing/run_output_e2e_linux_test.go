@@ -20,7 +20,7 @@ const underCapture = "ticketing run KEY --keep-output --"
 // keptOutput returns the output that "ticketing jobs" shows for the last failure of a job.
 func (c *testCluster) keptOutput(t *testing.T, key string) string {
 	var job jobDetails
-	if err := json.Unmarshal([]byte(c.operate(c.leader(), "jobs", key, "--json").stdout), &job); err != nil {
+	if err := json.Unmarshal([]byte(c.operate(c.serving(), "jobs", key, "--json").stdout), &job); err != nil {
 		t.Fatal(err)
 	}
 	if job.LastFailureOutput == nil {
@@ -32,7 +32,6 @@ func (c *testCluster) keptOutput(t *testing.T, key string) string {
 func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
-	s := c.clients()
 	var numbers strings.Builder
 	for n := range 100_000 {
 		fmt.Fprintln(&numbers, n+1)
@@ -57,7 +56,7 @@ func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
 	} {
 		cases.run(t, test.name, func(t *testing.T) {
 			key := strings.ReplaceAll(test.name, " ", "-")
-			if seen := observe(t, s, "", fmt.Sprintf("KEY=%q; %s", key, test.line), nil); seen != test.seen {
+			if seen := observe(t, c, "", fmt.Sprintf("KEY=%q; %s", key, test.line), nil); seen != test.seen {
 				t.Errorf("got %q, want %q", seen, test.seen)
 			}
 			kept := c.keptOutput(t, key)
@@ -72,8 +71,8 @@ func TestKeepOutputLeavesTheNoticeOfAKilledRun(t *testing.T) {
 	t.Parallel()
 	r := startRun(t, startServer(t), "k", "--keep-output", "--", "sh", "-c", "echo pid=$$; exec sleep 600")
 	pid := r.announced("pid")
-	r.cmd.Process.Kill()
-	r.stderr.await("run was killed")
+	r.Kill()
+	r.AwaitLog("run was killed")
 	wantGone(t, "after the notice", pid)
 }
 

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -6,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // run renews the lock while the command runs, here for several leases.
@@ -16,7 +16,7 @@ func TestRunRenewsTheLock(t *testing.T) {
 	s := startServer(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	r := startRun(t, s, "k", "--lease", "3s", "--", "sh", "-c", `echo ready; while [ ! -e `+gate+` ]; do sleep 0.05; done; exit 5`)
-	r.stdout.await("ready")
+	r.AwaitStdout("ready")
 	for range 5 {
 		time.Sleep(2 * time.Second)
 		wantHeld(t, s, "k")
@@ -24,32 +24,10 @@ func TestRunRenewsTheLock(t *testing.T) {
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code := r.wait(); code != 5 || r.stderr.String() != "" {
-		t.Errorf("exit code %d, want 5\n%s", code, r.stderr)
+	if code := r.Wait(); code != 5 || r.Log() != "" {
+		t.Errorf("exit code %d, want 5", code)
 	}
 	wantFree(t, s, "k")
-}
-
-// Six machines have the same line in their crontab, and their clocks differ by more than the duration of
-// the job. Only one machine runs the job, and the others print nothing.
-func TestScheduledJobRunsOnOneMachine(t *testing.T) {
-	t.Parallel()
-	s := startServer(t)
-	file := filepath.Join(t.TempDir(), "ran")
-	var machines []*startedRun
-	for range 6 {
-		machines = append(machines, startRun(t, s, "nightly-report", "--try", "--cooldown", "1m", "--", "sh", "-c", `echo ran >> "$0"`, file))
-		time.Sleep(100 * time.Millisecond)
-	}
-	for _, r := range machines {
-		if code := r.wait(); code != 0 || r.stdout.String()+r.stderr.String() != "" {
-			t.Errorf("exit code %d, want 0\n%s%s", code, r.stdout, r.stderr)
-		}
-	}
-	if data, err := os.ReadFile(file); err != nil || string(data) != "ran\n" {
-		t.Errorf("output of the job: got %q, %v, want one line", data, err)
-	}
-	wantHeld(t, s, "nightly-report")
 }
 
 // If the job fails, a waiting machine runs it.
@@ -57,12 +35,12 @@ func TestNextMachineRunsAFailedJob(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	first := startRun(t, s, "k", "--try", "--cooldown", "1m", "--", "sh", "-c", "echo ready; sleep 1; exit 1")
-	first.stdout.await("ready")
+	first.AwaitStdout("ready")
 	second := runResult(t, s, "k", "--wait", "30s", "--cooldown", "1m", "--", "echo", "ran")
 	if second.code != 0 || second.stdout != "ran\n" {
 		t.Errorf("got %v", second)
 	}
-	if code := first.wait(); code != 1 {
+	if code := first.Wait(); code != 1 {
 		t.Errorf("exit code %d, want 1", code)
 	}
 	if third := runResult(t, s, "k", "--wait", "6s", "--cooldown", "1m", "--", "echo", "ran"); third != (result{}) {
@@ -76,16 +54,15 @@ func TestRunWarnsWhenTheCooldownFails(t *testing.T) {
 	s := startServer(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	r := startRun(t, s, "k", "--lease", "5s", "--try", "--cooldown", "1m", "--", "sh", "-c", `echo ready; while [ ! -e `+gate+` ]; do sleep 0.05; done`)
-	r.stdout.await("ready")
-	s.signal(unix.SIGKILL)
-	s.wait()
+	r.AwaitStdout("ready")
+	s.Kill()
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code := r.wait(); code != 0 {
+	if code := r.Wait(); code != 0 {
 		t.Errorf("exit code %d, want 0", code)
 	}
-	r.stderr.await("may run it again")
+	r.AwaitLog("may run it again")
 }
 
 // A waiting run reconnects after a restart of the server.
@@ -94,13 +71,12 @@ func TestWaitingRunSurvivesARestart(t *testing.T) {
 	s := startServer(t)
 	acquireToken(t, s.env(), "k", "--lease", "250s")
 	r := startRun(t, s, "k", "--", "echo", "ran")
-	time.Sleep(500 * time.Millisecond)
-	s.signal(unix.SIGKILL)
-	s.wait()
-	r.stderr.await("connection refused") // printed after 5 s
-	startServer(t, "--listen", s.addr)   // without the lock of the other holder
-	if code := r.wait(); code != 0 || r.stdout.String() != "ran" {
-		t.Errorf("exit code %d, %q", code, r.stdout)
+	s.awaitWaiter()
+	s.Kill()
+	r.AwaitLog("connection refused") // printed after 5 s
+	s.start()                        // without the lock of the other holder
+	if code := r.Wait(); code != 0 || r.Stdout() != "ran\n" {
+		t.Errorf("exit code %d, %q", code, r.Stdout())
 	}
 }
 

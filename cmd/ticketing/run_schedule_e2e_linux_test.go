@@ -5,14 +5,12 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // cronMachine starts the jobs of a test as cron does: without a terminal. Its zone is UTC.
@@ -22,7 +20,7 @@ type cronMachine struct {
 }
 
 func (c *testCluster) cronMachine(env ...string) cronMachine {
-	return cronMachine{c.t, append(append(c.env(), "TZ=UTC", "CRON_TZ="), env...)}
+	return cronMachine{c.t, append(c.env("TZ=UTC", "CRON_TZ="), env...)}
 }
 
 // start returns the result of a job that prints "ran". Commas separate the flags, which may have spaces.
@@ -184,16 +182,16 @@ func TestAStandbyWaitsPastMidnight(t *testing.T) {
 	c := startCluster(t, 1, 0)
 	tick := daysAgo(1, 23*time.Hour)
 	line := []string{"k", "--schedule", fmt.Sprintf("0 23 * * %d", tick.Weekday()), "--zone", "UTC", "--scheduled-at", tick.Format(time.RFC3339), "--", "sh", "-c"}
-	first := startRun(t, c.asServer(), append(line, "echo pid=$$; exec sleep 100")...)
+	first := startRun(t, c, append(line, "echo pid=$$; exec sleep 100")...)
 	command := first.announced("pid")
-	standby := startRun(t, c.asServer(), append(line, "echo finished")...)
+	standby := startRun(t, c, append(line, "echo finished")...)
 	c.awaitWaiter("k", standby)
 	if err := syscall.Kill(command, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	standby.stdout.await("finished")
-	if code := standby.wait(); code != 0 || standby.stderr.String() != "" {
-		t.Errorf("exit code %d, stderr %q", code, standby.stderr)
+	standby.AwaitStdout("finished")
+	if code := standby.Wait(); code != 0 || standby.Log() != "" {
+		t.Errorf("exit code %d, stderr %q", code, standby.Log())
 	}
 }
 
@@ -203,12 +201,12 @@ func TestASkipIsNeverSilentOnATerminal(t *testing.T) {
 	at := fmt.Sprint(" --zone UTC --scheduled-at @", daysAgo(2, 0).Unix())
 	for key, flags := range map[string]string{"schedule": "--schedule @daily", "period": "--once-per day"} {
 		line := "ticketing run " + key + " " + flags + at + " -- true"
-		screen := onTerminal(t, c.asServer(), "sh", "-c", line+"; "+line+`; echo "exit $?."`)
+		screen := onTerminal(t, c, "sh", "-c", line+"; "+line+`; echo "exit $?."`)
 		screen.await(fmt.Sprintf("skipped: %q succeeded at", key))
 		screen.await("add --again.\r\nexit 0.")
 	}
 	const cooldown = "ticketing run cooldown --try --cooldown 1h -- true; "
-	onTerminal(t, c.asServer(), "sh", "-c", cooldown+"printf '<'; "+cooldown+"echo $?").await("<0")
+	onTerminal(t, c, "sh", "-c", cooldown+"printf '<'; "+cooldown+"echo $?").await("<0")
 }
 
 // farFromNow returns a daily schedule whose latest tick was about 12 hours ago, and that tick.
@@ -232,7 +230,7 @@ func TestAStartByHandIsNotBlamedForItsTime(t *testing.T) {
 	t.Parallel()
 	schedule, tick := farFromNow()
 	line := "ticketing run k --zone UTC --schedule '" + schedule + "' -- true; "
-	screen := onTerminal(t, startCluster(t, 1, 0).asServer(), "sh", "-c", line+line+`echo "exit $?."`)
+	screen := onTerminal(t, startCluster(t, 1, 0), "sh", "-c", line+line+`echo "exit $?."`)
 	screen.await("counts for the tick of " + tick + ".\r\n")
 	screen.await(`]". This run counts for the tick of ` + tick + ". To run it anyway, add --again.\r\nexit 0.")
 }
@@ -243,7 +241,7 @@ func TestOverdueCanBeImpossibleOrRemoved(t *testing.T) {
 	m, day := c.cronMachine(), daysAgo(2, 0)
 	hasLimit := func() bool {
 		var job jobs.Job
-		if err := json.Unmarshal([]byte(c.operate(c.leader(), "jobs", "k", "--json").stdout), &job); err != nil {
+		if err := json.Unmarshal([]byte(c.operate(c.serving(), "jobs", "k", "--json").stdout), &job); err != nil {
 			t.Fatal(err)
 		}
 		return job.Overdue != 0
@@ -286,13 +284,7 @@ func TestAnInvalidScheduleStartsNothing(t *testing.T) {
 
 func TestAScheduleStartsNothingOnAReleasedServer(t *testing.T) {
 	t.Parallel()
-	addr := freePorts(t, 1)[0]
-	old := exec.CommandContext(t.Context(), released.Program(t, released.Second), "serve", "--listen", addr, "--admin-listen", "127.0.0.1:0")
-	if err := old.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { old.Wait() })
-	m := cronMachine{t, []string{"TICKETING_ADDR=" + addr}}
+	m := cronMachine{t, startReleasedServer(t).env()}
 	if r := m.start("k", "--schedule=@daily", startsNow); r.code != runError || r.stdout != "" || !strings.Contains(r.stderr, "too old for schedules") {
 		t.Error(r)
 	}

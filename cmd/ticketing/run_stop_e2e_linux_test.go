@@ -9,14 +9,13 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-// clients returns a stand-in for a single server, with which helpers reach all nodes.
-func (c *testCluster) clients() *server { return &server{addr: strings.Join(c.addrs(), ",")} }
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
 
 // stopJob asks the holder of a key to stop.
 func (c *testCluster) stopJob(key string, token int) {
-	c.mustOperate(c.leader(), "locks", "stop", key, "--token", fmt.Sprint(token), "--wait", "0s", "--reason", "it hangs")
+	c.mustOperate(c.serving(), "locks", "stop", key, "--token", fmt.Sprint(token), "--wait", "0s", "--reason", "it hangs")
 }
 
 // The first renewal of this lease comes after 18 s at the earliest, so only the watch can be faster than noticeTime.
@@ -30,31 +29,31 @@ func TestAStopSurvivesAFailOverAndCopiesNeverOverlap(t *testing.T) {
 	log, finish := filepath.Join(dir, "log"), filepath.Join(dir, "finish")
 	const script = `trap 'echo cleaning; until [ -e "$1" ]; do sleep 0.05; done; echo ended >>"$0"; exit 0' TERM
 echo token=$TICKETING_FENCE; sleep 600 & wait`
-	first := startRun(t, c.clients(), "k", rareRenewals, "--overdue", "1h", "--kill-after", "5m", "--", "sh", "-c", script, log, finish)
+	first := startRun(t, c, "k", rareRenewals, "--overdue", "1h", "--kill-after", "5m", "--", "sh", "-c", script, log, finish)
 	token := first.announced("token")
-	second := startRun(t, c.clients(), "k", "--overdue", "1h", "--", "sh", "-c", `echo started >>"$0"`, log)
+	second := startRun(t, c, "k", "--overdue", "1h", "--", "sh", "-c", `echo started >>"$0"`, log)
 
-	c.kill(c.leader())
+	c.serving().Kill()
 	c.stopJob("k", token)
 	asked := time.Now()
-	first.stdout.await("cleaning")
+	first.AwaitStdout("cleaning")
 	took := time.Since(asked)
 	t.Logf("TERM arrived %s after the stop", took)
 	if took > noticeTime {
 		t.Errorf("TERM arrived after %s", took)
 	}
-	first.stderr.await(`asked "k" to stop: "it hangs"`)
+	first.AwaitLog(`asked "k" to stop: "it hangs"`)
 
-	eventually(t, "the second copy in the queue", func() bool {
-		return strings.Contains(c.operate(c.leader(), "locks", "show", "k").stdout, fmt.Sprintf("sh[%d]", second.cmd.Process.Pid))
+	testenv.Await(t, "the second copy in the queue", func() bool {
+		return strings.Contains(c.operate(c.serving(), "locks", "show", "k").stdout, fmt.Sprintf("sh[%d]", second.PID()))
 	})
 	if err := os.WriteFile(finish, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	codes := [2]int{first.wait(), second.wait()}
+	codes := [2]int{first.Wait(), second.Wait()}
 	order, _ := os.ReadFile(log)
 	if codes != [2]int{runTooLong, 0} || string(order) != "ended\nstarted\n" {
-		t.Errorf("exit codes %v, order %q:\n%s", codes, order, first.stderr)
+		t.Errorf("exit codes %v, order %q", codes, order)
 	}
 	if run := c.recordedRuns("k")[0]; run.Outcome != "interrupted" || run.Stopped == nil {
 		t.Errorf("got the run %+v", run)
@@ -76,20 +75,20 @@ func TestOperatorsEndAJob(t *testing.T) {
 	} {
 		t.Run(test.key, func(t *testing.T) {
 			t.Parallel()
-			r := startRun(t, c.clients(), test.key, rareRenewals, "--overdue", "1h", test.flag, "--",
+			r := startRun(t, c, test.key, rareRenewals, "--overdue", "1h", test.flag, "--",
 				"sh", "-c", `trap "$0" TERM; echo pid=$$; echo token=$TICKETING_FENCE; sleep 600 & wait`, test.onTerm)
 			pid, token := r.announced("pid"), r.announced("token")
 			if test.code == runLost {
-				c.mustOperate(c.leader(), "locks", "release", test.key, "--token", fmt.Sprint(token), "--reason", "it hangs")
+				c.mustOperate(c.serving(), "locks", "release", test.key, "--token", fmt.Sprint(token), "--reason", "it hangs")
 			} else {
 				c.stopJob(test.key, token)
 			}
 			asked := time.Now()
-			if code := r.wait(); code != test.code || time.Since(asked) > noticeTime {
+			if code := r.Wait(); code != test.code || time.Since(asked) > noticeTime {
 				t.Errorf("exit code %d after %s, want %d", code, time.Since(asked), test.code)
 			}
 			wantGone(t, "after run", pid)
-			r.stderr.await(test.stderr)
+			r.AwaitLog(test.stderr)
 			if run := c.recordedRuns(test.key)[0]; test.outcome != "" && string(run.Outcome) != test.outcome {
 				t.Errorf("got the run %+v", run)
 			}
@@ -101,10 +100,10 @@ func TestRunSkipsAPausedJob(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
 	run := func(flags, command string) result {
-		return programResult(t, append(c.env(), "TZ=UTC"), strings.Fields("run k "+flags+" -- "+command)...)
+		return programResult(t, c.env("TZ=UTC"), strings.Fields("run k "+flags+" -- "+command)...)
 	}
 	run("--schedule @daily", "false")
-	c.mustOperate(c.leader(), "jobs", "pause", "k", "--for", "2h", "--reason", "migration")
+	c.mustOperate(c.serving(), "jobs", "pause", "k", "--for", "2h", "--reason", "migration")
 	for flags, code := range map[string]int{
 		"--schedule @daily": 0, "--try --cooldown 1m": 0, "--schedule @daily --again": runHeld, "--overdue 1h": runHeld, "": runHeld,
 	} {
@@ -114,11 +113,11 @@ func TestRunSkipsAPausedJob(t *testing.T) {
 			t.Errorf("%s: got %v, want the exit code %d", flags, r, code)
 		}
 	}
-	c.mustOperate(c.leader(), "jobs", "resume", "k")
+	c.mustOperate(c.serving(), "jobs", "resume", "k")
 	if r := run("--schedule @daily --warn-after 90s --alert-after 3", "echo ran"); r.code != 0 || r.stdout != "ran\n" {
 		t.Errorf("after the pause: %v", r)
 	}
-	record := c.operate(c.leader(), "jobs", "k", "--json").stdout
+	record := c.operate(c.serving(), "jobs", "k", "--json").stdout
 	if !strings.Contains(record, `"warn_after_ms":90000`) || !strings.Contains(record, `"alert_after":3`) {
 		t.Errorf("the record lacks the alert settings: %s", record)
 	}

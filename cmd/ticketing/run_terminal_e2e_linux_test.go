@@ -11,20 +11,22 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // terminalSession is a shell on its own terminal.
 type terminalSession struct {
 	t    *testing.T
 	keys *os.File // the user's side of the terminal
-	cmd  *exec.Cmd
 	mu   sync.Mutex
 	seen string
 }
 
 // onTerminal starts a shell on a terminal, with "ticketing" in its path and the server's address in its
 // environment.
-func onTerminal(t *testing.T, s *server, shell ...string) *terminalSession {
+func onTerminal(t *testing.T, s lockService, shell ...string) *terminalSession {
 	t.Helper()
 	keys, screen := openTerminal(t)
 	folder := t.TempDir()
@@ -35,13 +37,11 @@ func onTerminal(t *testing.T, s *server, shell ...string) *terminalSession {
 	cmd.Env = append(os.Environ(), s.env(asProgram+"=1", "PATH="+folder+":"+os.Getenv("PATH"), "PS1=$ ")...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = screen, screen, screen
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	t.Cleanup(func() { keys.Close() })
+	testcluster.Run(t, cmd)
 	screen.Close()
-	ts := &terminalSession{t: t, keys: keys, cmd: cmd}
+	ts := &terminalSession{t: t, keys: keys}
 	go ts.watch()
-	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait(); keys.Close() })
 	return ts
 }
 
@@ -82,7 +82,7 @@ func (ts *terminalSession) watch() {
 // await waits until text is on the screen.
 func (ts *terminalSession) await(text string) {
 	ts.t.Helper()
-	eventually(ts.t, fmt.Sprintf("%q on the screen", text), func() bool {
+	testenv.Await(ts.t, fmt.Sprintf("%q on the screen", text), func() bool {
 		ts.mu.Lock()
 		defer ts.mu.Unlock()
 		return strings.Contains(ts.seen, text)

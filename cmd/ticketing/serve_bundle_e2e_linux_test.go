@@ -16,7 +16,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // bundleOfOne is a real server that has the files of a bundle with one node.
@@ -37,7 +37,7 @@ type bundleOfOne struct {
 }
 
 func newBundleOfOne(t *testing.T) *bundleOfOne {
-	b := &bundleOfOne{t: t, dir: t.TempDir(), addrs: freePorts(t, 3), files: map[string][]byte{}}
+	b := &bundleOfOne{t: t, dir: t.TempDir(), addrs: []string{testenv.FreeAddr(t), testenv.FreeAddr(t), testenv.FreeAddr(t)}, files: map[string][]byte{}}
 	port := func(i int) int { return int(netip.MustParseAddrPort(b.addrs[i]).Port()) }
 	bundle, err := deploy.Render(deploy.Spec{
 		Name: "one", Clients: []deploy.Client{{Name: "app"}, {Name: "old"}}, Admins: []deploy.Admin{{Name: "ops", Role: "admin"}},
@@ -54,29 +54,26 @@ func newBundleOfOne(t *testing.T) *bundleOfOne {
 	b.supervise, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: "@" + b.addrs[0]})
 	noErrors(t, err)
 	t.Cleanup(func() { b.supervise.Close() })
+
+	b.server = newServer(t)
+	b.server.Config, b.server.Flags = b.path("nodes/a/ticketing.toml"), nil
+	b.server.Variables = append(b.server.Variables, "NOTIFY_SOCKET=@"+b.addrs[0])
 	return b
 }
 
 func (b *bundleOfOne) path(name string) string { return filepath.Join(b.dir, name) }
 
 func (b *bundleOfOne) start() {
-	s := &server{t: b.t, cmd: programCommand([]string{"NOTIFY_SOCKET=@" + b.addrs[0]}, "serve", "--config", b.path("nodes/a/ticketing.toml"))}
-	s.log = readLines(b.t, &s.cmd.Stderr)
-	noErrors(b.t, s.cmd.Start())
-	b.t.Cleanup(func() {
-		s.cmd.Process.Kill()
-		s.cmd.Wait()
-	})
-	b.server = s
+	b.server.Start()
 	b.awaitReady()
 }
 
 func (b *bundleOfOne) awaitReady() {
 	b.t.Helper()
-	b.supervise.SetReadDeadline(time.Now().Add(timeout))
+	b.supervise.SetReadDeadline(time.Now().Add(testenv.Patience))
 	for message := make([]byte, 100); !bytes.HasPrefix(message, []byte("READY=1")); {
 		if _, err := b.supervise.Read(message); err != nil {
-			b.t.Fatalf("%v:\n%s", err, b.server.log)
+			b.t.Fatal(err)
 		}
 	}
 }
@@ -99,7 +96,7 @@ func (b *bundleOfOne) ask(certificate, path string, body any) string {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return l.Dial(ctx, link.Admin, b.addrs[1], "a")
 	}
-	c := http.Client{Timeout: timeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+	c := http.Client{Timeout: testenv.Patience, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 
 	data, _ := json.Marshal(body)
 	response, err := c.Post("http://a/api/v1/actions/"+path, "application/json", bytes.NewReader(data))
@@ -126,7 +123,7 @@ func (b *bundleOfOne) want(got string, wants ...string) {
 	b.t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(got, want) {
-			b.t.Fatalf("got %s\nwant %q\n%s", got, want, b.server.log)
+			b.t.Fatalf("got %s\nwant %q", got, want)
 		}
 	}
 }
@@ -134,7 +131,7 @@ func (b *bundleOfOne) want(got string, wants ...string) {
 // onNode runs a command with the node's configuration until its output has a text.
 func (b *bundleOfOne) onNode(command, want string) {
 	b.t.Helper()
-	eventually(b.t, command+": "+want, func() bool {
+	testenv.Await(b.t, command+": "+want, func() bool {
 		r := ticketing(b.t, nil, append(strings.Fields(command), "--config", b.path("nodes/a/ticketing.toml"))...)
 		return strings.Contains(r.stdout, want)
 	})
@@ -155,7 +152,7 @@ func TestNodeTakesABundleAndRestartsByItself(t *testing.T) {
 		t.Fatal(r)
 	}
 
-	taken, err := net.Listen("tcp", freePorts(t, 1)[0])
+	taken, err := net.Listen("tcp", testenv.FreeAddr(t))
 	noErrors(t, err)
 	defer taken.Close()
 	b.edit("tokens", "\nold ", "\n# ")
@@ -173,7 +170,7 @@ func TestNodeTakesABundleAndRestartsByItself(t *testing.T) {
 
 	b.restart()
 	b.onNode("status", "node a could not start with its new settings")
-	b.server.log.await("address already in use")
+	b.server.AwaitLog("address already in use")
 	noErrors(t, taken.Close())
 	b.restart()
 	b.onNode("status", "healthy: ")
@@ -186,8 +183,7 @@ func TestNodeTakesABundleAndRestartsByItself(t *testing.T) {
 		t.Error(r)
 	}
 
-	b.server.signal(syscall.SIGTERM)
-	if code := b.server.wait(); code != exitOK {
+	if code := b.server.Stop(); code != exitOK {
 		t.Fatalf("exit code %d", code)
 	}
 	data := b.path("nodes/a/data")
@@ -212,8 +208,7 @@ func TestAppliedBundleSurvivesAPowerCut(t *testing.T) {
 	b.want(b.apply(operatorCertificate), `"done":true`)
 
 	disk.cutPower()
-	b.server.signal(syscall.SIGKILL)
-	b.server.wait()
+	b.server.Kill()
 	disk.remount()
 	r := programResult(t, nil, "check-config", b.path("nodes/a/ticketing.toml"))
 	b.want(r.stdout, "Revision 2 (", "client tokens    1\n")

@@ -9,23 +9,21 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/coretest"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // partition carries the connections between the nodes of a cluster. It holds back the bytes between one node
 // and all others, as TCP does while packets are lost. Clients still reach every node.
 type partition struct {
 	t        *testing.T
-	isolated atomic.Pointer[clusterNode]
+	isolated atomic.Pointer[testcluster.Node]
 	wg       sync.WaitGroup
 }
 
@@ -33,29 +31,24 @@ type partition struct {
 func newPartition(t *testing.T, c *testCluster) *partition {
 	p := &partition{t: t}
 	t.Cleanup(p.wg.Wait)
-	for _, n := range c.nodes {
+	c.announce(func(n *testcluster.Node) (raft, client string) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		noErrors(t, err)
 		t.Cleanup(func() { l.Close() })
-		for _, other := range c.nodes {
-			members := &other.flags[slices.Index(other.flags, "--cluster-members")+1]
-			*members = strings.Replace(*members, n.raft, l.Addr().String(), 1)
-		}
 		p.wg.Go(func() {
 			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 				p.wg.Go(func() { p.carry(conn, n) })
 			}
 		})
-	}
+		return l.Addr().String(), n.Addr
+	})
 	return p
 }
 
 // carry forwards one connection. The hello of the dialing side names both nodes.
-func (p *partition) carry(caller net.Conn, to *clusterNode) {
+func (p *partition) carry(caller net.Conn, to *testcluster.Node) {
 	defer caller.Close()
-	node, err := net.Dial("tcp", to.raft)
+	node, err := net.Dial("tcp", to.Raft)
 	if err != nil {
 		return
 	}
@@ -63,7 +56,7 @@ func (p *partition) carry(caller net.Conn, to *clusterNode) {
 	var hello atomic.Pointer[[]byte]
 	cut := func() bool {
 		n, h := p.isolated.Load(), hello.Load()
-		return n != nil && h != nil && bytes.Contains(*h, []byte(n.id)) && p.t.Context().Err() == nil
+		return n != nil && h != nil && bytes.Contains(*h, []byte(n.ID)) && p.t.Context().Err() == nil
 	}
 	p.wg.Go(func() { io.Copy(heldWriter{caller, cut}, node); caller.Close() })
 	in := bufio.NewReader(caller)
@@ -94,35 +87,27 @@ func TestLocksStayCorrectUnderRandomFaults(t *testing.T) {
 	}
 	c := newCluster(t, 3, 0, defaultTimers...)
 	network := newPartition(t, c)
-	for _, n := range c.nodes {
-		c.start(n)
-	}
-	c.leader()
+	c.Start()
 	seed := seedOf(t)
 	random, w, probe := rand.New(rand.NewPCG(seed, workloadClients)), startWorkload(t, c, seed), c.broker()
 	faults := []struct {
 		name     string
-		do, undo func(*clusterNode)
+		do, undo func(*testcluster.Node)
 	}{
-		{"partitions", network.isolated.Store, func(*clusterNode) { network.isolated.Store(nil) }},
-		{"kills", c.kill, c.start},
-		{"pauses", func(n *clusterNode) { n.cmd.Process.Signal(syscall.SIGSTOP) }, func(n *clusterNode) { n.cmd.Process.Signal(syscall.SIGCONT) }},
+		{"partitions", network.isolated.Store, func(*testcluster.Node) { network.isolated.Store(nil) }},
+		{"kills", func(n *testcluster.Node) { n.Kill() }, (*testcluster.Node).Start},
+		{"pauses", func(n *testcluster.Node) { n.Freeze() }, func(n *testcluster.Node) { n.Thaw() }},
 	}
 	for i := range rounds {
-		fault, victim := faults[i%len(faults)], c.leader()
+		fault, victim := faults[i%len(faults)], c.serving()
 		if random.IntN(4) == 0 {
-			victim = c.others(victim)[random.IntN(2)]
+			victim = c.Running(victim)[random.IntN(2)]
 		}
 		fault.do(victim)
-		eventually(t, "a leader other than "+victim.id, func() bool {
-			return slices.ContainsFunc(c.others(victim), func(n *clusterNode) bool {
-				addr, _ := leaderFrom(n.client)
-				return addr == n.client
-			})
-		})
+		c.Of(c.Running(victim)...).Leader()
 		time.Sleep(time.Duration(random.Int64N(int64(workloadLease * 3 / 2))))
 		fault.undo(victim)
-		c.awaitReady(victim)
+		victim.AwaitReady()
 		nextTicket(t, probe, time.Now())
 		t.Logf("count: 1 %s", fault.name)
 	}

@@ -13,12 +13,12 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/coretest"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The workload of this test.
@@ -238,31 +238,29 @@ func TestLocksStayCorrectWhenNodesCrash(t *testing.T) {
 	next := func(since time.Time) { failovers = append(failovers, nextTicket(t, probe, since)) }
 
 	for range workloadKills {
-		leader := c.leader()
-		c.kill(leader)
+		leader := c.serving()
+		leader.Kill()
 		next(time.Now())
-		c.start(leader)
-		c.awaitReady(leader)
+		leader.Start()
+		leader.AwaitReady()
 		time.Sleep(maxPause) // let the clients work with this leader
 	}
 	median := summary(failovers)
 	t.Logf("time to the next grant after the leader was killed: %s", median)
 
-	leader := c.leader()
-	leader.cmd.Process.Signal(syscall.SIGSTOP)
+	leader := c.serving()
+	leader.Freeze()
 	stopped := time.Now()
 	t.Logf("after the leader was stopped (SIGSTOP): %s", nextTicket(t, probe, stopped).Round(time.Millisecond))
 	time.Sleep(time.Until(stopped.Add(10 * time.Second)))
-	leader.cmd.Process.Signal(syscall.SIGCONT)
+	leader.Thaw()
 	time.Sleep(time.Second)
-	c.awaitReady(leader)
+	leader.AwaitReady()
 
-	for _, n := range c.nodes {
-		c.kill(n)
-	}
+	c.Kill()
 	killed := time.Now()
-	for _, n := range c.nodes {
-		c.start(n)
+	for _, n := range c.Nodes {
+		n.Start()
 	}
 	t.Logf("after all nodes were killed and started: %s", nextTicket(t, probe, killed).Round(time.Millisecond))
 	time.Sleep(time.Second)
@@ -276,7 +274,7 @@ func TestLocksStayCorrectWhenNodesCrash(t *testing.T) {
 func nextTicket(t *testing.T, broker *client.Broker, since time.Time) time.Duration {
 	t.Helper()
 	var took time.Duration
-	eventually(t, "a grant", func() bool {
+	testenv.Await(t, "a grant", func() bool {
 		ticket, err := broker.Acquire(t.Context(), fmt.Sprintf("probe-%d", since.UnixNano()), 10*time.Second, workloadLease, 0)
 		if err != nil {
 			return false

@@ -9,45 +9,23 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // A node with a full disk goes out of service, and recovers when the disk has free space again. No
 // committed grant is lost.
 func TestNodeWithAFullDiskRecovers(t *testing.T) {
-	needsRoot(t, "mount", "umount")
 	c := newCluster(t, 3, 0)
-	full := c.nodes[0]
-	const size = 256 << 20 // enough for two segments of the log and snapshots
-	disk := t.TempDir()
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size="+decimal(size)); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := syscall.Unmount(disk, syscall.MNT_DETACH); err != nil {
-			t.Error(err)
-		}
-	})
-	for i, flag := range full.flags {
-		if flag == full.dir {
-			full.flags[i] = filepath.Join(disk, "data")
-		}
-	}
-	for _, n := range c.nodes {
-		c.start(n)
-	}
-	for _, n := range c.nodes {
-		c.awaitReady(n)
-	}
-	c.mustOperate(full, "members", "transfer-leader", full.id)
-	eventually(t, full.id+" as the leader", func() bool {
-		addr, err := leaderFrom(full.client)
-		return err == nil && addr == full.client
-	})
+	full := c.Nodes[0]
+	disk := smallDisk(t, "256m") // enough for two segments of the log and snapshots
+	full.Set("cluster.data_dir", filepath.Join(disk, "data"))
+	c.Start()
+	c.transferTo(full)
 	token := c.acquire("k", longLease)
 
 	filler := filepath.Join(disk, "filler")
@@ -55,11 +33,8 @@ func TestNodeWithAFullDiskRecovers(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The node can still write to its current log segment, until that is full.
-	c.loadUntil(full.log, "node is out of service until the disk recovers")
-	eventually(t, "another leader", func() bool {
-		addr, err := leaderFrom(c.nodes[1].client)
-		return err == nil && addr != full.client
-	})
+	loadUntilOutOfService(t, full, c.Running(full)...)
+	c.Of(c.Running(full)...).Leader()
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}
@@ -71,8 +46,8 @@ func TestNodeWithAFullDiskRecovers(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	c.awaitMembers(c.nodes[1], full.id+" healthy again", func(m map[string]api.Member) bool { return m[full.id].Health == api.Healthy })
-	c.kill(c.nodes[1]) // now the recovered node is needed for a majority
+	c.awaitMembers(c.Nodes[1], full.ID+" healthy again", func(m map[string]api.Member) bool { return m[full.ID].Health == api.Healthy })
+	c.Nodes[1].Kill() // now the recovered node is needed for a majority
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}
@@ -81,12 +56,18 @@ func TestNodeWithAFullDiskRecovers(t *testing.T) {
 	}
 }
 
-// loadUntil acquires and releases locks until a node logs text. It uses long keys, which fill the raft log
-// fast, and ignores errors.
-func (c *testCluster) loadUntil(log *lines, text string) {
-	c.t.Helper()
-	ctx, stop := context.WithCancel(c.t.Context())
-	broker := c.broker()
+// loadUntilOutOfService acquires and releases locks until the disk of a node has failed. It uses long keys, which fill
+// the raft log fast, and ignores errors.
+func loadUntilOutOfService(t *testing.T, full *testcluster.Node, others ...*testcluster.Node) {
+	t.Helper()
+	ctx, stop := context.WithCancel(t.Context())
+	addrs := []string{full.Addr}
+	for _, n := range others {
+		addrs = append(addrs, n.Addr)
+	}
+	broker, err := client.New(client.Config{Addrs: addrs})
+	noErrors(t, err)
+	t.Cleanup(func() { broker.Close() })
 	var load sync.WaitGroup
 	for i := range 256 {
 		key := strings.Repeat("k", 120) + strconv.Itoa(i)
@@ -103,7 +84,7 @@ func (c *testCluster) loadUntil(log *lines, text string) {
 	}
 	defer load.Wait()
 	defer stop()
-	log.await(text)
+	full.AwaitLog("node is out of service until the disk recovers")
 }
 
 // fill writes a file until the disk is full.
@@ -130,31 +111,22 @@ func TestLeasesDoNotDependOnTheNodesClocks(t *testing.T) {
 	needsRoot(t, "unshare")
 	c := newCluster(t, 3, 0)
 	for i, offset := range []string{"0", "300", "864000"} {
-		c.nodes[i].wrap = []string{"unshare", "--time", "--monotonic", offset, "--boottime", offset, "--"}
+		c.Nodes[i].Wrapper = []string{"unshare", "--time", "--monotonic", offset, "--boottime", offset, "--"}
 	}
-	for _, n := range c.nodes {
-		c.start(n)
-	}
-	for _, n := range c.nodes {
-		c.awaitReady(n)
-	}
+	c.Start()
 	const lease = 3 * time.Second
-	for _, n := range c.nodes {
-		c.mustOperate(n, "members", "transfer-leader", n.id)
-		eventually(t, n.id+" as the leader", func() bool {
-			addr, err := leaderFrom(n.client)
-			return err == nil && addr == n.client
-		})
+	for _, n := range c.Nodes {
+		c.transferTo(n)
 		start := time.Now()
 		first := c.acquire("k", lease)
-		c.kill(n) // the next leader has another clock
+		n.Kill() // the next leader has another clock
 		if again := c.acquire("k", lease); again <= first {
 			t.Errorf("token %d after %d", again, first)
 		}
 		if held := time.Since(start); held < lease {
-			t.Errorf("a lease of %s, granted by %s, expired after %s", lease, n.id, held)
+			t.Errorf("a lease of %s, granted by %s, expired after %s", lease, n.ID, held)
 		}
-		c.start(n)
-		c.awaitReady(n)
+		n.Start()
+		n.AwaitReady()
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const (
@@ -78,15 +79,15 @@ func TestHoldersKeepTheirLocksWhenLeadersAreKilled(t *testing.T) {
 			running.Go(func() { k.hold(ctx, broker, n) })
 		}
 	}
-	eventually(t, "holders of all locks", func() bool { return k.begun.Load() == holdKeys })
+	testenv.Await(t, "holders of all locks", func() bool { return k.begun.Load() == holdKeys })
 
 	var longest time.Duration
 	for range kills {
-		leader := c.leader()
-		c.kill(leader)
+		leader := c.serving()
+		leader.Kill()
 		longest = max(longest, nextTicket(t, probe, time.Now()))
-		c.start(leader)
-		c.awaitReady(leader)
+		leader.Start()
+		leader.AwaitReady()
 		time.Sleep(holdPause)
 	}
 	t.Logf("%d leaders killed: longest outage %s, %d locks lost", kills, longest.Round(time.Millisecond), k.lost.Load())

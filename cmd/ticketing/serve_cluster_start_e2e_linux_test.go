@@ -16,17 +16,17 @@ const longLease = 250 * time.Second
 func TestClusterWaitsForAllNodesOnFirstStart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, 0)
-	for i, n := range c.nodes {
-		c.start(n)
-		if i == len(c.nodes)-1 {
+	for i, n := range c.Nodes {
+		n.Start()
+		if i == len(c.Nodes)-1 {
 			break
 		}
 		time.Sleep(2 * time.Second)
-		for _, early := range c.nodes[:i+1] {
-			if addr, err := leaderFrom(early.client); err == nil {
-				t.Errorf("%s has the leader %s before all nodes have started", early.id, addr)
+		for _, early := range c.Nodes[:i+1] {
+			if addr := early.LeaderAddr(); addr != "" {
+				t.Errorf("%s has the leader %s before all nodes have started", early.ID, addr)
 			}
-			early.log.await(c.nodes[2].id) // the log names the missing nodes
+			early.AwaitLog(c.Nodes[2].ID) // the log names the missing nodes
 		}
 	}
 	first := c.acquire("k", longLease)
@@ -41,16 +41,14 @@ func TestClusterWaitsForAllNodesOnFirstStart(t *testing.T) {
 func TestNodeKilledDuringTheFirstStartJoins(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, 0)
-	for _, n := range c.nodes {
-		c.start(n)
+	for _, n := range c.Nodes {
+		n.Start()
 	}
-	c.nodes[0].log.await("preparing to start the cluster")
-	c.kill(c.nodes[0])
+	c.Nodes[0].AwaitLog("preparing to start the cluster")
+	c.Nodes[0].Kill()
 	time.Sleep(time.Second)
-	c.start(c.nodes[0])
-	for _, n := range c.nodes {
-		c.awaitReady(n)
-	}
+	c.Nodes[0].Start()
+	c.Leader()
 	c.acquire("k", longLease)
 }
 
@@ -59,13 +57,8 @@ func TestClusterKeepsItsLocksAcrossARestart(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
 	token := c.acquire("k", longLease)
-	for _, n := range c.nodes {
-		c.kill(n)
-	}
-	for _, n := range c.nodes {
-		c.start(n)
-	}
-	c.leader()
+	c.Kill()
+	c.Start()
 	if !c.isHeld("k") {
 		t.Error("k is not held after the restart")
 	}
@@ -82,13 +75,13 @@ func TestRollingRestartKeepsLocks(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
 	token := c.acquire("k", longLease)
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		c.stop(n)
 		if !c.isHeld("k") {
-			t.Fatalf("k is not held after %s was stopped", n.id)
+			t.Fatalf("k is not held after %s was stopped", n.ID)
 		}
-		c.start(n)
-		c.awaitReady(n)
+		n.Start()
+		n.AwaitReady()
 	}
 	if r := ticketing(t, c.env(), "release", "k", decimal(token)); r.code != exitOK {
 		t.Errorf("release: %v", r)
@@ -98,11 +91,11 @@ func TestRollingRestartKeepsLocks(t *testing.T) {
 func TestClusterOfOneNodeKeepsItsLocksAfterAKill(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
-	n := c.nodes[0]
+	n := c.Nodes[0]
 	token := c.acquire("k", longLease)
-	c.kill(n)
-	c.start(n)
-	c.awaitReady(n)
+	n.Kill()
+	n.Start()
+	n.AwaitReady()
 	if !c.isHeld("k") {
 		t.Error("k is not held after the restart")
 	}
@@ -116,22 +109,21 @@ func TestClusterOfOneNodeKeepsItsLocksAfterAKill(t *testing.T) {
 func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, 0)
-	leader := c.leader()
-	emptied := c.others(leader)[0]
-	c.kill(emptied)
+	leader := c.serving()
+	emptied := c.Running(leader)[0]
+	emptied.Kill()
 	c.acquire("k", longLease) // only the two other nodes have this grant
-	if err := os.RemoveAll(emptied.dir); err != nil {
+	if err := os.RemoveAll(emptied.DataDir); err != nil {
 		t.Fatal(err)
 	}
-	c.start(emptied)
-	emptied.log.await("its data is missing")
+	emptied.Start()
+	emptied.AwaitLog("its data is missing")
 
-	c.kill(leader)
+	leader.Kill()
 	if r := ticketing(t, c.env(), "acquire", "k", "--wait", "10s"); r.code == exitOK { // longer than several election timeouts
 		t.Fatal("k was granted twice: a node without its data voted")
 	}
-	c.start(leader)
-	c.leader()
+	leader.Start()
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}
@@ -140,14 +132,8 @@ func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 func TestTwoNodesCannotShareADataDirectory(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
-	n := c.nodes[0]
-	second := []string{"serve", "--listen", "127.0.0.1:0", "--cluster-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0"}
-	for i := 0; i < len(n.flags); i += 2 {
-		if flag := n.flags[i]; !strings.HasSuffix(flag, "listen") {
-			second = append(second, flag, n.flags[i+1])
-		}
-	}
-	r := programResult(t, nil, second...)
+	const anyPort = "127.0.0.1:0"
+	r := programResult(t, nil, "serve", "--config", c.Nodes[0].Config, "--listen", anyPort, "--cluster-listen", anyPort, "--admin-listen", anyPort)
 	if r.code != exitError || !strings.Contains(r.stderr, "data directory") {
 		t.Errorf("got %v", r)
 	}

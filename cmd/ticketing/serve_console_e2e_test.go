@@ -14,37 +14,36 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// consoleServer starts a server with a console. Its state is in a temporary directory.
-func consoleServer(t *testing.T, args ...string) (s *server, env []string) {
+// consoleServer starts a server, and returns it with its operatorEnv.
+func consoleServer(t *testing.T, flags ...string) (s *server, env []string) {
 	t.Helper()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	s = startServer(t, append([]string{"--admin-listen", "127.0.0.1:0"}, args...)...)
-	return s, append(s.env(), "TICKETING_ADMIN=http://"+s.adminAddr())
+	s = startServer(t, flags...)
+	return s, s.operatorEnv()
 }
 
 // On the server's machine, the server's user needs no credential for commands. All other requests do.
 func TestStatusOfAServerWithoutCredentials(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	s, env := consoleServer(t)
 	acquireToken(t, env, "held")
 	r := ticketing(t, env, "status")
 	if r.code != exitOK || !strings.Contains(r.stdout, "1 held") || !strings.Contains(r.stdout, "single server") {
 		t.Errorf("got %v", r)
 	}
-	if status, _ := get(t, s.adminAddr(), "/api/v1/overview"); status != http.StatusUnauthorized {
+	if status, _ := get(t, s.Admin, "/api/v1/overview"); status != http.StatusUnauthorized {
 		t.Errorf("request without a credential: got status %d, want %d", status, http.StatusUnauthorized)
 	}
-	if status, body := get(t, s.adminAddr(), "/"); status != http.StatusOK || !strings.Contains(body, "<title>Ticketing</title>") {
+	if status, body := get(t, s.Admin, "/"); status != http.StatusOK || !strings.Contains(body, "<title>Ticketing</title>") {
 		t.Errorf("console: got status %d, body %.80s", status, body)
 	}
 	sockets := filepath.Join(os.Getenv("XDG_RUNTIME_DIR"), "ticketing")
 	if list, err := os.ReadDir(sockets); err != nil || len(list) != 1 {
 		t.Errorf("running server: got files %v, %v, want one socket", list, err)
 	}
-	s.signal(syscall.SIGTERM)
-	s.wait()
+	s.Stop()
 	if list, err := os.ReadDir(sockets); err != nil || len(list) != 0 {
 		t.Errorf("stopped server: got files %v, %v, want none", list, err)
 	}
@@ -52,6 +51,7 @@ func TestStatusOfAServerWithoutCredentials(t *testing.T) {
 
 // watch prints events until it is interrupted.
 func TestWatchPrintsEvents(t *testing.T) {
+	t.Parallel()
 	_, env := consoleServer(t)
 	read, write := io.Pipe()
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -74,7 +74,7 @@ func TestWatchPrintsEvents(t *testing.T) {
 	}()
 	// Repeat, because watch prints only events that happen after it has connected.
 	var e eventJSON
-	eventually(t, "an event", func() bool {
+	testenv.Await(t, "an event", func() bool {
 		token := acquireToken(t, env, "seen")
 		defer ticketing(t, env, "release", "seen", token)
 		select {
@@ -94,8 +94,9 @@ func TestWatchPrintsEvents(t *testing.T) {
 
 // The sign-in link is printed only to standard output, because logs are stored and sent to other machines.
 func TestSignInLinkIsNotLogged(t *testing.T) {
+	t.Parallel()
 	s, _ := consoleServer(t)
-	if link := regexp.MustCompile(`signin\?code=\w+`).FindString(s.log.String()); link != "" {
+	if link := regexp.MustCompile(`signin\?code=\w+`).FindString(s.Log()); link != "" {
 		t.Errorf("the log contains %s", link)
 	}
 }
@@ -103,6 +104,7 @@ func TestSignInLinkIsNotLogged(t *testing.T) {
 // SIGHUP reloads the credentials: new ones are accepted and removed ones rejected. An invalid file changes
 // nothing.
 func TestHangupReloadsCredentials(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "credentials")
 	add := func(name string) []string {
 		r := ticketing(t, nil, "admin", "credential", "add", name, "--role", "viewer", "--file", file)
@@ -119,13 +121,13 @@ func TestHangupReloadsCredentials(t *testing.T) {
 	}
 	bob := add("bob")
 	ticketing(t, nil, "admin", "credential", "remove", "alice", "--file", file)
-	s.signal(syscall.SIGHUP)
-	eventually(t, "bob to be accepted and alice to be rejected", func() bool { return may(bob) && !may(alice) })
+	s.Signal(syscall.SIGHUP)
+	testenv.Await(t, "bob to be accepted and alice to be rejected", func() bool { return may(bob) && !may(alice) })
 	if err := os.WriteFile(file, []byte("what"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.signal(syscall.SIGHUP)
-	s.log.await("the previous configuration stays in effect")
+	s.Signal(syscall.SIGHUP)
+	s.AwaitLog("the previous configuration stays in effect")
 	if !may(bob) {
 		t.Error("after a reload with an invalid file: bob is rejected")
 	}
@@ -133,20 +135,22 @@ func TestHangupReloadsCredentials(t *testing.T) {
 
 // If a server can't write its audit log, it still serves locks and the console, but rejects actions.
 func TestServerWithoutAuditLogIsReadOnly(t *testing.T) {
+	t.Parallel()
 	s, env := consoleServer(t, "--admin-audit-file", filepath.Join(os.DevNull, "audit.jsonl"))
-	s.log.await("cannot open the audit log; the console is read-only")
+	s.AwaitLog("cannot open the audit log; the console is read-only")
 	if r := ticketing(t, env, "status"); r.code != exitOK {
 		t.Errorf("got %v", r)
 	}
 }
 
 func TestSignInLinkWorksOnce(t *testing.T) {
+	t.Parallel()
 	_, env := consoleServer(t)
 	r := ticketing(t, env, "admin", "link")
 	if r.code != exitOK {
 		t.Fatal(r)
 	}
-	client := http.Client{Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	client := http.Client{Timeout: testenv.Patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	for _, want := range []int{1, 0} {
 		answer, err := client.Get(strings.TrimSpace(r.stdout))
 		if err != nil {

@@ -5,17 +5,19 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // On a public address, the console and the metrics require TLS and a credential. Session cookies are
 // secure.
 func TestConsoleForOtherMachines(t *testing.T) {
+	t.Parallel()
 	cert, key := selfSigned(t)
 	pem, err := os.ReadFile(cert)
 	if err != nil {
@@ -29,15 +31,11 @@ func TestConsoleForOtherMachines(t *testing.T) {
 		r := ticketing(t, nil, "admin", "credential", "add", "the-"+role, "--role", role, "--file", file)
 		token[role] = strings.TrimSpace(r.stdout)
 	}
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
-	s := startServer(t, "--admin-listen", "0.0.0.0:0", "--admin-cert", cert, "--admin-key", key, "--admin-credentials-file", file,
+	port := fmt.Sprint(testenv.FreePort(t))
+	startServer(t, "--admin-listen", "0.0.0.0:"+port, "--admin-cert", cert, "--admin-key", key, "--admin-credentials-file", file,
 		"--admin-audit-file", filepath.Join(t.TempDir(), "audit.jsonl"))
-	_, port, err := net.SplitHostPort(s.secureAdminAddr())
-	if err != nil {
-		t.Fatal(err)
-	}
 	url := "https://127.0.0.1:" + port
-	client := http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trust}}}
+	client := http.Client{Timeout: testenv.Patience, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trust}}}
 	ask := func(method, path, token, body, host string) *http.Response {
 		t.Helper()
 		req, err := http.NewRequest(method, url+path, strings.NewReader(body))
@@ -83,6 +81,7 @@ func TestConsoleForOtherMachines(t *testing.T) {
 
 // An empty credentials file counts as none, so the server must not listen on a public address.
 func TestConsoleForOtherMachinesRequiresACredential(t *testing.T) {
+	t.Parallel()
 	cert, key := selfSigned(t)
 	r := ticketing(t, nil, "serve", "--listen", "127.0.0.1:0", "--admin-listen", "0.0.0.0:0", "--admin-cert", cert, "--admin-key", key,
 		"--admin-credentials-file", writeFile(t, "credentials", ""))

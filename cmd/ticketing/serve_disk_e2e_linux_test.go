@@ -6,11 +6,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,38 +18,23 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // onDisks returns a cluster whose nodes have not started. A cluster of one is a single server.
 func onDisks(t *testing.T, disks ...*ext4Disk) *testCluster {
-	c := newCluster(t, len(disks), 0, defaultTimers...)
-	for i, n := range c.nodes {
-		n.dir = filepath.Join(disks[i].dir, "data")
-		n.flags[slices.Index(n.flags, "--cluster-data-dir")+1] = n.dir
-		if len(disks) == 1 {
-			n.flags = []string{"--data-dir", n.dir, "--listen", n.client, "--admin-listen", n.admin, "--log-format", "json"}
-		}
+	single := len(disks) == 1
+	c := testcluster.New(t, testcluster.Options{Bare: true, Size: len(disks), Single: single, Program: thisTest, Variables: serverVariables()})
+	setting := "cluster.data_dir"
+	if single {
+		setting = "data_dir"
 	}
-	return c
-}
-
-// startAll starts all nodes, and waits until they are ready.
-func (c *testCluster) startAll() {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		c.start(n)
+	for i, n := range c.Nodes {
+		n.DataDir = filepath.Join(disks[i].dir, "data")
+		n.Set(setting, n.DataDir)
 	}
-	c.awaitAll()
-}
-
-func (c *testCluster) awaitAll() {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		eventually(c.t, n.id+" being ready", func() bool {
-			answer, err := http.Get("http://" + n.admin + "/readyz")
-			return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
-		})
-	}
+	return &testCluster{c, t}
 }
 
 // writeLoad is many clients whose writes fill several pages of the log at once. One of them keeps its locks.
@@ -85,7 +68,7 @@ func startWriteLoad(c *testCluster, prefix string) *writeLoad {
 			}
 		})
 	}
-	eventually(c.t, "a grant", func() bool {
+	testenv.Await(c.t, "a grant", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.kept != ""
@@ -96,7 +79,7 @@ func startWriteLoad(c *testCluster, prefix string) *writeLoad {
 func (l *writeLoad) acquire(ctx context.Context, broker *client.Broker, key string, keep bool) {
 	lease := time.Second
 	if keep {
-		lease = 2 * timeout
+		lease = 2 * testenv.Patience
 	}
 	ticket, err := broker.Acquire(ctx, key, 0, lease, 0)
 	if err != nil {
@@ -122,7 +105,7 @@ func (l *writeLoad) checkNothingLost(c *testCluster) {
 	broker := c.broker()
 	defer broker.Close()
 	var fresh *client.Ticket
-	eventually(c.t, "a grant", func() bool {
+	testenv.Await(c.t, "a grant", func() bool {
 		fresh, _ = broker.Acquire(c.t.Context(), fmt.Sprint("after-", time.Now().UnixNano()), time.Second, time.Second, 0)
 		return fresh != nil
 	})
@@ -136,8 +119,8 @@ func (l *writeLoad) checkNothingLost(c *testCluster) {
 
 // logged returns how many nodes have logged a text since their last start.
 func (c *testCluster) logged(text string) (nodes int) {
-	for _, n := range c.nodes {
-		if strings.Contains(n.log.String(), text) {
+	for _, n := range c.Nodes {
+		if strings.Contains(n.Log(), text) {
 			nodes++
 		}
 	}
@@ -164,22 +147,20 @@ func cutPower(t *testing.T, what string, nodes, cuts int) {
 		disks = append(disks, newExt4Disk(t, filepath.Join(t.TempDir(), "disk"), 1<<30))
 	}
 	c := onDisks(t, disks...)
-	c.startAll()
+	c.Start()
 	for cut := range cuts {
 		load := startWriteLoad(c, fmt.Sprint("cut-", cut, "/"))
 		time.Sleep(time.Duration(random.Int64N(int64(200 * time.Millisecond))))
 		for _, d := range disks {
 			d.cutPower()
 		}
-		for _, n := range c.nodes {
-			c.kill(n)
-		}
+		c.Kill()
 		load.stop()
 		for _, d := range disks {
 			d.remount()
 		}
 		reboot()
-		c.startAll()
+		c.Start()
 		if c.logged("started the grace period") > 0 {
 			t.Fatalf("cut %d has cost a grace period", cut)
 		}
@@ -202,15 +183,15 @@ func TestServerSurvivesAThinDiskThatFillsUp(t *testing.T) {
 	t.Cleanup(func() { unix.Unmount(pool, unix.MNT_DETACH) })
 	disk := newExt4Disk(t, filepath.Join(pool, "disk"), size)
 	c := onDisks(t, disk)
-	c.startAll()
-	n := c.nodes[0]
+	c.Start()
+	n := c.Nodes[0]
 
 	// Only the unwritten blocks of the log have no space in the pool.
 	image, err := os.OpenFile(disk.image, os.O_RDWR, 0)
 	noErrors(t, err)
 	defer image.Close()
 	noErrors(t, unix.Fallocate(int(image.Fd()), 0, 0, size))
-	segments, _ := filepath.Glob(filepath.Join(n.dir, "log", "*.wal"))
+	segments, _ := filepath.Glob(filepath.Join(n.DataDir, "log", "*.wal"))
 	for _, m := range unwrittenExtent.FindAllStringSubmatch(runTool(t, "filefrag", "-v", "-b4096", segments[0]), -1) {
 		first, last := int64(number(t, m[1])), int64(number(t, m[2]))
 		noErrors(t, unix.Fallocate(int(image.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, first*block, (last+1-first)*block))
@@ -221,15 +202,15 @@ func TestServerSurvivesAThinDiskThatFillsUp(t *testing.T) {
 	noErrors(t, os.WriteFile(filler, make([]byte, int64(free.Bavail)*free.Bsize-1<<20), 0o600))
 
 	load := startWriteLoad(c, strings.Repeat("x", 100))
-	n.log.await("disk failed")
+	n.AwaitLog("disk failed")
 	load.stop()
 	time.Sleep(2 * time.Second) // further attempts fail too
 	noErrors(t, os.Remove(filler))
-	c.awaitAll()
+	n.AwaitReady()
 	load.kept = "after"
 	load.highest = number(t, acquireToken(t, c.env(), load.kept, "--lease", "250s"))
 	c.stop(n)
 	disk.remount()
-	c.startAll()
+	c.Start()
 	load.checkNothingLost(c)
 }

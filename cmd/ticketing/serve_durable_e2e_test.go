@@ -5,16 +5,16 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
 // With --data-dir, a single server keeps its locks after kill -9, and its tokens increase. Clients can use
 // any of its addresses.
 func TestDurableServerKeepsItsLocks(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
-	s := startServer(t, "--data-dir", dir, "--admin-listen", "127.0.0.1:0")
-	_, port, err := net.SplitHostPort(s.addr)
+	s := startServer(t, "--data-dir", dir)
+	_, port, err := net.SplitHostPort(s.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,10 +25,9 @@ func TestDurableServerKeepsItsLocks(t *testing.T) {
 	if second.code != exitError || !strings.Contains(second.stderr, "Another server is using this data directory") {
 		t.Errorf("second server with the same directory: %v", second)
 	}
-	s.signal(syscall.SIGKILL)
-	s.wait()
+	s.Kill()
 
-	s = startServer(t, "--data-dir", dir, "--admin-listen", "127.0.0.1:0")
+	s.start()
 	if r := ticketing(t, s.env(), "acquire", "long-job", "--wait", "0s"); r.code != exitTimeout {
 		t.Errorf("acquire of a held key after the restart: %v", r)
 	}
@@ -41,6 +40,7 @@ func TestDurableServerKeepsItsLocks(t *testing.T) {
 }
 
 func TestDurableServerCanBeBackedUp(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
 	_, env := consoleServer(t, "--data-dir", dir)
 	acquireToken(t, env, "k")

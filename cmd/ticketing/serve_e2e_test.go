@@ -21,9 +21,11 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestAcquireAndRelease(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
 	token := acquireToken(t, s.env(), "order-42")
 	if r := ticketing(t, s.env(), "acquire", "order-42", "--wait", "0s"); r.code != exitTimeout || r.stdout != "" {
@@ -42,6 +44,7 @@ func TestAcquireAndRelease(t *testing.T) {
 }
 
 func TestJSONOfAcquireAndRelease(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
 	r := ticketing(t, s.env(), "acquire", "order-42", "--lease", "29500ms", "--json")
 	var grant struct {
@@ -63,6 +66,7 @@ func TestJSONOfAcquireAndRelease(t *testing.T) {
 
 // Without its token, the caller could not release the lock.
 func TestAcquireReleasesTheLockIfItCannotPrintTheToken(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
 	var stderr bytes.Buffer
 	code := run(t.Context(), []string{"acquire", "k"}, nil, brokenWriter{}, &stderr, s.env())
@@ -77,12 +81,8 @@ type brokenWriter struct{}
 func (brokenWriter) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
 func TestNoServer(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	env := []string{"TICKETING_ADDR=" + l.Addr().String()}
-	l.Close()
+	t.Parallel()
+	env := address(testenv.FreeAddr(t)).env()
 	if r := ticketing(t, env, "acquire", "k", "--wait", "1s"); r.code != exitError {
 		t.Errorf("acquire: %v", r)
 	}
@@ -92,80 +92,84 @@ func TestNoServer(t *testing.T) {
 }
 
 func TestTokensIncreaseAcrossARestart(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
 	before := acquireToken(t, s.env(), "k")
-	s.signal(syscall.SIGKILL)
-	s.wait()
-	s = startServer(t)
+	s.Kill()
+	s.start()
 	if after := acquireToken(t, s.env(), "k"); number(t, after) <= number(t, before) {
 		t.Errorf("got token %s after %s", after, before)
 	}
 }
 
 func TestServerLogsThatLocksAreLostOnRestart(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
-	s.log.await("lost on restart")
+	s.AwaitLog("lost on restart")
 }
 
 func TestPortInUse(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
-	r := ticketing(t, nil, "serve", "--listen", s.addr)
-	if r.code != exitError || !strings.Contains(r.stderr, s.addr) || !strings.Contains(r.stderr, "already listens") {
+	r := ticketing(t, nil, "serve", "--listen", s.Addr, "--admin-listen", "127.0.0.1:0")
+	if r.code != exitError || !strings.Contains(r.stderr, s.Addr) || !strings.Contains(r.stderr, "already listens") {
 		t.Errorf("got %v", r)
 	}
 }
 
 func TestTermAndIntDrainTheServer(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			s := startServer(t)
 			acquireToken(t, s.env(), "k")
-			waiter := openSession(t, s.addr)
+			waiter := openSession(t, s.Addr)
 			waiter.send(wire.Request{Op: wire.OpAcquire, Wait: 100, Lease: 30, Owner: 7, Key: "k"})
 			waiter.send(wire.Request{Op: wire.OpRelease, Key: "k"})
 			if r := waiter.reply(); r.Op != wire.OpNotCurrent {
 				t.Fatalf("probe after the acquire: got reply %c, want %c", r.Op, wire.OpNotCurrent)
 			}
-			s.signal(sig)
+			s.Signal(sig)
 			if r := waiter.reply(); r.Op != wire.OpBusy || r.Owner != 7 {
 				t.Errorf("waiter: got reply %c for owner %d, want %c for owner 7", r.Op, r.Owner, wire.OpBusy)
 			}
-			if code := s.wait(); code != exitOK {
+			if code := s.Wait(); code != exitOK {
 				t.Errorf("exit code %d, want %d", code, exitOK)
 			}
-			s.log.await(`"msg":"stopped"`)
+			s.AwaitLog(`"msg":"stopped"`)
 		})
 	}
 }
 
 // A client that reads no replies delays the shutdown. A second signal ends it at once.
 func TestSecondSignalStopsTheServerAtOnce(t *testing.T) {
+	t.Parallel()
 	s := startServer(t)
-	blockConnection(t, s.addr)
-	s.signal(syscall.SIGTERM)
-	s.log.await(`"msg":"stopping"`)
-	s.signal(syscall.SIGINT)
-	if code := s.wait(); code != exitError {
-		t.Errorf("exit code %d, want %d\n%s", code, exitError, s.log)
+	blockConnection(t, s.Addr)
+	s.Signal(syscall.SIGTERM)
+	s.AwaitLog(`"msg":"stopping"`)
+	s.Signal(syscall.SIGINT)
+	if code := s.Wait(); code != exitError {
+		t.Errorf("exit code %d, want %d", code, exitError)
 	}
-	s.log.await("shutdown interrupted by a second signal")
+	s.AwaitLog("shutdown interrupted by a second signal")
 }
 
 // timeout(1) signals its child and then the child's process group. The server must count this as one
 // signal, but not if the second signal comes more than signals.SameSignal later.
 func TestRepeatedSignalCountsOnce(t *testing.T) {
 	s := startServer(t)
-	blockConnection(t, s.addr)
-	s.signal(syscall.SIGTERM)
-	s.log.await(`"msg":"stopping"`)
-	s.signal(syscall.SIGTERM)
+	blockConnection(t, s.Addr)
+	s.Signal(syscall.SIGTERM)
+	s.AwaitLog(`"msg":"stopping"`)
+	s.Signal(syscall.SIGTERM)
 	time.Sleep(2 * signals.SameSignal)
-	if strings.Contains(s.log.String(), "second signal") {
+	if strings.Contains(s.Log(), "second signal") {
 		t.Error("the repeated signal counted as a second one")
 	}
-	s.signal(syscall.SIGTERM)
-	if code := s.wait(); code != exitError {
-		t.Errorf("exit code %d, want %d\n%s", code, exitError, s.log)
+	s.Signal(syscall.SIGTERM)
+	if code := s.Wait(); code != exitError {
+		t.Errorf("exit code %d, want %d", code, exitError)
 	}
 }
 
@@ -197,7 +201,7 @@ func openSession(t *testing.T, addr string) *session {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	conn.SetReadDeadline(time.Now().Add(timeout))
+	conn.SetReadDeadline(time.Now().Add(testenv.Patience))
 	s := &session{t: t, conn: conn, in: bufio.NewReader(conn)}
 	challenge, err := s.in.ReadBytes('\n')
 	if err != nil {
@@ -239,6 +243,7 @@ func (s *session) reply() wire.Reply {
 }
 
 func TestHangupReloadsClientTokens(t *testing.T) {
+	t.Parallel()
 	const first, second = "the-first-token-of-all", "the-second-token-of-all"
 	file := writeFile(t, "tokens", first+"\n")
 	s := startServer(t, "--client-tokens-file", file)
@@ -255,8 +260,8 @@ func TestHangupReloadsClientTokens(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s.signal(syscall.SIGHUP)
-		s.log.await(awaited)
+		s.Signal(syscall.SIGHUP)
+		s.AwaitLog(awaited)
 	}
 	rewrite(second+"\n", "configuration reloaded")
 	if code := with(second); code != exitOK {
@@ -266,12 +271,13 @@ func TestHangupReloadsClientTokens(t *testing.T) {
 	if code := with(second); code != exitTimeout { // the key is still held, so the token was accepted
 		t.Errorf("token after a reload with an invalid file: exit code %d", code)
 	}
-	if strings.Contains(s.log.String(), first) || strings.Contains(s.log.String(), second) {
+	if strings.Contains(s.Log(), first) || strings.Contains(s.Log(), second) {
 		t.Error("the log contains a token")
 	}
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	cert, key := selfSigned(t)
 	s := startServer(t, "--tls-cert", cert, "--tls-key", key)
 	for _, c := range []struct {

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,6 +22,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // openExtended opens a session with the extension.
@@ -49,8 +49,8 @@ func (s *session) expect(op wire.Op) uint64 {
 	return r.Token
 }
 
-// receiveSpans starts an OTLP receiver for the servers of a test. The function returns the server spans so far.
-func receiveSpans(t *testing.T) func() []*tracepb.Span {
+// receiveSpans starts an OTLP receiver, and returns its URL. The function returns the server spans so far.
+func receiveSpans(t *testing.T) (url string, received func() []*tracepb.Span) {
 	var mu sync.Mutex
 	var all []*tracepb.Span
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -69,8 +69,7 @@ func receiveSpans(t *testing.T) func() []*tracepb.Span {
 		}
 	}))
 	t.Cleanup(receiver.Close)
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", receiver.URL)
-	return func() []*tracepb.Span {
+	return receiver.URL, func() []*tracepb.Span {
 		mu.Lock()
 		defer mu.Unlock()
 		return all
@@ -78,14 +77,15 @@ func receiveSpans(t *testing.T) func() []*tracepb.Span {
 }
 
 func TestEverySampledWaitShowsItsHolder(t *testing.T) {
+	t.Parallel()
 	const waits = 50
-	received := receiveSpans(t)
-	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--trace-slow-threshold", "1m")
+	url, received := receiveSpans(t)
+	s := startServerWith(t, []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + url}, "--trace-slow-threshold", "1m")
 	caller := func(job int) wire.Trace { return wire.Trace{0: byte(job), 1: 1, 16: byte(job), 17: 2, 24: 1} }
 	var jobs []*session
 	for i := range waits + 1 {
-		c := openExtended(t, s.addr, fmt.Sprint("job-", i))
-		c.send(wire.Request{Op: wire.OpAcquire, Key: "k", Ext: &wire.Fields{Lease: timeout, Wait: timeout, Claim: wire.Claim{1, byte(i)}, Attempt: 1, Trace: caller(i)}})
+		c := openExtended(t, s.Addr, fmt.Sprint("job-", i))
+		c.send(wire.Request{Op: wire.OpAcquire, Key: "k", Ext: &wire.Fields{Lease: testenv.Patience, Wait: testenv.Patience, Claim: wire.Claim{1, byte(i)}, Attempt: 1, Trace: caller(i)}})
 		if jobs = append(jobs, c); i > 0 {
 			c.expect(wire.OpQueued)
 		} else if _, err := c.in.Peek(1); err != nil { // its grant has arrived
@@ -97,8 +97,7 @@ func TestEverySampledWaitShowsItsHolder(t *testing.T) {
 		c.expect(wire.OpRelease)
 		c.conn.Close()
 	}
-	s.signal(syscall.SIGTERM)
-	s.wait()
+	s.Stop()
 	spans := map[string]*tracepb.Span{}
 	for _, span := range received() {
 		job := int(span.GetTraceId()[0])
@@ -131,11 +130,11 @@ func encodings(secret [16]byte) []string {
 
 // Only the stored data has a claim's hash, and nothing has the claim.
 func TestClaimsStaySecret(t *testing.T) {
-	t.Setenv("OTEL_TRACES_EXPORTER", "console")
 	dir := t.TempDir()
-	s, env := consoleServer(t, "--data-dir", filepath.Join(dir, "data"), "--log-level", "debug", "--trace-sample-ratio", "1")
+	s := startServerWith(t, tracesOnStdout, "--data-dir", filepath.Join(dir, "data"), "--log-level", "debug", "--trace-sample-ratio", "1")
+	env := s.operatorEnv()
 	holds, waits, cancels := wire.Claim([]byte("claim-of-holder!")), wire.Claim([]byte("claim-of-waiter!")), wire.Claim([]byte("claim-to-cancel!"))
-	c := openExtended(t, s.addr, "web")
+	c := openExtended(t, s.Addr, "web")
 	acquire := func(claim wire.Claim, attempt uint64, want wire.Op) {
 		c.send(wire.Request{Op: wire.OpAcquire, Key: "order-42", Ext: &wire.Fields{Lease: 4 * time.Minute, Wait: time.Hour, Claim: claim, Attempt: attempt}})
 		c.expect(want)
@@ -147,7 +146,7 @@ func TestClaimsStaySecret(t *testing.T) {
 	acquire(waits, 1, wire.OpQueued)
 	acquire(cancels, 1, wire.OpQueued)
 	c.send(wire.Request{Op: wire.OpCancel, Key: "order-42", Ext: &wire.Fields{Claim: cancels}})
-	s.out.await("outcome=cancelled")
+	s.AwaitStdout("outcome=cancelled")
 
 	fakeJournal(t, "")
 	texts := unpacked(t, strings.NewReader(operate(t, env, "support --output -")))
@@ -160,7 +159,7 @@ func TestClaimsStaySecret(t *testing.T) {
 	if hash := lock.NewClaim("order-42", holds); err != nil || !bytes.Contains(backup, hash[:]) {
 		t.Fatalf("the backup can't be searched: %v", err)
 	}
-	texts["log"], texts["traces"], texts["backup"] = s.log.String(), s.out.String(), string(backup)
+	texts["log"], texts["traces"], texts["backup"] = s.Log(), s.Stdout(), string(backup)
 	for name, text := range texts {
 		for _, claim := range []wire.Claim{holds, waits, cancels} {
 			secrets := encodings(claim)
@@ -179,7 +178,7 @@ func TestClaimsStaySecret(t *testing.T) {
 // operate runs a command until its output contains all texts, and returns that.
 func operate(t *testing.T, env []string, command string, texts ...string) (out string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%s prints %q", command, texts), func() bool {
+	testenv.Await(t, fmt.Sprintf("%s prints %q", command, texts), func() bool {
 		r := ticketing(t, env, strings.Fields(command)...)
 		if out = r.stdout; r.code != exitOK {
 			t.Fatalf("%s: %v", command, r)
@@ -190,9 +189,10 @@ func operate(t *testing.T, env []string, command string, texts ...string) (out s
 }
 
 func TestOperatorSeesAndEndsACooldown(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, env := consoleServer(t, "--data-dir", filepath.Join(dir, "data"))
-	c := openExtended(t, s.addr, "cron")
+	c := openExtended(t, s.Addr, "cron")
 	c.send(wire.Request{Op: wire.OpAcquire, Key: "k", Lease: 60})
 	c.send(wire.Request{Op: wire.OpRelease, Key: "k", Token: c.expect(wire.OpAcquire), Ext: &wire.Fields{Cooldown: 90 * time.Minute}})
 	c.expect(wire.OpRelease)
@@ -201,7 +201,7 @@ func TestOperatorSeesAndEndsACooldown(t *testing.T) {
 	operate(t, env, "locks show k", "cooling down, 1h", "cooldown 1h30m")
 	operate(t, env, "history k", "cooling down for 1h30m", "0 expired")
 	operate(t, env, "snapshot save "+filepath.Join(dir, "backup"), "locks held: 0, 1 cooling down")
-	_, scrape := get(t, s.adminAddr(), "/metrics")
+	_, scrape := get(t, s.Admin, "/metrics")
 	has(t, scrape, "ticketing_keys_held 0", "ticketing_keys_cooling 1")
 
 	operate(t, env, "locks end-cooldown k --reason again")

@@ -16,6 +16,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const (
@@ -35,16 +37,18 @@ namespace = [
 // teams is a cluster with teamRules.
 type teams struct {
 	*testCluster
-	rules string // file
+	settings map[*testcluster.Node]string // the rest of each node's configuration
 }
 
 func TestTeamsShareACluster(t *testing.T) {
-	rules := writeFile(t, "ticketing.toml", teamRules)
 	tokens := writeFile(t, "tokens", "shop the-token-of-shop\nbilling the-token-of-billing\nbilling.new the-token-of-next\n")
-	c := teams{newCluster(t, 3, 0, "--config", rules, "--client-tokens-file", tokens), rules}
-	for _, n := range c.nodes {
-		c.start(n)
+	c := teams{newCluster(t, 3, 0, "--client-tokens-file", tokens), map[*testcluster.Node]string{}}
+	c.TokenFile = writeFile(t, "token", "the-token-of-next")
+	for _, n := range c.Nodes {
+		c.settings[n] = document(t, n.Config)
+		c.writeRules(n, teamRules)
 	}
+	c.Start()
 	c.awaitStatus(verdicts[api.StateHealthy])
 	c.guessedTokenReleasesNothing()
 	c.floodRejectsOnlyItsOwnTeam()
@@ -53,7 +57,7 @@ func TestTeamsShareACluster(t *testing.T) {
 	old := c.serving()
 	c.mustOperate(old, "drain", "--in-turn")
 	c.stop(old)
-	c.start(old)
+	old.Start()
 	c.awaitStatus(verdicts[api.StateHealthy])
 	c.awaitStatus("49000 of 49000, FULL")
 	c.wantFailure("shop", "max_locks = 49000", "run", "shop/one-more", "--", "true")
@@ -62,8 +66,12 @@ func TestTeamsShareACluster(t *testing.T) {
 	c.reloadTheRules()
 }
 
+func (c teams) writeRules(n *testcluster.Node, rules string) {
+	noErrors(c.t, os.WriteFile(n.Config, []byte(rules+c.settings[n]), 0o600))
+}
+
 func (c teams) as(team string) []string {
-	return append(c.env(), "TICKETING_TOKEN=the-token-of-"+team)
+	return c.env("TICKETING_TOKEN=the-token-of-" + team)
 }
 
 func (c teams) brokerOf(team string) *client.Broker {
@@ -77,22 +85,15 @@ func (c teams) brokerOf(team string) *client.Broker {
 
 func (c teams) awaitStatus(text string) {
 	c.t.Helper()
-	eventually(c.t, "the status "+text, func() bool { return strings.Contains(c.operate(c.nodes[0], "status").stdout, text) })
+	testenv.Await(c.t, "the status "+text, func() bool { return strings.Contains(c.operate(c.Nodes[0], "status").stdout, text) })
 }
 
 func (c teams) ask(into any, args ...string) {
 	c.t.Helper()
-	r := c.operate(c.nodes[0], append(args, "--json")...)
+	r := c.operate(c.Nodes[0], append(args, "--json")...)
 	if err := json.Unmarshal([]byte(r.stdout), into); err != nil || r.code != exitOK {
 		c.t.Fatalf("%v: %v", args, r)
 	}
-}
-
-// serving returns the leader. Unlike testCluster.leader, it needs no handshake.
-func (c teams) serving() *clusterNode {
-	var cluster api.Cluster
-	c.ask(&cluster, "members", "list")
-	return c.nodes[number(c.t, strings.TrimPrefix(cluster.Leader, "n"))-1]
 }
 
 func (c teams) wantFailure(team, text string, args ...string) {
@@ -109,7 +110,7 @@ func (c teams) guessedTokenReleasesNothing() {
 		c.t.Fatalf("guessed %s, but the token is %s", guess, theirs)
 	}
 	c.wantFailure("shop", "not among the clients", "release", "billing/invoices", theirs)
-	c.serving().log.await(`"namespace":"billing/","operation":"release","token_name":"shop"`)
+	c.serving().AwaitLog(`"namespace":"billing/","operation":"release","token_name":"shop"`)
 	if r := ticketing(c.t, c.as("next"), "release", "billing/invoices", theirs); r.code != exitOK {
 		c.t.Errorf("the holder's release, with its next client token: %v", r)
 	}
@@ -129,7 +130,7 @@ func (c teams) floodRejectsOnlyItsOwnTeam() {
 	for worker := range 256 {
 		keys.Go(func() {
 			for i := range 260 {
-				shop.Acquire(ctx, fmt.Sprint("shop/cart/", worker, "-", i), timeout, longestLease, 0)
+				shop.Acquire(ctx, fmt.Sprint("shop/cart/", worker, "-", i), testenv.Patience, longestLease, 0)
 			}
 		})
 	}
@@ -137,7 +138,7 @@ func (c teams) floodRejectsOnlyItsOwnTeam() {
 	for range 4 {
 		others.Go(func() {
 			for ctx.Err() == nil {
-				ticket, err := billing.Acquire(c.t.Context(), "billing/contended", timeout, longestLease, 0)
+				ticket, err := billing.Acquire(c.t.Context(), "billing/contended", testenv.Patience, longestLease, 0)
 				if err == nil {
 					err = ticket.Release(c.t.Context())
 				}
@@ -181,43 +182,41 @@ func (c teams) releaseTheLeak() {
 
 func (c teams) reloadTheRules() {
 	leader := c.serving()
-	reload := func(text string, nodes ...*clusterNode) {
-		err := os.WriteFile(c.rules, []byte(text), 0o600)
+	reload := func(text string, nodes ...*testcluster.Node) {
 		for _, n := range nodes {
-			err = errors.Join(err, n.cmd.Process.Signal(syscall.SIGHUP))
-		}
-		if err != nil {
-			c.t.Fatal(err)
+			c.writeRules(n, text)
+			n.Signal(syscall.SIGHUP)
 		}
 	}
 	reload(strings.Replace(teamRules, "clients = []", "client = []", 1), leader)
-	leader.log.await("reload failed")
+	leader.AwaitLog("reload failed")
 	c.wantFailure("shop", "not among the clients", "run", "common", "--", "true")
 
 	open := strings.Replace(teamRules, "clients = []", `clients = ["shop"]`, 1)
 	reload(open, leader)
-	c.awaitStatus("node " + c.others(leader)[0].id + " has other namespaces than the leader")
+	c.awaitStatus("node " + c.Running(leader)[0].ID + " has other namespaces than the leader")
 	acquireToken(c.t, c.as("shop"), "common")
-	reload(open, c.others(leader)...)
+	reload(open, c.Running(leader)...)
 	c.awaitStatus(verdicts[api.StateHealthy])
 }
 
 // A server gets its first namespaces together with names for its tokens, while clients hold locks.
 func TestNamingATokenKeepsItsLocks(t *testing.T) {
+	t.Parallel()
 	rules, tokens := writeFile(t, "ticketing.toml", ""), writeFile(t, "tokens", "the-token-of-billing\n")
-	s := startServer(t, "--config", rules, "--client-tokens-file", tokens, "--admin-listen", "127.0.0.1:0")
-	b, err := client.New(client.Config{Addrs: []string{s.addr}, Token: "the-token-of-billing"})
+	s := startServer(t, "--config", rules, "--client-tokens-file", tokens)
+	b, err := client.New(client.Config{Addrs: []string{s.Addr}, Token: "the-token-of-billing"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	ticket, err := b.Acquire(t.Context(), "k", timeout, longestLease, 0)
+	ticket, err := b.Acquire(t.Context(), "k", testenv.Patience, longestLease, 0)
 	if err := errors.Join(err, os.WriteFile(tokens, []byte("billing the-token-of-billing\n"), 0o600),
 		os.WriteFile(rules, []byte(`namespace = [{prefix = "", clients = ["billing"]}]`), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s.signal(syscall.SIGHUP)
-	s.log.await("configuration reloaded")
+	s.Signal(syscall.SIGHUP)
+	s.AwaitLog("configuration reloaded")
 	if err := ticket.Release(t.Context()); err != nil {
 		t.Error(err)
 	}

@@ -6,10 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"net"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -19,48 +16,29 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // sizedServer is a durable single server whose memory and disk are measured.
 type sizedServer struct {
-	b                *testing.B
-	dir, addr, admin string
-	cmd              *exec.Cmd
+	*server
+	b *testing.B
 }
 
-func unusedAddr(b *testing.B) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
-// start starts the server, and returns how long it took to serve.
-func (s *sizedServer) start() time.Duration {
+// timedStart starts the server, and returns how long it took to serve.
+func (s *sizedServer) timedStart() time.Duration {
 	start := time.Now()
-	s.cmd = programCommand(nil, "serve", "--data-dir", s.dir, "--listen", s.addr, "--admin-listen", s.admin)
-	if err := s.cmd.Start(); err != nil {
-		s.b.Fatal(err)
-	}
-	for ; time.Since(start) < timeout; time.Sleep(10 * time.Millisecond) {
-		answer, err := http.Get("http://" + s.admin + "/readyz")
-		if err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK {
-			return time.Since(start)
-		}
-	}
-	s.b.Fatal("the server does not serve")
-	return 0
+	s.Start()
+	s.AwaitReady()
+	return time.Since(start)
 }
 
 var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
 
 // kill kills the server, and returns the most memory that it has used, in MiB.
 func (s *sizedServer) kill() float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
-	s.cmd.Process.Kill()
-	s.cmd.Wait()
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
+	s.Kill()
 	peak := peakMemory.FindSubmatch(status)
 	if peak == nil {
 		s.b.Fatal("the server has ended: ", err)
@@ -71,7 +49,7 @@ func (s *sizedServer) kill() float64 {
 
 // disk returns the size of the data directory in MiB.
 func (s *sizedServer) disk() (mib float64) {
-	filepath.WalkDir(s.dir, func(path string, _ fs.DirEntry, _ error) error {
+	filepath.WalkDir(s.DataDir, func(path string, _ fs.DirEntry, _ error) error {
 		if info, err := os.Stat(path); err == nil {
 			mib += float64(info.Size()) / (1 << 20)
 		}
@@ -84,7 +62,7 @@ func (s *sizedServer) disk() (mib float64) {
 func (s *sizedServer) fill() {
 	const keys, jobs, waiters = 55_000, 10_000, 11_000
 	key := func(i int) string { return fmt.Sprintf("%0128d", i) }
-	broker, err := client.New(client.Config{Addrs: []string{s.addr}, Name: strings.Repeat("n", 128), MaxPending: 16_384})
+	broker, err := client.New(client.Config{Addrs: []string{s.Addr}, Name: strings.Repeat("n", 128), MaxPending: 16_384})
 	if err != nil {
 		s.b.Fatal(err)
 	}
@@ -115,27 +93,24 @@ func (s *sizedServer) fill() {
 func BenchmarkSizeOfANode(b *testing.B) {
 	for _, table := range []string{"empty", "full"} {
 		b.Run(table, func(b *testing.B) {
-			s := &sizedServer{b: b, dir: b.TempDir(), addr: unusedAddr(b), admin: unusedAddr(b)}
-			s.start()
-			b.Cleanup(func() { s.cmd.Process.Kill() })
+			dir := b.TempDir()
+			s := &sizedServer{newServer(b, "--data-dir", dir), b}
+			s.DataDir = dir
+			s.timedStart()
 			connections := "8"
 			if table == "full" {
 				s.fill()
 				connections = "1000"
 			}
-			load := programCommand(nil, "bench", "--addr", s.addr, "--workers", "3000", "--connections", connections,
-				"--duration", "10m", "--prefix", strings.Repeat("k", 120))
-			if err := load.Start(); err != nil {
-				b.Fatal(err)
-			}
+			load := testcluster.Run(b, programCommand(nil, "bench", "--addr", s.Addr, "--workers", "3000", "--connections", connections,
+				"--duration", "10m", "--prefix", strings.Repeat("k", 120)))
 			var disk float64
 			for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 				disk = max(disk, s.disk())
 			}
 			b.ReportMetric(s.kill(), "MiB-under-load")
-			load.Process.Kill()
-			load.Wait()
-			b.ReportMetric(s.start().Seconds(), "s-to-restart")
+			load.Kill()
+			b.ReportMetric(s.timedStart().Seconds(), "s-to-restart")
 			b.ReportMetric(s.kill(), "MiB-to-restart")
 			b.ReportMetric(disk, "MiB-of-disk")
 			b.ReportMetric(0, "ns/op")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -12,12 +11,14 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // get sends a GET request to an admin server.
-func get(t *testing.T, addr, path string) (status int, body string) {
+func get(t testing.TB, addr, path string) (status int, body string) {
 	t.Helper()
-	client := http.Client{Timeout: timeout}
+	client := http.Client{Timeout: testenv.Patience}
 	resp, err := client.Get("http://" + addr + path)
 	if err != nil {
 		t.Fatal(err)
@@ -28,21 +29,6 @@ func get(t *testing.T, addr, path string) (status int, body string) {
 		t.Fatal(err)
 	}
 	return resp.StatusCode, string(all)
-}
-
-// adminAddr returns the address of the admin server, from the server's log.
-func (s *server) adminAddr() string { return s.console("http://") }
-
-// secureAdminAddr is adminAddr for an admin server with TLS.
-func (s *server) secureAdminAddr() string { return s.console("https://") }
-
-func (s *server) console(scheme string) string {
-	s.t.Helper()
-	var serving struct{ Metrics string }
-	if err := json.Unmarshal([]byte(s.log.await("serving console, metrics and health checks")), &serving); err != nil {
-		s.t.Fatal(err)
-	}
-	return strings.TrimSuffix(strings.TrimPrefix(serving.Metrics, scheme), "/metrics")
 }
 
 // has checks that the metrics contain these lines.
@@ -56,8 +42,9 @@ func has(t *testing.T, scrape string, lines ...string) {
 }
 
 func TestServerHasMetricsAndHealthChecks(t *testing.T) {
-	s := startServer(t, "--admin-listen", "127.0.0.1:0")
-	addr := s.adminAddr()
+	t.Parallel()
+	s := startServer(t)
+	addr := s.Admin
 	for _, path := range []string{"/livez", "/readyz"} {
 		if status, body := get(t, addr, path); status != http.StatusOK || body != "ok\n" {
 			t.Errorf("%s: %d, %q", path, status, body)
@@ -76,17 +63,23 @@ func TestServerHasMetricsAndHealthChecks(t *testing.T) {
 // If the configured admin address is in use, the server doesn't start. If it is only the default address,
 // the server serves locks without it.
 func TestAdminAddressInUse(t *testing.T) {
-	s := startServer(t, "--admin-listen", "127.0.0.1:0")
-	r := ticketing(t, nil, "serve", "--listen", "127.0.0.1:0", "--admin-listen", s.adminAddr())
-	if r.code != exitError || !strings.Contains(r.stderr, "already listens on "+s.adminAddr()) || !strings.Contains(r.stderr, "--admin-listen") {
+	t.Parallel()
+	s := startServer(t)
+	r := ticketing(t, nil, "serve", "--listen", "127.0.0.1:0", "--admin-listen", s.Admin)
+	if r.code != exitError || !strings.Contains(r.stderr, "already listens on "+s.Admin) || !strings.Contains(r.stderr, "--admin-listen") {
 		t.Errorf("got %v", r)
 	}
-	startServer(t)
-	startServer(t) // both use the default address
+	for range 2 { // both use the default address
+		s := newServer(t)
+		s.Flags = []string{"--listen", s.Addr}
+		s.Start()
+		acquireToken(t, s.env(), "k", "--wait", "1m")
+	}
 }
 
 // Before it exits, a server sends its remaining traces to the collector in its environment.
 func TestTracesAreSentToTheCollector(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var sent string
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -98,12 +91,9 @@ func TestTracesAreSentToTheCollector(t *testing.T) {
 		}
 	}))
 	defer collector.Close()
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", collector.URL)
-	t.Setenv("OTEL_TRACES_SAMPLER", "always_on")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0")
+	s := startServerWith(t, []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=always_on"})
 	acquireToken(t, s.env(), "the-key-of-a-trace")
-	s.signal(syscall.SIGTERM)
-	s.wait()
+	s.Stop()
 	mu.Lock()
 	defer mu.Unlock()
 	for _, text := range []string{"acquire", "deliver", "ticketing.key", "the-key-of-a-trace", "granted", "ticketing.owner"} {
@@ -114,6 +104,7 @@ func TestTracesAreSentToTheCollector(t *testing.T) {
 }
 
 func TestSecondSignalDoesNotWaitForTheCollector(t *testing.T) {
+	t.Parallel()
 	requests, release := make(chan struct{}, 8), make(chan struct{})
 	collector := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		requests <- struct{}{}
@@ -121,26 +112,25 @@ func TestSecondSignalDoesNotWaitForTheCollector(t *testing.T) {
 	}))
 	defer collector.Close()
 	defer close(release)
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", collector.URL)
-	t.Setenv("OTEL_TRACES_SAMPLER", "always_on")
-	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "10")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--log-level", "debug")
+	variables := []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=always_on", "OTEL_BSP_SCHEDULE_DELAY=10"}
+	s := startServerWith(t, variables, "--log-level", "debug")
 	acquireToken(t, s.env(), "k")
 	<-requests
-	blockConnection(t, s.addr) // the shutdown waits for this client
-	s.signal(syscall.SIGTERM)
-	s.log.await(`"msg":"stopping"`)
-	s.signal(syscall.SIGINT)
-	if code := s.wait(); code != exitError {
+	blockConnection(t, s.Addr) // the shutdown waits for this client
+	s.Signal(syscall.SIGTERM)
+	s.AwaitLog(`"msg":"stopping"`)
+	s.Signal(syscall.SIGINT)
+	if code := s.Wait(); code != exitError {
 		t.Errorf("exit code %d, want %d", code, exitError)
 	}
-	s.log.await("shutdown interrupted by a second signal")
-	if strings.Contains(s.log.String(), "some telemetry could not be sent") {
+	s.AwaitLog("shutdown interrupted by a second signal")
+	if strings.Contains(s.Log(), "some telemetry could not be sent") {
 		t.Error("the server waited for the collector")
 	}
 }
 
 func TestConfigurationHashChangesAfterAReload(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "ticketing.toml")
 	write := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -148,16 +138,16 @@ func TestConfigurationHashChangesAfterAReload(t *testing.T) {
 		}
 	}
 	write("log_level = \"info\"\n")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--config", file)
+	s := startServer(t, "--config", file)
 	hash := func() string {
-		_, scrape := get(t, s.adminAddr(), "/metrics")
+		_, scrape := get(t, s.Admin, "/metrics")
 		return regexp.MustCompile(`ticketing_config_info\{hash="([0-9a-f]+)"\} 1`).FindString(scrape)
 	}
 	before := hash()
 	write("log_level = \"debug\"\n")
-	s.signal(syscall.SIGHUP)
-	s.log.await("configuration reloaded")
-	eventually(t, "another hash", func() bool { now := hash(); return now != "" && now != before })
+	s.Signal(syscall.SIGHUP)
+	s.AwaitLog("configuration reloaded")
+	testenv.Await(t, "another hash", func() bool { now := hash(); return now != "" && now != before })
 	if before == "" {
 		t.Error("missing metric ticketing_config_info before the reload")
 	}
@@ -165,20 +155,24 @@ func TestConfigurationHashChangesAfterAReload(t *testing.T) {
 
 // An invalid variable of OpenTelemetry is logged, but the server starts.
 func TestInvalidOpenTelemetryVariable(t *testing.T) {
-	t.Setenv("OTEL_TRACES_SAMPLER", "sometimes")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0")
-	s.log.await("OTEL_TRACES_SAMPLER")
+	t.Parallel()
+	s := startServerWith(t, []string{"OTEL_TRACES_SAMPLER=sometimes"})
+	s.AwaitLog("OTEL_TRACES_SAMPLER")
 	acquireToken(t, s.env(), "k")
 }
 
+var tracesOnStdout = []string{"OTEL_TRACES_EXPORTER=console"}
+
 // With OTEL_TRACES_EXPORTER=console, the server prints the traces of slow acquires to standard output.
 func TestTracesOnStandardOutput(t *testing.T) {
-	t.Setenv("OTEL_TRACES_EXPORTER", "console")
-	s := startServer(t, "--admin-listen", "127.0.0.1:0", "--trace-slow-threshold", "100ms")
+	t.Parallel()
+	s := startServerWith(t, tracesOnStdout, "--trace-slow-threshold", "100ms")
 	acquireToken(t, s.env(), "order\u202e42")
 	if r := ticketing(t, s.env(), "acquire", "order\u202e42", "--wait", "1s"); r.code != exitTimeout {
 		t.Fatalf("got %v", r)
 	}
-	s.out.await("timeout after 1.0")
-	s.out.await(`ticketing.key="order\u202e42"`)
+	if line := s.AwaitStdout("timeout after "); !regexp.MustCompile(`timeout after [1-9]\d*\.\d+ ?s`).MatchString(line) {
+		t.Errorf("got %q, want at least the wait of one second", line)
+	}
+	s.AwaitStdout(`ticketing.key="order\u202e42"`)
 }

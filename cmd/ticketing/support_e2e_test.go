@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // unpacked returns the files of a support archive by name.
@@ -52,31 +54,32 @@ func fakeJournal(t *testing.T, text string) {
 // A support archive contains no secret of any kind, even if the log does.
 func TestSupportArchiveHasNoSecrets(t *testing.T) {
 	const tokenInFile, tokenInVariable, header = "token-in-a-file-0123", "token-in-a-variable-0123", "collector-secret-0123"
-	t.Setenv("TICKETING_CLIENT_TOKENS", tokenInVariable)
-	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "x-api-key="+header)
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://user:"+header+"@127.0.0.1:1/"+header)
+	variables := []string{
+		"TICKETING_CLIENT_TOKENS=" + tokenInVariable, "OTEL_EXPORTER_OTLP_HEADERS=x-api-key=" + header,
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://user:" + header + "@127.0.0.1:1/" + header,
+	}
 	tokens := writeFile(t, "tokens", "web "+tokenInFile+"\n")
-	s, env := consoleServer(t, "--client-tokens-file", tokens, "--trace-sample-ratio", "1")
-	env = append(env, "TICKETING_TOKEN="+tokenInFile)
+	s := startServerWith(t, variables, "--client-tokens-file", tokens, "--trace-sample-ratio", "1")
+	env := s.env("TICKETING_TOKEN=" + tokenInFile)
 	acquireToken(t, env, "order-42")
 	acquireToken(t, env, tokenInFile) // an argument in the wrong place
-	link := s.out.await("signin?code=")
+	link := s.AwaitStdout("signin?code=")
 	_, code, _ := strings.Cut(link, "code=")
-	fakeJournal(t, s.log.String()+"\n"+s.out.String()+`
+	fakeJournal(t, s.Log()+"\n"+s.Stdout()+`
 systemd[1]: Ignoring invalid environment assignment 'OTEL_EXPORTER_OTLP_HEADERS =x-api-key=`+header+`'
 systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+tokenInVariable+`'`)
 
-	if status, _ := get(t, s.adminAddr(), "/debug/support/log.txt"); status != http.StatusUnauthorized {
+	if status, _ := get(t, s.Admin, "/debug/support/log.txt"); status != http.StatusUnauthorized {
 		t.Errorf("log without a credential: got status %d", status)
 	}
-	config := writeFile(t, "ticketing.toml", "client_tokens = [\""+tokenInFile+"\"]\nadmin.listen = \""+s.adminAddr()+"\"\n")
+	config := writeFile(t, "ticketing.toml", "client_tokens = [\""+tokenInFile+"\"]\nadmin.listen = \""+s.Admin+"\"\n")
 	for _, form := range []string{"", "--hash-keys"} {
 		args := []string{"support", "--config", config, "--output", "-"}
 		if form != "" {
 			args = append(args, form)
 		}
 		var files map[string]string
-		eventually(t, "a trace", func() bool {
+		testenv.Await(t, "a trace", func() bool {
 			r := ticketing(t, nil, args...)
 			if r.code != exitOK {
 				t.Fatal(r.code, r.stderr)

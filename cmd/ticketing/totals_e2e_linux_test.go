@@ -13,32 +13,37 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 	t.Parallel()
-	rules := writeFile(t, "ticketing.toml", `namespace = [{prefix = "web/", max_locks = 3}]`)
-	c := startCluster(t, 3, 0, "--config", rules)
+	c := newCluster(t, 3, 0)
+	for _, n := range c.Nodes {
+		n.Set("namespace", []map[string]any{{"prefix": "web/", "max_locks": 3}})
+	}
+	c.Start()
 	for i := range 3 {
 		c.acquire(fmt.Sprint("web/", i), longestLease)
 	}
 	if r := ticketing(t, c.env(), "acquire", "web/more", "--wait", "0s"); r.code == exitOK {
 		t.Fatal(r)
 	}
-	usage := func(n *clusterNode) (list api.NamespaceList) {
-		eventually(t, "the usage", func() bool {
+	usage := func(n *testcluster.Node) (list api.NamespaceList) {
+		testenv.Await(t, "the usage", func() bool {
 			return json.Unmarshal([]byte(c.operate(n, "locks", "usage", "--json").stdout), &list) == nil && len(list.Namespaces) == 1
 		})
 		return list
 	}
-	old := c.leader()
+	old := c.serving()
 	before := usage(old)
-	for _, n := range c.others(old) {
+	for _, n := range c.Running(old) {
 		c.awaitCopiedTotals(n, `"Count":3`, fmt.Sprintf(`"LockQuota":%d`, before.Namespaces[0].Locks.Rejected))
 	}
-	c.kill(old)
+	old.Kill()
 
-	after := usage(c.leader())
+	after := usage(c.serving())
 	web := after.Namespaces[0]
 	continued := web.Locks == before.Namespaces[0].Locks && after.TotalsSince.Equal(before.TotalsSince)
 	if web.Granted != 3 || web.Locks.Rejected == 0 || !continued {
@@ -50,10 +55,10 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 }
 
 // awaitCopiedTotals waits until the totals that a follower has copied contain some texts.
-func (c *testCluster) awaitCopiedTotals(n *clusterNode, texts ...string) {
+func (c *testCluster) awaitCopiedTotals(n *testcluster.Node, texts ...string) {
 	c.t.Helper()
 	jar, _ := cookiejar.New(nil)
-	browser := &http.Client{Timeout: timeout, Jar: jar}
+	browser := &http.Client{Timeout: testenv.Patience, Jar: jar}
 	read := func(link string) string {
 		answer, err := browser.Get(link)
 		if err != nil {
@@ -65,6 +70,6 @@ func (c *testCluster) awaitCopiedTotals(n *clusterNode, texts ...string) {
 	}
 	read(strings.TrimSpace(c.operate(n, "admin", "link").stdout))
 	for _, text := range texts {
-		eventually(c.t, "the copy of "+text, func() bool { return strings.Contains(read("http://"+n.admin+"/api/v1/memory?local=1"), text) })
+		testenv.Await(c.t, "the copy of "+text, func() bool { return strings.Contains(read(n.AdminURL+"/api/v1/memory?local=1"), text) })
 	}
 }
