@@ -51,6 +51,6 @@ func TestPrintedLinksOpen(t *testing.T) {
 
 func TestACommandThatUsesTheRaftPortPrintsALinkToTheConsole(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 1, 0, defaultTimers...)
+	c := startCluster(t, 1, 0)
 	wantLinksOpen(t, c.operate(c.Nodes[0], "admin", "link").stdout)
 }

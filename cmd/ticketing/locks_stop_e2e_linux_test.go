@@ -29,13 +29,13 @@ func wantPrinted(t *testing.T, r result, code int, parts ...string) {
 
 func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 1, 0, defaultTimers...)
+	c := startCluster(t, 1, 0)
 	operate := func(args ...string) result { return c.operate(c.Nodes[0], args...) }
 	awaitJob := func(text string) {
 		t.Helper()
 		testenv.Await(t, text, func() bool { return strings.Contains(operate("jobs", "report").stdout, text) })
 	}
-	env := append(c.env(), fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)) // where it is noon
+	env := c.env(fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)) // where it is noon
 	job := func(script string, flags ...string) []string {
 		args := strings.Fields("run report --once-per day --keep-output --warn-after 1s")
 		return append(append(args, flags...), "--", "sh", "-c", script)

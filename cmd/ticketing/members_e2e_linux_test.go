@@ -47,9 +47,7 @@ func TestReplaceADeadNode(t *testing.T) {
 	}
 
 	// Two of three voters remain, so the vote of the new node is needed.
-	for _, n := range c.Running(spare)[:1] {
-		n.Kill()
-	}
+	c.Running(spare)[0].Kill()
 	if !c.isHeld("k") {
 		t.Error("k is no longer held")
 	}

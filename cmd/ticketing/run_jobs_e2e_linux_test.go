@@ -46,7 +46,7 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 		{"Japan", "", "exit 9", 0, ""},
 	} {
 		args := strings.Fields(fmt.Sprintf("run k --once-per day --scheduled-at @%d %s -- sh -c", now.Unix()-2*86400, step.flags))
-		r := programResult(t, append(c.env(), "TZ="+step.zone), append(args, step.script)...)
+		r := programResult(t, c.env("TZ="+step.zone), append(args, step.script)...)
 		if r.code != step.code || !strings.Contains(r.stderr, step.stderr) || step.stderr == "" && r.stderr != "" {
 			t.Errorf("%+v: %v", step, r)
 		}
@@ -61,7 +61,7 @@ func TestRunReportsOutcomesAndSucceedsOnce(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
-	env := append(c.env(), fmt.Sprintf("TZ=Etc/GMT%+d", now.UTC().Hour()-12)) // where it is noon
+	env := c.env(fmt.Sprintf("TZ=Etc/GMT%+d", now.UTC().Hour()-12)) // where it is noon
 	missing := programResult(t, env, "run", "daily", "--once-per", "day", "--minimum", "1h", "--", "/no/such/program")
 	if runs := c.recordedRuns("daily"); missing.code != runNotStarted || len(runs) != 1 || runs[0].Code != runNotStarted {
 		t.Errorf("a missing command: %v, %+v", missing, runs)

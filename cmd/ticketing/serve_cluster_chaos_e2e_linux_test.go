@@ -81,6 +81,7 @@ func (w heldWriter) Write(b []byte) (int, error) {
 
 // Nodes are killed, paused and cut off in turn, for random times. FAULTS sets how often (make evidence).
 func TestLocksStayCorrectUnderRandomFaults(t *testing.T) {
+	t.Parallel()
 	rounds, err := strconv.Atoi(os.Getenv("FAULTS"))
 	if err != nil {
 		rounds = 3

@@ -230,6 +230,7 @@ const workloadKills = 20
 // While 64 clients use a cluster, its nodes are killed, stopped and started, alone and all together. The
 // clients' history must stay correct.
 func TestLocksStayCorrectWhenNodesCrash(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, 0, defaultTimers...)
 	seed := seedOf(t)
 	w := startWorkload(t, c, seed)

@@ -24,10 +24,11 @@ const (
 	// holdInterval is the longest time between two renewals, plus the part of the lease that the client
 	// reserves for the holder to stop.
 	holdInterval = holdLease/3 + holdLease/20
-	// holdKills is how often the leader is killed. The variable HOLD_KILLS overrides it; 30 take five
+	// holdKills is how often the leader is killed. The variable HOLD_KILLS overrides it; 30 take four
 	// minutes.
 	holdKills = 3
-	holdPause = 10 * time.Second
+	// holdPause is long enough for each lock to be renewed or lost after a kill.
+	holdPause = holdLease + holdInterval
 )
 
 // holders counts the holders of each lock.

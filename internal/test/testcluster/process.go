@@ -53,8 +53,11 @@ func run(t testing.TB, name string, cmd *exec.Cmd, on *host) *Process {
 	}()
 	t.Cleanup(func() {
 		p.Kill()
-		if t.Failed() {
-			t.Logf("%s logged:\n%s%s", name, p.Log(), p.Stdout())
+		if !t.Failed() {
+			return
+		}
+		if output := p.Log() + p.Stdout(); output != "" {
+			t.Logf("%s logged:\n%s", name, output)
 		}
 	})
 	return p
