@@ -99,7 +99,7 @@ func golden(t *testing.T, name, got string) {
 		t.Fatal(err)
 	}
 	if got != string(want) {
-		t.Errorf("%s differs (go test -update updates it):\n%s", file, strings.Join(lineDiff(string(want), got), "\n"))
+		t.Errorf("%s differs (go test -update updates it):\n%s", file, hunks(string(want), got, 3))
 	}
 }
 

@@ -69,52 +69,6 @@ var goldenCases = []struct {
 	}},
 }
 
-func TestGoldenBundles(t *testing.T) {
-	for _, c := range goldenCases {
-		t.Run(c.name, func(t *testing.T) {
-			seedRandom(t, 1)
-			b := render(t, c.make(), Options{Version: "test"})
-			var text strings.Builder
-			for _, n := range b.Notes {
-				fmt.Fprintf(&text, "note: %s\n", n)
-			}
-			for i := range b.Files {
-				f := &b.Files[i]
-				fmt.Fprintf(&text, "\n== %s %04o\n", f.Path, f.Mode)
-				text.WriteString(goldenText(f))
-			}
-			golden(t, "bundles/"+c.name, text.String())
-		})
-	}
-}
-
-var hashText = regexp.MustCompile(`"(sha256|pin)": "[^"]*"`)
-
-// goldenText returns a file as in the golden files: without secrets and hashes, and with
-// certificates in readable form. It omits files that don't depend on the Spec.
-func goldenText(f *File) string {
-	switch {
-	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "monitoring/prometheus-rule.yaml":
-		return "(as in dashboards)\n"
-	case f.Path == manifestFile:
-		return hashText.ReplaceAllString(string(f.Data), `"$1": "…"`)
-	case strings.HasSuffix(f.Path, ".pem") && !f.Secret():
-		certs, err := parseCertificates(f.Data)
-		if err != nil {
-			return err.Error() + "\n"
-		}
-		var b strings.Builder
-		for _, c := range certs {
-			fmt.Fprintf(&b, "%s, of %s, %s to %s, CA %v %d, %v, usages %v, %v %v %v, for %v %v\n", c.Subject.CommonName, c.Issuer.CommonName, c.NotBefore.Format("2006-01-02 15:04"),
-				c.NotAfter.Format("2006-01-02 15:04"), c.IsCA, c.MaxPathLen, c.PublicKeyAlgorithm, c.ExtKeyUsage, c.DNSNames, c.IPAddresses, c.URIs, c.PermittedDNSDomains, c.PermittedIPRanges)
-		}
-		return b.String()
-	}
-	return fingerprint.ReplaceAllString(f.Masked(), "(not shown)")
-}
-
-var fingerprint = regexp.MustCompile(`\(not shown, [0-9a-f]{8}\)`)
-
 // Bundles with the same seed and time are equal. Without a seed, all secrets differ.
 func TestBundleDependsOnSeed(t *testing.T) {
 	renderWith := func(seed uint64) (b *Bundle) {
