@@ -19,7 +19,7 @@ func TestNamespacesOfAddedAndRemovedClients(t *testing.T) {
 	want := func(rules string) {
 		t.Helper()
 		s, _ := e.b.Spec()
-		if list, _, _ := s.keyNamespaces(); fmt.Sprint(list) != rules {
+		if list := s.keyNamespaces(); fmt.Sprint(list) != rules {
 			t.Errorf("got %v, want %s", list, rules)
 		}
 	}

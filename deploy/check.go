@@ -75,6 +75,7 @@ func (s Spec) Check() (notes []Note, err error) {
 
 type checker struct {
 	s      Spec
+	shared *sections // nil if the settings are too large
 	faults Faults
 	notes  []Note
 }
@@ -96,6 +97,7 @@ func (c *checker) all() {
 	c.head()
 	c.clientTLS()
 	if c.settingsFit() {
+		c.shared = c.s.loadSections()
 		c.settings()
 		c.namespaces()
 		c.receivers()

@@ -23,7 +23,7 @@ var clientExamples = map[string]fs.FileMode{"acquire.go": modeOpen, "acquire.rs"
 
 // clients creates the directory of each client.
 func (m *maker) clients() error {
-	namespaces, _, _ := m.s.keyNamespaces()
+	namespaces := m.s.keyNamespaces()
 	for _, c := range m.s.Clients {
 		dir := clientDir(c.Name) + "/"
 		m.out.put(dir+"token", modeSecret, []byte(m.token(c.Name)+"\n"))

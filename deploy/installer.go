@@ -111,7 +111,7 @@ func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, err
 		return nil, fmt.Errorf("invalid user %q: name an account of the client's machine", user)
 	}
 
-	namespaces, _, _ := s.keyNamespaces()
+	namespaces := s.keyNamespaces()
 	in.Client, in.User, in.Key = name, user, jobKey(namespaces, name)
 	in.files = append(in.files, File{path.Base(file.Path), modeSecret, file.Data})
 	return in.script()

@@ -47,7 +47,7 @@ func (m *maker) podFiles(i int) (files []podFile) {
 	if len(m.withdrawn) > 0 { // a pod needs nothing else of its revision
 		names = append(names, revision.File)
 	}
-	for _, name := range append(names, m.addedFiles()...) {
+	for _, name := range append(names, m.copiedFiles()...) {
 		isProvided := m.s.ownCertificates() && (name == serverCert || name == serverKey)
 		comesLater := isProvided || name == revision.File || name == revision.MadeFile
 		if m.out.File(nodeDir(id)+"/"+name) != nil || comesLater {

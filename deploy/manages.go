@@ -15,12 +15,11 @@ func (a Admin) managed() []string {
 
 // manages checks that users manage only namespaces of the Spec. A server would only warn about others.
 func (c *checker) manages() {
-	namespaces, _, faults := c.s.keyNamespaces()
-	if len(faults) > 0 {
+	if c.shared == nil || len(notesAbout(namespaceSetting, c.shared.faults)) > 0 {
 		return // the list is incomplete
 	}
 	var prefixes []string
-	for _, n := range namespaces {
+	for _, n := range c.shared.namespaces {
 		prefixes = append(prefixes, n.Prefix)
 	}
 	for i, user := range c.s.Admins {

@@ -16,7 +16,7 @@ type unit struct {
 	StateDir             string   // below /var/lib, "" if the data is elsewhere
 	Own                  bool     // the operator provides the certificates for clients
 	Request              bool     // the node creates its key and a certificate request
-	AddedFiles           []string // see maker.addedFiles
+	AddedFiles           []string // see maker.copiedFiles
 	Archive              []byte   // the node's files, as a .tar.gz
 }
 
@@ -39,7 +39,7 @@ func (m *maker) serviceFiles(n *Node) error {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
 		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
-		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, AddedFiles: m.addedFiles(),
+		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, AddedFiles: m.copiedFiles(),
 	}
 	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
 	if u.FromPackage {

@@ -189,9 +189,9 @@ func (c *checker) settings() {
 				c.faults = append(c.faults, f)
 			}
 		}
-		delete(set, namespaceSetting)                                                      // see checker.namespaces
-		delete(set, receiverSetting)                                                       // see checker.receivers
-		maps.DeleteFunc(set, func(name string, _ any) bool { return isOIDCSetting(name) }) // see checker.oidc
+		delete(set, namespaceSetting)                                                               // see checker.namespaces
+		delete(set, receiverSetting)                                                                // see checker.receivers
+		maps.DeleteFunc(set, func(name string, _ any) bool { return inSection(oidcSection, name) }) // see checker.oidc
 		names := slices.Sorted(maps.Keys(set))
 		for _, name := range names {
 			if _, ok := generated[name]; ok {

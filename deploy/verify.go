@@ -169,8 +169,7 @@ func (v *verifier) nodes() {
 		file := nodeDir(n.ID) + "/ticketing.toml"
 		c, warnings, err := config.Load(config.Sources{File: filepath.Join(v.dir, filepath.FromSlash(file)), Elsewhere: true})
 		v.reportConfig(file, warnings, err)
-		v.webhook(n.ID, c.Webhook.URLFile)
-		v.oidc(n.ID)
+		v.addedFiles(n.ID, c.Webhook.URLFile)
 		if err != nil {
 			continue
 		}

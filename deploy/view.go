@@ -87,7 +87,7 @@ func (m *maker) view() *view {
 		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
 		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(), RedirectURLs: s.redirectURLs(),
 	}
-	namespaces, _, _ := s.keyNamespaces()
+	namespaces := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
 	var client, raft, admin []int
 	for i := range s.Nodes {

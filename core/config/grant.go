@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -42,34 +41,12 @@ func (g Grant) String() string {
 }
 
 // grantAt returns the key of the grant at a position.
-func grantAt(i int) string { return fmt.Sprintf("%s[%d]", grantKey, i) }
+func grantAt(i int) string { return sectionAt(grantKey, i) }
 
 // loadGrants sets the grants from the tables of the file.
 func (c *checker) loadGrants(value any, file string, lines map[string]int) {
-	list, ok := value.([]any)
-	if !ok {
-		c.fault(grantKey, "must be a list of sections: start each with [[%s]], in double brackets", grantKey)
-		return
-	}
-	if len(list) > maxGrants {
-		c.fault(grantKey, "too many grants: %d; the maximum is %d", len(list), maxGrants)
-		return
-	}
-	grants := make([]Grant, len(list))
-	for i, item := range list {
-		at := grantAt(i)
-		c.sources[at] = source{file, lines[at]}
-		table, _ := item.(map[string]any)
-		for _, name := range slices.Sorted(maps.Keys(table)) {
-			key := at + "." + name
-			c.sources[key] = source{file, lines[key]}
-			if err := grants[i].set(name, table[name]); err != nil {
-				c.fault(key, "%v", err)
-				c.invalid[key] = true
-			}
-		}
-	}
-	c.Admin.OIDC.Grants = grants
+	list := sectionList[Grant]{key: grantKey, plural: "grants", most: maxGrants, set: (*Grant).set}
+	c.Admin.OIDC.Grants = list.load(c, value, file, lines)
 }
 
 func (g *Grant) set(name string, value any) error {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/ticketing-io/ticketing/internal/input"
@@ -19,6 +20,8 @@ type Sources struct {
 	Flags map[string]string
 	// PlannedTokens are the names of client tokens that don't exist yet. Namespaces may use them.
 	PlannedTokens []string
+	// AddToken says how to add a client token that a namespace names. The default is "add the token".
+	AddToken string
 	// Elsewhere means that the server runs on another machine, which alone has the files of the webhook and the identity provider.
 	Elsewhere bool
 	// Merged is nil unless Data was put together from several files.
@@ -72,7 +75,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.notifications()
 	c.webhookTargets(!from.Elsewhere)
 	c.oidc(!from.Elsewhere)
-	c.namespaces(from.PlannedTokens)
+	c.namespaces(from.PlannedTokens, cmp.Or(from.AddToken, "add the token"))
 	c.warnLiteralPaths()
 	c.warnOldNames()
 	sortNotes(c.warnings)

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -73,37 +72,18 @@ func (c *Config) NamespaceDigest() string {
 }
 
 // namespaceAt returns the key of the namespace at a position.
-func namespaceAt(i int) string { return fmt.Sprintf("%s[%d]", namespaceKey, i) }
+func namespaceAt(i int) string { return sectionAt(namespaceKey, i) }
 
 // loadNamespaces sets the namespaces from the tables of the file.
 func (c *checker) loadNamespaces(value any, file string, lines map[string]int) {
-	list, ok := value.([]any)
-	if !ok {
-		c.fault(namespaceKey, "must be a list of sections: start each with [[namespace]], in double brackets")
-		return
-	}
-	if len(list) > MaxNamespaces {
-		c.fault(namespaceKey, "too many namespaces: %d; the maximum is %d", len(list), MaxNamespaces)
-		return
-	}
-	c.Namespaces = make([]Namespace, len(list))
-	for i, item := range list {
-		at := namespaceAt(i)
-		c.sources[at] = source{file, lines[at]}
-		table, _ := item.(map[string]any)
+	requirePrefix := func(_ *Namespace, at string, table map[string]any) {
 		if table["prefix"] == nil {
 			c.fault(at+".prefix", `not set; use the start of its keys, such as "billing/", or "" for all other keys`)
 			c.invalid[at+".prefix"] = true
 		}
-		for _, name := range slices.Sorted(maps.Keys(table)) {
-			key := at + "." + name
-			c.sources[key] = source{file, lines[key]}
-			if err := c.Namespaces[i].set(name, table[name]); err != nil {
-				c.fault(key, "%v", err)
-				c.invalid[key] = true
-			}
-		}
 	}
+	list := sectionList[Namespace]{key: namespaceKey, plural: "namespaces", most: MaxNamespaces, begin: requirePrefix, set: (*Namespace).set}
+	c.Namespaces = list.load(c, value, file, lines)
 }
 
 func (n *Namespace) set(name string, value any) error {

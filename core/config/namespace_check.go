@@ -14,7 +14,7 @@ const quotaPercent = 75
 
 // namespaces checks the namespaces against each other, the client tokens and the server's limits. planned
 // are the names of further tokens.
-func (c *checker) namespaces(planned []string) {
+func (c *checker) namespaces(planned []string, addToken string) {
 	known := map[string]bool{}
 	for _, name := range planned {
 		known[name] = true
@@ -26,9 +26,12 @@ func (c *checker) namespaces(planned []string) {
 			known[strings.TrimSuffix(t.name, NextTokenSuffix)] = true
 		}
 	}
-	unknown := c.warn // a revoked token must not stay valid because a rule still names it
+	report := c.warn // a revoked token must not stay valid because a rule still names it
 	if planned != nil {
-		unknown = c.fault
+		report = c.fault
+	}
+	unknown := func(key, name string) {
+		report(key, "no client token has the name %.80q, so it applies to nobody; correct or remove the name, or %s", name, addToken)
 	}
 	seen := map[string]bool{}
 	for i, n := range c.Namespaces {
@@ -62,7 +65,7 @@ func (c *checker) namespaces(planned []string) {
 }
 
 // tokenNames checks that each name is that of a client token.
-func (c *checker) tokenNames(key string, names []string, known, secrets map[string]bool, unknown func(key, format string, args ...any)) {
+func (c *checker) tokenNames(key string, names []string, known, secrets map[string]bool, unknown func(key, name string)) {
 	for i, name := range names {
 		base := strings.TrimSuffix(name, NextTokenSuffix)
 		switch {
@@ -76,7 +79,7 @@ func (c *checker) tokenNames(key string, names []string, known, secrets map[stri
 			c.fault(key, "entry %d is a client token itself; use its name", i+1)
 			names[i] = "(hidden)" // support archives list invalid settings too
 		default:
-			unknown(key, "no client token has the name %.80q, so it applies to nobody; correct or remove the name, or add the token", name)
+			unknown(key, name)
 		}
 	}
 }

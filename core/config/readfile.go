@@ -24,7 +24,9 @@ func (c *checker) readFile(key, name string) (data []byte, ok bool) {
 		if cause, ok := errors.AsType[*fs.PathError](err); ok {
 			err = cause.Err
 		}
-		c.fault(key, "cannot read file %q: %v", name, err)
+		fault := c.note(key, "cannot read file %q: %v", name, err)
+		fault.Unreadable = errors.Is(err, fs.ErrPermission)
+		c.addFault(key, fault)
 		return nil, false
 	}
 	return data, true

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -62,34 +61,16 @@ func (r Receiver) String() string {
 }
 
 // receiverAt returns the key of the receiver at a position.
-func receiverAt(i int) string { return fmt.Sprintf("%s[%d]", receiverKey, i) }
+func receiverAt(i int) string { return sectionAt(receiverKey, i) }
 
 // loadReceivers sets the receivers from the tables of the file.
 func (c *checker) loadReceivers(value any, file string, lines map[string]int) {
-	list, ok := value.([]any)
-	if !ok {
-		c.fault(receiverKey, "must be a list of sections: start each with [[%s]], in double brackets", receiverKey)
-		return
+	list := sectionList[Receiver]{
+		key: receiverKey, plural: "receivers", most: maxReceivers,
+		begin: func(r *Receiver, _ string, _ map[string]any) { r.Format = FormatSlack },
+		set:   func(r *Receiver, name string, value any) error { return r.set(name, value, filepath.Dir(file)) },
 	}
-	if len(list) > maxReceivers {
-		c.fault(receiverKey, "too many receivers: %d; the maximum is %d", len(list), maxReceivers)
-		return
-	}
-	c.Receivers = make([]Receiver, len(list))
-	for i, item := range list {
-		at := receiverAt(i)
-		c.sources[at] = source{file, lines[at]}
-		c.Receivers[i].Format = FormatSlack
-		table, _ := item.(map[string]any)
-		for _, name := range slices.Sorted(maps.Keys(table)) {
-			key := at + "." + name
-			c.sources[key] = source{file, lines[key]}
-			if err := c.Receivers[i].set(name, table[name], filepath.Dir(file)); err != nil {
-				c.fault(key, "%v", err)
-				c.invalid[key] = true
-			}
-		}
-	}
+	c.Receivers = list.load(c, value, file, lines)
 }
 
 // set sets one key. Relative paths start at dir.

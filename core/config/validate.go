@@ -59,8 +59,12 @@ type checker struct {
 }
 
 func (c *checker) fault(key, format string, args ...any) {
+	c.addFault(key, c.note(key, format, args...))
+}
+
+func (c *checker) addFault(key string, fault Note) {
 	if !c.invalid[key] && len(c.faults) < maxCollected {
-		c.faults = append(c.faults, c.note(key, format, args...))
+		c.faults = append(c.faults, fault)
 	}
 }
 
@@ -73,7 +77,7 @@ func (c *checker) warn(key, format string, args ...any) {
 func (c *checker) note(key, format string, args ...any) Note {
 	at := c.sourceOf(key)
 	key = strings.Trim(strconv.Quote(key), `"`) // an unknown key can contain any character
-	return Note{key, at.String(), fmt.Sprintf(format, args...), at.line}
+	return Note{Key: key, Source: at.String(), Text: fmt.Sprintf(format, args...), line: at.line}
 }
 
 // sourceOf returns where a key is set, or else the innermost section that lacks it.

@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"strconv"
-	"strings"
 	"unicode/utf8"
 )
 
@@ -13,14 +12,4 @@ func Label(key string) string {
 		return key
 	}
 	return "bytes " + strconv.QuoteToASCII(key)
-}
-
-// PrefixOf returns the longest of the prefixes that a key starts with, or "". That is its namespace.
-func PrefixOf(key string, prefixes []string) (longest string) {
-	for _, prefix := range prefixes {
-		if len(prefix) > len(longest) && strings.HasPrefix(key, prefix) {
-			longest = prefix
-		}
-	}
-	return longest
 }

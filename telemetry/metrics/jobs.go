@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // Jobs is the state of the clients' work, and of the webhook that reports it.
@@ -107,7 +108,10 @@ func (s *jobState) collectWebhook(ch chan<- prometheus.Metric, st *Jobs) {
 }
 
 // prefixLabel returns the label of a job's namespace. It is "*" outside of all namespaces.
-func (st *Jobs) prefixLabel(j *lock.Job) string { return jobs.PrefixOf(j.Key, st.Prefixes) + "*" }
+func (st *Jobs) prefixLabel(j *lock.Job) string {
+	prefix, _ := scope.NamespaceOf(st.Prefixes, j.Key)
+	return prefix + "*"
+}
 
 func (s *jobState) collectNamespaces(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
 	members := map[string][]*lock.Job{"*": nil}

@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // view is the server at one moment. All senders share it, and none changes it.
@@ -49,8 +50,9 @@ func look(c Config, settings *Settings) *view {
 	v.jobs = make([]jobView, len(records))
 	for i, j := range records {
 		problem, slow := jobs.Problems(j, v.now)
+		prefix, _ := scope.NamespaceOf(settings.Prefixes, j.Key)
 		v.jobs[i] = jobView{
-			Job: j, label: jobs.Label(j.Key), prefix: jobs.PrefixOf(j.Key, settings.Prefixes),
+			Job: j, label: jobs.Label(j.Key), prefix: prefix,
 			state: jobs.StateOf(j, v.now), problem: problem, slow: slow, setback: jobs.LastSetback(j, v.now),
 		}
 	}
