@@ -184,13 +184,22 @@ var (
 	errSilent        = errors.New("the server does not respond")
 )
 
-// serverError returns the error for a session that the server ended with E.
-func serverError(reason string) error {
+// endedError is the error of a session that the server ended with E.
+type endedError struct {
+	kind   error
+	detail string
+}
+
+func (e *endedError) Error() string { return e.kind.Error() + ": " + e.detail }
+func (e *endedError) Unwrap() error { return e.kind }
+
+// serverError returns the error for the reason in an E.
+func serverError(reason string) *endedError {
 	kind, known := reasonKinds[wire.Reason(reason)]
 	if !known {
 		kind = ErrProtocol
 	}
-	return fmt.Errorf("%w: the server closed the connection with error %q", kind, reason)
+	return &endedError{kind, fmt.Sprintf("the server closed the connection with error %q", reason)}
 }
 
 // callError is the error of one call, with the details for its text.

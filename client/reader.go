@@ -270,9 +270,11 @@ func (s *session) handleError(reason string, now time.Duration) {
 		s.probeFailed()
 	}
 	if errors.Is(err, ErrAuthFailed) && s.readyAt > 0 {
-		err = errTokenRemoved // not ErrAuthFailed, which means that nothing was sent
-	} else if errors.Is(err, ErrAuthFailed) && s.tokenHint != "" {
-		err = fmt.Errorf("%w; check the client token: %s", err, s.tokenHint)
+		s.b.end(s, errTokenRemoved, now) // not ErrAuthFailed, which means that nothing was sent
+		return
+	}
+	if errors.Is(err, ErrAuthFailed) && s.tokenHint != "" {
+		err.detail += "; check the client token: " + s.tokenHint
 	}
 	s.b.end(s, err, now)
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"strings"
 	"time"
 )
@@ -23,7 +24,7 @@ func (b *Broker) whyNotServingLocked() (text string, kind error) {
 			case sl.sess != nil && sl.sess.state == sessionStandby:
 				why = b.whyStandby(sl.sess)
 			case sl.err != nil:
-				why = strings.TrimPrefix(sl.err.Error(), ErrAuthFailed.Error()+": ") // the caller adds it
+				why = withoutAuthFailed(sl.err)
 			case sl.sess != nil && sl.sess.awaited != "":
 				awaited = sl.sess.awaited
 			case sl.dialing && awaited == "":
@@ -94,4 +95,13 @@ func (b *Broker) unsentFault(c *call) *fault {
 	}
 	why, kind := b.whyNotServingLocked()
 	return &fault{kind: ErrTimeout, cause: kind, detail: why}
+}
+
+// withoutAuthFailed returns the text of a connection's error without ErrAuthFailed, which the caller adds.
+func withoutAuthFailed(err error) string {
+	ended, ok := errors.AsType[*endedError](err)
+	if ok && ended.kind == ErrAuthFailed {
+		return ended.detail
+	}
+	return err.Error()
 }

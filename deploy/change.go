@@ -14,6 +14,10 @@ type Change struct {
 	Bundle *Bundle
 	// Steps are instructions for the operator, in order.
 	Steps []string
+	// EndsWithRotation is set if the last step ends with the next command of a CA's rotation, which needs the keys of the CAs.
+	EndsWithRotation bool
+
+	startsWithApply bool
 }
 
 // rerender renders a bundle again from its own Spec.
@@ -52,7 +56,7 @@ func (s *Spec) installerHint(client string) string {
 
 // StartsWithApply reports whether the first step is "ticketing apply".
 func (c Change) StartsWithApply() bool {
-	return len(c.Steps) > 0 && strings.HasPrefix(c.Steps[0], applyCommand)
+	return len(c.Steps) > 0 && c.startsWithApply
 }
 
 // canApply reports whether "ticketing apply" can bring a rendered bundle to its nodes. The earlier
@@ -66,20 +70,20 @@ func (b *Bundle) canApply(s *Spec) bool {
 }
 
 // installStep returns the step that brings the files of a rendered bundle to the nodes. With keys, they
-// contain new private keys.
-func installStep(b *Bundle, keys bool) (string, error) {
+// contain new private keys. applies is set if the step is "ticketing apply".
+func installStep(b *Bundle, keys bool) (step string, applies bool, err error) {
 	s, err := b.Spec()
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
-	step := s.applyStep()
-	if !b.canApply(&s) {
+	step, applies = s.applyStep(), b.canApply(&s)
+	if !applies {
 		step = s.installStep(keys)
 	}
 	for _, other := range s.otherTargets() {
 		step += "\n     Or: " + other.installStep(keys)
 	}
-	return step, nil
+	return step, applies, nil
 }
 
 // installStep returns the step that brings the new files to the nodes without "ticketing apply".
@@ -110,8 +114,8 @@ func withInstallStep(b *Bundle, err error, keys bool, steps ...string) (Change, 
 	if err != nil {
 		return Change{}, err
 	}
-	first, err := installStep(b, keys)
-	return Change{b, append([]string{first}, steps...)}, err
+	first, applies, err := installStep(b, keys)
+	return Change{Bundle: b, Steps: append([]string{first}, steps...), startsWithApply: applies}, err
 }
 
 // Update renders a bundle again with a changed Spec.
@@ -125,7 +129,7 @@ func Update(b *Bundle, s Spec, o Options) (Change, error) {
 	after, err := c.Bundle.Revision()
 	nodesStay := before.ID == after.ID && !s.inPods()
 	if nodesStay {
-		c.Steps = nil
+		c.Steps, c.startsWithApply = nil, false
 	}
 	if b.clientFilesDiffer(c.Bundle) {
 		c.Steps = append(c.Steps, s.clientsStep())
@@ -174,12 +178,12 @@ func FinishToken(b *Bundle, client string, o Options) (Change, error) {
 	if err != nil {
 		return Change{}, err
 	}
-	last, err := installStep(out, false)
+	last, _, err := installStep(out, false)
 	previous, next := client, client+newSuffix
 	if tokens, _ := b.tokens(); tokens[next] == "" { // see oldSuffix
 		previous, next = client+oldSuffix, client
 	}
-	return Change{out, []string{
+	return Change{Bundle: out, Steps: []string{
 		s.deliverStep(client),
 		fmt.Sprintf("Wait until the console shows no more connections of %s, but only of %s. The next step invalidates the old token.", previous, next),
 		last,
@@ -197,14 +201,17 @@ func RotateCA(b *Bundle, name string, step CAStep, o Options) (Change, error) {
 	if name == ClusterCA {
 		users = "Give the operators their directories again. %s."
 	}
-	next := func(step CAStep) string {
-		return fmt.Sprintf("When all of them have the new files, continue: ticketing generate rotate-ca DIR %s --step %s", name, step)
+	continueWith := func(next CAStep, keys bool, effect string) (Change, error) {
+		command := fmt.Sprintf("When all of them have the new files, continue: ticketing generate rotate-ca DIR %s --step %s", name, next)
+		c, err := withInstallStep(out, err, keys, fmt.Sprintf(users, effect), command)
+		c.EndsWithRotation = err == nil
+		return c, err
 	}
 	switch step {
 	case CABegin:
-		return withInstallStep(out, err, false, fmt.Sprintf(users, "They then trust both CAs"), next(CASwitch))
+		return continueWith(CASwitch, false, "They then trust both CAs")
 	case CASwitch:
-		return withInstallStep(out, err, true, fmt.Sprintf(users, "The new CA has signed all certificates"), next(CAFinish))
+		return continueWith(CAFinish, true, "The new CA has signed all certificates")
 	}
 	last := "Delete the key of the old CA from your offline storage."
 	if out.HasCAKeys() {

@@ -27,7 +27,7 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 	if i == 1 {
 		first = append(first, s.growSteps()...)
 	}
-	return withNodes(b, s, o, append(slices.Clone(first), s.applyStep()), append(first, s.joinSteps(i)...))
+	return withNodes(b, s, o, first, nil, slices.Concat(first, s.joinSteps(i)))
 }
 
 // growSteps returns what the only node needs before others join. If it lost its data while its installed files
@@ -70,7 +70,7 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 	}
 	byHand := s.removeSteps(i)
 	s.Nodes = slices.Delete(s.Nodes, i, i+1)
-	return withNodes(b, s, o, []string{s.applyStep(), stopStep(id)}, byHand)
+	return withNodes(b, s, o, nil, []string{stopStep(id)}, byHand)
 }
 
 // ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
@@ -92,15 +92,15 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID
 	s = s.withDefaults()
 
-	withApply := []string{s.startStep(i), s.applyStep(), stopStep(id)}
+	before, after := []string{s.startStep(i)}, []string{stopStep(id)}
 	if s.Nodes[i].raftAddr() == old.raftAddr() {
 		retire := stopStep(id) + " If its machine is used again, delete its configuration and data there."
-		withApply = []string{retire, s.startStep(i), s.applyStep()}
+		before, after = []string{retire, s.startStep(i)}, nil
 	}
 	if !s.has(TargetKubernetes) {
 		byHand = append(byHand, s.startStep(i))
 	}
-	return withNodes(b, s, o, withApply, append(byHand, s.joinSteps(i)...))
+	return withNodes(b, s, o, before, after, append(byHand, s.joinSteps(i)...))
 }
 
 // startStep returns the step that starts the new node i.
@@ -158,21 +158,22 @@ func (s *Spec) removeSteps(i int) []string {
 }
 
 // withNodes renders a bundle again with other nodes. The steps for the running cluster depend on whether
-// "ticketing apply" can change its members.
-func withNodes(b *Bundle, s Spec, o Options, withApply, byHand []string) (Change, error) {
+// "ticketing apply" can change its members: those before and after that command, or else those by hand.
+func withNodes(b *Bundle, s Spec, o Options, before, after, byHand []string) (Change, error) {
 	o.Keep = b
 	out, err := Render(s, o)
 	if err != nil {
 		return Change{}, err
 	}
 
-	steps := withApply
-	if !out.canApply(&s) {
+	applies := out.canApply(&s)
+	steps := slices.Concat(before, []string{s.applyStep()}, after)
+	if !applies {
 		steps = append(byHand, "When it suits you, give the other nodes the new list of members. "+s.installStep(false))
 	}
 	steps = append(steps, s.clientsStep())
 	if s.metrics() && !s.has(TargetKubernetes) {
 		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, and reload it.")
 	}
-	return Change{out, steps}, nil
+	return Change{Bundle: out, Steps: steps, startsWithApply: applies && len(before) == 0}, nil
 }

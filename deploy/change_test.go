@@ -160,3 +160,22 @@ func TestManualChangesAreKept(t *testing.T) {
 		}
 	}
 }
+
+func TestStepsSayWhatTheyBeginAndEndWith(t *testing.T) {
+	b := render(t, specOf("abc", TargetSystemd), Options{})
+	o := Options{Now: testTime}
+	for name, c := range map[string]struct {
+		change           func() (Change, error)
+		applies, rotates bool
+	}{
+		"renew":       {func() (Change, error) { return Renew(b, o) }, true, false},
+		"rotate a CA": {func() (Change, error) { return RotateCA(b, ServiceCA, CABegin, o) }, true, true},
+		"remove node": {func() (Change, error) { return RemoveNode(b, "c", o) }, true, false},
+		"add node":    {func() (Change, error) { return AddNode(b, Node{ID: "d", Hosts: []string{"d.example.com"}}, o) }, false, false},
+	} {
+		got, err := c.change()
+		if err != nil || got.StartsWithApply() != c.applies || got.EndsWithRotation != c.rotates {
+			t.Errorf("%s: got %t and %t for the steps %q, error %v", name, got.StartsWithApply(), got.EndsWithRotation, got.Steps, err)
+		}
+	}
+}

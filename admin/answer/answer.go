@@ -5,6 +5,7 @@ package answer
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
@@ -43,6 +44,27 @@ type Problem struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint"`
 	Leader  *Peer  `json:"leader,omitempty"` // with Elsewhere: the leader to ask instead
+
+	// Effect and Remedy are the two parts of a Hint that begins by saying that nothing was done. See WithHint.
+	Effect string `json:"effect,omitempty"`
+	Remedy string `json:"remedy,omitempty"`
+	// UnknownRoute is set with NotFound if the server lacks the route, and not the thing that the request names.
+	UnknownRoute bool `json:"unknown_route,omitempty"`
+	// RemovedNode is the node that could not forward the request, because the leader rejects it as removed.
+	RemovedNode string `json:"removed_node,omitempty"`
+}
+
+// The effects of a Problem.
+const (
+	NothingChanged  = "Nothing was changed."
+	NothingReleased = "Nothing was released."
+)
+
+// WithHint returns the problem with a hint that consists of an effect and a remedy, which may be empty.
+func (p Problem) WithHint(effect, remedy string) *Problem {
+	p.Effect, p.Remedy = effect, remedy
+	p.Hint = strings.TrimSpace(effect + " " + remedy)
+	return &p
 }
 
 // Error returns the message.

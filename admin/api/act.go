@@ -151,11 +151,10 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 	}
 	if err := a.writeAudit(line); err != nil {
 		a.Logger.Error("action rejected: cannot write to the audit log", "action", name, "user", user.Name, "error", err)
-		return &answer.Problem{
+		return answer.Problem{
 			Status: http.StatusInternalServerError, Code: answer.AuditFailed,
 			Message: "action rejected: cannot write to the audit log: " + err.Error(),
-			Hint:    "Nothing was changed. Check the file in admin.audit_file: its directory, its owner and the free disk space. If it is damaged, move it away; the server starts a new one.",
-		}
+		}.WithHint(answer.NothingChanged, "Check the file in admin.audit_file: its directory, its owner and the free disk space. If it is damaged, move it away; the server starts a new one.")
 	}
 	// The action continues even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTime)
@@ -213,10 +212,9 @@ func (a *API) parseID(name, text string) (uint64, error) {
 		return 0, badRequest("invalid " + name + " id")
 	}
 	if run != a.run {
-		return 0, &answer.Problem{
+		return 0, answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: name + " not found: its id is from another node, or from before a restart",
-			Hint: "Nothing was changed. Get the current id and try again.",
-		}
+		}.WithHint(answer.NothingChanged, "Get the current id and try again.")
 	}
 	return n, nil
 }
@@ -237,10 +235,9 @@ func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
 	return a.do(w, r, "force-release", body, func(ctx context.Context) error {
 		// The holder may have finished since the operator looked. Without its cooldown, the job would run again.
 		if a.Locks.Key(body.Key).Cooldown > 0 {
-			return &answer.Problem{
+			return answer.Problem{
 				Status: http.StatusConflict, Code: answer.StaleToken, Message: "the key is no longer held: it is cooling down",
-				Hint: "Nothing was released. To make the key available now: ticketing locks end-cooldown KEY",
-			}
+			}.WithHint(answer.NothingReleased, "To make the key available now: ticketing locks end-cooldown KEY")
 		}
 		return a.release(ctx, body.Key, token)
 	})
@@ -270,7 +267,7 @@ func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
 			if k.Cooldown > 0 {
 				message = "the key has another cooldown, after token " + decimal(k.Token)
 			}
-			return &answer.Problem{Status: http.StatusConflict, Code: answer.StaleToken, Message: message, Hint: "Nothing was changed. Check the key again."}
+			return answer.Problem{Status: http.StatusConflict, Code: answer.StaleToken, Message: message}.WithHint(answer.NothingChanged, "Check the key again.")
 		}
 		// A token that cools down is never held again, so this can't release a lock.
 		err := a.release(ctx, body.Key, token)
@@ -305,10 +302,9 @@ func (a *API) release(ctx context.Context, key string, token uint64) error {
 		} else if k.Held {
 			message = "the key has a new grant: its token is now " + decimal(k.Token)
 		}
-		return &answer.Problem{
+		return answer.Problem{
 			Status: http.StatusConflict, Code: answer.StaleToken, Message: message,
-			Hint: "Nothing was released. Check the key again.",
-		}
+		}.WithHint(answer.NothingReleased, "Check the key again.")
 	}
 	return nil
 }

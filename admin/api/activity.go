@@ -53,6 +53,8 @@ type PastAction struct {
 	Reason  string `json:"reason"`
 	User    string `json:"user,omitempty"` // only for the role operator, like the audit log
 	Target  string `json:"target,omitempty"`
+	Pause   int64  `json:"pause_ms,omitempty"`
+	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
 }
 
 // Outage is a time in which no node served, in Unix ms.
@@ -135,7 +137,8 @@ func activityRange(v url.Values, now time.Time) (from, to int64, err error) {
 	return 1000 * from, 1000 * to, nil
 }
 
-// actionEvent returns the event for the result of an action. pastActionOf reads its text.
+// actionEvent returns the event for the result of an action. After a rollback, 0.3.0 reads the action from the text
+// and the target, so both must keep their form.
 func actionEvent(line *audit.Line) events.Event {
 	var target []string
 	for _, name := range slices.Sorted(maps.Keys(line.Target)) {
@@ -143,18 +146,22 @@ func actionEvent(line *audit.Line) events.Event {
 			target = append(target, name+" "+line.Target[name])
 		}
 	}
+	o := &events.Operator{User: line.User, Target: strings.Join(target, ", "), Action: line.Action, Outcome: line.Outcome, Reason: line.Reason}
+	o.Pause, _ = strconv.ParseInt(cmp.Or(line.Target["pause_ms"], line.Target["for_ms"]), 10, 64) // 0 without one
+	if o.Pause > 0 {
+		o.Token = line.Target["token"]
+	}
 	return events.Event{
 		Kind: events.Action, Key: line.Target["key"], Text: line.Action + ", " + line.Outcome + ": " + line.Reason,
-		Operator: &events.Operator{User: line.User, Target: strings.Join(target, ", ")},
+		Operator: o,
 	}
 }
 
 func pastActionOf(e *history.Event, withOperator bool) *PastAction {
-	name, rest, _ := strings.Cut(e.Text, ", ")
-	outcome, reason, _ := strings.Cut(rest, ": ")
-	f := &PastAction{Name: name, Outcome: outcome, Reason: reason}
-	if withOperator && e.Operator != nil {
-		f.User, f.Target = e.Operator.User, e.Operator.Target
+	o := e.Operator.Complete(e.Text)
+	f := &PastAction{Name: o.Action, Outcome: o.Outcome, Reason: o.Reason}
+	if withOperator {
+		f.User, f.Target, f.Pause, f.Token = o.User, o.Target, o.Pause, o.Token
 	}
 	return f
 }

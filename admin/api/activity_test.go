@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -102,11 +104,11 @@ func TestOnlyOperatorsSeeWhoActed(t *testing.T) {
 		w.eventful()
 		var f Activity
 		w.get("/activity?kind=action", &f)
-		if got := *f.Entries[0].Action; got != (PastAction{"force-release", "rejected", "stuck, again: see chat", "alice", "token 5"}) {
+		if got := *f.Entries[0].Action; got != (PastAction{Name: "force-release", Outcome: "rejected", Reason: "stuck, again: see chat", User: "alice", Target: "token 5"}) {
 			t.Errorf("got %+v", got)
 		}
 		body := w.as(access.Operator, http.MethodGet, "/timeline", "").Body.String()
-		if !strings.Contains(body, `"operator":{"user":"alice","target":"token 5"}`) {
+		if !strings.Contains(body, `"operator":{"user":"alice","target":"token 5","action":"force-release","outcome":"rejected","reason":"stuck, again: see chat"}`) {
 			t.Errorf("an operator gets %s", body)
 		}
 		for path, hidden := range map[string]string{"/activity": "alice", "/timeline": "alice", "/activity?q=alice": "stuck"} {
@@ -170,4 +172,22 @@ func TestANewServerHasLostNoHistory(t *testing.T) {
 			t.Errorf("got %+v", f)
 		}
 	})
+}
+
+func TestActionsHaveFieldsWhoeverRecordedThem(t *testing.T) {
+	line := audit.Line{User: "alice", Action: "stop", Outcome: audit.Done, Reason: "a, b: c", Target: map[string]string{"key": "k", "token": "5", "pause_ms": "120000"}}
+	event := actionEvent(&line)
+	want := PastAction{Name: "stop", Outcome: "done", Reason: "a, b: c", User: "alice", Target: "pause_ms 120000, token 5", Pause: 120000, Token: "5"}
+	for source, e := range map[string]history.Event{
+		"today":           {Text: "other words", Operator: event.Operator},
+		"0.3.0":           {Text: "stop, done: a, b: c", Operator: &events.Operator{User: "alice", Target: want.Target}},
+		"0.3.0, rollback": {Text: event.Text, Operator: &events.Operator{User: "alice", Target: event.Operator.Target}},
+	} {
+		if got := pastActionOf(&e, true); *got != want {
+			t.Errorf("%s: got %+v", source, got)
+		}
+	}
+	if got := pastActionOf(&history.Event{Text: "drain, done: old"}, true); *got != (PastAction{Name: "drain", Outcome: "done", Reason: "old"}) {
+		t.Errorf("without an operator: got %+v", got)
+	}
 }

@@ -267,7 +267,7 @@ func (a *API) Routes(mux *http.ServeMux) {
 	}
 	mux.Handle(prefix+"/", access.Require(access.Viewer, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer.Refuse(w, &answer.Problem{
-			Status: http.StatusNotFound, Code: answer.NotFound,
+			Status: http.StatusNotFound, Code: answer.NotFound, UnknownRoute: true,
 			Message: "endpoint not found: " + r.Method + " " + quoted(r.URL.Path), Hint: "See " + prefix + "/openapi.yaml.",
 		})
 	})))

@@ -119,11 +119,10 @@ func (a *API) operatorOf(r *http.Request) ([]*x509.Certificate, error) {
 		chain = a.Operator(r.Context())
 	}
 	if len(chain) == 0 {
-		return nil, &answer.Problem{
+		return nil, answer.Problem{
 			Status: http.StatusForbidden, Code: answer.Forbidden,
 			Message: "this action needs an operator's certificate: a node's certificate, a token, a session or the local socket is not enough",
-			Hint:    "Nothing was changed. Run ticketing apply with the bundle, which has the certificates of its admins.",
-		}
+		}.WithHint(answer.NothingChanged, "Run ticketing apply with the bundle, which has the certificates of its admins.")
 	}
 	return chain, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // The values of Notice.Kind for certificates and CAs.
@@ -29,8 +30,10 @@ func (h *Health) AllowsRestart() bool {
 }
 
 func (n Notice) isEndingCertificate() bool {
-	fromRelease := strings.HasPrefix(n.Message, "a certificate expires at ") // 0.2.0 sends no kind
-	return n.Kind == KindCertificateEnding || fromRelease
+	if n.Kind == "" {
+		return legacy.SaysCertificateEnds(n.Message)
+	}
+	return n.Kind == KindCertificateEnding
 }
 
 // ending is a group of nodes whose certificates, or whose CAs, are at the same stage.

@@ -40,6 +40,8 @@ type Member struct {
 	Applied uint64 `json:"applied_index"`
 	Lag     uint64 `json:"lag"` // missing log entries
 	Level   uint32 `json:"supports_level"`
+	// SaysRemoved is set if the member rejects the answering node as a removed one.
+	SaysRemoved bool `json:"says_removed,omitempty"`
 }
 
 // Votes reports whether the member counts towards the quorum.
@@ -88,7 +90,7 @@ func (a *API) members() []Member {
 			role = RoleVoter
 		}
 		list = append(list, Member{
-			m.ID, m.Raft, m.Client, m.Admin, role, string(m.Health), m.For.Milliseconds(), m.Why, m.Applied, m.Lag, m.Supports,
+			m.ID, m.Raft, m.Client, m.Admin, role, string(m.Health), m.For.Milliseconds(), m.Why, m.Applied, m.Lag, m.Supports, m.SaysRemoved,
 		})
 	}
 	return list

@@ -100,7 +100,7 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job) {
 		lastCounted, _ = strconv.ParseUint(j.LastRun.Token, 10, 64)
 	}
 	if succeeded && last.Token > lastCounted {
-		j.Advice = jobs.UncountedAdvice(last.Client, time.UnixMicro(last.Ended)) + "\n" + j.Advice
+		j.Advise(jobs.UncountedAdvice(last.Client, time.UnixMicro(last.Ended)))
 	}
 }
 
@@ -169,10 +169,10 @@ func jobProblem(key string, err error) error {
 	}
 	p := lockProblem(err)
 	if errors.Is(err, service.ErrJobRunning) {
-		p.Hint = "Nothing was changed. Try again when the run has ended, or stop it: ticketing locks stop KEY"
+		p = p.WithHint(answer.NothingChanged, "Try again when the run has ended, or stop it: ticketing locks stop KEY")
 	}
 	if errors.Is(err, service.ErrJobPaused) {
-		p.Hint = "Nothing was changed. Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY"
+		p = p.WithHint(answer.NothingChanged, "Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY")
 	}
 	return p
 }

@@ -13,7 +13,7 @@ import (
 
 // lockProblem converts an error of the lock service to an answer.
 func lockProblem(err error) *answer.Problem {
-	p := &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: err.Error(), Hint: "Nothing was changed. Check the key again."}
+	p := answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: err.Error()}.WithHint(answer.NothingChanged, "Check the key again.")
 	switch {
 	case errors.Is(err, service.ErrUnknown):
 		return unknown("result unknown: the leader may have changed, and the release may still take effect")
@@ -22,9 +22,11 @@ func lockProblem(err error) *answer.Problem {
 	case errors.Is(err, service.ErrNoWaiter):
 		p.Status, p.Code = http.StatusNotFound, answer.NotFound
 	case errors.Is(err, service.ErrNotServing):
-		p.Status, p.Code, p.Hint = http.StatusServiceUnavailable, answer.Unavailable, "Nothing was changed. Try again in a second."
+		p.Status, p.Code = http.StatusServiceUnavailable, answer.Unavailable
+		p = p.WithHint(answer.NothingChanged, "Try again in a second.")
 	case errors.Is(err, service.ErrTooManyCommands):
-		p.Status, p.Code, p.Hint = http.StatusServiceUnavailable, answer.TooMany, "Nothing was changed. Try again in a second."
+		p.Status, p.Code = http.StatusServiceUnavailable, answer.TooMany
+		p = p.WithHint(answer.NothingChanged, "Try again in a second.")
 	}
 	return p
 }

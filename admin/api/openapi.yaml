@@ -6,8 +6,8 @@ info:
   description: |
     The API behind the web console, `ticketing status` and `ticketing watch`.
 
-    **Clusters.** Any node accepts any request. A follower forwards it to the leader, except for /node,
-    /audit, /session, /actions/drain, /actions/waive-grace-period, /actions/install-update and /deploy.
+    **Clusters.** Any node accepts any request. A follower forwards it if its `x-node` is `leader`, and answers
+    it itself if that is `local`.
     With `local=1` the node answers from its own state instead. The
     response header `Ticketing-Node` names the node that answered.
 
@@ -26,6 +26,7 @@ paths:
     get:
       summary: "Get the state of this node"
       x-role: viewer
+      x-node: local
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -37,6 +38,7 @@ paths:
     get:
       summary: "Get current statistics, the most contended keys, the longest waits and the longest-held keys"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -48,6 +50,7 @@ paths:
     get:
       summary: "Get time series of the last 15 minutes or 24 hours"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: span, in: query, required: false, schema: {type: string, enum: [15m, 24h]}, description: "time range; default 15m"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -60,6 +63,7 @@ paths:
     get:
       summary: "List active keys: those with a holder or waiters"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
         - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched; in a glob, * is any text and ? is any character"}
@@ -82,6 +86,7 @@ paths:
     get:
       summary: "Get a key with its holder, queue and recent grants"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
         - {name: after_holder, in: query, required: false, schema: {type: string}, description: "cursor: the next_holder field of the previous page"}
@@ -96,6 +101,7 @@ paths:
     get:
       summary: "List jobs with their recent runs"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: q, in: query, required: false, schema: {type: string}, description: "only keys that contain this text"}
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
@@ -113,6 +119,7 @@ paths:
     get:
       summary: "Get a job with its recent runs; 404 if the key has no job record"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -125,6 +132,7 @@ paths:
     get:
       summary: "Get one run of a job; 404 if the server doesn't remember it"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
         - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
@@ -138,6 +146,7 @@ paths:
     get:
       summary: "Get the output that a run sent with its release; 404 if none is kept"
       x-role: operator
+      x-node: leader
       x-teams: true
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
@@ -152,6 +161,7 @@ paths:
     get:
       summary: "Find keys in the history and the job records, programs that held locks, and traces by their IDs"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
         - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched with keys"}
@@ -169,6 +179,7 @@ paths:
         Events are everything unusual (waits of a second or more, timeouts, expired leases, forced releases, rejections,
         failed work, leader changes) and, for a key or a client, the last 16 holders of each key. Other grants are only counted, per minute.
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
         - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name with or without [PID], the name of its client token, or its address without the port"}
@@ -187,6 +198,7 @@ paths:
         Entries are outages, nodes, leaders, deadlocks, failed work, lost locks, waits of a second or more, rejections and operators'
         actions. An entry that lasted is in each range that it overlaps.
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: kind, in: query, required: false, schema: {type: string}, description: "only these topics, separated by commas"}
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key, and outages"}
@@ -208,6 +220,7 @@ paths:
     get:
       summary: "Get a client with its connections, locks, waits and past events"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: name, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the client's name with or without [PID], the name of its client token, or its address without the port"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -220,6 +233,7 @@ paths:
     get:
       summary: "List the namespaces with their rules, their use, and the node's totals since its start"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -229,6 +243,7 @@ paths:
     get:
       summary: "Get the ten clients and key prefixes with the most locks and waiters; the answer can be some seconds old"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -238,6 +253,7 @@ paths:
     get:
       summary: "Get the contention profile: who waited how long for which keys, and who held them"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "a duration such as 90m, up to 30d"}
         - {name: from, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds; with to, instead of since"}
@@ -251,6 +267,7 @@ paths:
     get:
       summary: "Get the utilization and the percentiles of a key in the last hour. The server measures a key from its first wait, or from this request"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string}}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -261,6 +278,7 @@ paths:
     get:
       summary: "Show what release-all would release; prefix or client is required"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: prefix, in: query, required: false, schema: {type: string}, description: "the start of the keys"}
         - {name: client, in: query, required: false, schema: {type: string}, description: "the holder's name, with or without its process ID, its address without the port, or the client token of its open connection"}
@@ -273,6 +291,7 @@ paths:
     get:
       summary: "Get a part of what the node remembers; the nodes of a cluster copy it from each other"
       x-role: admin
+      x-node: leader
       parameters:
         - {name: after, in: query, required: false, schema: {type: string}, description: "JSON object: what is copied already. Its format can change between versions"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -285,6 +304,7 @@ paths:
     get:
       summary: "Get what the webhook has posted to a receiver; the nodes of a cluster copy it from each other"
       x-role: admin
+      x-node: leader
       parameters:
         - {name: receiver, in: query, required: false, schema: {type: string}, description: "the name of the receiver"}
         - {name: after, in: query, required: false, schema: {type: string}, description: "the version that is copied already"}
@@ -298,6 +318,7 @@ paths:
     get:
       summary: "List open and recently closed client connections"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -309,6 +330,7 @@ paths:
     get:
       summary: "Get admission limits, requests in flight and rejected acquires"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -320,6 +342,7 @@ paths:
     get:
       summary: "List the cluster members with their health, as the leader sees them"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -331,6 +354,7 @@ paths:
     get:
       summary: "List recorded traces, newest or slowest first"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: outcome, in: query, required: false, schema: {type: string}, description: "only acquires with this outcome"}
         - {name: slowest, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: the slowest acquires since the server started; needs outcome"}
@@ -346,6 +370,7 @@ paths:
     get:
       summary: "Get a trace with its spans"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, description: "trace id"}
         - {name: span, in: query, required: false, schema: {type: string}, description: "selects one request of a caller's trace by its first span; the default is the newest acquire"}
@@ -360,6 +385,7 @@ paths:
       summary: "Stream events as they happen, one JSON object per line"
       description: "The stream has a line of kind heartbeat every 15 seconds. A line of kind dropped says how many events were skipped because the client reads too slowly."
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
         - {name: renewals, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: include renewals; needs key"}
@@ -373,6 +399,7 @@ paths:
     get:
       summary: "List the audit logs of all nodes as one, newest first; with local=1, only this node's"
       x-role: operator
+      x-node: local
       parameters:
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 200, default: 100}, description: "maximum number of entries"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
@@ -385,6 +412,7 @@ paths:
     get:
       summary: "Get the effective configuration, without secrets"
       x-role: operator
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -396,6 +424,7 @@ paths:
     get:
       summary: "Get this API description"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -407,6 +436,7 @@ paths:
     get:
       summary: "Open the console's live feed: a WebSocket with the subprotocol ticketing.console.v1"
       x-role: viewer
+      x-node: leader
       parameters:
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -416,12 +446,14 @@ paths:
     get:
       summary: "Get the current user"
       x-role: metrics
+      x-node: local
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       summary: "Sign in with a credential and set a session cookie"
       x-role: none
+      x-node: local
       security: []
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [token], properties: {token: {type: string}}}}}}
       responses:
@@ -430,6 +462,7 @@ paths:
     delete:
       summary: "Sign out"
       x-role: none
+      x-node: local
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -437,6 +470,7 @@ paths:
     get:
       summary: "Get the issuer of the identity provider, or an empty one"
       x-role: none
+      x-node: local
       security: []
       responses:
         "200": {description: "OK", content: {application/json: {schema: {type: object, required: [issuer], properties: {issuer: {type: string}}}}}}
@@ -445,6 +479,7 @@ paths:
     post:
       summary: "Start a sign-in through the identity provider and set its cookie; only for the console"
       x-role: none
+      x-node: local
       security: []
       requestBody:
         required: true
@@ -464,6 +499,7 @@ paths:
     post:
       summary: "Finish a sign-in through the identity provider, and set a session cookie if a grant matches"
       x-role: none
+      x-node: local
       security: []
       requestBody:
         required: true
@@ -481,6 +517,7 @@ paths:
     get:
       summary: "Describe a session that began on this node; only for other nodes"
       x-role: admin
+      x-node: local
       parameters:
         - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
       responses:
@@ -489,6 +526,7 @@ paths:
     delete:
       summary: "End a session that began on this node; only for other nodes"
       x-role: admin
+      x-node: local
       parameters:
         - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
       responses:
@@ -498,6 +536,7 @@ paths:
     post:
       summary: "Create a new one-time sign-in link; only on a server without credentials"
       x-role: admin
+      x-node: local
       responses:
         "200": {description: "the link; it works once", content: {application/json: {schema: {type: object, required: [link], properties: {link: {type: string}}}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -505,6 +544,7 @@ paths:
     post:
       summary: "Get the one-time sign-in code for an appliance's screen; only for commands on that machine"
       x-role: admin
+      x-node: local
       responses:
         "200": {description: "the code; it works once, for a few minutes", content: {application/json: {schema: {type: object, required: [code], properties: {code: {type: string}}}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -513,6 +553,7 @@ paths:
       summary: "Release a key by force"
       description: "The request names the fencing token of the grant to end. If the key has another token by now or is cooling down, nothing is released and the error is 409 stale_token."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
@@ -523,6 +564,7 @@ paths:
       summary: "Release all locks of a client or a prefix"
       description: "Send the parameters and the up_to_token of GET /release-preview. Later grants stay, so the request is safe to repeat. Below the role admin, it releases only keys in the user's namespaces."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, up_to_token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, prefix: {type: string}, client: {type: string}, cooldowns: {type: string, enum: ["0", "1"]}, up_to_token: {type: string}}}}}}
       responses:
@@ -533,6 +575,7 @@ paths:
       summary: "End the cooldown of a key"
       description: "It never releases a held lock. If the key is not cooling down, or token is given and is not its cooldown_token, the error is 409 stale_token."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
       responses:
@@ -543,6 +586,7 @@ paths:
       summary: "Let a job run again in its period, or in another time zone"
       description: "The error is 404 for an unknown job, and 409 while it runs."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
@@ -553,6 +597,7 @@ paths:
       summary: "Remove the record of a job"
       description: "The error is 404 for an unknown job, and 409 while it runs or is paused."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
@@ -563,6 +608,7 @@ paths:
       summary: "Ask the holder of a grant to stop its work"
       description: "The lock stays held until the work has ended. The holder sees the user and the reason. The error is 409 stale_token if the grant has ended, and 409 rejected if its client can't be asked, or below feature level 7. Nothing is paused then."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}, pause_ms: {type: [integer, string], description: "also pause the job for at least this time, up to 30 days"}}}}}}
       responses:
@@ -573,6 +619,7 @@ paths:
       summary: "Skip the runs of a job for a time"
       description: "It replaces a current pause, and ends no run. Skipped clients see the user and the reason. The error is 404 for an unknown job, and 409 below feature level 7."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, for_ms: {type: [integer, string], description: "up to 30 days"}}}}}}
       responses:
@@ -583,6 +630,7 @@ paths:
       summary: "End the pause of a job"
       description: "The error is 404 for an unknown job, and 409 if it is not paused."
       x-role: admin
+      x-node: leader
       x-teams: true
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
       responses:
@@ -592,6 +640,7 @@ paths:
     post:
       summary: "Remove a waiter from a queue; its acquire ends as busy"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, waiter], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, waiter: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -600,6 +649,7 @@ paths:
     post:
       summary: "Close a client connection; its locks stay held until their leases expire"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, connection], properties: {reason: {type: string, minLength: 1, maxLength: 500}, connection: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -608,6 +658,7 @@ paths:
     post:
       summary: "Drain this node: stop serving until it is restarted"
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -617,6 +668,7 @@ paths:
       summary: "End the grace period of a first start on an empty data directory"
       description: "It needs no leader, and counts for all members that start a cluster with this node. confirm states that no client still uses an earlier lock."
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, confirm], properties: {reason: {type: string, minLength: 1, maxLength: 500}, confirm: {type: string, enum: [no-lease-is-live]}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -626,6 +678,7 @@ paths:
       summary: "Acquire the lock ticketing-restart for a member, so that no other one restarts"
       description: "The request waits up to 12 s for the lock. Nothing releases it. Its lease of 10 s covers the drain, which must follow at once."
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -634,6 +687,7 @@ paths:
     post:
       summary: "Transfer leadership to a voter; without to, to the most up-to-date one"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}, to: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -642,6 +696,7 @@ paths:
     post:
       summary: "Add a member as a non-voter"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id, raft, client], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}, raft: {type: string}, client: {type: string}, admin: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -650,6 +705,7 @@ paths:
     post:
       summary: "Promote a member to voter"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -658,6 +714,7 @@ paths:
     post:
       summary: "Raise the feature level to that of the running version, which ends rollback"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -666,6 +723,7 @@ paths:
     post:
       summary: "Remove a member; its id cannot be used again"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -674,6 +732,7 @@ paths:
     post:
       summary: "Download a snapshot of all locks"
       x-role: admin
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -683,6 +742,7 @@ paths:
       summary: "Replace the state of a cluster that has granted no locks yet with a snapshot"
       description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
       x-role: admin
+      x-node: leader
       parameters:
         - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
         - {name: without_grace_period, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: grant locks at once. Only safe if no client still uses an old lock"}
@@ -694,6 +754,7 @@ paths:
     post:
       summary: "Update this appliance; it installs the file and restarts"
       x-role: admin
+      x-node: local
       parameters:
         - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -704,6 +765,7 @@ paths:
     post:
       summary: "Validate and apply this node's appliance.iso, without a restart"
       x-role: admin
+      x-node: local
       parameters:
         - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -714,6 +776,7 @@ paths:
     get:
       summary: "The revision of the bundle that this node uses"
       x-role: operator
+      x-node: local
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -722,6 +785,7 @@ paths:
       summary: "Validate and apply this node's files from a bundle, without a restart"
       description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply."
       x-role: admin
+      x-node: local
       requestBody:
         required: true
         content:
@@ -742,6 +806,7 @@ paths:
       summary: "Drain this node and start it again with its current settings"
       description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply. It is rejected if the cluster would lose its majority."
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the restart begins", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -750,6 +815,7 @@ paths:
     get:
       summary: "List the daily backups of this appliance, newest first"
       x-role: admin
+      x-node: local
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Backups"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -757,6 +823,7 @@ paths:
     post:
       summary: "Download a daily backup of this appliance"
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [id, reason], properties: {id: {type: string}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -765,6 +832,7 @@ paths:
     post:
       summary: "Preview the bundle for a cluster.toml, without secrets"
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, reason: {type: string}}}}}}
       responses:
         "200": {description: "errors, notes and files", content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
@@ -774,6 +842,7 @@ paths:
       summary: "Generate a bundle with new keys and tokens"
       description: "The server does not keep the bundle. Needs HTTPS or a connection over localhost."
       x-role: admin
+      x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec, reason], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the bundle as .tar.gz", content: {application/gzip: {schema: {type: string, format: binary}}}}
@@ -888,7 +957,7 @@ components:
       patternProperties: {"^(todo)$": {deprecated: true}}
       additionalProperties: false
       required: [code, message, hint]
-      properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "unknown: the request may have been carried out"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
+      properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "unknown: the request may have been carried out"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, effect: {type: string, description: "the first sentence of a hint that begins by saying that nothing was done"}, remedy: {type: string, description: "with effect: the rest of the hint"}, unknown_route: {type: boolean, description: "with not_found: the server lacks this route"}, removed_node: {type: string, description: "with unavailable: the node that answers, if the leader rejects it as removed"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
     SignInOutcome:
       type: object
       additionalProperties: false
@@ -1105,7 +1174,14 @@ components:
           type: object
           additionalProperties: false
           required: [user]
-          properties: {user: {type: string}, target: {type: string}}
+          properties:
+            user: {type: string}
+            target: {type: string}
+            action: {type: string, description: "this and the following are absent if 0.3.0 has recorded the action"}
+            outcome: {type: string, enum: [done, rejected, unknown]}
+            reason: {type: string}
+            pause_ms: {type: integer, description: "the length of the pause that it asked for"}
+            token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
         id: {type: string, description: "unique and the same on all nodes"}
         ago_ms: {type: integer}
         kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended or outage"}
@@ -1346,6 +1422,8 @@ components:
             reason: {type: string}
             user: {type: string, description: "only for the role operator"}
             target: {type: string, description: "what it changed beside the key; only for the role operator"}
+            pause_ms: {type: integer, description: "the length of the pause that it asked for; only for the role operator"}
+            token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
     Client:
       type: object
       additionalProperties: false
@@ -1437,6 +1515,7 @@ components:
         applied_index: {type: integer}
         lag: {type: integer, description: "log entries behind the leader"}
         supports_level: {type: integer, description: "newest feature level that the member supports"}
+        says_removed: {type: boolean, description: "it rejects the node that answers as a removed one"}
     Upgrade:
       description: "an upgrade that is not finalized"
       type: object
@@ -1511,7 +1590,18 @@ components:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
         text: {type: string, description: "the reason for the state, for people"}
+        detail: {type: string, description: "text without the state, if that is its heading"}
         advice: {type: string, description: "how a bad state ends, for people; one step per line"}
+        steps:
+          description: "the lines of advice"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [text]
+            properties:
+              text: {type: string}
+              command: {type: string, description: "a command or flags to copy, which follow the text"}
         schedule: {$ref: "#/components/schemas/JobSchedule"}
         conflict: {$ref: "#/components/schemas/JobSchedule", description: "another machine's schedule, while they disagree"}
         period_ms: {type: integer, description: "nominal length of its period; absent with a schedule"}
@@ -1572,6 +1662,7 @@ components:
       properties:
         outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused], description: "the first two are successes. With the last four, nothing ran"}
         text: {type: string, description: "for people"}
+        detail: {type: string, description: "text without the outcome, if that is its heading"}
         code: {type: integer, description: "the exit code or the signal"}
         token: {type: string}
         client: {type: string}

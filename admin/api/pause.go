@@ -100,7 +100,7 @@ func (a *API) intervene(
 
 func (a *API) interventionProblem(body *action, err error) error {
 	rejected := func(message, hint string) error {
-		return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message, Hint: "Nothing was changed. " + hint}
+		return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, hint)
 	}
 	switch {
 	case errors.Is(err, service.ErrLevel):
@@ -113,9 +113,9 @@ func (a *API) interventionProblem(body *action, err error) error {
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
 		return rejected("only a job can be paused, and this key is not a job", "Stop it without a pause.")
 	case errors.Is(err, service.ErrNotCurrent):
-		return &answer.Problem{
-			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(), Hint: "Nothing was changed. Check the key again.",
-		}
+		return answer.Problem{
+			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(),
+		}.WithHint(answer.NothingChanged, "Check the key again.")
 	}
 	return jobProblem(body.Key, err)
 }

@@ -26,9 +26,9 @@ func problemOf(err error) *answer.Problem {
 	case errors.Is(err, replica.ErrUnknown):
 		return &answer.Problem{Status: http.StatusBadGateway, Code: answer.Unknown, Message: err.Error(), Hint: hintMembers}
 	case errors.Is(err, replica.ErrNotLeader):
-		return &answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Unavailable, Message: err.Error(), Hint: "Nothing was changed. Try again in a second."}
+		return answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Unavailable, Message: err.Error()}.WithHint(answer.NothingChanged, "Try again in a second.")
 	case refusal != nil:
-		return rejected("Nothing was changed.")
+		return rejected("").WithHint(answer.NothingChanged, "")
 	case errors.Is(err, node.ErrSingle):
 		p := rejected("To manage members, run a cluster. To save snapshots, start the server with --data-dir.")
 		p.Message = "not a cluster: this is a single server"

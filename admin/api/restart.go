@@ -35,7 +35,7 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if !slices.ContainsFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == of.ID }) {
-		return &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "not a member: " + quoted(of.ID), Hint: "Nothing was changed."}
+		return answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "not a member: " + quoted(of.ID)}.WithHint(answer.NothingChanged, "")
 	}
 	return a.do(w, r, "take-restart-turn", of, func(ctx context.Context) error {
 		answers := make(turnSink, 2) // an answer, and the end of the session
@@ -56,7 +56,7 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 
 // turnProblem returns the error for an answer, or nil if the lock was granted.
 func turnProblem(got service.Outcome) error {
-	p := &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Hint: "Nothing was changed. Try again later."}
+	p := answer.Problem{Status: http.StatusConflict, Code: answer.Rejected}.WithHint(answer.NothingChanged, "Try again later.")
 	switch got {
 	case service.Granted:
 		return nil

@@ -17,10 +17,10 @@ const UpdateTime = 10 * time.Minute
 const MaxUpdate = 512 << 20
 
 func tooLarge(what string, limit int) error {
-	return &answer.Problem{
+	return answer.Problem{
 		Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,
-		Message: fmt.Sprintf("%s is too large: the limit is %d bytes", what, limit), Hint: "Nothing was changed. Check the name of the file.",
-	}
+		Message: fmt.Sprintf("%s is too large: the limit is %d bytes", what, limit),
+	}.WithHint(answer.NothingChanged, "Check the name of the file.")
 }
 
 // installUpdate passes an update to the appliance, which installs it and restarts. It rejects a wrong file
@@ -56,10 +56,10 @@ func (a *API) receiveUpdate(w http.ResponseWriter, r *http.Request, of *action) 
 	}
 	return a.do(w, r, "install-update", of, func(context.Context) error {
 		if err := a.Update(r.Body); err != nil {
-			return &answer.Problem{
+			return answer.Problem{
 				Status: http.StatusBadRequest, Code: answer.BadRequest,
-				Message: err.Error(), Hint: "Nothing was changed. Use the complete update file that was signed for this appliance.",
-			}
+				Message: err.Error(),
+			}.WithHint(answer.NothingChanged, "Use the complete update file that was signed for this appliance.")
 		}
 		return nil
 	})

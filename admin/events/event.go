@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // Kind says what happened.
@@ -56,6 +57,26 @@ func (k Kind) OfDeadlock() bool { return k == Deadlock || k == DeadlockEnded }
 type Operator struct {
 	User   string `json:"user"`
 	Target string `json:"target,omitempty"` // beside the key
+
+	// Releases up to 0.3.0 have these only inside Target and the event's text. See Complete.
+	Action  string `json:"action,omitempty"`
+	Outcome string `json:"outcome,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+	Pause   int64  `json:"pause_ms,omitempty"`
+	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
+}
+
+// Complete returns a copy that has all fields, also if an earlier release has recorded the action. text is that of
+// its event. o may be nil.
+func (o *Operator) Complete(text string) (whole Operator) {
+	if o != nil {
+		whole = *o
+	}
+	if whole.Action == "" {
+		whole.Action, whole.Outcome, whole.Reason = legacy.SplitAction(text)
+		whole.Pause, whole.Token = legacy.SplitPause(whole.Target)
+	}
+	return whole
 }
 
 // Event is something that happened to a lock or to this server.

@@ -52,6 +52,9 @@ func (l *memListener) Accept() (net.Conn, error) {
 func (l *memListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
 func (l *memListener) Addr() net.Addr { return &net.TCPAddr{} }
 
+// remover is a node that rejects all others as removed.
+const remover = "remover"
+
 var errRefused = errors.New("connection refused")
 
 // dial connects to the listener. far may wrap the listener's end of the connection.
@@ -116,6 +119,9 @@ func (m *member) DialAdmin(ctx context.Context, p replica.Member) (net.Conn, err
 	m.dials++
 	m.mu.Unlock()
 	to := m.all[p.ID]
+	if p.ID == remover {
+		return nil, link.ErrRemoved
+	}
 	if to == nil {
 		return nil, errRefused
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
@@ -197,10 +198,14 @@ func (f *Forwarder) failure(r *http.Request, to *route, who User, connected bool
 	case isBig:
 		return bodyTooLarge(big.Limit)
 	case !connected:
-		return withLeader(&answer.Problem{
+		p := &answer.Problem{
 			Status: http.StatusServiceUnavailable, Code: answer.Unavailable,
 			Message: fmt.Sprintf("leader %s is unreachable from node %s: %v", leader.ID, who.Node, err), Hint: leaderHint(leader),
-		}, leader)
+		}
+		if errors.Is(err, link.ErrRemoved) {
+			p.RemovedNode = who.Node
+		}
+		return withLeader(p, leader)
 	case changes(r):
 		return withLeader(&answer.Problem{
 			Status: http.StatusBadGateway, Code: answer.Unknown,

@@ -373,6 +373,18 @@ func TestUnreachableLeader(t *testing.T) {
 	})
 }
 
+func TestErrorNamesARemovedNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := cluster(t, "n1", "n2")
+		for leader, want := range map[string]bool{remover: true, "n9": false} {
+			c["n2"].follow(leader)
+			if a := c["n2"].ask("GET", "/api/v1/keys", nil); strings.Contains(a.body, `"removed_node":"n2"`) != want {
+				t.Errorf("with the leader %s: got %s", leader, a.body)
+			}
+		}
+	})
+}
+
 // If a change gets no answer, its result is unknown.
 func TestLeaderThatDoesNotAnswer(t *testing.T) {
 	for what, silent := range map[string]http.HandlerFunc{

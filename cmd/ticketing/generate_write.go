@@ -123,7 +123,7 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 		}
 		steps = steps[min(1, len(steps)):]
 	}
-	f.printSteps(p, dir, steps)
+	f.printSteps(p, dir, steps, c.EndsWithRotation)
 	return nil
 }
 
@@ -186,7 +186,8 @@ func printChangedDirectories(p *program, dir string, list []deploy.Difference) {
 // inSteps matches what the steps of a change leave to the command: the bundle's directory and the program's name.
 var inSteps = regexp.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
 
-func (f *changeFlags) printSteps(p *program, dir string, steps []string) {
+// printSteps prints the steps that remain. With rotates, the last one needs the keys of the CAs.
+func (f *changeFlags) printSteps(p *program, dir string, steps []string, rotates bool) {
 	if len(steps) == 0 {
 		return
 	}
@@ -200,7 +201,8 @@ func (f *changeFlags) printSteps(p *program, dir string, steps []string) {
 	fmt.Fprint(p.stdout, "\nNext steps, in this order:\n\n")
 	for i, step := range steps {
 		step = inSteps.ReplaceAllStringFunc(step, fill)
-		if f.caKeys != "" && strings.Contains(step, "generate rotate-ca") {
+		needsKeys := rotates && i == len(steps)-1
+		if needsKeys && f.caKeys != "" {
 			step += " --ca-keys " + f.caKeys
 		}
 		fmt.Fprintf(p.stdout, "  %d. %s\n", i+1, step)

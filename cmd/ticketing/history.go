@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -19,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
 )
 
 // maxHistory is the number of events after which history requests no more pages.
@@ -207,7 +206,7 @@ func details(e *api.TimelineEvent) string {
 		list = append(list, "cooling down for "+measured(e.Cooldown))
 	}
 	if e.Operator != nil {
-		list = append(list, operatorFacts(e.Operator)...)
+		list = append(list, operatorFacts(e.Operator.Complete(e.Text))...)
 	}
 	if e.Text != "" {
 		list = append(list, e.Text)
@@ -215,19 +214,11 @@ func details(e *api.TimelineEvent) string {
 	return strings.Join(list, ", ")
 }
 
-// pauseField matches the length of a pause at the start of an action's target.
-var pauseField = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:,|$)`)
-
 // operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.
-func operatorFacts(o *events.Operator) []string {
+func operatorFacts(o events.Operator) []string {
 	list := []string{"by " + cmp.Or(o.User, "an operator")}
-	match := pauseField.FindStringSubmatch(o.Target)
-	if match == nil {
-		return list
-	}
-	ms, err := strconv.ParseInt(match[1], 10, 64)
-	if err == nil && ms > 0 {
-		list = append(list, "with a pause of "+measured(ms))
+	if o.Pause > 0 {
+		list = append(list, "with a pause of "+duration.Flag(millis(o.Pause)))
 	}
 	return list
 }

@@ -94,9 +94,19 @@ type observedJSON struct {
 	Shared bool   `json:"shared,omitempty"`
 }
 
+// causeOfCutOff returns the error that Observe has wrapped together with client.ErrCutOff.
+func causeOfCutOff(err error) error {
+	wrapper, ok := err.(interface{ Unwrap() []error })
+	if !ok {
+		return err
+	}
+	wrapped := wrapper.Unwrap()
+	return wrapped[len(wrapped)-1]
+}
+
 func observationOf(key string, seen client.Observation, cutOff error) observationJSON {
 	if cutOff != nil {
-		return observationJSON{Key: key, Error: strings.TrimPrefix(cutOff.Error(), client.ErrCutOff.Error()+": ")}
+		return observationJSON{Key: key, Error: causeOfCutOff(cutOff).Error()}
 	}
 	o := observationJSON{Key: key, Known: true, Count: &seen.Count, Holders: []observedJSON{}}
 	for _, h := range seen.Holders {

@@ -45,10 +45,7 @@ func jobReasonText(j *jobs.Job) string {
 	if j.Text == string(j.State) {
 		return ""
 	}
-	if j.State == jobs.Paused {
-		return printable(strings.TrimPrefix(j.Text, "paused "))
-	}
-	return printable(strings.TrimPrefix(j.Text, j.State.Words()+": "))
+	return printable(cmp.Or(j.Detail, j.Text)) // a server of 0.3.0 sends no detail
 }
 
 // scheduleText returns a text such as "every day at 02:00, in Europe/Berlin (0 2 * * *)".

@@ -29,13 +29,17 @@ func (r *remote) fault(ctx context.Context, err error) error {
 	}
 	err = certs.Explain(err, nil)
 	f := &fault{exitError, err, advice{}}
+	var hintWithEffect string // the server's hint, if that says itself that nothing was done
 	if p, ok := errors.AsType[*answer.Problem](err); ok {
 		f.exit = cmp.Or(problemExits[p.Code], exitError)
 		f.todo = p.Hint
+		if effect, _ := adminclient.HintParts(p); effect != "" {
+			hintWithEffect = p.Hint
+		}
 		if p.Code == answer.Unauthenticated {
 			r.unauthenticated(f)
 		}
-		if unknownEndpoint(p) {
+		if adminclient.IsUnknownRoute(p) {
 			f.err = fmt.Errorf("the server or its leader is too old for this command: %w", err)
 			f.todo = "Upgrade all nodes first, then run it again."
 		}
@@ -65,19 +69,14 @@ func (r *remote) fault(ctx context.Context, err error) error {
 		f.means = "The result is unknown: the change may have been made, or may still be made."
 		return f
 	}
-	if r.Changes && !strings.HasPrefix(f.todo, "Nothing was ") { // some hints already begin like this
+	saysEffect := hintWithEffect != "" && f.todo == hintWithEffect
+	if r.Changes && !saysEffect {
 		f.means = "Nothing was changed."
 	}
 	if i, ok := errors.AsType[signals.Interrupted](context.Cause(ctx)); ok {
 		f.exit = signals.ExitBase + int(i.Signal)
 	}
 	return f
-}
-
-// unknownEndpoint reports whether a server lacks the route of a request. In released versions, only the
-// text tells this from a missing lock or member.
-func unknownEndpoint(p *answer.Problem) bool {
-	return p.Code == answer.NotFound && (strings.HasPrefix(p.Message, "endpoint not found: ") || strings.HasSuffix(p.Message, " of that path"))
 }
 
 // unauthenticated explains why a server rejected the request's credential.

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -71,7 +69,7 @@ func withOwnerAdvice(err error, account *user.User) error {
 
 	faults = slices.Clone(faults)
 	for i, f := range faults {
-		if strings.Contains(f.Text, fs.ErrPermission.Error()) {
+		if f.Unreadable {
 			faults[i].Text += fmt.Sprintf("; the server runs as the user %s: run chgrp %s and chmod g+rX on the file and its directory",
 				account.Username, groupName)
 		}

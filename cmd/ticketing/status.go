@@ -18,7 +18,9 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 func newStatus(p *program) *cobra.Command {
@@ -155,13 +157,30 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 		o.Health.State = api.StateUnavailable
 		o.Health.Problems = slices.Insert(o.Health.Problems, 0, api.Notice{Message: err.Error(), Hint: "Wait. The nodes elect a new leader within seconds."})
 	}
+	known := reportedReasons(&o)
 	for _, other := range views[1:] {
-		known := func(p api.Notice) bool { return strings.Contains(p.Message, other.Node.Why) }
-		if !other.Node.Ready && !slices.ContainsFunc(o.Health.Problems, known) {
-			o.Health.Problems = append(o.Health.Problems, api.Notice{Message: "node " + other.Node.ID + ": " + other.Node.Why, Hint: "Read the log of this node."})
+		if other.Node.Ready || slices.Contains(known, other.Node.Why) {
+			continue
 		}
+		known = append(known, other.Node.Why)
+		o.Health.Problems = append(o.Health.Problems, api.Notice{Message: "node " + other.Node.ID + ": " + other.Node.Why, Hint: "Read the log of this node."})
 	}
 	return &o, nil
+}
+
+// reportedReasons returns the reasons of nodes that the problems of a view already name.
+func reportedReasons(view *api.Overview) []string {
+	reasons := []string{view.Node.Why}
+	if view.Node.Role == string(replica.Waiting) { // it reports no problems of members
+		return reasons
+	}
+	for _, m := range view.Members {
+		namesReason := m.Health != api.Healthy && m.Health != api.Unheard && m.Health != api.Diverged
+		if namesReason {
+			reasons = append(reasons, m.Reason)
+		}
+	}
+	return reasons
 }
 
 // viewOfRefusedNode returns the view of this machine's node if the cluster that has answered refuses it, and otherwise
@@ -187,12 +206,12 @@ func namesStranger(h *api.Health) bool {
 const removedTodo = `Stop this node, and disable its service. To see the cluster, run "ticketing status" on one of its members.`
 
 // wasRemoved reports whether the other nodes reject the node of a local view as removed. forwarding is the error
-// of its request to the leader. Only the texts tell this from other failed connections.
+// of its request to the leader.
 func wasRemoved(view *api.Overview, forwarding error) bool {
-	saysRemoved := func(text string) bool { return strings.Contains(text, link.ErrRemoved.Error()) }
-	rejects := func(m api.Member) bool { return m.Health == api.Unreachable && saysRemoved(m.Reason) }
-	leaderRejects := saysRemoved(forwarding.Error()) && strings.Contains(forwarding.Error(), " from node "+view.Node.ID+": ")
-	return leaderRejects || slices.ContainsFunc(view.Members, rejects)
+	rejects := func(m api.Member) bool {
+		return m.Health == api.Unreachable && (m.SaysRemoved || legacy.SaysRemoved(m.Reason))
+	}
+	return adminclient.IsRemoved(forwarding, view.Node.ID) || slices.ContainsFunc(view.Members, rejects)
 }
 
 // addLocalNode adds a problem if the node of this machine is not a member of the cluster. Its status is

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/facts"
@@ -30,6 +31,8 @@ type MemberState struct {
 	Applied  uint64        // log index, from its last status
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
+
+	SaysRemoved bool // it rejects this node as a removed one
 
 	Namespaces   string       // from its last status
 	ReloadFailed bool         // from its last status
@@ -91,6 +94,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	}
 	if st.Why = s.status.Reason; s.err != nil {
 		st.Why = s.err.Error()
+		st.SaysRemoved = errors.Is(s.err, link.ErrRemoved)
 	}
 	return st
 }

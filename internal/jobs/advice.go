@@ -10,38 +10,56 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-const (
-	endsWithSuccess = "The next success ends this state."
-	ifRetired       = "If the job was retired: ticketing jobs forget KEY"
+// Step is one line of advice.
+type Step struct {
+	Text    string `json:"text"`
+	Command string `json:"command,omitempty"` // a command or flags to copy, which follow the text
+}
+
+var (
+	endsWithSuccess = Step{Text: "The next success ends this state."}
+	ifRetired       = Step{"If the job was retired:", "ticketing jobs forget KEY"}
 )
 
-// advice says how a bad state ends, one step per line. It is "" for other states.
-func advice(j *lock.Job, state State, now time.Time) string {
-	text := stateAdvice(j, state, now)
+// Advise puts steps before the job's advice.
+func (f *Job) Advise(steps ...Step) {
+	f.Steps = slices.Concat(steps, f.Steps)
+	var lines []string
+	for _, s := range f.Steps {
+		lines = append(lines, strings.TrimSpace(s.Text+" "+s.Command))
+	}
+	f.Advice = strings.Join(lines, "\n")
+}
+
+// advice says how a bad state ends. It is nil for other states.
+func advice(j *lock.Job, state State, now time.Time) []Step {
+	steps := stateAdvice(j, state, now)
 	if state.Bad() && state != Impossible && IsSlow(j, now) {
-		return strings.TrimSuffix(slowAdvice(j)+"\n"+text, "\n")
+		return append(slowAdvice(j), steps...)
 	}
-	return text
+	return steps
 }
 
-func slowAdvice(j *lock.Job) string {
+func slowAdvice(j *lock.Job) []Step {
 	if j.Running.Stopped.At != 0 {
-		return "The run was asked to stop. If it doesn't, end its process on " + hostOf(j.Running.Holder) + "."
+		return []Step{{Text: "The run was asked to stop. If it doesn't, end its process on " + hostOf(j.Running.Holder) + "."}}
 	}
-	return "If the run hangs, stop it and keep other machines from taking over: ticketing locks stop KEY --pause 2h\n" +
-		"If runs may take this long, give the run command a longer --warn-after."
+	return []Step{
+		{"If the run hangs, stop it and keep other machines from taking over:", "ticketing locks stop KEY --pause 2h"},
+		{Text: "If runs may take this long, give the run command a longer --warn-after."},
+	}
 }
 
-func stateAdvice(j *lock.Job, state State, now time.Time) string {
+func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
 	ran, missed := lastRuns(j, now)
 	switch state {
 	case Impossible:
-		return "If the clocks are right now: ticketing jobs reset KEY"
+		return []Step{{"If the clocks are right now:", "ticketing jobs reset KEY"}}
 	case Overdue:
 		if missed.Paused {
 			return missedAdvice(j, missed, now)
 		}
-		return endsWithSuccess + "\n" + ifRetired
+		return []Step{endsWithSuccess, ifRetired}
 	case Late:
 		return lateAdvice(j, now)
 	case Failing:
@@ -55,60 +73,72 @@ func stateAdvice(j *lock.Job, state State, now time.Time) string {
 	case Conflict:
 		return conflictAdvice(j.Rival(unix(now)))
 	}
-	return ""
+	return nil
 }
 
-func missedAdvice(j *lock.Job, missed lock.Run, now time.Time) string {
+func missedAdvice(j *lock.Job, missed lock.Run, now time.Time) []Step {
 	if missed.Paused {
-		return "To run the last period that the pause has skipped, " + howToRun(j, missed, now) + "\n" + endsWithSuccess
+		return []Step{howToRun("To run the last period that the pause has skipped", j, missed, now), endsWithSuccess}
 	}
-	return "To make up for it, " + howToRun(j, missed, now)
+	return []Step{howToRun("To make up for it", j, missed, now)}
 }
 
 // UncountedAdvice explains why a successful run that is not in the job's record has not ended its state.
-func UncountedAdvice(client string, end time.Time) string {
-	return fmt.Sprintf("A run on %s succeeded at %s, but it doesn't count: it lacked the job's flags, such as --schedule or --once-per.",
-		hostOf(client), end.UTC().Format(timeLayout))
+func UncountedAdvice(client string, end time.Time) Step {
+	const text = "A run on %s succeeded at %s, but it doesn't count: it lacked the job's flags, such as --schedule or --once-per."
+	return Step{Text: fmt.Sprintf(text, hostOf(client), end.UTC().Format(timeLayout))}
 }
 
-func lateAdvice(j *lock.Job, now time.Time) string {
+func lateAdvice(j *lock.Job, now time.Time) []Step {
 	p := parsePlan(&j.Plan)
 	tick := p.lastDue(now)
 	due := lock.Run{PlanID: p.ID, For: unix(tick)}
 	if p.ticks != nil {
 		due.PeriodEnd = unix(p.ticks.Next(tick))
 	}
-	return "Cron's mail or log may say why no request arrived.\nTo make up for the latest tick, " + howToRun(j, due, now) + "\n" + ifRetired
+	return []Step{
+		{Text: "Cron's mail or log may say why no request arrived."},
+		howToRun("To make up for the latest tick", j, due, now),
+		ifRetired,
+	}
 }
 
-func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) string {
+func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 	finished := func(r lock.Run) bool { return r.Ending == lock.Finished }
 	neverReports := !j.HasReported() && slices.ContainsFunc(j.Runs, finished)
 	switch {
 	case !j.NeedsSuccess():
-		return "The next run that releases its lock ends this state."
+		return []Step{{Text: "The next run that releases its lock ends this state."}}
 	case neverReports || finished(lastRun(j)):
-		return "Runs that report no outcome don't end this state.\n" +
-			"Check that the work was done, then remove the record between two runs: ticketing jobs forget KEY"
+		return []Step{
+			{Text: "Runs that report no outcome don't end this state."},
+			{"Check that the work was done, then remove the record between two runs:", "ticketing jobs forget KEY"},
+		}
 	case failure.PeriodEnd == 0 || j.Running.Token != 0:
-		return endsWithSuccess
-	case failure.Again && isDone(j, failure):
-		return "A repeat has failed, but its period stays done. " + endsWithSuccess + "\nTo try again now, " + howToRun(j, failure, now)
+		return []Step{endsWithSuccess}
 	}
-	return endsWithSuccess + "\nTo try again now, " + howToRun(j, failure, now)
+
+	first := endsWithSuccess
+	if failure.Again && isDone(j, failure) {
+		first.Text = "A repeat has failed, but its period stays done. " + first.Text
+	}
+	return []Step{first, howToRun("To try again now", j, failure, now)}
 }
 
-func conflictAdvice(rival *lock.Plan) string {
-	return "Give every start the same schedule and zone, or give two different jobs their own keys.\n" +
-		fmt.Sprintf("If nothing starts it with '%s' in %s any more, the conflict ends by itself at %s.\n", rival.Text, rival.Zone, parsePlan(rival).format(Time(rival.LateAt))) +
-		"To end it now, which also lets the job run again in a period that is done: ticketing jobs reset KEY"
+func conflictAdvice(rival *lock.Plan) []Step {
+	end := parsePlan(rival).format(Time(rival.LateAt))
+	return []Step{
+		{Text: "Give every start the same schedule and zone, or give two different jobs their own keys."},
+		{Text: fmt.Sprintf("If nothing starts it with '%s' in %s any more, the conflict ends by itself at %s.", rival.Text, rival.Zone, end)},
+		{"To end it now, which also lets the job run again in a period that is done:", "ticketing jobs reset KEY"},
+	}
 }
 
 // howToRun names the flags that run the period of an entry.
 //
 // It leaves out --again while another machine can still do that period, so that the work is not done twice.
 // It names the zone, because an operator's shell lacks the crontab's CRON_TZ.
-func howToRun(j *lock.Job, r lock.Run, now time.Time) string {
+func howToRun(purpose string, j *lock.Job, r lock.Run, now time.Time) Step {
 	flags := "--scheduled-at " + Time(cmp.Or(r.For, r.Start)).Format(time.RFC3339)
 	if unix(now) >= r.PeriodEnd || isDone(j, r) {
 		flags = "--again " + flags
@@ -116,7 +146,7 @@ func howToRun(j *lock.Job, r lock.Run, now time.Time) string {
 	if r.PlanID != 0 && r.PlanID == j.Plan.ID {
 		flags += " --zone " + j.Plan.Zone
 	}
-	return "add these flags to its run command: " + flags
+	return Step{purpose + ", add these flags to its run command:", flags}
 }
 
 // isDone reports whether the period of an entry, or a later one, has a success.

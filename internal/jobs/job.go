@@ -13,7 +13,9 @@ type Job struct {
 	Key         string    `json:"key"`
 	State       State     `json:"state"`
 	Text        string    `json:"text"`             // the reason for the state
+	Detail      string    `json:"detail,omitempty"` // Text without the state, if that is its heading
 	Advice      string    `json:"advice,omitempty"` // how a bad state ends, one step per line
+	Steps       []Step    `json:"steps,omitempty"`  // the lines of Advice
 	Schedule    *Schedule `json:"schedule,omitempty"`
 	Conflict    *Schedule `json:"conflict,omitempty"` // the schedule of another machine
 	Period      int64     `json:"period_ms,omitempty"`
@@ -74,8 +76,8 @@ func Describe(j *lock.Job, now time.Time) Job {
 	}
 	f.Alerting = Alerting(j, now)
 	f.WarnAfter, f.SlowAt = WarnAfter(j).Milliseconds(), SlowAt(j)
-	f.Text = f.summary(j, now)
-	f.Advice = advice(j, f.State, now)
+	f.Text, f.Detail = f.summary(j, now)
+	f.Advise(advice(j, f.State, now)...)
 	return f
 }
 

@@ -42,7 +42,7 @@ func StopOf(s *lock.Stop) *Stop {
 func isPaused(j *lock.Job, now time.Time) bool { return j.Paused() && unix(now) < j.Pause.Until }
 
 func pauseReason(p *lock.Pause) string {
-	return fmt.Sprintf("paused by %s until %s (%s)", p.By, Time(p.Until).Format(timeLayout), p.Reason)
+	return fmt.Sprintf("by %s until %s (%s)", p.By, Time(p.Until).Format(timeLayout), p.Reason)
 }
 
 // describeEntry is RunOf with the cause of a skipped period. The record has only that of its last pause.
@@ -54,14 +54,19 @@ func describeEntry(j *lock.Job, r lock.Run, now time.Time) *Run {
 	return f
 }
 
-// withStop returns the text of a run that an operator has asked to stop.
-func withStop(text string, r *lock.Run) string {
-	cause := fmt.Sprintf("%s (%s)", r.Stopped.By, r.Stopped.Reason)
+// addStop adds an operator's request to stop to the text of a run.
+func (f *Run) addStop(r *lock.Run) {
 	switch r.Ending {
 	case 0:
-		return text + ", asked to stop by " + cause
+		f.extend(askedToStop(r))
 	case lock.Interrupted:
-		return "stopped by " + cause
+		f.Text, f.Detail = "stopped by "+stopCause(r), ""
+	default:
+		f.extend(", after a request to stop by " + stopCause(r))
 	}
-	return text + ", after a request to stop by " + cause
 }
+
+// askedToStop returns what follows the text of a current run that an operator has asked to stop.
+func askedToStop(r *lock.Run) string { return ", asked to stop by " + stopCause(r) }
+
+func stopCause(r *lock.Run) string { return fmt.Sprintf("%s (%s)", r.Stopped.By, r.Stopped.Reason) }

@@ -3,7 +3,6 @@ package jobs
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -11,24 +10,44 @@ import (
 )
 
 // summary explains the state of a job whose other fields are set. The newest problem comes first.
-func (f *Job) summary(j *lock.Job, now time.Time) string {
-	var parts []string
-	if f.State == Paused {
-		parts = append(parts, pauseReason(&j.Pause))
+// detail is the text without the state, if that is its heading.
+func (f *Job) summary(j *lock.Job, now time.Time) (text, detail string) {
+	current := f.currentProblem(j, now)
+	switch {
+	case f.State == Paused && current != "":
+		detail = pauseReason(&j.Pause) + "; " + current
+		return "paused " + detail, detail
+	case f.State == Paused:
+		detail = pauseReason(&j.Pause)
+		return "paused " + detail, detail
+	case f.State == Slow:
+		return current, ""
+	case current != "":
+		return current + "; " + f.reason(j, now), ""
 	}
+
+	ran, missed := lastRuns(j, now)
+	switch f.State {
+	case Missed:
+		detail = missedReason(j, missed, now).Detail
+	case Finished:
+		detail = RunOf(ran, now).Detail
+	}
+	return f.reason(j, now), detail
+}
+
+// currentProblem describes a current run that is slow or was asked to stop. It is "" for others.
+func (f *Job) currentProblem(j *lock.Job, now time.Time) string {
 	slow := f.State != Impossible && IsSlow(j, now)
 	switch {
 	case slow && f.Stop != nil:
-		parts = append(parts, withStop(SlowReason(j, now), &j.Running))
+		return SlowReason(j, now) + askedToStop(&j.Running)
 	case slow:
-		parts = append(parts, SlowReason(j, now))
+		return SlowReason(j, now)
 	case f.Stop != nil && f.State != Running:
-		parts = append(parts, f.LastRun.Text)
+		return f.LastRun.Text
 	}
-	if f.State != Paused && f.State != Slow {
-		parts = append(parts, f.reason(j, now))
-	}
-	return strings.Join(parts, "; ")
+	return ""
 }
 
 // reason explains a state other than Paused and Slow.
@@ -45,7 +64,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Conflict:
 		return conflictReason(f.Schedule, f.Conflict)
 	case f.State == Failing && missed.Ending != 0:
-		return missedReason(j, missed, now) + "; before that: " + RunOf(ran, now).Text
+		return missedReason(j, missed, now).Text + "; before that: " + RunOf(ran, now).Text
 	case f.State == Failing && (f.Stop != nil || IsSlow(j, now)): // the summary begins with the current run
 		return "before that: " + RunOf(ran, now).Text
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
@@ -55,7 +74,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Succeeded:
 		return successReason(j, ran, now)
 	case f.State == Missed:
-		return missedReason(j, missed, now)
+		return missedReason(j, missed, now).Text
 	case f.State == Running:
 		return f.LastRun.Text
 	case f.State != Idle:
@@ -67,8 +86,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 }
 
 // missedReason describes the last missed period, and counts those right before it that have the same cause.
-func missedReason(j *lock.Job, last lock.Run, now time.Time) string {
-	text, periods := describeEntry(j, last, now).Text, 0
+func missedReason(j *lock.Job, last lock.Run, now time.Time) *Run {
+	entry, periods := describeEntry(j, last, now), 0
 	for _, r := range slices.Backward(j.Runs) {
 		if pending(&r, now) || r.Start > last.Start {
 			continue
@@ -80,11 +99,11 @@ func missedReason(j *lock.Job, last lock.Run, now time.Time) string {
 	}
 	switch {
 	case periods >= lock.MaxRuns-1 && j.Runs[0].Ending == lock.Missed:
-		return fmt.Sprintf("%s, for %d or more periods", text, periods)
+		entry.extend(fmt.Sprintf(", for %d or more periods", periods))
 	case periods > 1:
-		return fmt.Sprintf("%s, for %d periods", text, periods)
+		entry.extend(fmt.Sprintf(", for %d periods", periods))
 	}
-	return text
+	return entry
 }
 
 // successReason mentions what a success would hide: a failed repeat of an earlier period, or a start so far from

@@ -24,8 +24,9 @@ const exitNotStarted = 125
 // Run is a run of a job, or the reason why a period had none.
 type Run struct {
 	Outcome   string    `json:"outcome"`
-	Text      string    `json:"text"`           // for people
-	Code      uint32    `json:"code,omitempty"` // the exit code or the signal
+	Text      string    `json:"text"`             // for people
+	Detail    string    `json:"detail,omitempty"` // Text without the outcome, if that is its heading
+	Code      uint32    `json:"code,omitempty"`   // the exit code or the signal
 	Token     string    `json:"token,omitempty"`
 	Client    string    `json:"client,omitempty"`
 	Host      string    `json:"host,omitempty"`   // the first word of Client
@@ -47,10 +48,30 @@ var endingTexts = map[lock.Ending]string{
 	lock.Signalled:   "ended by a signal",
 	lock.TimedOut:    "stopped at its time limit",
 	lock.CutShort:    "succeeded, but its child processes had to be stopped",
-	lock.Finished:    "result unknown: it finished without reporting an outcome",
-	lock.Interrupted: "interrupted: it was told to stop before it had finished",
-	lock.Lost:        "lost: its lease expired without a report",
+	lock.Finished:    "result unknown",
+	lock.Interrupted: "interrupted",
+	lock.Lost:        "lost",
 	lock.Revoked:     "released by an operator",
+}
+
+// endingDetails explain the endings whose text is only a heading.
+var endingDetails = map[lock.Ending]string{
+	lock.Finished:    "it finished without reporting an outcome",
+	lock.Interrupted: "it was told to stop before it had finished",
+	lock.Lost:        "its lease expired without a report",
+}
+
+// explain sets the text to a heading that names the outcome, with a detail.
+func (f *Run) explain(heading, detail string) {
+	f.Text, f.Detail = heading+": "+detail, detail
+}
+
+// extend appends to the text and its detail.
+func (f *Run) extend(more string) {
+	f.Text += more
+	if f.Detail != "" {
+		f.Detail += more
+	}
 }
 
 // RunOf describes an entry of a record. It returns nil for the zero entry.
@@ -71,9 +92,11 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		if f.Behind = r.Holder; f.Behind != "" {
 			why = "the key was held by " + f.Behind
 		}
-		if f.Text = "missed: " + why; pending(&r, now) {
+		if pending(&r, now) {
 			f.Outcome, f.Text, f.End = OutcomeWaiting, "not started yet: "+why, time.Time{}
+			return f
 		}
+		f.explain("missed", why)
 		return f
 	}
 	f.Token, f.Client, f.Duration = strconv.FormatUint(r.Token, 10), r.Holder, (r.End - r.Start).Milliseconds()
@@ -89,10 +112,12 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
 	case r.Ending == lock.Interrupted && r.Code != 0:
 		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", r.Code)
+	case endingDetails[r.Ending] != "":
+		f.explain(f.Text, endingDetails[r.Ending])
 	}
 	f.Stopped = StopOf(&r.Stopped)
 	if f.Stopped != nil {
-		f.Text = withStop(f.Text, &r)
+		f.addStop(&r)
 	}
 	return f
 }

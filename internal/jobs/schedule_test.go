@@ -111,7 +111,31 @@ func (w *table) wantOf(record *lock.Job, at string, state State, runs, text stri
 	if j.State != state || runs != "" && strings.Join(outcomes, " ") != runs || !strings.HasPrefix(j.Text, text) {
 		w.t.Errorf("at %s: got %s %v %q, want %s [%s] %q", at, j.State, outcomes, j.Text, state, runs, text)
 	}
+	checkDetails(w.t, &j)
 	return j
+}
+
+// checkDetails checks that a text has a detail exactly if its heading is the state or the outcome.
+func checkDetails(t testing.TB, j *Job) {
+	t.Helper()
+	check := func(name State, text, detail string) {
+		t.Helper()
+		heading := name.Words() + ": "
+		if name == Paused {
+			heading = "paused "
+		}
+		want, hasHeading := strings.CutPrefix(text, heading)
+		if !hasHeading {
+			want = ""
+		}
+		if detail != want {
+			t.Errorf("%q has the detail %q, want %q", text, detail, want)
+		}
+	}
+	check(j.State, j.Text, j.Detail)
+	for _, r := range j.Runs {
+		check(State(r.Outcome), r.Text, r.Detail)
+	}
 }
 
 var (

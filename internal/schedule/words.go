@@ -15,17 +15,19 @@ const maxListedTimes = 4
 // It describes what the fields match, so schedules that differ only in spelling read the same.
 func (s *Schedule) Words() string {
 	v := s.sets()
-	times, days := timeWords(values(v.minutes), values(v.hours)), dayWords(v)
+	times, repeats := timeWords(values(v.minutes), values(v.hours))
+	days := dayWords(v)
 	switch {
 	case days != "":
 		return times + " " + days
-	case strings.HasPrefix(times, "every"):
+	case repeats:
 		return times
 	}
 	return "every day " + times
 }
 
-func timeWords(minutes, hours []int) string {
+// timeWords returns the times of a day. repeats is set if they are an interval, such as "every 5 minutes".
+func timeWords(minutes, hours []int) (words string, repeats bool) {
 	minuteStep, hourStep := evenStep(minutes, 60), evenStep(hours, 24)
 	atMinutes := "at " + numbered("minute", minutes)
 	if slices.Equal(minutes, []int{0}) {
@@ -42,19 +44,19 @@ func timeWords(minutes, hours []int) string {
 				times = append(times, clock(h, m))
 			}
 		}
-		return "at " + join(times, "and")
+		return "at " + join(times, "and"), false
 	case minuteStep > 0 && hourStep == 1:
-		return every(minuteStep, "minute")
+		return every(minuteStep, "minute"), true
 	case minuteStep > 0 && oneStretch:
-		return fmt.Sprintf("%s from %s to %s", every(minuteStep, "minute"), first, last)
+		return fmt.Sprintf("%s from %s to %s", every(minuteStep, "minute"), first, last), true
 	case minuteStep > 0:
-		return every(minuteStep, "minute") + " during " + numbered("hour", hours)
+		return every(minuteStep, "minute") + " during " + numbered("hour", hours), true
 	case hourStep > 0:
-		return every(hourStep, "hour") + " " + atMinutes
+		return every(hourStep, "hour") + " " + atMinutes, true
 	case len(minutes) == 1 && oneStretch:
-		return fmt.Sprintf("every hour from %s to %s", first, last)
+		return fmt.Sprintf("every hour from %s to %s", first, last), true
 	}
-	return "at " + numbered("minute", minutes) + " of " + numbered("hour", hours)
+	return "at " + numbered("minute", minutes) + " of " + numbered("hour", hours), false
 }
 
 // dayWords returns "" for every day.

@@ -72,7 +72,8 @@ export function schedule({ schedule: ticks, period_ms: ms }) {
 
 /** Returns what a job's state doesn't say. @param {Api.Job} job */
 export function reason(job) {
-  return job.text === job.state ? '' : keyText(job.text.replace(`${words(job.state)}: `, ''));
+  if (job.text === job.state) return '';
+  return keyText(job.state === 'paused' ? job.text : (job.detail ?? job.text));
 }
 
 /** Is like reason, for pages that have a note about the pause. @param {Api.Job} job */

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/certs"
@@ -201,17 +202,13 @@ func (r *Rollout) validate(ctx context.Context, p *Plan) (refusals []Problem) {
 		switch {
 		case refused:
 			message := fmt.Sprintf("node %s rejects its files: %s", n.ID, refusal.Message)
-			refusals = append(refusals, Problem{Node: n.ID, Message: message, Hint: hintOf(refusal)})
+			_, remedy := adminclient.HintParts(refusal) // "nothing was changed" holds only for that node
+			refusals = append(refusals, Problem{Node: n.ID, Message: message, Hint: remedy})
 		case err != nil:
 			n.Err = err
 		}
 	}
 	return refusals
-}
-
-// hintOf returns a node's advice without its claim that nothing was changed, which holds only for that node.
-func hintOf(p *answer.Problem) string {
-	return strings.TrimSpace(strings.TrimPrefix(p.Hint, "Nothing was changed."))
 }
 
 // unreachable returns a problem for each node that didn't answer.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/adminclient"
 )
 
 // quietWait is how long a step waits before it says why.
@@ -61,7 +62,7 @@ func stepProblem(step Step, err error) Problem {
 	p := Problem{Node: step.Node, Message: fmt.Sprintf("cannot %s node %s: %v", step.Action, step.Node, err)}
 	p.Hint = `Run "ticketing status" on a node, and follow its advice. Then apply again.`
 	if refusal, ok := errors.AsType[*answer.Problem](err); ok {
-		p.Hint = hintOf(refusal)
+		_, p.Hint = adminclient.HintParts(refusal) // "nothing was changed" holds only for that node
 	}
 	return p
 }

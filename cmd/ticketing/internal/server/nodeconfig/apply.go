@@ -210,16 +210,16 @@ func (m *Manager) rejected(err error) error {
 	}
 	p.Message = "ticketing apply " + p.Message
 	if m.appliance != nil {
-		p.Hint += " Attach the node's appliance.iso to its machine, and restart it."
+		p = p.WithHint(answer.NothingChanged, "Attach the node's appliance.iso to its machine, and restart it.")
 	} else {
-		p.Hint += " Install the node's files on its machine with install.sh, and restart the server there. With Compose, recreate its container."
+		p = p.WithHint(answer.NothingChanged, "Install the node's files on its machine with install.sh, and restart the server there. With Compose, recreate its container.")
 	}
 	return p
 }
 
 // Rejected returns the answer to an upload that has changed nothing.
 func Rejected(message string) *answer.Problem {
-	return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message, Hint: "Nothing was changed."}
+	return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, "")
 }
 
 // Unfinished returns the answer to an upload that may have taken effect in part.

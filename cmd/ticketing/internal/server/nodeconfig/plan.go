@@ -3,6 +3,7 @@ package nodeconfig
 import (
 	"bytes"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -85,13 +86,23 @@ func (l *Loaded) values() map[string]string {
 	names := strings.NewReplacer(pairs...)
 
 	values := map[string]string{}
+	add := func(key, value string) {
+		values[key] = strings.TrimPrefix(values[key]+"; "+names.Replace(value), "; ")
+	}
 	for _, s := range l.Config.Settings() {
-		key, value := s.Key, names.Replace(s.Value)
-		if list, _, isSection := strings.Cut(key, "["); isSection {
-			name, _, _ := strings.Cut(value, ": ")
-			key = list + " " + name
+		hasPosition := strings.Contains(s.Key, "[") // such sections are named below, because their order means nothing
+		if !hasPosition {
+			add(s.Key, s.Value)
 		}
-		values[key] = strings.TrimPrefix(values[key]+"; "+value, "; ")
+	}
+	for _, n := range l.Config.Namespaces {
+		add(fmt.Sprintf("namespace %q", n.Prefix), n.String())
+	}
+	for _, r := range l.Config.Receivers {
+		add("webhook.receiver "+r.Name, r.String())
+	}
+	for _, g := range l.Config.Admin.OIDC.Grants {
+		add(fmt.Sprintf("admin.oidc.grant %s %q", g.Condition, g.Value), g.String())
 	}
 	return values
 }
