@@ -21,27 +21,55 @@ const (
 // prefix is the path prefix of requests that can be forwarded.
 const prefix = "/api/v1/"
 
+// kinds has the routes that are not ordinary. A test compares them with x-node in openapi.yaml. Unknown routes are
+// forwarded, because the leader may be newer.
+var kinds = map[string]kind{
+	// Each node has its own state, and /audit asks the other nodes itself.
+	"node":          localKind,
+	"actions/drain": localKind,
+	"audit":         localKind,
+
+	// Each node has its own sessions.
+	"session":                 localKind,
+	"session/link":            localKind,
+	"session/code":            localKind,
+	"session/provider":        localKind,
+	"session/provider/start":  localKind,
+	"session/provider/finish": localKind,
+	"session/shared":          localKind,
+
+	// Generated secrets stay on this node.
+	"deploy/check":  localKind,
+	"deploy/bundle": localKind,
+
+	// These are about this machine.
+	"backups":                     localKind,
+	"actions/download-backup":     localKind,
+	"actions/install-update":      localKind,
+	"actions/configure-appliance": localKind,
+
+	// There is no leader yet.
+	"actions/waive-grace-period": localKind,
+
+	// Each node has its own files, and must see the operator's certificate itself.
+	"bundle":               localKind,
+	"actions/apply-bundle": localKind,
+	"actions/restart-node": localKind,
+
+	"actions/snapshot":         snapshot,
+	"actions/restore-snapshot": snapshot,
+	"feed":                     feed,
+	"events":                   feed,
+}
+
 // kindOf returns the kind of a request. On the leader, only the limits matter.
 func kindOf(r *http.Request) kind {
 	rest, ok := strings.CutPrefix(r.URL.Path, prefix)
 	if !ok || path.Clean(r.URL.Path) != r.URL.Path || r.URL.Query().Get("local") == "1" {
 		return localKind // the router redirects unclean paths
 	}
-	switch rest {
-	case "node", "session", "session/link", "session/code", "actions/drain", "deploy/check", "deploy/bundle", "audit":
-		return localKind // generated secrets stay on this node, and /audit asks the other nodes itself
-	case "actions/install-update", "actions/configure-appliance", "backups", "actions/download-backup":
-		return localKind // they are about this machine
-	case "actions/waive-grace-period":
-		return localKind // there is no leader yet
-	case "bundle", "actions/apply-bundle", "actions/restart-node":
-		return localKind // each node has its own files, and must see the operator's certificate itself
-	case "session/provider", "session/provider/start", "session/provider/finish", "session/shared":
-		return localKind // each node has its own sessions
-	case "actions/snapshot", "actions/restore-snapshot":
-		return snapshot
-	case "feed", "events":
-		return feed
+	if k, listed := kinds[rest]; listed {
+		return k
 	}
 	return ordinary
 }
