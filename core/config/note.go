@@ -16,7 +16,7 @@ type Note struct {
 	Source string
 	// Text says what is wrong and how to correct it. It never contains a secret.
 	Text string
-	// Unreadable is set if the process lacks the permission to read the file that the setting names.
+	// Unreadable is set if the process lacks the permission to read a file of the configuration.
 	Unreadable bool
 
 	line int

@@ -3,6 +3,7 @@ package nodeconfig
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -57,7 +58,7 @@ func load(sources config.Sources) (*Loaded, error) {
 	var err error
 	l.installation, err = readInstallation(sources.File)
 	if err != nil {
-		return l, config.Faults{{Text: err.Error()}}
+		return l, config.Faults{faultOf(err)}
 	}
 	if found == nil && l.installation.revision.IsZero() {
 		return l, installedErr
@@ -103,7 +104,7 @@ func (l *Loaded) with(r *record) (*Loaded, error) {
 	}
 	err := next.loadMerged()
 	if _, ok := errors.AsType[config.Faults](err); err != nil && !ok {
-		err = config.Faults{{Text: err.Error()}}
+		err = config.Faults{faultOf(err)}
 	}
 	return next, err
 }
@@ -146,9 +147,16 @@ func (l *Loaded) load(sources config.Sources) (err error) {
 	}
 	l.Credentials, err = Credentials(&l.Config)
 	if err != nil {
-		return config.Faults{{Key: "admin.credentials_file", Source: sources.File, Text: err.Error()}}
+		fault := faultOf(err)
+		fault.Key, fault.Source = "admin.credentials_file", sources.File
+		return config.Faults{fault}
 	}
 	return nil
+}
+
+// faultOf returns the fault for an error with one of the node's files.
+func faultOf(err error) config.Note {
+	return config.Note{Text: err.Error(), Unreadable: errors.Is(err, fs.ErrPermission)}
 }
 
 // Credentials returns the admin credentials of a configuration, or none if it has no file for them.
