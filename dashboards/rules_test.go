@@ -62,12 +62,6 @@ func TestRulesAreValid(t *testing.T) {
 	}
 }
 
-func TestRulesPassTheirUnitTests(t *testing.T) {
-	if said, err := promtool(t, append([]string{"test", "rules"}, rulesTests...)...); err != nil {
-		t.Errorf("%v\n%s", err, said)
-	}
-}
-
 // The range of an alert must be shorter than its "for". Otherwise, a short problem could trigger
 // the alert after it is over.
 func TestAlertRangesAreShorterThanFor(t *testing.T) {

@@ -31,7 +31,7 @@ func run(out io.Writer, args []string) error {
 	}
 	r := &report{out: out}
 	if slices.Contains(args, "quick") {
-		r.runAll(quickSuites, 1) // each uses all processors
+		r.runAll([]suite{quickSuite}, 1)
 	}
 	if slices.Contains(args, "slow") {
 		r.runAll(slow, runtime.GOMAXPROCS(0))

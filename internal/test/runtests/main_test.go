@@ -12,7 +12,7 @@ func testFile(header, name, body string) *fstest.MapFile {
 	return &fstest.MapFile{Data: []byte(header + "\n\npackage p\nimport \"testing\"\nfunc " + name + "(t *testing.T) {" + body + "}\n")}
 }
 
-// project changes to a new project with these files. Its second quick suite needs a missing tool.
+// project changes to a new project with these files. Its Rust suite needs a missing tool.
 func project(t *testing.T, files fstest.MapFS) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -21,9 +21,9 @@ func project(t *testing.T, files fstest.MapFS) {
 	if err := os.CopyFS(".", files); err != nil {
 		t.Fatal(err)
 	}
-	before := quickSuites
-	quickSuites = []suite{before[0], {"foreign", ".", []string{"no-such-tool"}}}
-	t.Cleanup(func() { quickSuites = before })
+	before := rustSuite
+	rustSuite = suite{"foreign", ".", []string{"no-such-tool"}}
+	t.Cleanup(func() { rustSuite = before })
 }
 
 // check runs suites, and compares how often the output and the error contain each text.
@@ -50,10 +50,10 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 		"other/go.mod":        {Data: []byte("module other\ngo 1.26\n")},
 		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
 	})
-	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "  other\n": 1, "needs no-such-tool": 1})
-	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "test-all": 0})
+	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "  other\n": 1, "  foreign\n": 1})
+	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "test-all": 0})
 	t.Setenv("CI", "true")
-	check(t, "quick", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
+	check(t, "slow", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
 }
 
 func TestEveryKindOfFailureIsShown(t *testing.T) {

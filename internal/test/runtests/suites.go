@@ -19,15 +19,13 @@ type suite struct {
 	command   []string
 }
 
-const rustDir = "clients/rust"
-
 // minParallel is how many tests of a package run at once even on few processors. The longest ones mostly wait.
 const minParallel = 4
 
-var quickSuites = []suite{
-	{"Go tests", ".", goTest(fmt.Sprint("-parallel=", max(minParallel, runtime.GOMAXPROCS(0))), "./...")},
-	{rustDir, rustDir, []string{"cargo", "test", "--locked"}},
-}
+var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-parallel=", max(minParallel, runtime.GOMAXPROCS(0))), "./...")}
+
+// rustSuite is slow because of its first build. It starts last, when other suites have done that.
+var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked"}}
 
 // lintSuite only computes. It runs beside the other slow suites at the lowest priority, so it gets the time in
 // which they wait, and doesn't delay their leases and elections.
@@ -38,16 +36,16 @@ var longest = []string{"internal/test/librarytest", "internal/test/pythontest", 
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
-	"client/fence/fencetest": "gcc, PostgreSQL, MariaDB, cargo",
-	"cmd/ticketing": "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus, cargo, python3, mvn, " +
-		"nginx with its stream module, haproxy",
+	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo",
+	"clients/rust":              "cargo",
+	"cmd/ticketing":             "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus",
 	"core/internal/lint":        "shellcheck",
 	"core/node":                 "python3-venv",
 	"dashboards":                "prometheus, npm",
 	"deploy":                    "cargo, shellcheck",
 	"deploy/packaging":          "root, podman, runc, gcc",
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
-	"internal/test/librarytest": "a JDK, Maven, cargo, PostgreSQL, MariaDB",
+	"internal/test/librarytest": "a JDK, Maven, cargo, python3, PostgreSQL, MariaDB, nginx with its stream module, haproxy",
 	"internal/test/mistakes":    "root, ip, the git history",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
@@ -61,8 +59,8 @@ func goTest(args ...string) []string {
 	return append([]string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m"}, args...)
 }
 
-// slowSuites returns the tests that the tag e2e adds to the main module, and all tests of the other modules,
-// which exist because of their large dependencies.
+// slowSuites returns the tests that the tag e2e adds to the main module, those of the Rust library, and all tests of the
+// other modules, which exist because of their large dependencies.
 func slowSuites() (suites []suite, err error) {
 	tests, err := taggedTests()
 	if err != nil {
@@ -80,7 +78,7 @@ func slowSuites() (suites []suite, err error) {
 		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "./...")})
 	}
 	slices.SortStableFunc(suites, func(a, b suite) int { return slices.Index(longest, b.name) - slices.Index(longest, a.name) })
-	return suites, err
+	return append(suites, rustSuite), err
 }
 
 var testFunc = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^(]*)\(`)

@@ -1,0 +1,13 @@
+//go:build e2e
+
+package dashboards
+
+import (
+	"testing"
+)
+
+func TestRulesPassTheirUnitTests(t *testing.T) {
+	if said, err := promtool(t, append([]string{"test", "rules"}, rulesTests...)...); err != nil {
+		t.Errorf("%v\n%s", err, said)
+	}
+}
