@@ -137,8 +137,8 @@ func activityRange(v url.Values, now time.Time) (from, to int64, err error) {
 	return 1000 * from, 1000 * to, nil
 }
 
-// actionEvent returns the event for the result of an action. After a rollback, 0.3.0 reads the action from the text
-// and the target, so both must keep their form.
+// actionEvent returns the event for the result of an action. Its text and target are part of the history's stored
+// format, which Operator.Complete decodes. Another form needs a new format number.
 func actionEvent(line *audit.Line) events.Event {
 	var target []string
 	for _, name := range slices.Sorted(maps.Keys(line.Target)) {
@@ -146,14 +146,9 @@ func actionEvent(line *audit.Line) events.Event {
 			target = append(target, name+" "+line.Target[name])
 		}
 	}
-	o := &events.Operator{User: line.User, Target: strings.Join(target, ", "), Action: line.Action, Outcome: line.Outcome, Reason: line.Reason}
-	o.Pause, _ = strconv.ParseInt(cmp.Or(line.Target["pause_ms"], line.Target["for_ms"]), 10, 64) // 0 without one
-	if o.Pause > 0 {
-		o.Token = line.Target["token"]
-	}
 	return events.Event{
 		Kind: events.Action, Key: line.Target["key"], Text: line.Action + ", " + line.Outcome + ": " + line.Reason,
-		Operator: o,
+		Operator: &events.Operator{User: line.User, Target: strings.Join(target, ", ")},
 	}
 }
 

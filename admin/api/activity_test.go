@@ -178,10 +178,13 @@ func TestActionsHaveFieldsWhoeverRecordedThem(t *testing.T) {
 	line := audit.Line{User: "alice", Action: "stop", Outcome: audit.Done, Reason: "a, b: c", Target: map[string]string{"key": "k", "token": "5", "pause_ms": "120000"}}
 	event := actionEvent(&line)
 	want := PastAction{Name: "stop", Outcome: "done", Reason: "a, b: c", User: "alice", Target: "pause_ms 120000, token 5", Pause: 120000, Token: "5"}
+	stored := history.Event{Text: "stop, done: a, b: c", Operator: &events.Operator{User: "alice", Target: want.Target}}
+	if event.Text != stored.Text || *event.Operator != *stored.Operator {
+		t.Errorf("the history's format has changed: got %q, %+v", event.Text, event.Operator)
+	}
 	for source, e := range map[string]history.Event{
-		"today":           {Text: "other words", Operator: event.Operator},
-		"0.3.0":           {Text: "stop, done: a, b: c", Operator: &events.Operator{User: "alice", Target: want.Target}},
-		"0.3.0, rollback": {Text: event.Text, Operator: &events.Operator{User: "alice", Target: event.Operator.Target}},
+		"today": {Text: event.Text, Operator: event.Operator},
+		"0.3.0": stored,
 	} {
 		if got := pastActionOf(&e, true); *got != want {
 			t.Errorf("%s: got %+v", source, got)

@@ -1177,7 +1177,7 @@ components:
           properties:
             user: {type: string}
             target: {type: string}
-            action: {type: string, description: "this and the following are absent if 0.3.0 has recorded the action"}
+            action: {type: string, description: "servers up to 0.3.0 omit this and the following"}
             outcome: {type: string, enum: [done, rejected, unknown]}
             reason: {type: string}
             pause_ms: {type: integer, description: "the length of the pause that it asked for"}

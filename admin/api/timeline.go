@@ -128,8 +128,10 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
 	f.NothingLost = t.Since == t.Began
 	if access.Of(r.Context()).Role >= access.Operator {
-		for i := range t.Events {
-			f.Events[i].Operator = t.Events[i].Operator
+		for i, e := range t.Events {
+			if e.Operator != nil {
+				f.Events[i].Operator = new(e.Operator.Complete(e.Text))
+			}
 		}
 	}
 	if t.More != 0 {

@@ -58,7 +58,7 @@ type Operator struct {
 	User   string `json:"user"`
 	Target string `json:"target,omitempty"` // beside the key
 
-	// Releases up to 0.3.0 have these only inside Target and the event's text. See Complete.
+	// The history stores these inside Target and the event's text, and servers up to 0.3.0 send them so. See Complete.
 	Action  string `json:"action,omitempty"`
 	Outcome string `json:"outcome,omitempty"`
 	Reason  string `json:"reason,omitempty"`
@@ -66,8 +66,8 @@ type Operator struct {
 	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
 }
 
-// Complete returns a copy that has all fields, also if an earlier release has recorded the action. text is that of
-// its event. o may be nil.
+// Complete returns a copy that has all fields, also if the action comes from the history or from an older server.
+// text is that of its event. o may be nil.
 func (o *Operator) Complete(text string) (whole Operator) {
 	if o != nil {
 		whole = *o

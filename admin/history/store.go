@@ -236,8 +236,8 @@ func sizeOf(d *events.Details) int {
 
 func (e *Event) size() int {
 	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details)
-	if o := e.Operator; o != nil {
-		n += 112 + len(o.User) + len(o.Target) + len(o.Action) + len(o.Outcome) + len(o.Reason) + len(o.Token) + 6*textSize
+	if e.Operator != nil {
+		n += 32 + len(e.Operator.User) + len(e.Operator.Target) + 2*textSize
 	}
 	if e.Behind != nil {
 		n += 48 + len(e.Behind.Client) + len(e.Behind.Address) + 2*textSize

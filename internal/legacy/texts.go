@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Releases up to 0.3.0 send and store some facts only inside texts for people. This file is the only code that reads
-// such texts, and only where the field that has the fact today is absent. The wording is that of the releases, so it
-// must not follow today's.
+// Releases up to 0.3.0 send some facts only inside texts for people, and the history's format stores an action so. This
+// file is the only code that reads such texts, and only where the field that has the fact is absent. The wording is that
+// of the releases, so it must not follow today's.
 
 const removed = "this node was removed from the cluster"
 
