@@ -44,7 +44,8 @@ func newCluster(t *testing.T, size, spares int, flags ...string) *testCluster {
 	for _, n := range c.Spares {
 		n.Set("cluster.members", nil)
 	}
-	return &testCluster{c.Of(slices.Concat(c.Nodes, c.Spares)...), t}
+	c.Nodes, c.Spares = slices.Concat(c.Nodes, c.Spares), nil
+	return &testCluster{c, t}
 }
 
 // startCluster starts the members of a newCluster, and waits until they know the leader.
