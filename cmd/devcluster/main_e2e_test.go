@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -17,10 +18,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
-
-// timeout is the limit for everything that the test waits for.
-const timeout = time.Minute
 
 // screen collects the output of the program.
 type screen struct {
@@ -35,30 +34,37 @@ func (s *screen) Write(p []byte) (int, error) {
 }
 
 // await waits until text is on the screen, and returns all output so far.
-func (s *screen) await(t *testing.T, text string) string {
+func (s *screen) await(t *testing.T, text string) (seen string) {
 	t.Helper()
-	for end := time.Now().Add(timeout); ; time.Sleep(20 * time.Millisecond) {
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
 		s.mu.Lock()
-		seen := s.text.String()
-		s.mu.Unlock()
-		if strings.Contains(seen, text) {
-			return seen
+		defer s.mu.Unlock()
+		seen = s.text.String()
+		if !strings.Contains(seen, text) {
+			return fmt.Errorf("missing %q in:\n%s", text, seen)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("missing %q in:\n%s", text, seen)
-		}
+		return nil
+	})
+	return seen
+}
+
+// httpOffset is the distance of a node's HTTP API from its client port.
+const httpOffset = 2
+
+// firstPort returns a value for -port with which so many nodes have free ports.
+func firstPort(t *testing.T, nodes int) int {
+	var offsets []int
+	for number := 1; number <= nodes; number++ {
+		n := node(number, 0)
+		offsets = append(offsets, n.ClientPort, n.ClientPort+httpOffset, n.RaftPort, n.AdminPort)
 	}
+	return testenv.FreePort(t, offsets[1:]...) // the first is the port itself
 }
 
 // A lock stays held while the commands of the terminal kill, restart and add nodes. It is still held after
 // the whole cluster was stopped and started from the same directory.
 func TestLocksStayHeldWhileNodesChange(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "ticketing")
-	if out, err := exec.Command("go", "build", "-o", program, "../ticketing").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	// The nodes use many ports above this one. Outgoing connections and other suites use none in this range.
-	port := 18000 + 100*(os.Getpid()%20)
+	program, port := testenv.Program(t), firstPort(t, 4)
 	dir := filepath.Join(t.TempDir(), "cluster")
 	start := func() (s *screen, keyboard io.Writer, stop func()) {
 		in, keyboard := io.Pipe()
@@ -69,7 +75,7 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 			ended <- run(ctx, []string{"-dir", dir, "-program", program, "-port", strconv.Itoa(port)}, in, s)
 		}()
 		s.await(t, "export TICKETING_ADDR=")
-		s.await(t, "export TICKETING_URL=http://127.0.0.1:"+strconv.Itoa(port+2)+",")
+		s.await(t, "export TICKETING_URL=http://127.0.0.1:"+strconv.Itoa(port+httpOffset)+",")
 		return s, keyboard, func() {
 			cancel()
 			if err := <-ended; err != nil {
@@ -89,15 +95,16 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 	}
 	checkHeld := func() {
 		t.Helper()
-		for end := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
+		testenv.AwaitNoError(t, testenv.Patience, func() error {
 			_, err := broker.Acquire(t.Context(), "order-42", 0, 5*time.Second, 0)
+			if err == nil {
+				t.Fatal("order-42 is not held")
+			}
 			if errors.Is(err, client.ErrTimeout) {
-				return
+				return nil
 			}
-			if err == nil || time.Now().After(end) {
-				t.Fatalf("order-42 is not held: %v", err)
-			}
-		}
+			return err
+		})
 	}
 	io.WriteString(keyboard, "n1\n")
 	s.await(t, "n1 has ended (signal: killed)")
@@ -105,15 +112,13 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 	io.WriteString(keyboard, "n1\nadd\n")
 	output := s.await(t, "members promote n4")
 	for _, command := range regexp.MustCompile(`(?m)^ +\S+ (members (?:add|promote) .*)$`).FindAllStringSubmatch(output, -1) {
-		for end := time.Now().Add(timeout); ; time.Sleep(100 * time.Millisecond) {
+		testenv.AwaitNoError(t, testenv.Patience, func() error {
 			out, err := exec.Command(program, strings.Fields(command[1])...).CombinedOutput()
-			if err == nil {
-				break
+			if err != nil {
+				return fmt.Errorf("%s: %w\n%s", command[1], err, out)
 			}
-			if time.Now().After(end) {
-				t.Fatalf("%s: %v\n%s", command[1], err, out)
-			}
-		}
+			return nil
+		})
 	}
 	stop()
 	if strings.Contains(s.await(t, "n4 | "), "panic") {

@@ -3,9 +3,9 @@ package link
 import (
 	"net"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // A node with outdated files delays its first start while its cluster's calls fail. A check of the port must not delay it.
@@ -37,10 +37,7 @@ func TestFailedCallsOfNodesAreMismatches(t *testing.T) {
 			if _, err := caller.Dial(t.Context(), Raft, called.Addr().String(), test.want); err == nil {
 				t.Fatal("the call succeeded")
 			}
-			deadline := time.Now().Add(HandshakeTimeout)
-			for called.Mismatches() == 0 && time.Now().Before(deadline) {
-				time.Sleep(time.Millisecond)
-			}
+			testenv.Await(t, "a mismatch", func() bool { return called.Mismatches() > 0 })
 			called.Close() // waits for both handshakes
 			if got := called.Mismatches(); got != 1 {
 				t.Errorf("got %d mismatches, want 1", got)

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // A single server rejects all cluster operations.
@@ -72,15 +73,7 @@ func TestOnlyTheLeaderChangesMembers(t *testing.T) {
 	}
 	to := (leader + 1) % 3
 	// The leader rejects the transfer until it has a status of the member.
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		err := c.nodes[leader].TransferLeadership(t.Context(), id(to))
-		if err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
+	testenv.AwaitNoError(t, 20*time.Second, func() error { return c.nodes[leader].TransferLeadership(t.Context(), id(to)) })
 	if got := c.leader(); got != to {
 		t.Errorf("leader: got %s, want %s", id(got), id(to))
 	}

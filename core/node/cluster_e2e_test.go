@@ -5,17 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // testCluster is a cluster on the loopback interface, with TLS certificates.
@@ -35,8 +34,8 @@ func newTestCluster(t *testing.T, size int) *testCluster {
 	file := ca.WriteFile(t, t.TempDir())
 	var members, rafts []string
 	for i := range size {
-		rafts = append(rafts, freeAddr(t))
-		c.clients = append(c.clients, freeAddr(t))
+		rafts = append(rafts, testenv.FreeAddr(t))
+		c.clients = append(c.clients, testenv.FreeAddr(t))
 		members = append(members, fmt.Sprintf("n%d=%s=%s", i+1, rafts[i], c.clients[i]))
 	}
 	for i := range size {
@@ -62,29 +61,6 @@ func (c *testCluster) setTimeouts(d string) {
 	for _, flags := range c.flags {
 		flags["cluster-heartbeat-timeout"], flags["cluster-election-timeout"], flags["cluster-leader-lease-timeout"] = d, d, d
 	}
-}
-
-// nextPort is where freeAddr continues its search. It stays below the ephemeral ports. The
-// kernel could give one of those to another test before the node listens on it.
-var nextPort = func() *atomic.Int64 {
-	n := new(atomic.Int64)
-	n.Store(rand.Int64N(1 << 20))
-	return n
-}()
-
-// freeAddr returns an unused address.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	const lowest, highest = 10000, 14000 // suites that run at once have their own ranges
-	for range highest - lowest {
-		addr := fmt.Sprintf("127.0.0.1:%d", lowest+nextPort.Add(1)%(highest-lowest))
-		if ln, err := net.Listen("tcp", addr); err == nil {
-			ln.Close()
-			return addr
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
 }
 
 func (c *testCluster) start(i int) error {
@@ -121,15 +97,13 @@ func (c *testCluster) stop(i int) {
 
 func (c *testCluster) awaitReady(i int) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	testenv.AwaitNoError(c.t, testenv.Patience, func() error {
 		err := c.nodes[i].Ready()
-		if err == nil && c.nodes[i].Addr() != nil {
-			return
+		if err != nil || c.nodes[i].Addr() == nil {
+			return fmt.Errorf("n%d is not ready: %v\n%s", i+1, err, c.logs[i])
 		}
-		if time.Now().After(end) {
-			c.t.Fatalf("n%d is not ready: %v\n%s", i+1, err, c.logs[i])
-		}
-	}
+		return nil
+	})
 }
 
 func (c *testCluster) broker() *client.Broker {
@@ -144,16 +118,15 @@ func (c *testCluster) broker() *client.Broker {
 
 // acquire retries while the answer is ErrBusy. A draining node answers so until the client
 // knows the new leader.
-func acquire(t *testing.T, b *client.Broker, key string, wait, lease time.Duration) *client.Ticket {
+func acquire(t *testing.T, b *client.Broker, key string, wait, lease time.Duration) (ticket *client.Ticket) {
 	t.Helper()
-	start := time.Now()
-	ticket, err := b.Acquire(t.Context(), key, wait, lease, 0)
-	for ; errors.Is(err, client.ErrBusy) && time.Since(start) < wait; time.Sleep(10 * time.Millisecond) {
+	testenv.AwaitNoError(t, wait, func() (err error) {
 		ticket, err = b.Acquire(t.Context(), key, wait, lease, 0)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+		if err != nil && !errors.Is(err, client.ErrBusy) {
+			t.Fatal(err)
+		}
+		return err
+	})
 	return ticket
 }
 
@@ -228,8 +201,10 @@ func TestAReadyNodeAcceptsConnections(t *testing.T) {
 		name  string
 		flags func() map[string]string
 	}{
-		{"in memory", func() map[string]string { return map[string]string{"listen": freeAddr(t)} }},
-		{"durable", func() map[string]string { return map[string]string{"listen": freeAddr(t), "data-dir": t.TempDir()} }},
+		{"in memory", func() map[string]string { return map[string]string{"listen": testenv.FreeAddr(t)} }},
+		{"durable", func() map[string]string {
+			return map[string]string{"listen": testenv.FreeAddr(t), "data-dir": t.TempDir()}
+		}},
 		{"cluster", func() map[string]string { return newTestCluster(t, 1).flags[0] }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -239,7 +214,8 @@ func TestAReadyNodeAcceptsConnections(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer shut(t, n)
-			for end := time.Now().Add(time.Minute); n.Ready() != nil; time.Sleep(100 * time.Microsecond) {
+			// The pauses of testenv.Await would give a late listener the time to open.
+			for end := time.Now().Add(testenv.Patience); n.Ready() != nil; time.Sleep(100 * time.Microsecond) {
 				if time.Now().After(end) {
 					t.Fatalf("not ready: %v", n.Ready())
 				}

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // A draining single server accepts no connections, answers acquires with Busy, and still
@@ -59,17 +61,13 @@ func TestASingleServerDrains(t *testing.T) {
 }
 
 // leader waits for a node that serves and returns its index.
-func (c *testCluster) leader() int {
+func (c *testCluster) leader() (i int) {
 	c.t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		for i, n := range c.nodes {
-			if n != nil && n.State().Serving {
-				return i
-			}
-		}
-	}
-	c.t.Fatal("no node serves")
-	return 0
+	testenv.Await(c.t, "a node that serves", func() bool {
+		i = slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n != nil && n.State().Serving })
+		return i >= 0
+	})
+	return i
 }
 
 // A draining leader transfers the leadership, and its clients lose no locks. After that, it
@@ -173,16 +171,10 @@ func TestANodeThatDrainsDoesNotStayTheLeader(t *testing.T) {
 	}
 	acquire(t, c.broker(), "k", 20*time.Second, time.Second)
 	// The leader rejects the transfer as soon as it has the member's new status.
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		err := c.nodes[third].TransferLeadership(t.Context(), "n"+string(rune('1'+first)))
-		if err != nil {
-			break // rejected
-		}
-		if time.Now().After(end) {
-			t.Fatal("the leader still transfers the leadership to a draining node")
-		}
+	testenv.AwaitWithin(t, 20*time.Second, "the rejection of a transfer to a draining node", func() bool {
 		c.leader()
-	}
+		return c.nodes[third].TransferLeadership(t.Context(), "n"+string(rune('1'+first))) != nil
+	})
 	if got := c.leader(); got != third {
 		t.Errorf("n%d is draining, but serves", got+1)
 	}

@@ -11,7 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // serveUnder starts a server for 8192 connections with the given limits of open files. It
@@ -45,12 +46,12 @@ func serveUnder(t *testing.T, soft, hard int) string {
 	}
 	defer cmd.Wait()
 	defer in.Close()
-	for range 100 {
-		if strings.Contains(log.String(), "msg=serving") {
-			break
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
+		if !strings.Contains(log.String(), "msg=serving") {
+			return fmt.Errorf("the server doesn't serve:\n%s", log)
 		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		return nil
+	})
 	return log.String()
 }
 

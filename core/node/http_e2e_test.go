@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // httpAnswer is an answer of the HTTP API. Its Status is 0 after an error.
@@ -42,9 +43,9 @@ func postJSON(n *node.Node, secure *tls.Config, operation, body string, headers 
 	return a
 }
 
-// postToLeader repeats a request until a leader answers.
+// postToLeader repeats a request until a leader answers. Unlike testenv.Await, it may run in any goroutine.
 func postToLeader(n *node.Node, operation, body string) httpAnswer {
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(testenv.Patience); ; time.Sleep(20 * time.Millisecond) {
 		if a := postJSON(n, nil, operation, body); a.Status != http.StatusServiceUnavailable || time.Now().After(end) {
 			return a
 		}
@@ -52,15 +53,13 @@ func postToLeader(n *node.Node, operation, body string) httpAnswer {
 }
 
 // awaitWaiter returns the index of the node on which a key has a waiter.
-func awaitWaiter(t *testing.T, key string, nodes ...*node.Node) int {
+func awaitWaiter(t *testing.T, key string, nodes ...*node.Node) (i int) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if i := slices.IndexFunc(nodes, func(n *node.Node) bool { return n != nil && n.Service().Key(key).Waiters > 0 }); i >= 0 {
-			return i
-		}
-	}
-	t.Fatalf("nobody waits for %s", key)
-	return 0
+	testenv.Await(t, "a waiter for "+key, func() bool {
+		i = slices.IndexFunc(nodes, func(n *node.Node) bool { return n != nil && n.Service().Key(key).Waiters > 0 })
+		return i >= 0
+	})
+	return i
 }
 
 func TestHTTPJobRunsOnceThroughAnyNodeAndAChangeOfLeader(t *testing.T) {

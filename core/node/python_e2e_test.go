@@ -72,11 +72,7 @@ func (p python) testTokensAndTLS(t *testing.T) {
 // Clients can reach a durable single server by any name, like one with its locks in memory.
 func (p python) testDurable(t *testing.T) {
 	n, _, _ := start(t, map[string]string{"data-dir": filepath.Join(t.TempDir(), "locks"), "listen": "[::]:0", "insecure": "true"})
-	for end := time.Now().Add(time.Minute); n.Addr() == nil; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(n.Ready())
-		}
-	}
+	testenv.Await(t, "the port for clients", func() bool { return n.Addr() != nil })
 	_, port, err := net.SplitHostPort(n.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The load of BenchmarkRenewals. Like the client library, it sends renewals in batches.
@@ -44,7 +45,7 @@ func dialLeader(b *testing.B) (*rawClient, *os.Process) {
 	file := ca.WriteFile(b, b.TempDir())
 	var members, clients, rafts []string
 	for i := range 3 {
-		rafts, clients = append(rafts, freeAddr(b)), append(clients, freeAddr(b))
+		rafts, clients = append(rafts, testenv.FreeAddr(b)), append(clients, testenv.FreeAddr(b))
 		members = append(members, fmt.Sprintf("n%d=%s=%s", i+1, rafts[i], clients[i]))
 	}
 	processes := make(map[string]*os.Process)
@@ -55,16 +56,17 @@ func dialLeader(b *testing.B) (*rawClient, *os.Process) {
 			"TICKETING_CLUSTER_DATA_DIR="+filepath.Join(dir, "data"), "TICKETING_CLUSTER_MEMBERS="+strings.Join(members, ","),
 			"TICKETING_CLUSTER_CERT="+cert, "TICKETING_CLUSTER_KEY="+key, "TICKETING_CLUSTER_CA="+file)
 	}
-	for leader := clients[0]; ; time.Sleep(100 * time.Millisecond) {
-		c, err := tryRaw(b, leader, "")
-		if err != nil {
-			continue
-		}
-		if c.leader == leader {
-			return c, processes[leader]
+	var c *rawClient
+	leader := clients[0]
+	testenv.AwaitNoError(b, testenv.Patience, func() (err error) {
+		c, err = tryRaw(b, leader, "")
+		if err != nil || c.leader == leader {
+			return err
 		}
 		leader = c.leader
-	}
+		return fmt.Errorf("redirected to %s", leader)
+	})
+	return c, processes[leader]
 }
 
 func renewAll(b *testing.B, c *rawClient, p *os.Process) {

@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // smallDisk returns a directory on a file system of its own.
@@ -54,13 +56,14 @@ func onDisk(t *testing.T, dir string, log *slog.Logger) (r *Replica, stop func()
 	})
 }
 
-func readyWithin(r *Replica, d time.Duration) bool {
-	for end := time.Now().Add(d); !r.Status().Ready; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			return false
+func awaitReady(t *testing.T, r *Replica, limit time.Duration) {
+	t.Helper()
+	testenv.AwaitNoError(t, limit, func() error {
+		if status := r.Status(); !status.Ready {
+			return fmt.Errorf("not ready: %v", status.Reason)
 		}
-	}
-	return true
+		return nil
+	})
 }
 
 // almostFill appends to the log of a stopped node until only a few KiB of its segment are
@@ -98,17 +101,13 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	dir := smallDisk(t, "96m")
 	data, filler := filepath.Join(dir, "data"), filepath.Join(dir, "filler")
 	r, stop := onDisk(t, data, nil)
-	if !readyWithin(r, 10*time.Second) {
-		t.Fatal("not ready at its first start:", r.Status().Reason)
-	}
+	awaitReady(t, r, testenv.Patience)
 	stop()
 	almostFill(t, data)
 	var log bytes.Buffer // only read after the node has stopped
 	r, stop = onDisk(t, data, slog.New(slog.NewTextHandler(&log, nil)))
 	defer stop()
-	if !readyWithin(r, 10*time.Second) {
-		t.Fatal("not ready:", r.Status().Reason)
-	}
+	awaitReady(t, r, testenv.Patience)
 
 	full := bytes.Repeat([]byte{1}, 96<<20)
 	if err := os.WriteFile(filler, full, 0o600); err == nil {
@@ -135,9 +134,7 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	if err := os.Truncate(filler, info.Size()-store.SegmentSize-1<<20); err != nil {
 		t.Fatal(err)
 	}
-	if !readyWithin(r, 5*time.Second) {
-		t.Errorf("still out of service with enough space: %s", r.Status().Reason)
-	}
+	awaitReady(t, r, 5*time.Second)
 	if grace := r.Status().GracePeriod; grace > 0 {
 		t.Errorf("the full disk started a grace period of %v", grace)
 	}

@@ -95,13 +95,3 @@ func (s *tcpServer) connect() *client {
 	c.authenticate("")
 	return c
 }
-
-// waitFor waits until ok returns true.
-func waitFor(t *testing.T, timeout time.Duration, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(timeout); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out after %v waiting until %s", timeout, what)
-		}
-	}
-}

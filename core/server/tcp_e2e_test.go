@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // overTCPAndTLS runs a test over plain TCP and over TLS.
@@ -96,7 +97,7 @@ func TestManyRepliesAtOnceOverTheNetwork(t *testing.T) {
 		svc := answering()
 		s := start(svc, Config{})
 		c := s.connect()
-		waitFor(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
+		testenv.AwaitWithin(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
 		decide(svc.anySink(), 1500)
 		c.expect(timeouts(1500))
 		c.send(release("k", 1))
@@ -112,7 +113,7 @@ func TestWriteContinuesInTheBackground(t *testing.T) {
 	c := s.dial()
 	c.nc.(*net.TCPConn).SetReadBuffer(4096)
 	c.authenticate("")
-	waitFor(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
+	testenv.AwaitWithin(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
 	for range 2 {
 		before := time.Now()
 		decide(svc.anySink(), 3000) // much more than both buffers can hold
@@ -217,7 +218,7 @@ func TestConnectionLimitOverTheNetwork(t *testing.T) {
 	if n, err := nc.Read(make([]byte, 1)); n > 0 || err == nil {
 		t.Error("the server accepted a connection beyond the limit")
 	}
-	waitFor(t, 10*time.Second, "the close is counted", func() bool { return s.observer.reasons()[ClosedLimit] == 1 })
+	testenv.AwaitWithin(t, 10*time.Second, "the close is counted", func() bool { return s.observer.reasons()[ClosedLimit] == 1 })
 }
 
 // The counters include direct writes and TLS.

@@ -3,6 +3,7 @@
 package schedule
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestTicksAgreeWithDebiansCronAcrossBothChanges(t *testing.T) {
@@ -166,20 +168,21 @@ func (d *cronDaemon) wake() {
 var sleepingCron = regexp.MustCompile(`(?s)^Name:\tcron\n.*\nState:\tS .*\nvoluntary_ctxt_switches:\t(\d+)`)
 
 // awaitSleep waits until cron sleeps, has no children, and has slept more often than given. It returns how often.
-func (d *cronDaemon) awaitSleep(moreThan int) int {
+func (d *cronDaemon) awaitSleep(moreThan int) (sleeps int) {
 	proc := fmt.Sprintf("/proc/%[1]d/task/%[1]d/", d.process.Pid)
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		match := sleepingCron.FindStringSubmatch(d.read(proc + "status"))
+	testenv.AwaitNoError(d.t, testenv.Patience, func() error {
+		status := d.read(proc + "status")
+		match := sleepingCron.FindStringSubmatch(status)
 		if match == nil || d.read(proc+"children") != "" {
-			continue
+			return fmt.Errorf("cron doesn't sleep:\n%s", status)
 		}
-		sleeps, _ := strconv.Atoi(match[1])
-		if sleeps > moreThan {
-			return sleeps
+		sleeps, _ = strconv.Atoi(match[1])
+		if sleeps <= moreThan {
+			return errors.New("cron hasn't woken up")
 		}
-	}
-	d.t.Fatalf("cron doesn't sleep:\n%s", d.read(proc+"status"))
-	return 0
+		return nil
+	})
+	return sleeps
 }
 
 func (d *cronDaemon) setClock(now time.Time) { d.write("clock", fmt.Sprintln(now.Unix()+1)) }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 var answeredAcquires = regexp.MustCompile(`(?m)^ticketing_http_requests_total\{.*operation="acquire".*\} (\d+)$`)
@@ -22,7 +23,7 @@ var answeredAcquires = regexp.MustCompile(`(?m)^ticketing_http_requests_total\{.
 func TestThawedFollowerDropsTheAcquiresOfCallersThatHaveLeft(t *testing.T) {
 	t.Parallel()
 	const callers = 200 // package http notices most of them in time
-	c := testcluster.Start(t, testcluster.Options{Flags: slowTimers})
+	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
 	leader, follower := c.Leader(), c.Follower()
 	p := &proxied{Cluster: c, t: t, url: leader.URL, web: &http.Client{}}
 
@@ -34,7 +35,7 @@ func TestThawedFollowerDropsTheAcquiresOfCallersThatHaveLeft(t *testing.T) {
 	time.Sleep(2 * abandonedAfter)
 	follower.Thaw()
 
-	p.await("the follower's answers", func() bool {
+	testenv.Await(t, "the follower's answers", func() bool {
 		total := 0
 		for _, match := range answeredAcquires.FindAllStringSubmatch(p.metrics(follower), -1) {
 			n, _ := strconv.Atoi(match[1])
@@ -94,6 +95,7 @@ func TestOnlyARequestThatHasLainInAClosedSocketIsAbandoned(t *testing.T) {
 	sent := time.Now()
 	caller.Write([]byte("a request of netcat"))
 	caller.(*net.TCPConn).CloseWrite()
+	// The pauses of testenv.Await would hide a verdict that comes too early.
 	for !c.isAbandoned(false) {
 		if time.Since(sent) > time.Minute {
 			t.Fatal("the close behind unread data was not noticed")

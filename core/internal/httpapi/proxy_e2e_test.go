@@ -34,11 +34,8 @@ type answered struct {
 	Code, Token string
 }
 
-// slowTimers keep a busy machine from causing an election.
-var slowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
-
 func startProxied(t *testing.T) *proxied {
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: slowTimers})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
 	return &proxied{Cluster: c, t: t, web: &http.Client{Transport: &http.Transport{TLSClientConfig: c.TLSConfig()}}}
 }
 
@@ -57,7 +54,7 @@ func (p *proxied) send(ctx context.Context, operation, format string, values ...
 // must sends a request until a node answers it, and expects status 200.
 func (p *proxied) must(operation, format string, values ...any) (a answered) {
 	p.t.Helper()
-	p.await("an answer to "+operation, func() bool {
+	testenv.Await(p.t, "an answer to "+operation, func() bool {
 		a = p.send(p.t.Context(), operation, format, values...)
 		return a.Status < http.StatusInternalServerError
 	})
@@ -65,15 +62,6 @@ func (p *proxied) must(operation, format string, values ...any) (a answered) {
 		p.t.Fatalf("%s: got %+v", operation, a)
 	}
 	return a
-}
-
-func (p *proxied) await(what string, condition func() bool) {
-	p.t.Helper()
-	for end := time.Now().Add(30 * time.Second); !condition(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			p.t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }
 
 func (p *proxied) metrics(n *testcluster.Node) string {
@@ -126,9 +114,9 @@ func (p *proxied) deadWaitersLeave() {
 	for range p.Nodes {
 		go p.send(alive, "acquire", `{"key": "dead", "claim": %q, "wait": "1h", "poll": "1m", "minimum": "1h"}`, randomClaim())
 	}
-	p.await("the waiters", func() bool { return p.waiters(leader) == len(p.Nodes) })
+	testenv.Await(p.t, "the waiters", func() bool { return p.waiters(leader) == len(p.Nodes) })
 	die()
-	p.await("an empty queue", func() bool { return p.waiters(leader) == 0 })
+	testenv.Await(p.t, "an empty queue", func() bool { return p.waiters(leader) == 0 })
 	if took := time.Since(start); took >= 15*time.Second {
 		p.t.Fatalf("the waiters left only after %v", took)
 	}
@@ -152,7 +140,7 @@ func (p *proxied) pollsHarmNoHolder() {
 			})
 		}
 		queued += len(p.Nodes) // the proxy's turn has then sent this poll to each node
-		p.await("the waiters", func() bool { return p.waiters(leader) == queued })
+		testenv.Await(p.t, "the waiters", func() bool { return p.waiters(leader) == queued })
 	}
 	for end := time.Now().Add(17 * time.Second); time.Now().Before(end); time.Sleep(time.Second) {
 		start := time.Now()

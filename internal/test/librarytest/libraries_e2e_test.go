@@ -20,9 +20,6 @@ var clientEnv = []string{
 	"TICKETING_CLIENT_CERT=", "TICKETING_CLIENT_KEY=", "TICKETING_POLL=", "TICKETING_HOLDING=",
 }
 
-// slowTimers prevent unwanted elections on a busy machine.
-var slowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
-
 // serve starts the server that the libraries' own tests expect: it has the HTTP API, and a namespace that is closed to them.
 func serve(t *testing.T, flags ...string) *testcluster.Node {
 	t.Helper()

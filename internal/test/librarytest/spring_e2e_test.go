@@ -28,7 +28,7 @@ const (
 
 func TestJDBCFenceAndSpringBoot(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{Flags: slowTimers})
+	cluster := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
 	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t), "TEST_MARIADB="+testdb.MariaDB(t))
 
 	jars := filepath.Join(t.TempDir(), "jars")

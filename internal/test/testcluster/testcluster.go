@@ -28,6 +28,9 @@ const lookLimit = 2 * time.Second
 // Client is the name of the client whose token Env has.
 const Client = "app"
 
+// SlowTimers are Flags with which a busy machine causes no election. The first one takes longer too.
+var SlowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
+
 // Options configure a cluster. The zero value has three nodes on loopback, plain connections and the default timers.
 type Options struct {
 	TLS                bool

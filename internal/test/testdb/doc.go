@@ -1,2 +1,2 @@
-// Package testdb runs real database servers on loopback, for the tests of the Python and Java fences.
+// Package testdb runs real database servers on loopback, for the tests of the fences.
 package testdb

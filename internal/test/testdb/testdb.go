@@ -4,6 +4,7 @@ package testdb
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -118,12 +119,13 @@ func (s *server) start(stop os.Signal, ready func() bool, name string, args ...s
 		cmd.Process.Signal(stop)
 		cmd.Wait()
 	})
-	for end := time.Now().Add(startLimit); !ready(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			text, _ := os.ReadFile(log.Name())
-			s.t.Fatalf("%s does not answer:\n%s", name, text)
+	testenv.AwaitNoError(s.t, startLimit, func() error {
+		if ready() {
+			return nil
 		}
-	}
+		text, _ := os.ReadFile(log.Name())
+		return fmt.Errorf("%s does not answer:\n%s", name, text)
+	})
 }
 
 // greets reports whether the server sends its greeting, which MariaDB does when it is ready.

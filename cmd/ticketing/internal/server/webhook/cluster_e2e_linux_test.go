@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The leader and a follower die. The survivor reports that, and then leads with its copy of the ledger.
@@ -39,7 +40,7 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 
 	await := func(text string) alert {
 		t.Helper()
-		end := time.After(time.Minute)
+		end := time.After(testenv.Patience)
 		for {
 			select {
 			case a := <-alerts:
@@ -85,7 +86,7 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 
 // addReceiver adds a receiver to a running node.
 func addReceiver(t *testing.T, n *testcluster.Node, address string) {
-	file := filepath.Join(n.Dir, "ticketing.toml")
+	file := n.Config
 	text, err := os.ReadFile(file)
 	text = append(text, "\n[[webhook.receiver]]\nname = 'alerts'\nformat = 'alertmanager'\nurl_file = 'url'\n"...)
 	err = errors.Join(err, os.WriteFile(file, text, 0o600), os.WriteFile(filepath.Join(n.Dir, "url"), []byte(address), 0o600))
