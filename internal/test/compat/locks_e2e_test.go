@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const clientToken = "the-client-token-of-these-tests"
@@ -29,10 +31,11 @@ func (o *observer) single() *observer {
 	o.t.Cleanup(webhook.Close)
 	check(o.t, os.WriteFile(filepath.Join(o.dir, "webhook-url"), []byte(webhook.URL), 0o600))
 
-	addrs := freeAddresses(3)
+	n := o.newServer("single")
+	n.HTTP = testenv.FreeAddr(o.t)
 	tokens := "us " + clientToken + "\nthem another-token-than-that-of-the-tests\n"
 	check(o.t, os.WriteFile(filepath.Join(o.dir, "tokens"), []byte(tokens), 0o600))
-	check(o.t, os.WriteFile(filepath.Join(o.dir, "single.toml"), fmt.Appendf(nil, `listen = %q
+	check(o.t, os.WriteFile(n.Config, fmt.Appendf(nil, `listen = %q
 data_dir = "single"
 client_tokens_file = "tokens"
 http.listen = %q
@@ -42,19 +45,18 @@ namespace = [
   {prefix = "theirs/", clients = ["them"], observers = ["us"]},
   {prefix = "small/", max_locks = 1, max_waiters = 1},
 ]
-`, addrs...), 0o600))
+`, n.Addr, n.HTTP, n.Admin), 0o600))
+	n.Start()
 	s := *o
-	s.env = nil
-	s.start("serve --config single.toml")
-	s.addr, s.locks, s.admin = fmt.Sprint(addrs[0]), fmt.Sprint("http://", addrs[1]), fmt.Sprint("http://", addrs[2])
+	s.addr, s.locks, s.admin = n.Addr, "http://"+n.HTTP, n.AdminURL
 	s.env = []string{
 		"TICKETING_ADDR=" + s.addr, "TICKETING_TOKEN=" + clientToken, "TICKETING_ADMIN=" + s.admin, "TICKETING_ADMIN_CREDENTIAL=" + s.token,
 	}
-	s.await("the single server", func() bool {
+	testenv.Await(o.t, "the single server", func() bool {
 		_, _, code := s.run("acquire first --wait 5s")
 		return code == 0
 	})
-	s.await("the first message to the webhook", func() bool { return len(posts) > 0 })
+	testenv.Await(o.t, "the first message to the webhook", func() bool { return len(posts) > 0 })
 	s.document("webhook", <-posts)
 	return &s
 }
@@ -68,7 +70,7 @@ func (o *observer) call(name, route, body string, headers ...string) map[string]
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	response, err := (&http.Client{Timeout: timeout}).Do(r)
+	response, err := (&http.Client{Timeout: testenv.Patience}).Do(r)
 	check(o.t, err)
 	defer response.Body.Close()
 	name = fmt.Sprintf("%s (%s)", route, name)
@@ -150,7 +152,7 @@ func (o *observer) jobs() {
 	o.result("locks usage", "")
 	o.result("locks end-cooldown", "cooling")
 	o.result("locks release-all", "--prefix small/")
-	o.await("the history", func() bool {
+	testenv.Await(o.t, "the history", func() bool {
 		out, _, _ := o.run("history cooling --json")
 		return strings.Contains(out, `"released"`)
 	})

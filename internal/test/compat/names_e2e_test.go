@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. docs/upgrade.md
@@ -40,9 +41,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 		execute(t, o.dir, "cp", "a/audit.jsonl", dir)
 		return
 	}
-	program := filepath.Join(t.TempDir(), "ticketing")
-	execute(t, root, "go", "build", "-o", program, "./cmd/ticketing")
-	o := observe(t, program, root)
+	o := observe(t, testenv.Program(t), root)
 	for _, release := range releases {
 		for _, name := range recorded(t, release, "names.txt") {
 			if !o.has(name) && (release != released.First || !contradicted.MatchString(name)) {
@@ -58,13 +57,13 @@ func TestReleasedNamesStillWork(t *testing.T) {
 		}
 	}
 
-	output := o.start("watch --key watched --json")
-	o.await("an event of watch --key", func() bool {
+	watch := o.start("watch --key watched --json")
+	testenv.Await(t, "an event of watch --key", func() bool {
 		o.run("acquire other --wait 0s")
 		o.run("acquire watched --wait 0s")
-		return strings.Count(output(), `"key":"watched"`) > 1
+		return strings.Count(watch.Stdout(), `"key":"watched"`) > 1
 	})
-	if strings.Contains(output(), `"key":"other"`) {
+	if strings.Contains(watch.Stdout(), `"key":"other"`) {
 		t.Error("watch --key shows other keys")
 	}
 	execute(t, ".", "go", "run", "./testdata/"+released.First+"/client.go", o.addr)

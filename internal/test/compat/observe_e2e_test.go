@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,13 +16,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"go.yaml.in/yaml/v3"
-)
 
-// timeout limits each command, request and wait. It is long enough for a busy machine.
-const timeout = time.Minute
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
 
 // observer uses a program as a script would, and notes each name that it sees.
 // The same code records a release and checks today's program.
@@ -48,7 +46,7 @@ func (o *observer) command(ctx context.Context, line string) *exec.Cmd {
 
 // run returns the output and the exit code of a command line.
 func (o *observer) run(line string) (stdout, stderr string, code int) {
-	ctx, cancel := context.WithTimeout(o.t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(o.t.Context(), testenv.Patience)
 	defer cancel()
 	cmd := o.command(ctx, line)
 	var out, log bytes.Buffer
@@ -59,29 +57,16 @@ func (o *observer) run(line string) (stdout, stderr string, code int) {
 	return out.String(), log.String(), cmd.ProcessState.ExitCode()
 }
 
-// start runs a command line until the test ends, and returns a function that reads its output.
-func (o *observer) start(line string) (output func() string) {
-	file := must(os.CreateTemp(o.dir, "output"))
-	defer file.Close()
-	cmd := o.command(o.t.Context(), line)
-	cmd.Stdout, cmd.Stderr = file, file
-	check(o.t, cmd.Start())
-	output = func() string { return string(must(os.ReadFile(file.Name()))) }
-	o.t.Cleanup(func() {
-		if err := cmd.Wait(); o.t.Failed() {
-			o.t.Logf("%s: %v\n%s", line, err, output())
-		}
-	})
-	return output
+// start runs a client's command line until the test ends.
+func (o *observer) start(line string) *testcluster.Process {
+	return testcluster.Run(o.t, o.command(o.t.Context(), line))
 }
 
-func (o *observer) await(what string, done func() bool) {
-	o.t.Helper()
-	for began := time.Now(); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Since(began) > timeout {
-			o.t.Fatalf("timeout: waiting for %s", what)
-		}
-	}
+// newServer returns a server of the program, in the observer's directory. The caller writes its Config.
+func (o *observer) newServer(id string) *testcluster.Node {
+	n := testcluster.NewServer(o.t, o.program)
+	n.ID, n.Dir, n.Config, n.Flags = id, o.dir, filepath.Join(o.dir, id+".toml"), nil
+	return n
 }
 
 // ask sends a request to the admin server, a POST if it has a body. The status is 0 without an answer.
@@ -91,7 +76,7 @@ func (o *observer) ask(path, body string) (answer string, status int) {
 		r.Method = http.MethodPost
 	}
 	r.Header = http.Header{"Authorization": {"Bearer " + o.token}, "Content-Type": {"application/json"}}
-	response, err := (&http.Client{Timeout: timeout}).Do(r)
+	response, err := (&http.Client{Timeout: testenv.Patience}).Do(r)
 	if err != nil {
 		return err.Error(), 0
 	}
@@ -178,23 +163,14 @@ func (o *observer) offline() {
 	o.result("admin credential list", "--file credentials")
 }
 
-func freeAddresses(n int) (list []any) {
-	for range n {
-		l := must(net.Listen("tcp", "127.0.0.1:0"))
-		defer l.Close()
-		list = append(list, l.Addr().String())
-	}
-	return list
-}
-
 const node = " --config a.toml"
 
-// configure writes the configuration of a node, and returns its addresses for clients, nodes and the
-// admin server. The first node is the only initial member.
-func (o *observer) configure(id string) []any {
-	addrs := freeAddresses(3)
-	o.members = cmp.Or(o.members, fmt.Sprintf("{id = %q, raft = %q, client = %q, admin = %q}", id, addrs[1], addrs[0], addrs[2]))
-	check(o.t, os.WriteFile(filepath.Join(o.dir, id+".toml"), fmt.Appendf(nil, `listen = %[1]q
+// configure returns a node with its configuration. The first node is the only initial member.
+func (o *observer) configure(id string) *testcluster.Node {
+	n := o.newServer(id)
+	n.Raft = testenv.FreeAddr(o.t)
+	o.members = cmp.Or(o.members, fmt.Sprintf("{id = %q, raft = %q, client = %q, admin = %q}", id, n.Raft, n.Addr, n.Admin))
+	check(o.t, os.WriteFile(n.Config, fmt.Appendf(nil, `listen = %[1]q
 advertise = %[1]q
 admin = {listen = %[3]q, credentials_file = "credentials"}
 [cluster]
@@ -205,24 +181,25 @@ members = [%[5]s]
 cert = "locks/nodes/%[4]s/tls/node.pem"
 key = "locks/nodes/%[4]s/tls/node-key.pem"
 ca = "locks/nodes/%[4]s/tls/cluster-ca.pem"
-`, addrs[0], addrs[1], addrs[2], id, o.members), 0o600))
-	return addrs
+`, n.Addr, n.Raft, n.Admin, id, o.members), 0o600))
+	return n
 }
 
 // serve starts a cluster of one node, and restores a snapshot into it.
 func (o *observer) serve() {
-	addrs := o.configure("a")
-	o.addr, o.admin = fmt.Sprint(addrs[0]), fmt.Sprint("http://", addrs[2])
-	o.start("serve" + node + o.either("serve", " --trace-sample=1", " --trace-sample-ratio=1"))
+	a := o.configure("a")
+	a.Flags = strings.Fields(o.either("serve", " --trace-sample=1", " --trace-sample-ratio=1"))
+	a.Start()
+	o.addr, o.admin = a.Addr, a.AdminURL
 	o.env = []string{"TICKETING_ADDR=" + o.addr, "TICKETING_ADMIN=" + o.admin, "TICKETING_ADMIN_CREDENTIAL=" + o.token}
 	serving := func() bool {
 		answer, _ := o.ask("/api/v1/node", "")
 		return strings.Contains(answer, `"serving":true`)
 	}
-	o.await("the server", serving)
+	testenv.Await(o.t, "the server", serving)
 	o.result("snapshot save", "saved"+node)
 	o.result("snapshot restore", "saved"+node+o.either("snapshot restore", " --without-quiet-period=no-lease-is-live", " --without-grace-period=no-lease-is-live"))
-	o.await("the restored server", serving)
+	testenv.Await(o.t, "the restored server", serving)
 }
 
 // either returns the old spelling of a flag, unless the program lacks it, as 35354a9 does.
@@ -244,7 +221,7 @@ func (o *observer) use() {
 		o.note("exit", fmt.Sprint(code), line)
 	}
 	o.start("acquire k --wait 250s")
-	o.await("the waiter", func() bool {
+	testenv.Await(o.t, "the waiter", func() bool {
 		answer, _ := o.ask("/api/v1/overview", "")
 		return strings.Contains(answer, `"contended":[{`)
 	})
@@ -292,9 +269,9 @@ func (o *observer) answers() {
 		items, _ := get(path, path)[field].([]any)
 		return items
 	}
-	o.await("a trace", func() bool { return len(list("/traces", "traces")) > 0 })
+	testenv.Await(o.t, "a trace", func() bool { return len(list("/traces", "traces")) > 0 })
 	get("/traces/{id}", fmt.Sprint("/traces/", list("/traces", "traces")[0].(map[string]any)["id"]))
-	o.await("a past grant", func() bool { return len(get("/key", "/key?key=k")["grants"].([]any)) > 0 })
+	testenv.Await(o.t, "a past grant", func() bool { return len(get("/key", "/key?key=k")["grants"].([]any)) > 0 })
 	get("error", "/nothing")
 	for _, path := range []string{"/node", "/session", "/overview", "/keys", "/connections", "/admission", "/cluster", "/audit"} {
 		get(path, path)
@@ -319,10 +296,10 @@ func observe(t *testing.T, program, source string) *observer {
 	o.serve()
 	o.use()
 	o.routes()
-	addrs := o.configure("b")
-	o.start("serve --config b.toml")
-	o.result("members add", fmt.Sprintf("b --client %s --raft %s --admin %s", addrs...)+node)
-	o.await("the metric of the new member", func() bool {
+	b := o.configure("b")
+	b.Start()
+	o.result("members add", fmt.Sprintf("b --client %s --raft %s --admin %s", b.Addr, b.Raft, b.Admin)+node)
+	testenv.Await(o.t, "the metric of the new member", func() bool {
 		text, _ := o.ask("/metrics", "")
 		return strings.Contains(text, `peer="b"`)
 	})

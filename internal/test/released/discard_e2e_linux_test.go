@@ -6,10 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // machine prepares a shell to run the real scripts on the directory $1 as if it were the root. Commands that
@@ -26,6 +26,7 @@ for name in mount umount udevadm hostname e2fsck systemctl; do ln -s /bin/true b
 // A server that has never granted a lock causes no grace period. Release 35354a9 doesn't record that.
 func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 	t.Parallel()
+	current := testenv.Program(t)
 	for _, way := range []struct {
 		name, script string
 		next         func(*testing.T, string) servers
@@ -48,17 +49,17 @@ func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 				root := t.TempDir()
 				data := filepath.Join(root, "var/lib/ticketing")
 				single := newSingle(t, data)
-				single.start(t, program)
+				single.start(program)
 				if before != "unused" {
 					must(t, program, single.args("acquire", "job", "--lease", "250s")...)
 				}
-				single[0].stop(t, syscall.SIGKILL)
+				single[0].Kill()
 				must(t, "sh", "-ec", machine+way.script, "sh", root, current)
 				if _, err := os.Stat(filepath.Join(data, "log")); err == nil {
 					t.Fatal("the log is still there")
 				}
 				next := way.next(t, data)
-				next.start(t, current)
+				next.start(current)
 				if before == "unused" {
 					next.acquire(t, current)
 					return

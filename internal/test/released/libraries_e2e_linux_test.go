@@ -4,7 +4,6 @@ package released_test
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -15,6 +14,7 @@ import (
 // The HTTP API rejects unknown fields. So a new library must send an old server only those that it knows.
 func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
+	current := testenv.Program(t)
 	for name, c := range map[string]struct{ release, server, source string }{
 		"libraries of 0.2.0": {released.Third, current, released.Source(t, released.Third)},
 		"server of 0.2.0":    {released.Third, released.Program(t, released.Third), testenv.Root(t)},
@@ -23,10 +23,9 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)
-			s := newServer(t)
-			api := strings.Replace(s.client, ":7225", ":7227", 1)
-			s.configure(t, "data_dir = %q\nhttp.listen = %q\n", t.TempDir(), api)
-			servers{s}.start(t, c.server)
+			single, api := newSingle(t, t.TempDir()), testenv.FreeAddr(t)
+			single[0].Set("http.listen", api)
+			single.start(c.server)
 			use := func(t *testing.T, command ...string) {
 				env := []string{
 					"TICKETING_URL=http://" + api, "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=", "TICKETING_CA=",

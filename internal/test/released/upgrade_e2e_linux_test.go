@@ -17,6 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const rollbackEnded = "rollback to an older version is no longer possible"
@@ -26,7 +28,7 @@ const rollbackEnded = "rollback to an older version is no longer possible"
 func startLoad(t *testing.T, all servers) (grants *atomic.Int64, stop func()) {
 	var addrs []string
 	for _, s := range all {
-		addrs = append(addrs, s.client)
+		addrs = append(addrs, s.Addr)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var workers sync.WaitGroup
@@ -62,19 +64,20 @@ func startLoad(t *testing.T, all servers) (grants *atomic.Int64, stop func()) {
 // startJob starts a job under "ticketing run". finish waits until the job has outlived its first lease, ends
 // it, and checks that it never lost its lock.
 func startJob(t *testing.T, all servers, program, key string) (finish func()) {
+	current := testenv.Program(t)
 	const lease = 20 * time.Second
 	file := filepath.Join(t.TempDir(), "running")
 	job := background(t, program, all.args("run", key, "--wait", "60s", "--lease", lease.String(), "--",
 		"sh", "-c", `touch "$0"; while [ -e "$0" ]; do sleep 0.3; done`, file)...)
-	await(t, "the job", func() bool { _, err := os.Stat(file); return err == nil })
+	testenv.Await(t, "the job", func() bool { _, err := os.Stat(file); return err == nil })
 	renewed := time.After(lease)
 	return func() {
 		<-renewed
-		if _, err := try(t, current, all.args("acquire", key, "--try")...); err == nil || job.exited.Load() {
+		if _, err := try(t, current, all.args("acquire", key, "--try")...); err == nil || job.Exited() {
 			t.Errorf("%s has lost its lock", key)
 		}
 		check(t, os.Remove(file))
-		if code := job.exitCode(t); code != 0 {
+		if code := job.Wait(); code != 0 {
 			t.Errorf("%s: exit code %d", key, code)
 		}
 	}
@@ -99,11 +102,11 @@ func useFeatures(t *testing.T, all servers, creator string) func(program string)
 		out, _ := try(t, program, all.args("holder", "pool"+suffix, "--json")...)
 		return strings.Contains(out, `"note":"web-3"`) && strings.Contains(out, `"slots":2`)
 	}
-	await(t, "the semaphore", func() bool { return noted(creator) })
+	testenv.Await(t, "the semaphore", func() bool { return noted(creator) })
 	return func(program string) {
 		must(t, program, weekly("false")...) // it is skipped
-		await(t, "the semaphore", func() bool { return noted(program) })
-		await(t, "the cooldown", func() bool {
+		testenv.Await(t, "the semaphore", func() bool { return noted(program) })
+		testenv.Await(t, "the cooldown", func() bool {
 			_, err := try(t, program, all.args("acquire", "cooling"+suffix, "--try")...)
 			if err == nil {
 				t.Fatal("the cooldown has ended")
@@ -141,8 +144,9 @@ func TestUpgradeRollBackAndFinalize(t *testing.T) {
 
 // upgradeAndRollBack starts servers with an old program, whose newest feature level is level.
 func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
+	current := testenv.Program(t)
 	finalizes := level < lock.Level // otherwise, there is nothing to finalize
-	all.start(t, old)
+	all.start(old)
 	finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
 	grants, stopLoad := startLoad(t, all)
 	held := []grant{all.acquire(t, old)}
@@ -152,11 +156,11 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 	}
 	change := func(some servers, program string) {
 		for _, s := range some {
-			s.stop(t, syscall.SIGTERM)
-			s.start(t, program)
-			all.awaitReady(t)
+			s.Stop()
+			launch(s, program)
+			all.awaitReady()
 			goal := grants.Load() + 100
-			await(t, "grants", func() bool { return grants.Load() >= goal })
+			testenv.Await(t, "grants", func() bool { return grants.Load() >= goal })
 			held = append(held, all.acquire(t, program))
 		}
 		checkFeatures(program)
@@ -164,9 +168,9 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 
 	change(all[:1], current)
 	if len(all) > 1 { // a new leader with old followers
-		await(t, "n0 to lead", func() bool {
-			try(t, current, "members", "transfer-leader", "n0", "--config", all[0].config)
-			return strings.Contains(all[0].output(), "this node is now the leader")
+		testenv.Await(t, "the first node to lead", func() bool {
+			all.operate(t, current, "members", "transfer-leader", all[0].ID)
+			return strings.Contains(all[0].Log(), "this node is now the leader")
 		})
 		if finalizes {
 			all.awaitAdmin(t, "upgrade that node first", "upgrade", "finalize")
@@ -195,9 +199,9 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 
 	if finalizes {
 		s := all[0]
-		s.stop(t, syscall.SIGTERM)
+		s.Stop()
 		wantNoRollback(t, all, old)
-		all[:1].start(t, current)
+		all[:1].start(current)
 	}
 	for _, g := range append(held, all.acquire(t, current)) {
 		all.release(t, current, g)
@@ -210,58 +214,59 @@ func wantNoRollback(t *testing.T, all servers, old string) {
 	s := all[0]
 	refusals := func() (n int) {
 		for _, other := range all[1:] {
-			n += strings.Count(other.output(), "node n0 is refused")
+			n += strings.Count(other.Log(), "node "+s.ID+" is refused")
 		}
 		return n
 	}
 	before := refusals()
-	s.start(t, old)
-	await(t, "the old program to exit or be refused", func() bool { return s.exited.Load() || refusals() > before })
-	if s.ready() {
+	launch(s, old)
+	testenv.Await(t, "the old program to exit or be refused", func() bool { return s.Exited() || refusals() > before })
+	if s.Ready() {
 		t.Error("the old program serves with the finalized data")
 	}
 
-	s.Process.Kill() // it may have exited
-	const killed = -1
-	if code := s.exitCode(t); code != killed && (code == 0 || !strings.Contains(s.output(), "newer version")) {
+	s.Kill()
+	const killed = 128 + int(syscall.SIGKILL)
+	if code := s.Wait(); code != killed && (code == 0 || !strings.Contains(s.Log(), "newer version")) {
 		t.Error("the old program didn't refuse the finalized data")
 	}
 }
 
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	t.Parallel()
+	current := testenv.Program(t)
 	old := released.Program(t, released.First)
 	all := newCluster(t, t.TempDir())
-	all.start(t, old)
+	all.start(old)
 	held := []grant{all.acquire(t, old)}
 	try(t, old, all.args("bench", "--workers", "1", "--count", "50")...) // enough for a snapshot
 	// checkApart checks that a node stays out, and that the new node with the log says why.
-	checkApart := func(outside, logging *server) {
-		await(t, "a rejected stream", func() bool { return strings.Contains(logging.output(), ": it runs release 98929e1") })
+	checkApart := func(outside, logging *testcluster.Node) {
+		testenv.Await(t, "a rejected stream", func() bool { return strings.Contains(logging.Log(), ": it runs release 98929e1") })
 		for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-			if outside.ready() || outside.exited.Load() {
-				t.Fatalf("%s has talked to the other release", outside.client)
+			if outside.Ready() || outside.Exited() {
+				t.Fatalf("%s has talked to the other release", outside.Addr)
 			}
 		}
 	}
 
-	all[0].stop(t, syscall.SIGKILL)
+	all[0].Kill()
 	for delay := 10 * time.Millisecond; delay < 300*time.Millisecond; delay += delay / 2 {
-		all[0].start(t, current)
+		launch(all[0], current)
 		time.Sleep(delay)
-		all[0].stop(t, syscall.SIGKILL)
+		all[0].Kill()
 	}
-	all[0].start(t, current)
+	launch(all[0], current)
 	checkApart(all[0], all[0])
 	held = append(held, all[1:].acquire(t, old))
 
-	all[1].stop(t, syscall.SIGKILL)
-	all[1].start(t, current)
+	all[1].Kill()
+	launch(all[1], current)
 	held = append(held, all[:2].acquire(t, current))
 	checkApart(all[2], all[1])
 
-	all[2].stop(t, syscall.SIGKILL)
-	all[2:].start(t, current)
+	all[2].Kill()
+	all[2:].start(current)
 	all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
 	all.awaitAdmin(t, "healthy: locks are granted", "status")
 	for _, g := range held {
@@ -271,14 +276,15 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 
 func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 	t.Parallel()
+	current := testenv.Program(t)
 	all := newSingle(t, t.TempDir())
-	all.start(t, released.Program(t, released.Second))
-	all[0].stop(t, syscall.SIGTERM)
-	all.start(t, current)
+	all.start(released.Program(t, released.Second))
+	all[0].Stop()
+	all.start(current)
 	files := released.Files(t, released.First, "backup", "held")
-	restore := background(t, current, "snapshot", "restore", files+"/backup", "--config", all[0].config)
-	if restore.exitCode(t) != 0 || !strings.Contains(restore.output(), rollbackEnded) {
-		t.Error("the restore failed, or didn't say that rollback has ended")
+	restore := all[0].Command("snapshot", "restore", files+"/backup")
+	if restore.Code != 0 || !strings.Contains(restore.Output, rollbackEnded) {
+		t.Errorf("the restore failed, or didn't say that rollback has ended: %+v", restore)
 	}
 	held, err := os.ReadFile(files + "/held")
 	check(t, err)
@@ -290,11 +296,12 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
+	current := testenv.Program(t)
 	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
 	fourth := released.Program(t, released.Fourth)
 	for server, clients := range map[string][]string{current: {first, second, third, fourth}, second: {current}, third: {current}, fourth: {current}} {
 		all := newCluster(t, t.TempDir())
-		all.start(t, server)
+		all.start(server)
 		for _, program := range clients {
 			for i := range all {
 				from := append(servers{}, all[i:]...) // some clients start at a follower
@@ -308,17 +315,19 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 				}
 				waiter := background(t, program, from.args("run", g.key, "--wait", "60s", "--", "sh", "-c", "exit 42")...)
 				from.release(t, program, g)
-				if code := waiter.exitCode(t); code != 42 {
+				if code := waiter.Wait(); code != 42 {
 					t.Errorf("%s run: got exit code %d, want the job's", program, code)
 				}
 			}
 			if program != first {
-				must(t, program, "members", "list", "--config", all[0].config)
+				_, err := all.operate(t, program, "members", "list")
+				check(t, err)
 			}
 			haveJobs := server != second && program != first && program != second
 			if haveJobs {
 				useFeatures(t, all, program)(program)
-				must(t, program, "jobs", "weekly-"+nameOf(program), "--config", all[0].config)
+				_, err := all.operate(t, program, "jobs", "weekly-"+nameOf(program))
+				check(t, err)
 			}
 		}
 	}
