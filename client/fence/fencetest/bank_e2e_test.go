@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -22,6 +21,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/fence"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testdb"
 )
 
 const (
@@ -41,7 +42,7 @@ func TestPausedHoldersLoseMoneyOnlyWithoutTheFence(t *testing.T) {
 		runTeller(t, number)
 		return
 	}
-	dsn, addr := startPostgreSQL(t), startTicketing(t)
+	dsn, addr := postgresDSN(testdb.PostgreSQL(t)), testcluster.Serve(t, "--data-dir", t.TempDir()).Addr
 	db := open(t, "pgx", dsn)
 	if err := fence.PostgreSQL(db).Migrate(t.Context()); err != nil {
 		t.Fatal(err)
@@ -63,32 +64,6 @@ func TestPausedHoldersLoseMoneyOnlyWithoutTheFence(t *testing.T) {
 			t.Errorf("%s the fence: %d balances are wrong after %d transfers; the tellers reported %v", mode, wrong, transfers, events)
 		}
 	}
-}
-
-// startTicketing builds and starts a durable server, and returns its address.
-func startTicketing(t *testing.T) string {
-	program := filepath.Join(t.TempDir(), "ticketing")
-	if out, err := exec.Command("go", "build", "-C", "../../..", "-o", program, "./cmd/ticketing").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
-	cmd := exec.CommandContext(t.Context(), program, "serve", "--listen", addr, "--admin-listen", "127.0.0.1:0", "--data-dir", t.TempDir())
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cmd.Wait() })
-	for deadline := time.Now().Add(startTimeout); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if exec.Command(program, "acquire", "started", "--addr", addr).Run() == nil {
-			return addr
-		}
-	}
-	t.Fatal("the lock server did not start")
-	return ""
 }
 
 // runTellers runs the tellers until the first has finished, and counts the lines that they print.

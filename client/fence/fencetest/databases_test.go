@@ -8,13 +8,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
+	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/jackc/pgx/v5/stdlib"
+	_ "github.com/lib/pq"
 	_ "github.com/mattn/go-sqlite3"
 
 	"github.com/ticketing-io/ticketing/client/fence"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testdb"
 )
 
 // database is one driver and configuration of a database.
@@ -32,24 +35,29 @@ type database struct {
 
 var allLevels = []sql.IsolationLevel{sql.LevelDefault, sql.LevelReadUncommitted, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable}
 
+// postgresDSN returns the data source name of a server of testdb, for the drivers of Go and Rust.
+func postgresDSN(addr string) string {
+	return "postgres://postgres@" + addr + "/postgres?sslmode=disable"
+}
+
 func TestPostgreSQL(t *testing.T) {
-	dsn := startPostgreSQL(t)
+	dsn := postgresDSN(testdb.PostgreSQL(t))
 	for _, driver := range []string{"pgx", "postgres"} {
 		t.Run(driver, func(t *testing.T) {
 			testFence(t, database{
 				driver: driver, fence: fence.PostgreSQL,
-				waitDSN: dsn, noWaitDSN: dsn + " lock_timeout=20",
+				waitDSN: dsn, noWaitDSN: dsn + "&lock_timeout=20",
 				levels: allLevels, lostUpdates: true,
 			})
 			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})
 	}
-	socketDir := strings.TrimPrefix(strings.Fields(dsn)[0], "host=")
-	testRust(t, "postgresql", "TEST_POSTGRES=postgres://postgres@localhost/postgres?host="+socketDir)
+	testRust(t, "postgresql", "TEST_POSTGRES="+dsn)
 }
 
 func TestMariaDB(t *testing.T) {
-	dsn := startMariaDB(t)
+	addr := testdb.MariaDB(t)
+	dsn := "root@tcp(" + addr + ")/test"
 	for name, options := range map[string]string{
 		"changed rows":       "?clientFoundRows=false",
 		"found rows":         "?clientFoundRows=true",
@@ -64,8 +72,7 @@ func TestMariaDB(t *testing.T) {
 			})
 		})
 	}
-	socket := dsn[strings.Index(dsn, "(")+1 : strings.Index(dsn, ")")]
-	testRust(t, "mysql", "TEST_MYSQL=mysql://root@localhost/test?socket="+socket)
+	testRust(t, "mysql", "TEST_MYSQL=mysql://root@"+addr+"/test")
 }
 
 // testRust runs the Rust library's tests of one database, on the table that the Go tests have left.
