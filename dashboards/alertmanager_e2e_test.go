@@ -1,6 +1,6 @@
 //go:build e2e
 
-package dashboards
+package dashboards_test
 
 import (
 	"encoding/json"
@@ -8,14 +8,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -48,7 +47,7 @@ func (r *teams) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 func (r *teams) await(t *testing.T, want map[string]string) {
 	t.Helper()
-	eventually(t, func() string {
+	await(t, func() string {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if !maps.Equal(r.status, want) {
@@ -68,14 +67,6 @@ func documentedRoute(t *testing.T) string {
 	return "route:\n  group_wait: 0s\n  group_interval: 1s\n" + route
 }
 
-func writeFiles(t *testing.T, dir string, files map[string]string) {
-	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 // The webhook's alert is TicketingJobProblem, and that of the rules TicketingJobFailing.
 func TestAlertmanagerRoutesTheJobsOfTwoTeams(t *testing.T) {
 	need.Tool(t, "prometheus")
@@ -84,37 +75,29 @@ func TestAlertmanagerRoutesTheJobsOfTwoTeams(t *testing.T) {
 	receivers := httptest.NewServer(received)
 	t.Cleanup(receivers.Close)
 
-	dir, port := t.TempDir(), freePorts(t, 0, 1, 2)
-	alertmanager, routes := loopback(port+2), documentedRoute(t)+"receivers:\n"
+	dir, alertmanager := t.TempDir(), testenv.FreeAddr(t)
+	routes := documentedRoute(t) + "receivers:\n"
 	for _, name := range []string{"operations", "billing", "data"} {
 		routes += fmt.Sprintf("  - {name: %s, webhook_configs: [{url: %q}]}\n", name, receivers.URL)
 	}
-	writeFiles(t, dir, map[string]string{"alertmanager.yml": routes, "url": "http://" + alertmanager, "ticketing.toml": `
-namespace = [{prefix = "billing/"}, {prefix = "data/"}]
-webhook.receiver = [{name = "alerts", format = "alertmanager", url_file = "url"}]
-metrics.max_job_keys = 100
-admin.audit_file = "audit"
-`})
-	run(t, exec.Command("prometheus-alertmanager", "--config.file="+filepath.Join(dir, "alertmanager.yml"), "--storage.path="+dir,
-		"--web.listen-address="+alertmanager, "--cluster.listen-address="), os.Interrupt)
+	testcluster.Run(t, exec.Command("prometheus-alertmanager", "--config.file="+save(t, dir, "alertmanager.yml", routes), "--storage.path="+dir,
+		"--web.listen-address="+alertmanager, "--cluster.listen-address="))
 
-	c := &cluster{t: t, program: testenv.Program(t), clients: []string{loopback(port)}, admin: []string{loopback(port + 1)}}
-	config := filepath.Join(dir, "ticketing.toml")
-	run(t, exec.Command(c.program, "serve", "--config", config, "--listen", c.clients[0], "--admin-listen", c.admin[0]), os.Interrupt)
-	startPrometheus(t, c.admin, alertmanager)
-	awaitExit := func(want int, args ...string) {
+	c := startConfigured(t, fmt.Sprintf(`
+namespace = [{prefix = "billing/"}, {prefix = "data/"}]
+webhook.receiver = [{name = "alerts", format = "alertmanager", url_file = %q}]
+metrics.max_job_keys = 100
+`, save(t, dir, "url", "http://"+alertmanager)))
+	startPrometheus(t, c.nodes, alertmanager)
+	job := func(key string, exit int) {
 		t.Helper()
-		eventually(t, func() string {
-			cmd := c.command(args...)
-			if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
-				return fmt.Sprintf("%q: %s\n%s", args, cmd.ProcessState, out)
+		await(t, func() string {
+			cmd := c.command("run", key, "--overdue", "1h", "--", "sh", "-c", fmt.Sprint("exit ", exit))
+			if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != exit {
+				return fmt.Sprintf("%s: %s\n%s", key, cmd.ProcessState, out)
 			}
 			return ""
 		})
-	}
-	job := func(key string, exit int) {
-		t.Helper()
-		awaitExit(exit, "run", key, "--overdue", "1h", "--", "sh", "-c", fmt.Sprint("exit ", exit))
 	}
 	want := map[string]string{"operations TicketingTest ": "firing"}
 	expect := func(key, status string) {
@@ -124,7 +107,7 @@ admin.audit_file = "audit"
 		}
 	}
 
-	awaitExit(0, "webhook", "test", "--config", config)
+	testenv.Await(t, "a test of the webhook", func() bool { return c.nodes[0].Command("webhook", "test").Code == 0 })
 	job("data/etl", 3)
 	expect("data/etl", "firing")
 	received.await(t, want)

@@ -1,4 +1,4 @@
-package dashboards
+package dashboards_test
 
 import (
 	"encoding/json"
@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/dashboards"
 )
 
 // panel has the parts of a dashboard's panel that the tests need.
@@ -25,12 +27,12 @@ type panel struct {
 // panels returns the panels of all embedded dashboards.
 func panels(t *testing.T) (list []panel) {
 	t.Helper()
-	files, err := fs.Glob(Files, "grafana/*.json")
+	files, err := fs.Glob(dashboards.Files, "grafana/*.json")
 	if err != nil || len(files) != 4 {
 		t.Fatalf("dashboards %v, %v", files, err)
 	}
 	for _, file := range files {
-		text, err := Files.ReadFile(file)
+		text, err := dashboards.Files.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}

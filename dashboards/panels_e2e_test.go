@@ -1,6 +1,6 @@
 //go:build e2e
 
-package dashboards
+package dashboards_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // Prometheus scrapes three nodes under load with the provisioned configuration. Every panel has
@@ -16,17 +17,17 @@ import (
 func TestClusterHasDataForAllPanels(t *testing.T) {
 	need.Tool(t, "prometheus")
 	c := startCluster(t)
-	p := startPrometheus(t, c.admin)
+	p := startPrometheus(t, c.nodes)
 	c.load()
 	p.awaitData(slices.DeleteFunc(panels(t), byNamespace))
-	eventually(t, func() string { return p.unhealthyRules(len(alerts(t))) })
-	eventually(t, func() string {
-		if nodes := p.labels("instance", `ticketing_build_info{job="ticketing"}`); len(nodes) != len(c.admin) {
+	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
+	await(t, func() string {
+		if nodes := p.labels("instance", `ticketing_build_info{job="ticketing"}`); len(nodes) != len(c.nodes) {
 			return fmt.Sprintf("unexpected values of the variable instance: %v", nodes)
 		}
 		return ""
 	})
-	eventually(t, func() string {
+	await(t, func() string {
 		if !p.hasExemplars(`ticketing_acquire_wait_seconds_bucket{outcome="granted"}`) {
 			return "no exemplar with a trace ID"
 		}
@@ -39,12 +40,12 @@ func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
 	need.Tool(t, "prometheus")
 	needGrafanaData(t)
 	c := startSingle(t)
-	p := startPrometheus(t, c.admin)
+	p := startPrometheus(t, c.nodes)
 	p.awaitTiles(healthySingle)
 	c.load()
 	ofNodes := slices.DeleteFunc(panels(t), func(one panel) bool { return one.page == "Cluster" || byNamespace(one) })
 	p.awaitData(ofNodes)
-	eventually(t, func() string { return p.unhealthyRules(len(alerts(t))) })
+	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
 	p.awaitAlerts("TicketingAcquiresRejected")
 }
 
@@ -54,10 +55,10 @@ func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
 	need.Tool(t, "prometheus")
 	needGrafanaData(t)
 	c := startCluster(t)
-	p := startPrometheus(t, c.admin)
+	p := startPrometheus(t, c.nodes)
 	figures := func(want map[string]string) {
 		t.Helper()
-		eventually(t, func() string {
+		await(t, func() string {
 			for panel, figure := range want {
 				page, title, _ := strings.Cut(panel, ": ")
 				if got := p.value(panelNamed(t, page, title)); got != figure {
@@ -70,13 +71,12 @@ func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
 	figures(map[string]string{"Overview: Nodes not ready": "0", "Overview: Leader": "1", "Cluster: Tolerated failures": "1"})
 	p.awaitTiles(healthyCluster)
 	leader := p.labelOf("instance", "ticketing_raft_serving == 1")
-	c.kill(leader)
+	isLeader := func(n *testcluster.Node) bool { return n.Admin == leader }
+	c.nodes[slices.IndexFunc(c.nodes, isLeader)].Kill()
 	figures(map[string]string{"Overview: Nodes not ready": "1", "Overview: Leader": "1", "Cluster: Tolerated failures": "0", "Overview: Worst alert": "2"})
 	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
-	for _, node := range c.admin {
-		if node != leader {
-			c.kill(node)
-		}
+	for _, n := range c.nodes {
+		n.Kill()
 	}
 	p.awaitTiles(deadCluster)
 }

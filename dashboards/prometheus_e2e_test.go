@@ -1,15 +1,15 @@
 //go:build e2e
 
-package dashboards
+package dashboards_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -17,6 +17,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const (
@@ -25,7 +28,20 @@ const (
 	tick = "1s"
 	// rateWindow is the value for Grafana's $__rate_interval.
 	rateWindow = "8s"
+	// timeout bounds each wait for an expected condition. Many need several scrapes and evaluations.
+	timeout = 90 * time.Second
 )
+
+// await waits until missing returns an empty string.
+func await(t *testing.T, missing func() string) {
+	t.Helper()
+	testenv.AwaitNoError(t, timeout, func() error {
+		if what := missing(); what != "" {
+			return errors.New(what)
+		}
+		return nil
+	})
+}
 
 type prometheus struct {
 	t    *testing.T
@@ -33,8 +49,8 @@ type prometheus struct {
 }
 
 // startPrometheus starts Prometheus with the provisioned configuration, but with shorter intervals
-// and the given targets. Native histograms are on, which must not empty any panel.
-func startPrometheus(t *testing.T, targets []string, alertmanagers ...string) *prometheus {
+// and the nodes as its targets. Native histograms are on, which must not empty any panel.
+func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	config := strings.NewReplacer("15s", tick, "5s", tick).Replace(read(t, "provisioning/prometheus.yml"))
@@ -42,25 +58,20 @@ func startPrometheus(t *testing.T, targets []string, alertmanagers ...string) *p
 	if !strings.Contains(config, target) {
 		t.Fatal("no target 127.0.0.1:5280 in the provisioned configuration")
 	}
+	var targets []string
+	for _, n := range nodes {
+		targets = append(targets, n.Admin)
+	}
 	config = strings.Replace(config, target, "          - "+strings.Join(targets, "\n          - "), 1)
 	if alertmanagers != nil {
 		config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: %q}]}]}\n", alertmanagers)
 	}
 	rules := regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(read(t, rulesFile), "$1: "+tick)
-	for file, text := range map[string]string{"prometheus.yml": config, "ticketing.rules.yml": rules} {
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	p := &prometheus{t, loopback(freePorts(t, 0))}
-	log := run(t, exec.Command("prometheus", "--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"),
-		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage,native-histograms", "--log.level=warn"), os.Interrupt)
-	eventually(t, func() string {
-		if err := p.get("/api/v1/status/runtimeinfo", nil, nil); err != nil {
-			return fmt.Sprintf("prometheus doesn't respond: %v\n%s", err, log)
-		}
-		return ""
-	})
+	save(t, dir, "ticketing.rules.yml", rules)
+	p := &prometheus{t, testenv.FreeAddr(t)}
+	testcluster.Run(t, exec.Command("prometheus", "--config.file="+save(t, dir, "prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(dir, "data"),
+		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage,native-histograms", "--log.level=warn"))
+	testenv.AwaitNoError(t, timeout, func() error { return p.get("/api/v1/status/runtimeinfo", nil, nil) })
 	return p
 }
 
@@ -145,7 +156,7 @@ func (p *prometheus) awaitData(of []panel) {
 			missing[one.dashboard+": "+one.title+"\n"+expr] = withValues(expr, rateWindow)
 		}
 	}
-	eventually(p.t, func() string {
+	await(p.t, func() string {
 		for place, expr := range missing {
 			if p.hasData(expr) {
 				delete(missing, place)
@@ -160,7 +171,7 @@ func (p *prometheus) awaitAlerts(expected ...string) {
 	p.t.Helper()
 	ofNodes := []string{"TicketingScrapeDown", "TicketingAllDown", "TicketingNotReady", "TicketingNoLeader", "TicketingQuorumAtRisk", "TicketingSnapshotFailing",
 		"TicketingAllTargetsMissing", "TicketingTargetMissing", "TicketingHistogramBucketsMissing"}
-	eventually(p.t, func() string {
+	await(p.t, func() string {
 		names := p.firing()
 		missing := func(name string) bool { return !slices.Contains(names, name) }
 		wrong := func(name string) bool { return slices.Contains(ofNodes, name) && !slices.Contains(expected, name) }

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package dashboards
+package dashboards_test
 
 import (
 	"bytes"
@@ -95,7 +95,7 @@ func display(t *testing.T, results []result) (shown []string) {
 // awaitTiles waits until all tiles and timelines show a column of tiles.
 func (p *prometheus) awaitTiles(column int) {
 	p.t.Helper()
-	eventually(p.t, func() string {
+	await(p.t, func() string {
 		var results []result
 		for _, one := range panels(p.t) {
 			if one.kind != "stat" && one.kind != "state-timeline" {
