@@ -23,6 +23,9 @@ import (
 
 const rollbackEnded = "rollback to an older version is no longer possible"
 
+// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of five other cases.
+const grantsLimit = 2 * testenv.Patience
+
 // startLoad lets workers compete for one key until stop is called, and counts their grants. It fails the
 // test if a token doesn't rise.
 func startLoad(t *testing.T, all servers) (grants *atomic.Int64, stop func()) {
@@ -160,7 +163,7 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 			launch(s, program)
 			all.awaitReady()
 			goal := grants.Load() + 100
-			testenv.Await(t, "grants", func() bool { return grants.Load() >= goal })
+			testenv.AwaitWithin(t, grantsLimit, "grants", func() bool { return grants.Load() >= goal })
 			held = append(held, all.acquire(t, program))
 		}
 		checkFeatures(program)
