@@ -4,8 +4,13 @@ import { download, get, post, Problem } from '../static/js/api.js';
 
 // Pages continue polling only after a Problem.
 test('an incomplete response is reported like a missing one', async () => {
-  const broken = () => Promise.resolve(new Response(new ReadableStream({ start: (c) => c.error(new TypeError('network error')) })));
-  for (const fetched of [broken, () => Promise.resolve(new Response('{"cut')), () => Promise.reject(new TypeError('refused'))]) {
+  const broken = () =>
+    Promise.resolve(new Response(new ReadableStream({ start: (c) => c.error(new TypeError('network error')) })));
+  for (const fetched of [
+    broken,
+    () => Promise.resolve(new Response('{"cut')),
+    () => Promise.reject(new TypeError('refused')),
+  ]) {
     globalThis.fetch = fetched;
     await assert.rejects(get('/overview'), (err) => err instanceof Problem && err.status === 0);
   }
@@ -13,19 +18,27 @@ test('an incomplete response is reported like a missing one', async () => {
 
 test('an action without a response is not reported as failed', async () => {
   globalThis.fetch = () => Promise.reject(new TypeError('network error'));
-  await assert.rejects(post('/actions/drain', {}), (err) => err instanceof Problem && /may have been carried out/.test(err.hint));
+  await assert.rejects(
+    post('/actions/drain', {}),
+    (err) => err instanceof Problem && /may have been carried out/.test(err.hint),
+  );
 });
 
 test('a download fails only if nothing arrives', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  t.mock.method(AbortSignal, 'timeout', (ms) => { // the original ignores fake time
+  t.mock.method(AbortSignal, 'timeout', (ms) => {
+    // the original ignores fake time
     const timeout = new AbortController();
     setTimeout(() => timeout.abort(), ms);
     return timeout.signal;
   });
   let server;
   globalThis.fetch = async (_, { signal }) => {
-    const body = new ReadableStream({ start: (c) => { server = c; } });
+    const body = new ReadableStream({
+      start: (c) => {
+        server = c;
+      },
+    });
     signal.onabort = () => server.error(signal.reason);
     return new Response(body);
   };

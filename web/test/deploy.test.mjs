@@ -1,6 +1,17 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { changes, decode, encode, faultsAt, folders, initialSpec, lean, nextId, withNodes, words } from '../static/js/deploy/spec.js';
+import {
+  changes,
+  decode,
+  encode,
+  faultsAt,
+  folders,
+  initialSpec,
+  lean,
+  nextId,
+  withNodes,
+  words,
+} from '../static/js/deploy/spec.js';
 
 test('a link preserves all values of the form', () => {
   const spec = { ...initialSpec(), name: 'läden & <script>', otlp_endpoint: 'http://[::1]:4318/?a=b+c' };
@@ -10,17 +21,29 @@ test('a link preserves all values of the form', () => {
 });
 
 test('a link omits private keys and passwords', () => {
-  const spec = { ...initialSpec(), otlp_endpoint: 'http://me:hunter2@collector:4318', client_tls: { mode: 'provided', ca: '-----BEGIN PRIVATE KEY-----\nhunter2' } };
+  const spec = {
+    ...initialSpec(),
+    otlp_endpoint: 'http://me:hunter2@collector:4318',
+    client_tls: { mode: 'provided', ca: '-----BEGIN PRIVATE KEY-----\nhunter2' },
+  };
   assert.doesNotMatch(JSON.stringify(decode(encode(spec))), /hunter2/);
   assert.match(spec.otlp_endpoint + spec.client_tls.ca, /hunter2.*hunter2/s);
 });
 
 test('all values that differ from the defaults are listed', () => {
-  const spec = { ...initialSpec(), image: 'evil/image', metrics: false, settings: { log_level: 'debug', admin: { audit_file: '/dev/null' } } };
+  const spec = {
+    ...initialSpec(),
+    image: 'evil/image',
+    metrics: false,
+    settings: { log_level: 'debug', admin: { audit_file: '/dev/null' } },
+  };
   spec.node[1] = { ...spec.node[1], sans: ['x.example'] };
   assert.deepEqual(changes(spec), [
-    { field: 'image', value: 'evil/image' }, { field: 'metrics', value: 'false' }, { field: 'node[1].sans[0]', value: 'x.example' },
-    { field: 'settings.admin.audit_file', value: '/dev/null' }, { field: 'settings.log_level', value: 'debug' },
+    { field: 'image', value: 'evil/image' },
+    { field: 'metrics', value: 'false' },
+    { field: 'node[1].sans[0]', value: 'x.example' },
+    { field: 'settings.admin.audit_file', value: '/dev/null' },
+    { field: 'settings.log_level', value: 'debug' },
   ]);
   assert.deepEqual(changes(initialSpec()), []);
   assert.deepEqual(changes({ ...initialSpec(), target: '' }), [{ field: 'target', value: 'empty' }]);
@@ -28,17 +51,40 @@ test('all values that differ from the defaults are listed', () => {
 
 test('invalid links are rejected', () => {
   const link = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
-  for (const text of ['', '!!', link(null), link([]), link({}), link({ name: 1 }), link({ name: 'a', node: 'b' }), link({ name: 'a', node: [null] }), link({ name: 'a', client: [3] }), Buffer.from([0xff, 0xfe]).toString('base64url')]) {
+  for (const text of [
+    '',
+    '!!',
+    link(null),
+    link([]),
+    link({}),
+    link({ name: 1 }),
+    link({ name: 'a', node: 'b' }),
+    link({ name: 'a', node: [null] }),
+    link({ name: 'a', client: [3] }),
+    Buffer.from([0xff, 0xfe]).toString('base64url'),
+  ]) {
     assert.equal(decode(text), null, text);
   }
-  const strange = decode(link({ name: 'a', target: 7, node: [{ hosts: [1, 'h'] }], client: [{}], admin: [{ name: 7 }] }));
-  assert.deepEqual(strange, { name: 'a', target: '7', client_tls: { mode: 'generated' }, node: [{ id: '', hosts: ['h'] }], client: [{ name: '' }], admin: [{ name: '7', role: 'viewer' }] });
+  const strange = decode(
+    link({ name: 'a', target: 7, node: [{ hosts: [1, 'h'] }], client: [{}], admin: [{ name: 7 }] }),
+  );
+  assert.deepEqual(strange, {
+    name: 'a',
+    target: '7',
+    client_tls: { mode: 'generated' },
+    node: [{ id: '', hosts: ['h'] }],
+    client: [{ name: '' }],
+    admin: [{ name: '7', role: 'viewer' }],
+  });
 });
 
 test('added nodes have new IDs and hosts, and existing nodes are kept', () => {
   const spec = initialSpec();
   const five = withNodes(spec, 5);
-  assert.deepEqual(five.node.map((n) => n.id), ['a', 'b', 'c', 'd', 'e']);
+  assert.deepEqual(
+    five.node.map((n) => n.id),
+    ['a', 'b', 'c', 'd', 'e'],
+  );
   assert.equal(five.node[4].hosts[0], 'e.example.com');
   assert.deepEqual(withNodes(five, 1).node, [spec.node[0]]);
   assert.equal(nextId([{ id: 'b', hosts: [] }]), 'a');
@@ -46,18 +92,44 @@ test('added nodes have new IDs and hosts, and existing nodes are kept', () => {
 });
 
 test('empty values are removed', () => {
-  assert.deepEqual(lean({ name: 'a', image: '', namespace: undefined, metrics: false, settings: { max_waiters: 0 }, target: '', node: [{ id: '', hosts: ['h'] }] }), { name: 'a', metrics: false, settings: {}, node: [{ hosts: ['h'] }] });
+  assert.deepEqual(
+    lean({
+      name: 'a',
+      image: '',
+      namespace: undefined,
+      metrics: false,
+      settings: { max_waiters: 0 },
+      target: '',
+      node: [{ id: '', hosts: ['h'] }],
+    }),
+    { name: 'a', metrics: false, settings: {}, node: [{ hosts: ['h'] }] },
+  );
 });
 
 test('faults are found by field', () => {
-  const faults = [{ field: 'node[1].hosts[0]', text: 'A' }, { field: 'node[10].hosts[0]', text: 'B' }, { field: 'node', text: 'C' }, { field: 'name', text: 'D' }];
+  const faults = [
+    { field: 'node[1].hosts[0]', text: 'A' },
+    { field: 'node[10].hosts[0]', text: 'B' },
+    { field: 'node', text: 'C' },
+    { field: 'name', text: 'D' },
+  ];
   assert.deepEqual(faultsAt(faults, 'node[1].hosts'), ['A']);
   assert.deepEqual(faultsAt(faults, 'node[1]'), ['A']);
   assert.deepEqual(faultsAt(faults, 'name'), ['D']);
 });
 
 test('files are grouped by directory', () => {
-  assert.deepEqual(folders([{ path: 'README.md' }, { path: 'ca/a' }, { path: 'nodes/a/tls/x' }, { path: 'ca/b' }]).map((f) => [f.folder, f.files.length]), [['', 1], ['ca', 2], ['nodes/a/tls', 1]]);
+  assert.deepEqual(
+    folders([{ path: 'README.md' }, { path: 'ca/a' }, { path: 'nodes/a/tls/x' }, { path: 'ca/b' }]).map((f) => [
+      f.folder,
+      f.files.length,
+    ]),
+    [
+      ['', 1],
+      ['ca', 2],
+      ['nodes/a/tls', 1],
+    ],
+  );
 });
 
 test('words are split at commas and spaces', () => {
@@ -65,14 +137,20 @@ test('words are split at commas and spaces', () => {
 });
 
 test('a closed namespace stays closed in a link', () => {
-  const namespace = [{ prefix: '', clients: [] }, { prefix: 'a/', max_locks: 0 }];
+  const namespace = [
+    { prefix: '', clients: [] },
+    { prefix: 'a/', max_locks: 0 },
+  ];
   assert.deepEqual(decode(encode({ ...initialSpec(), settings: { namespace } }))?.settings, { namespace });
   assert.equal(decode(btoa('{"name":"x","settings":{"namespace":[{"clients":"a"}]}}')), null);
 });
 
 test('a link keeps the identity provider, but no password and nothing that the form cannot show', () => {
   const linked = (oidc) => decode(encode({ ...initialSpec(), settings: { admin: { oidc } } }))?.settings.admin.oidc;
-  const provider = { issuer: 'https://id.example.com/', grant: [{ email: 'a@example.com', role: 'viewer', manages: [''] }] };
+  const provider = {
+    issuer: 'https://id.example.com/',
+    grant: [{ email: 'a@example.com', role: 'viewer', manages: [''] }],
+  };
   assert.deepEqual(linked(provider), provider);
   assert.deepEqual(linked({ issuer: 'https://a:secret@id.example.com' }), {});
   for (const wrong of [null, 'text', { grant: 1 }, { grant: [null] }, { scopes: 'a' }, { grant: [{ manages: 'a' }] }]) {

@@ -5,20 +5,40 @@ import { Feed, retryMax, retryMin, frameTimeout } from '../static/js/feed.js';
 // A browser with a clock that the test controls.
 function world() {
   const w = { time: 1000, sockets: [], timers: [], told: [] };
-  w.feed = new Feed({
-    open: () => {
-      const s = { sent: [], closed: false, send: (text) => s.sent.push(JSON.parse(text)), close: () => { s.closed = true; } };
-      w.sockets.push(s);
-      return s;
+  w.feed = new Feed(
+    {
+      open: () => {
+        const s = {
+          sent: [],
+          closed: false,
+          send: (text) => s.sent.push(JSON.parse(text)),
+          close: () => {
+            s.closed = true;
+          },
+        };
+        w.sockets.push(s);
+        return s;
+      },
+      now: () => w.time,
+      random: () => 1,
+      after: (ms, f) => {
+        const t = { at: w.time + ms, f };
+        w.timers.push(t);
+        return t;
+      },
+      cancel: (t) => {
+        w.timers = w.timers.filter((other) => other !== t);
+      },
     },
-    now: () => w.time,
-    random: () => 1,
-    after: (ms, f) => { const t = { at: w.time + ms, f }; w.timers.push(t); return t; },
-    cancel: (t) => { w.timers = w.timers.filter((other) => other !== t); },
-  }, {
-    changed: () => w.told.push(w.feed?.state), rows: (t) => w.told.push(`rows ${[...t.rows.keys()]}`), event: (e) => w.told.push(`event ${e.kind}`),
-    dropped: (n) => w.told.push(`dropped ${n}`), stats: () => {}, ended: (reason) => w.told.push(`ended ${reason}`),
-  });
+    {
+      changed: () => w.told.push(w.feed?.state),
+      rows: (t) => w.told.push(`rows ${[...t.rows.keys()]}`),
+      event: (e) => w.told.push(`event ${e.kind}`),
+      dropped: (n) => w.told.push(`dropped ${n}`),
+      stats: () => {},
+      ended: (reason) => w.told.push(`ended ${reason}`),
+    },
+  );
   w.pass = (ms) => {
     const until = w.time + ms;
     for (;;) {
@@ -36,7 +56,17 @@ function world() {
   return w;
 }
 
-const query = { q: '', match: 'substring', held: false, contended: false, expiring_ms: 0, sort: 'key', order: 'asc', offset: 0, limit: 10 };
+const query = {
+  q: '',
+  match: 'substring',
+  held: false,
+  contended: false,
+  expiring_ms: 0,
+  sort: 'key',
+  order: 'asc',
+  offset: 0,
+  limit: 10,
+};
 const row = (key) => ({ key, held: false, held_for_ms: 0, expires_in_ms: 0, oldest_wait_ms: 0 });
 const begin = (w) => {
   w.feed.subscribe({ query, events: false, event_key: '' });
@@ -49,7 +79,10 @@ const begin = (w) => {
 test('it subscribes and reports rows and events', () => {
   const w = world();
   begin(w);
-  assert.deepEqual(w.last().sent.map((f) => f.type), ['subscribe']);
+  assert.deepEqual(
+    w.last().sent.map((f) => f.type),
+    ['subscribe'],
+  );
   w.say({ type: 'delta', seq: 2, now: 500, upserts: [row('b')], deletes: [], total: 2, matched: 2 });
   w.say({ type: 'event', event: { kind: 'granted' } });
   w.say({ type: 'dropped', dropped: 3 });
@@ -96,7 +129,10 @@ test('a subscription before the hello is sent', () => {
   w.feed.start();
   w.last().onopen();
   w.feed.subscribe({ query, events: false, event_key: '' });
-  assert.deepEqual(w.last().sent.map((f) => f.query?.sort), [undefined, 'key']);
+  assert.deepEqual(
+    w.last().sent.map((f) => f.query?.sort),
+    [undefined, 'key'],
+  );
   w.say({ type: 'hello', epoch: 'E', seq: 0, node: 'n1', leader: 'n1', now: 400 });
   w.say({ type: 'snapshot', seq: 1, part: 1, parts: 1, now: 400, rows: [row('a')], total: 1, matched: 1 });
   w.say({ type: 'delta', seq: 2, now: 500, upserts: [row('b')], deletes: [], total: 2, matched: 2 });
@@ -121,7 +157,10 @@ test('a reconnected feed resumes at the last frame', () => {
   w.pass(retryMin);
   assert.equal(w.sockets.length, 2);
   w.last().onopen();
-  assert.deepEqual({ type: w.last().sent[0].type, epoch: w.last().sent[0].epoch, seq: w.last().sent[0].seq }, { type: 'resume', epoch: 'E', seq: 1 });
+  assert.deepEqual(
+    { type: w.last().sent[0].type, epoch: w.last().sent[0].epoch, seq: w.last().sent[0].seq },
+    { type: 'resume', epoch: 'E', seq: 1 },
+  );
   w.say({ type: 'hello', epoch: 'E', seq: 2, node: 'n1', leader: 'n1', now: 900 });
   w.say({ type: 'delta', seq: 2, now: 900, upserts: [row('b')], deletes: [], total: 2, matched: 2 });
   assert.deepEqual([...w.feed.table.rows.keys()], ['a', 'b']);
@@ -144,7 +183,8 @@ test('the retry delay doubles up to a maximum, and is reset after a connection',
   const pauses = [];
   for (let i = 0; i < 8; i++) {
     w.lose();
-    const from = w.time, n = w.sockets.length;
+    const from = w.time,
+      n = w.sockets.length;
     while (w.sockets.length === n) w.pass(retryMin / 2);
     pauses.push(w.time - from);
   }
@@ -175,7 +215,8 @@ test('it reports why the server closed the feed', () => {
 });
 
 test('countdowns stay correct for days although clocks drift', () => {
-  for (const drift of [0.9999, 1.0001]) { // browser's seconds per second of the server
+  for (const drift of [0.9999, 1.0001]) {
+    // browser's seconds per second of the server
     const w = world();
     begin(w);
     for (let second = 1; second <= 3 * 86400; second++) {

@@ -1,10 +1,32 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { bytes, duration, fine, keyParts, keyText, moment, rate, times, whoText, keyEnds } from '../static/js/format.js';
+import {
+  bytes,
+  duration,
+  fine,
+  keyParts,
+  keyText,
+  moment,
+  rate,
+  times,
+  whoText,
+  keyEnds,
+} from '../static/js/format.js';
 
 test('durations', () => {
-  const cases = [[-5, '0 s'], [0, '0 ms'], [999, '999 ms'], [1000, '1.0 s'], [9949, '9.9 s'], [59000, '59 s'], [119999, '119 s'],
-    [120000, '2 min 00 s'], [3599000, '59 min 59 s'], [7200000, '2 h 00 min'], [200000000, '2 d 7 h']];
+  const cases = [
+    [-5, '0 s'],
+    [0, '0 ms'],
+    [999, '999 ms'],
+    [1000, '1.0 s'],
+    [9949, '9.9 s'],
+    [59000, '59 s'],
+    [119999, '119 s'],
+    [120000, '2 min 00 s'],
+    [3599000, '59 min 59 s'],
+    [7200000, '2 h 00 min'],
+    [200000000, '2 d 7 h'],
+  ];
   for (const [ms, want] of cases) assert.equal(duration(ms), want);
   assert.equal(fine(0.05), '50 µs');
   assert.equal(fine(12.3456), '12.35 ms');
@@ -21,11 +43,29 @@ test('numbers', () => {
 });
 
 test('invisible and direction-changing characters in keys are escaped', () => {
-  const cases = [['order-42', 'order-42'], ['<script>alert(1)</script>', '<script>alert(1)</script>'], ['a\rb', 'a\\rb'], ['\u202egnp', '\\u{202e}gnp'],
-    ['e\u0301', 'e\\u{301}'], ['\u0000\u007f', '\\x00\\x7f'], ['🎫', '🎫'], ['a\u200bb', 'a\\u{200b}b'], ['👩‍🚒', '👩\\u{200d}🚒'], ['日本', '日本'], ['\u00a0', '\\xa0'],
-    ['a\u2800b', 'a\\u{2800}b'], ['a\u3164b', 'a\\u{3164}b'], ['ร้านค้า', 'ร้านค้า'], ['हिन्दी', 'हिन्दी']];
+  const cases = [
+    ['order-42', 'order-42'],
+    ['<script>alert(1)</script>', '<script>alert(1)</script>'],
+    ['a\rb', 'a\\rb'],
+    ['\u202egnp', '\\u{202e}gnp'],
+    ['e\u0301', 'e\\u{301}'],
+    ['\u0000\u007f', '\\x00\\x7f'],
+    ['🎫', '🎫'],
+    ['a\u200bb', 'a\\u{200b}b'],
+    ['👩‍🚒', '👩\\u{200d}🚒'],
+    ['日本', '日本'],
+    ['\u00a0', '\\xa0'],
+    ['a\u2800b', 'a\\u{2800}b'],
+    ['a\u3164b', 'a\\u{3164}b'],
+    ['ร้านค้า', 'ร้านค้า'],
+    ['हिन्दी', 'हिन्दी'],
+  ];
   for (const [key, want] of cases) assert.equal(keyText(key), want);
-  assert.deepEqual(keyParts('a\r\rb'), [{ text: 'a', escape: false }, { text: '\\r\\r', escape: true }, { text: 'b', escape: false }]);
+  assert.deepEqual(keyParts('a\r\rb'), [
+    { text: 'a', escape: false },
+    { text: '\\r\\r', escape: true },
+    { text: 'b', escape: false },
+  ]);
   const long = '\u202e'.repeat(42);
   assert.equal(keyText(long), '\\u{202e}'.repeat(42));
 });
@@ -34,7 +74,10 @@ test('clients', () => {
   assert.equal(whoText({ client: 'web', address: 'h:1' }), 'web @ h:1');
   assert.equal(whoText({ address: 'h:1' }), 'h:1');
   assert.equal(whoText({}), 'unknown');
-  assert.equal(whoText({ client: 'web-3 report.sh[4121]\u202e', address: 'h:1' }), 'web-3 report.sh[4121]\\u{202e} @ h:1');
+  assert.equal(
+    whoText({ client: 'web-3 report.sh[4121]\u202e', address: 'h:1' }),
+    'web-3 report.sh[4121]\\u{202e} @ h:1',
+  );
 });
 
 test('a key is split before its end, unless it has letters from right to left', () => {

@@ -12,19 +12,44 @@ test('number of tolerated failures', () => {
   };
   assert.deepEqual(of(member('n2'), member('n3')), ['tolerates 1 failure']);
   assert.deepEqual(of(member('n2'), member('n3', { health: 'unreachable' })), ['no fault tolerance', 'n3']);
-  assert.deepEqual(of(member('n2', { health: 'behind' }), member('n3', { health: 'out_of_service' })), ['no quorum', 'n2', 'n3']);
+  assert.deepEqual(of(member('n2', { health: 'behind' }), member('n3', { health: 'out_of_service' })), [
+    'no quorum',
+    'n2',
+    'n3',
+  ]);
   // A nonvoter doesn't affect the quorum, but is reported if it is unhealthy.
-  assert.deepEqual(of(member('n2'), member('n3', { role: 'nonvoter', health: 'behind' })), ['no fault tolerance', 'n3']);
+  assert.deepEqual(of(member('n2'), member('n3', { role: 'nonvoter', health: 'behind' })), [
+    'no fault tolerance',
+    'n3',
+  ]);
 });
 
 test('links to other consoles omit the lost and unreachable ones', () => {
   const at = (id, more) => member(id, { admin: `${id}:5280`, ...more });
-  const members = [at('n1'), at('n2'), at('n3', { health: 'unreachable' }), at('n4', { health: 'out_of_service' }), at('n5', { admin: '' })];
-  assert.deepEqual(otherConsoles(members, 'n1').map((m) => m.id), ['n2', 'n4']);
+  const members = [
+    at('n1'),
+    at('n2'),
+    at('n3', { health: 'unreachable' }),
+    at('n4', { health: 'out_of_service' }),
+    at('n5', { admin: '' }),
+  ];
+  assert.deepEqual(
+    otherConsoles(members, 'n1').map((m) => m.id),
+    ['n2', 'n4'],
+  );
 });
 
 test('problems with the same hint are grouped', () => {
   const down = { hint: 'Start the node.' };
-  assert.deepEqual(groupByHint([{ message: 'no leader', hint: 'Wait.' }, { message: 'n2 is down', ...down }, { message: 'n3 is down', ...down }]),
-    [{ messages: ['no leader'], hint: 'Wait.' }, { messages: ['n2 is down', 'n3 is down'], hint: 'Start the node.' }]);
+  assert.deepEqual(
+    groupByHint([
+      { message: 'no leader', hint: 'Wait.' },
+      { message: 'n2 is down', ...down },
+      { message: 'n3 is down', ...down },
+    ]),
+    [
+      { messages: ['no leader'], hint: 'Wait.' },
+      { messages: ['n2 is down', 'n3 is down'], hint: 'Start the node.' },
+    ],
+  );
 });

@@ -3,15 +3,31 @@ import assert from 'node:assert/strict';
 import { Table, compareKeys, compareNumbers, ordering, renewedInTime, timed } from '../static/js/table.js';
 
 const row = (key, more = {}) => ({
-  key, held: true, token: '1', owner: '1', client: '', address: '', held_for_ms: 0, lease_ms: 1000, expires_in_ms: 1000, renewals: 0,
-  waiters: 0, oldest_wait_ms: 0, in_progress: false, ...more,
+  key,
+  held: true,
+  token: '1',
+  owner: '1',
+  client: '',
+  address: '',
+  held_for_ms: 0,
+  lease_ms: 1000,
+  expires_in_ms: 1000,
+  renewals: 0,
+  waiters: 0,
+  oldest_wait_ms: 0,
+  in_progress: false,
+  ...more,
 });
 
 test('keys are compared by their UTF-8 bytes', () => {
   const keys = ['', 'B', 'a', 'a\u0301', 'aa', 'é', '\uffee', '🎫', '🔑'];
   for (const a of keys) {
     for (const b of keys) {
-      assert.equal(Math.sign(compareKeys(a, b)), Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))), `${a} ${b}`);
+      assert.equal(
+        Math.sign(compareKeys(a, b)),
+        Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))),
+        `${a} ${b}`,
+      );
     }
   }
 });
@@ -23,13 +39,22 @@ test('tokens above 2^53 are compared exactly', () => {
 });
 
 test('keys without a grant are last in both directions', () => {
-  const rows = [row('free', { held: false, token: '' }), row('b', { token: '5' }), row('a', { token: '5' }), row('c', { token: '12' })].map((r) => timed(r, 0));
-  const keys = (order) => [...rows].sort(ordering({ sort: 'token', order })).map((r) => r.key).join(' ');
+  const rows = [
+    row('free', { held: false, token: '' }),
+    row('b', { token: '5' }),
+    row('a', { token: '5' }),
+    row('c', { token: '12' }),
+  ].map((r) => timed(r, 0));
+  const keys = (order) =>
+    [...rows]
+      .sort(ordering({ sort: 'token', order }))
+      .map((r) => r.key)
+      .join(' ');
   assert.equal(keys('asc'), 'a b c free');
   assert.equal(keys('desc'), 'c a b free');
 });
 
-test('rows of different frames are sorted by the server\'s clock', () => {
+test("rows of different frames are sorted by the server's clock", () => {
   const early = timed(row('early', { expires_in_ms: 500, held_for_ms: 100 }), 1000);
   const late = timed(row('late', { expires_in_ms: 300, held_for_ms: 900 }), 1400);
   assert.equal(early.deadline, 1500);

@@ -13,10 +13,16 @@ export class Problem extends Error {
 }
 
 /** Timeouts in milliseconds, for requests, for uploaded files, and for a download that receives nothing. */
-const answerTime = 20000, uploadTime = 600000, silenceTime = 140000;
+const answerTime = 20000,
+  uploadTime = 600000,
+  silenceTime = 140000;
 
 const unreachable = { code: 'unreachable', message: 'the server is unreachable', hint: 'Retrying automatically.' };
-const unanswered = { code: 'unanswered', message: 'no response from the server', hint: 'The action may have been carried out. Check before you try again.' };
+const unanswered = {
+  code: 'unanswered',
+  message: 'no response from the server',
+  hint: 'The action may have been carried out. Check before you try again.',
+};
 
 /**
  * @template T
@@ -39,11 +45,15 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
   try {
     response = await fetch(`api/v1${path}`, init);
     if (response.ok) return await read(response);
-  } catch { // also if the response is incomplete
+  } catch {
+    // also if the response is incomplete
     throw new Problem(0, method === 'GET' ? unreachable : unanswered);
   }
   const answer = await response.json().catch(() => null);
-  throw new Problem(response.status, answer?.error ?? { code: 'unknown', message: `unexpected response: HTTP ${response.status}`, hint: 'Try again.' });
+  throw new Problem(
+    response.status,
+    answer?.error ?? { code: 'unknown', message: `unexpected response: HTTP ${response.status}`, hint: 'Try again.' },
+  );
 }
 
 /** Paths that every node can answer. Without a leader, the console asks its own node. */
@@ -77,7 +87,9 @@ export async function download(path, body) {
     },
   });
   try {
-    return await ask('POST', path, (r) => new Response(r.body?.pipeThrough(watched), r).blob(), body, { signal: silence.signal });
+    return await ask('POST', path, (r) => new Response(r.body?.pipeThrough(watched), r).blob(), body, {
+      signal: silence.signal,
+    });
   } finally {
     clearTimeout(timer);
   }
@@ -93,7 +105,9 @@ const blocked = {
  * to a failed handshake, so this sends a plain request. Status 400 means that only the upgrade is missing.
  */
 export async function probeFeed() {
-  const err = await ask('GET', '/feed', () => null, undefined, { headers: { 'Ticketing-Origin': location.origin } }).catch((e) => e);
+  const err = await ask('GET', '/feed', () => null, undefined, {
+    headers: { 'Ticketing-Origin': location.origin },
+  }).catch((e) => e);
   if (!(err instanceof Problem) || !err.status) return null;
   const { message, hint } = err.status === 400 ? blocked : err;
   return new Problem(0, { code: 'no_feed', message: `no live updates: ${message}`, hint });

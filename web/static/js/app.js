@@ -40,24 +40,36 @@ function ThemeButton() {
   const next = () => {
     const chosen = dark ? 'light' : 'dark';
     document.documentElement.dataset.theme = chosen;
-    try { localStorage.setItem('ticketing-theme', chosen); } catch { /* the choice lasts until the page is closed */ }
+    try {
+      localStorage.setItem('ticketing-theme', chosen);
+    } catch {
+      /* the choice lasts until the page is closed */
+    }
     setTheme(chosen);
   };
   return html`<button type="button" class="quiet small" onClick=${next}>${dark ? 'Light' : 'Dark'} theme</button>`;
 }
 
 function Help({ onClose = () => {} }) {
-  const keys = [['/', 'Search'], ['j  k', 'Next and previous row'], ['Enter', 'Open the selected row'],
+  const keys = [
+    ['/', 'Search'],
+    ['j  k', 'Next and previous row'],
+    ['Enter', 'Open the selected row'],
     ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'],
-    ['p', 'Pause live events'], ['Esc', 'Go back, or close'], ['?', 'Show this help']];
+    ['p', 'Pause live events'],
+    ['Esc', 'Go back, or close'],
+    ['?', 'Show this help'],
+  ];
   return html`<${Dialog} title="Keyboard shortcuts" onClose=${onClose}><dl class="facts">${keys.map(([k, says]) => html`<dt>${k.split('  ').map((one) => html`<kbd>${one}</kbd> `)}</dt><dd>${says}</dd>`)}</dl>
     <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div></${Dialog}>`;
 }
 
 function Page() {
   const { section, page } = currentPlace();
-  if (!page) return html`<div class="card"><div class="empty"><h2>Page not found</h2><a href="#/">Go to the overview</a></div></div>`;
-  if (outage.value && !page.inOutage) return html`<${Title} title=${page.tab ?? section?.name} question=""/><${Outage}/>`;
+  if (!page)
+    return html`<div class="card"><div class="empty"><h2>Page not found</h2><a href="#/">Go to the overview</a></div></div>`;
+  if (outage.value && !page.inOutage)
+    return html`<${Title} title=${page.tab ?? section?.name} question=""/><${Outage}/>`;
   if (awaitsTeam()) return html`<${Loading}/>`;
   // Each item gets a new component, so that no state is left from the previous one.
   const subject = page.subject?.map((name) => currentPage().query.get(name));
@@ -73,7 +85,10 @@ function App() {
   if (session.value === undefined) return html`<div class="loading" role="status">Connecting to the server…</div>`;
   if (session.value === null) return html`<${SignIn}/>`;
   return html`<div class="frame ${stale.value ? 'stale' : ''}" data-feed=${feedState.value}>
-    <a class="skip" href="#main" onClick=${(/** @type {Event} */ e) => { e.preventDefault(); document.getElementById('main')?.focus(); }}>Skip to content</a>
+    <a class="skip" href="#main" onClick=${(/** @type {Event} */ e) => {
+      e.preventDefault();
+      document.getElementById('main')?.focus();
+    }}>Skip to content</a>
     <${Rail}><${Account}/></${Rail}><${Strip}/>
     <main id="main" tabindex="-1">
       <${Notices}/>

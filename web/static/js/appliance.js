@@ -8,32 +8,55 @@ export function Appliance({ id, onAct }) {
   return html`<section class="card flush appliance"><header><h2>${id ? `Appliance of node ${id}` : 'Appliance'}</h2><span>
       ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
       <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button></span></header>
-    <${Answer} of=${answer}>${(/** @type {{backups: any[]}} */ { backups }) => (backups.length === 0
-      ? html`<${Empty} title="No daily backups yet"><p>${id ? 'The first one is saved a few minutes after the cluster has started.' : 'They begin when the appliance is configured from a bundle.'}</p></${Empty}>`
-      : html`<div class="scroll" tabindex="0"><table>
+    <${Answer} of=${answer}>${(/** @type {{backups: any[]}} */ { backups }) =>
+      backups.length === 0
+        ? html`<${Empty} title="No daily backups yet"><p>${id ? 'The first one is saved a few minutes after the cluster has started.' : 'They begin when the appliance is configured from a bundle.'}</p></${Empty}>`
+        : html`<div class="scroll" tabindex="0"><table>
         <thead><tr><th scope="col">Daily backup</th><th scope="col">Saved</th><th scope="col" class="num wide">Size</th><th scope="col"><span class="sr-only">Actions</span></th></tr></thead>
-        <tbody>${backups.map((b) => html`<tr class="row" key=${b.id}><td>${b.id}</td><td>${moment(new Date(b.saved), new Date())}</td><td class="num wide">${bytes(b.bytes)}</td>
-          <td class="num actions"><button type="button" class="small" onClick=${() => onAct(download(b))}>Download…</button></td></tr>`)}</tbody></table></div>`)}</${Answer}>
+        <tbody>${backups.map(
+          (
+            b,
+          ) => html`<tr class="row" key=${b.id}><td>${b.id}</td><td>${moment(new Date(b.saved), new Date())}</td><td class="num wide">${bytes(b.bytes)}</td>
+          <td class="num actions"><button type="button" class="small" onClick=${() => onAct(download(b))}>Download…</button></td></tr>`,
+        )}</tbody></table></div>`}</${Answer}>
   </section>`;
 }
 
 /** @param {string} id */
 const configure = (id) => ({
-  title: `Configure the appliance of node ${id}`, path: '/actions/configure-appliance', body: {}, button: 'Apply',
-  upload: { label: `nodes/${id}/appliance.iso of the bundle`, offset: 32808, magic: 'TICKETING ', wrong: 'not the appliance.iso of a bundle' },
-  done: (/** @type {{changed: string[], need_restart: string[]}} */ r) => (r.changed.length ? 'Configuration applied.' : 'The node already has this configuration.') +
+  title: `Configure the appliance of node ${id}`,
+  path: '/actions/configure-appliance',
+  body: {},
+  button: 'Apply',
+  upload: {
+    label: `nodes/${id}/appliance.iso of the bundle`,
+    offset: 32808,
+    magic: 'TICKETING ',
+    wrong: 'not the appliance.iso of a bundle',
+  },
+  done: (/** @type {{changed: string[], need_restart: string[]}} */ r) =>
+    (r.changed.length ? 'Configuration applied.' : 'The node already has this configuration.') +
     (r.need_restart.length ? ` Restart the machine to apply ${r.need_restart.join(', ')}.` : ''),
   says: html`<p>The node validates the file, and applies its tokens, certificates, credentials, time servers and syslog server without a restart. Locks stay held.</p>
     <p><b>Tokens and credentials that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
 });
 /** @param {string} [id] */
 const update = (id) => ({
-  title: id ? `Update the appliance of node ${id}` : 'Update this appliance', path: '/actions/install-update', body: {}, button: 'Update and restart', done: 'The appliance installs the update and restarts.',
+  title: id ? `Update the appliance of node ${id}` : 'Update this appliance',
+  path: '/actions/install-update',
+  body: {},
+  button: 'Update and restart',
+  done: 'The appliance installs the update and restarts.',
   upload: { label: 'Signed update file', offset: 0, magic: 'manifest.sig', wrong: 'not an update of the appliance' },
   says: html`<p>The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.${id && ' Before it restarts, it waits until all other nodes are healthy.'}</p>`,
 });
 /** @param {{id: string, saved: string}} b */
 const download = (b) => ({
-  title: 'Download a backup', path: '/actions/download-backup', body: { id: b.id }, button: 'Download backup', done: 'Backup downloaded.', file: `locks-${b.saved.slice(0, 10)}.snapshot`,
+  title: 'Download a backup',
+  path: '/actions/download-backup',
+  body: { id: b.id },
+  button: 'Download backup',
+  done: 'Backup downloaded.',
+  file: `locks-${b.saved.slice(0, 10)}.snapshot`,
   says: html`<p>The file contains the locks of ${b.saved.slice(0, 10)} with their holders. To restore it into a new cluster, use <code>ticketing snapshot restore</code>.</p>`,
 });

@@ -30,12 +30,14 @@ export function moments(n, step_ms, newest) {
  * @param {Series[]} series @param {string} unit
  */
 export function summary(series, unit) {
-  return series.map((s) => {
-    const known = s.values.filter((v) => v !== null);
-    if (known.length === 0) return `${s.label}: no data`;
-    const last = /** @type {number} */ (known[known.length - 1]);
-    return `${s.label}: ${amount(last, unit)} now, maximum ${amount(Math.max(.../** @type {number[]} */ (known)), unit)}`;
-  }).join('; ');
+  return series
+    .map((s) => {
+      const known = s.values.filter((v) => v !== null);
+      if (known.length === 0) return `${s.label}: no data`;
+      const last = /** @type {number} */ (known[known.length - 1]);
+      return `${s.label}: ${amount(last, unit)} now, maximum ${amount(Math.max(.../** @type {number[]} */ (known)), unit)}`;
+    })
+    .join('; ');
 }
 
 /**
@@ -55,7 +57,21 @@ export function Chart({ label, unit, series, step, newest, points, leaders, outa
     if (!element) return;
     const draw = () => {
       plot.current?.destroy();
-      plot.current = new window.uPlot({ ...options(element, series, unit, label), hooks: { draw: [(/** @type {any} */ u) => { shade(u, bands.current); mark(u, marks.current); }] } }, data(series, unit, step, newest, points), element);
+      plot.current = new window.uPlot(
+        {
+          ...options(element, series, unit, label),
+          hooks: {
+            draw: [
+              (/** @type {any} */ u) => {
+                shade(u, bands.current);
+                mark(u, marks.current);
+              },
+            ],
+          },
+        },
+        data(series, unit, step, newest, points),
+        element,
+      );
     };
     draw();
     const sized = new ResizeObserver(() => plot.current?.setSize({ width: element.clientWidth, height }));
@@ -72,7 +88,9 @@ export function Chart({ label, unit, series, step, newest, points, leaders, outa
       plot.current = null;
     };
   }, [label, utc.value]);
-  useEffect(() => { plot.current?.setData(data(series, unit, step, newest, points)); }, [newest]);
+  useEffect(() => {
+    plot.current?.setData(data(series, unit, step, newest, points));
+  }, [newest]);
   return html`<figure class="card" style=${{ margin: 0 }}>
     <header><h2 id=${`chart-${label}`}>${label}</h2><span class="muted" title=${`Metric: ${[...new Set(series.map((s) => s.metric))].join(', ')}`}>${unit === 'ms' ? 'upper limits of p50 and p99' : unit}</span></header>
     <${Scrub} class="plot" label=${label} timeAt=${(/** @type {number} */ part) => newest - (1 - part) * (shownPoints(series, points) - 1) * step}>
@@ -89,7 +107,14 @@ function shownPoints(series, points) {
 function data(series, unit, step, newest, points) {
   const shown = shownPoints(series, points);
   const x = moments(shown, step, newest);
-  return [x, ...series.map((s) => Array(shown - s.values.length).fill(null).concat(unit === 'ms' ? s.values.map((v) => v === null ? null : Math.max(v, leastWait)) : s.values))];
+  return [
+    x,
+    ...series.map((s) =>
+      Array(shown - s.values.length)
+        .fill(null)
+        .concat(unit === 'ms' ? s.values.map((v) => (v === null ? null : Math.max(v, leastWait))) : s.values),
+    ),
+  ];
 }
 
 /** @param {HTMLElement} element @param {Series[]} series @param {string} unit @param {string} label */
@@ -97,49 +122,96 @@ function options(element, series, unit, label) {
   const style = getComputedStyle(document.documentElement);
   const colour = (/** @type {string} */ name) => style.getPropertyValue(name).trim();
   const axis = {
-    stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false },
+    stroke: colour('--muted'),
+    grid: { stroke: colour('--line'), width: 1 },
+    ticks: { show: false },
     font: `11px ${colour('--sans')}`,
   };
   return {
-    width: element.clientWidth, height,
+    width: element.clientWidth,
+    height,
     padding: [8, 28, 0, 0], // with the sizes of the axes, this is the inset of .plot in pages.css
     cursor: { y: false, sync: { key: 'ticketing' }, points: { size: 6 }, drag: { x: false } },
     legend: { live: true },
     scales: {
-      y: unit === 'ms' // waits need a logarithmic axis
-        ? { distr: 3, range: (/** @type {any} */ _, /** @type {number} */ low, /** @type {number} */ high) => [power(low || leastWait), Math.max(high, 10) * 1.5] }
-        : { range: (/** @type {any} */ _, /** @type {number} */ _low, /** @type {number} */ high) => [0, Math.max(high * 1.1, 1)] },
+      y:
+        unit === 'ms' // waits need a logarithmic axis
+          ? {
+              distr: 3,
+              range: (/** @type {any} */ _, /** @type {number} */ low, /** @type {number} */ high) => [
+                power(low || leastWait),
+                Math.max(high, 10) * 1.5,
+              ],
+            }
+          : {
+              range: (/** @type {any} */ _, /** @type {number} */ _low, /** @type {number} */ high) => [
+                0,
+                Math.max(high * 1.1, 1),
+              ],
+            },
     },
     axes: [
       {
-        ...axis, size: 28, font: `12px ${colour('--sans')}`,
-        splits: (/** @type {any} */ u, /** @type {number} */ _axis, /** @type {number} */ from, /** @type {number} */ to) => ticks(from * 1000, to * 1000, u.width / labelWidth).map((at) => at / 1000),
+        ...axis,
+        size: 28,
+        font: `12px ${colour('--sans')}`,
+        splits: (
+          /** @type {any} */ u,
+          /** @type {number} */ _axis,
+          /** @type {number} */ from,
+          /** @type {number} */ to,
+        ) => ticks(from * 1000, to * 1000, u.width / labelWidth).map((at) => at / 1000),
         values: (/** @type {any} */ _, /** @type {number[]} */ at) => axisLabels(at.map((s) => s * 1000)),
       },
-      { ...axis, size: 52, space: 32, incrs: steps, ...(unit === 'ms' && { splits: powers, filter: undefined }), values: (/** @type {any} */ _, /** @type {number[]} */ at) => at.map((v) => (v === null ? null : unit === 'ms' ? short(v) : rate(v))) }],
+      {
+        ...axis,
+        size: 52,
+        space: 32,
+        incrs: steps,
+        ...(unit === 'ms' && { splits: powers, filter: undefined }),
+        values: (/** @type {any} */ _, /** @type {number[]} */ at) =>
+          at.map((v) => (v === null ? null : unit === 'ms' ? short(v) : rate(v))),
+      },
+    ],
     series: [
-      { label: 'time', value: (/** @type {any} */ _, /** @type {number | null} */ s) => (s === null ? 'now' : moment(new Date(s * 1000), new Date())) },
+      {
+        label: 'time',
+        value: (/** @type {any} */ _, /** @type {number | null} */ s) =>
+          s === null ? 'now' : moment(new Date(s * 1000), new Date()),
+      },
       ...series.map((s, i) => {
         const stroke = colour(s.colour ?? colours[i]);
         return {
-          label: s.label, stroke, width: 1.5, spanGaps: false, points: { show: false }, fill: i === 0 ? `${stroke}1f` : undefined,
+          label: s.label,
+          stroke,
+          width: 1.5,
+          spanGaps: false,
+          points: { show: false },
+          fill: i === 0 ? `${stroke}1f` : undefined,
           // Dashes distinguish the series without colours.
           dash: [[], [6, 3], [2, 3]][i],
           // Without a cursor, show the newest value.
-          value: (/** @type {any} */ u, /** @type {number | null} */ v, /** @type {number} */ at, /** @type {number | null} */ index) => {
+          value: (
+            /** @type {any} */ u,
+            /** @type {number | null} */ v,
+            /** @type {number} */ at,
+            /** @type {number | null} */ index,
+          ) => {
             const shown = index === null ? u.data[at][u.data[at].length - 1] : v;
             return shown === null || shown === undefined ? '–' : amount(shown, unit);
           },
         };
       }),
     ],
-    title: undefined, id: `plot-${label.replaceAll(/\W/g, '-')}`,
+    title: undefined,
+    id: `plot-${label.replaceAll(/\W/g, '-')}`,
   };
 }
 
 /** Draws outages as bands, so that they don't look like missing data. @param {any} u @param {Api.Outage[]} outages */
 function shade(u, outages) {
-  const { ctx, bbox } = u, dots = window.devicePixelRatio;
+  const { ctx, bbox } = u,
+    dots = window.devicePixelRatio;
   const style = getComputedStyle(document.documentElement);
   ctx.save();
   ctx.fillStyle = style.getPropertyValue('--bad').trim();
@@ -160,7 +232,8 @@ function shade(u, outages) {
 
 /** Marks changes of leadership. @param {any} u @param {{at: number, text: string}[]} marks */
 function mark(u, marks) {
-  const { ctx, bbox } = u, dots = window.devicePixelRatio;
+  const { ctx, bbox } = u,
+    dots = window.devicePixelRatio;
   const style = getComputedStyle(document.documentElement);
   ctx.save();
   ctx.strokeStyle = ctx.fillStyle = style.getPropertyValue('--text').trim();

@@ -37,14 +37,33 @@ export function Dialog({ title, onClose, children }) {
  *   done: string | ((answer: any) => string), file?: string, upload?: Upload, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[],
  *   harmless?: boolean, children?: Content}} props children: more fields, whose values the caller puts into body
  */
-export function ActionDialog({ title, path, body, says, button, typed, typedName, done, file, upload, onClose, onDone, fields = [], harmless = false, children }) {
+export function ActionDialog({
+  title,
+  path,
+  body,
+  says,
+  button,
+  typed,
+  typedName,
+  done,
+  file,
+  upload,
+  onClose,
+  onDone,
+  fields = [],
+  harmless = false,
+  children,
+}) {
   const [reason, setReason] = useState('');
   const [confirmed, setConfirmed] = useState('');
   const [values, setValues] = useState(/** @type {Record<string, string>} */ ({}));
   const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const [acting, setActing] = useState(false);
   const [uploaded, setUploaded] = useState(/** @type {File | undefined} */ (undefined));
-  const ready = reason.trim() !== '' && (!upload || uploaded) && (typed === undefined || confirmed === typed) &&
+  const ready =
+    reason.trim() !== '' &&
+    (!upload || uploaded) &&
+    (typed === undefined || confirmed === typed) &&
     fields.every((f) => f.optional || (values[f.name] ?? '').trim() !== '');
 
   /** @param {Event} e */
@@ -56,7 +75,8 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
     try {
       const sent = { ...body, ...values, reason: reason.trim() };
       let answer;
-      if (upload && uploaded) answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
+      if (upload && uploaded)
+        answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
       else if (file) save(await download(path, sent), file);
       else answer = await post(path, sent);
       notify(typeof done === 'string' ? done : done(answer));
@@ -75,11 +95,18 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
     <div class="says">${says}</div>
     <form style=${{ padding: 0 }} onSubmit=${act}>
       ${children}
-      ${fields.map((f) => html`<label class="field">${f.label}<input name=${f.name} value=${values[f.name] ?? ''} maxlength="255" autocomplete="off"
-        onInput=${typing((v) => setValues({ ...values, [f.name]: v }))}/><small>${f.hint}</small></label>`)}
+      ${fields.map(
+        (
+          f,
+        ) => html`<label class="field">${f.label}<input name=${f.name} value=${values[f.name] ?? ''} maxlength="255" autocomplete="off"
+        onInput=${typing((v) => setValues({ ...values, [f.name]: v }))}/><small>${f.hint}</small></label>`,
+      )}
       ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${(/** @type {Event} */ e) => setUploaded(/** @type {HTMLInputElement} */ (e.target).files?.[0])}/></label>`}
-      ${typed !== undefined && html`<label class="field">Type the ${typedName} to confirm
-        <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)}/></label>`}
+      ${
+        typed !== undefined &&
+        html`<label class="field">Type the ${typedName} to confirm
+        <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)}/></label>`
+      }
       <label class="field">Reason<input name="reason" autofocus=${Boolean(children)} value=${reason} maxlength="500" autocomplete="off" onInput=${typing(setReason)}/>
         <small>Recorded in the audit log with your name.</small></label>
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
@@ -93,9 +120,16 @@ export function ActionDialog({ title, path, body, says, button, typed, typedName
 
 /** Rejects a wrong file at once: a browser would send all of it first. @param {File} file @param {Upload} upload */
 async function checked(file, { offset, magic, wrong }) {
-  const found = await file.slice(offset, offset + magic.length).text().catch(() => null);
+  const found = await file
+    .slice(offset, offset + magic.length)
+    .text()
+    .catch(() => null);
   if (found === magic) return file;
-  throw new Problem(0, { code: 'bad_request', message: found === null ? 'cannot read the file' : wrong, hint: 'Nothing was sent. Choose the file again.' });
+  throw new Problem(0, {
+    code: 'bad_request',
+    message: found === null ? 'cannot read the file' : wrong,
+    hint: 'Nothing was sent. Choose the file again.',
+  });
 }
 
 /** @param {Blob} blob @param {string} name */

@@ -2,10 +2,34 @@
 
 /** @type {Record<string, string>} */
 export const kinds = {
-  granted: 'ok', released: '', renewed: '', expired: 'warn', forced: 'bad', timeout: 'warn', busy: 'bad', unknown: 'bad', exhausted: 'bad',
-  cancelled: '', disconnected: '', redirected: 'warn', not_current: 'warn', limit: 'bad', leader: 'accent', action: 'bad', dropped: 'warn',
-  reclaimed: '', interrupted: '', cooldown_ended: 'accent', skipped: '', rejected: 'bad',
-  started: 'accent', node_down: 'bad', node_up: 'ok', node_removed: '', deadlock: 'bad', deadlock_ended: 'ok',
+  granted: 'ok',
+  released: '',
+  renewed: '',
+  expired: 'warn',
+  forced: 'bad',
+  timeout: 'warn',
+  busy: 'bad',
+  unknown: 'bad',
+  exhausted: 'bad',
+  cancelled: '',
+  disconnected: '',
+  redirected: 'warn',
+  not_current: 'warn',
+  limit: 'bad',
+  leader: 'accent',
+  action: 'bad',
+  dropped: 'warn',
+  reclaimed: '',
+  interrupted: '',
+  cooldown_ended: 'accent',
+  skipped: '',
+  rejected: 'bad',
+  started: 'accent',
+  node_down: 'bad',
+  node_up: 'ok',
+  node_removed: '',
+  deadlock: 'bad',
+  deadlock_ended: 'ok',
 };
 
 /** The number of events to keep of each kind, so that frequent ones don't displace rare ones. */

@@ -131,7 +131,8 @@ export class Feed {
   subscribe(subscription) {
     if (JSON.stringify(subscription) === JSON.stringify(this.subscription)) return;
     this.subscription = subscription;
-    if (this.socket && this.subscribed) { // possibly before the server's hello
+    if (this.socket && this.subscribed) {
+      // possibly before the server's hello
       this.awaitingSnapshot = subscription.query !== null;
       this.send({ type: 'subscribe', ...subscription });
     } else {

@@ -67,7 +67,12 @@ export function clock(at) {
 /** Formats a day, as in 3 Feb. @param {Date} at @param {boolean} [withYear] */
 export function day(at, withYear = false) {
   const year = withYear ? 'numeric' : undefined;
-  return at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year, timeZone: utc.value ? 'UTC' : undefined });
+  return at.toLocaleDateString('en-GB', {
+    day: 'numeric',
+    month: 'short',
+    year,
+    timeZone: utc.value ? 'UTC' : undefined,
+  });
 }
 
 /**
@@ -75,7 +80,8 @@ export function day(at, withYear = false) {
  * @param {Date} at @param {Date} now
  */
 export function moment(at, now) {
-  const then = wallTime(at), today = wallTime(now);
+  const then = wallTime(at),
+    today = wallTime(now);
   if (then.slice(0, 10) === today.slice(0, 10)) return clock(at);
   const otherYear = then.slice(0, 4) !== today.slice(0, 4);
   return `${day(at, otherYear)}, ${clock(at).slice(0, 5)}`;
@@ -109,7 +115,8 @@ export function keyParts(key) {
 // The characters to escape: control and format characters (such as direction marks), separators, unassigned, private
 // and blank characters, and combining accents of no particular script. Thai and Hindi vowel signs, for example, are
 // not escaped. Keep this in sync with core/display.
-const hidden = /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Cn}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]|(?=\p{M})\p{Script=Inherited}/u;
+const hidden =
+  /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Cn}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]|(?=\p{M})\p{Script=Inherited}/u;
 
 /** @param {string} char */
 function escapeOf(char) {
@@ -142,7 +149,9 @@ export function keyEnds(key) {
  * @param {string} key
  */
 export function keyText(key) {
-  return keyParts(key).map((p) => p.text).join('');
+  return keyParts(key)
+    .map((p) => p.text)
+    .join('');
 }
 
 /**

@@ -8,17 +8,22 @@ const keys = new Map();
 let help = () => {};
 
 /** @param {() => void} show */
-export function onHelp(show) { help = show; }
+export function onHelp(show) {
+  help = show;
+}
 
 /**
  * Registers shortcuts while a page is shown.
  * @param {Record<string, () => void>} map
  */
 export function useKeys(map) {
-  useLayoutEffect(() => { // before the next key press
+  useLayoutEffect(() => {
+    // before the next key press
     for (const [key, act] of Object.entries(map)) keys.set(key, act);
     if (document.activeElement?.matches('main tbody a')) height = top(document.activeElement); // its row may have moved
-    return () => { for (const [key, act] of Object.entries(map)) if (keys.get(key) === act) keys.delete(key); };
+    return () => {
+      for (const [key, act] of Object.entries(map)) if (keys.get(key) === act) keys.delete(key);
+    };
   });
 }
 
@@ -42,7 +47,9 @@ const common = {
 
 /** The vertical position of the last selected row. If that row disappears, step continues there. */
 let height = 0;
-addEventListener('hashchange', () => { height = 0; });
+addEventListener('hashchange', () => {
+  height = 0;
+});
 
 const top = (/** @type {Element | null | undefined} */ e) => e?.getBoundingClientRect().top ?? 0;
 

@@ -6,19 +6,28 @@ import { count } from './format.js';
 
 /** @type {Record<string, [tone: string, explanation: string]>} */
 const outcomes = {
-  succeeded: ['ok', ''], failed: ['bad', ''], signalled: ['bad', ''],
+  succeeded: ['ok', ''],
+  failed: ['bad', ''],
+  signalled: ['bad', ''],
   timed_out: ['bad', 'The work was stopped at its time limit.'],
-  cut_short: ['warn', 'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.'],
+  cut_short: [
+    'warn',
+    'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.',
+  ],
   interrupted: ['bad', 'The work was told to stop before it had finished, so it doesn’t count as a success.'],
   lost: ['bad', 'The holder reported nothing. It may have crashed, or lost its connection.'],
 };
 
 /** The reasons of the result "rejected". @type {Record<string, string>} */
 const rules = {
-  denied: 'Its client token is not allowed in this namespace.', lock_quota: 'The namespace has reached its quota of locks.',
-  waiter_quota: 'The namespace has reached its quota of waiters.', zone: 'The job has another time zone.',
-  clock: 'Its clock is far from the server’s, or the job’s record has a time in the future.', schedule: 'Its schedule or time zone is invalid.',
-  jobs_full: 'The table of job records is full.', in_memory: 'A schedule or a period needs a server with a data directory.',
+  denied: 'Its client token is not allowed in this namespace.',
+  lock_quota: 'The namespace has reached its quota of locks.',
+  waiter_quota: 'The namespace has reached its quota of waiters.',
+  zone: 'The job has another time zone.',
+  clock: 'Its clock is far from the server’s, or the job’s record has a time in the future.',
+  schedule: 'Its schedule or time zone is invalid.',
+  jobs_full: 'The table of job records is full.',
+  in_memory: 'A schedule or a period needs a server with a data directory.',
   level: 'It needs a higher feature level. Upgrade all nodes, then finalize the upgrade.',
 };
 
@@ -28,10 +37,26 @@ const rules = {
  */
 export function resultOf(e) {
   const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
-  const reason = e.kind === 'skipped' ? 'The job had already succeeded in this period.' : e.kind === 'rejected' ? rules[e.text ?? ''] : '';
+  const reason =
+    e.kind === 'skipped'
+      ? 'The job had already succeeded in this period.'
+      : e.kind === 'rejected'
+        ? rules[e.text ?? '']
+        : '';
   const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reason ?? ''];
   const name = outcome === 'signalled' ? 'failed' : (outcome || e.kind).replace('_', ' ');
-  return { name, tone, means, code: e.exit_code ? `exit code ${e.exit_code}` : e.signal ? `signal ${e.signal}` : outcome === 'cut_short' ? 'children stopped' : '' };
+  return {
+    name,
+    tone,
+    means,
+    code: e.exit_code
+      ? `exit code ${e.exit_code}`
+      : e.signal
+        ? `signal ${e.signal}`
+        : outcome === 'cut_short'
+          ? 'children stopped'
+          : '',
+  };
 }
 
 /** The slots of a shared lock. */

@@ -35,21 +35,52 @@ export function entries(events, now, held = []) {
   /** @type {Entry[]} */
   const others = [];
   for (const e of events) {
-    const at = now - e.ago_ms, ended = ends.includes(e.kind);
+    const at = now - e.ago_ms,
+      ended = ends.includes(e.kind);
     const entry = {
-      id: e.id, kind: e.kind, key: e.key, client: e.client, address: e.address, token: e.token, waited: e.waited_ms,
-      at: ended ? at - e.held_for_ms : at, until: ended ? at : null, renewals: e.renewals, holder: e.holder, text: e.text,
-      outcome: e.outcome, exit_code: e.exit_code, signal: e.signal, slots: e.slots, note: e.note, released_by: e.released_by,
-      ...(e.cooldown_ms && { cooldown: e.cooldown_ms }), ...(e.cooldown_after && { holder: { ...e.cooldown_after, cooling: true } }),
+      id: e.id,
+      kind: e.kind,
+      key: e.key,
+      client: e.client,
+      address: e.address,
+      token: e.token,
+      waited: e.waited_ms,
+      at: ended ? at - e.held_for_ms : at,
+      until: ended ? at : null,
+      renewals: e.renewals,
+      holder: e.holder,
+      text: e.text,
+      outcome: e.outcome,
+      exit_code: e.exit_code,
+      signal: e.signal,
+      slots: e.slots,
+      note: e.note,
+      released_by: e.released_by,
+      ...(e.cooldown_ms && { cooldown: e.cooldown_ms }),
+      ...(e.cooldown_after && { holder: { ...e.cooldown_after, cooling: true } }),
     };
     if (!ended && e.kind !== 'granted') {
       others.push(entry);
       continue;
     }
-    const id = `${e.token} ${e.key}`, known = grants.get(id);
+    const id = `${e.token} ${e.key}`,
+      known = grants.get(id);
     if (!known) grants.set(id, entry);
-    else if (ended) grants.set(id, { ...entry, at: known.at, waited: known.waited || entry.waited, holder: known.holder ?? entry.holder, note: known.note ?? entry.note });
-    else Object.assign(known, { at, waited: entry.waited || known.waited, holder: entry.holder ?? known.holder, note: entry.note ?? known.note });
+    else if (ended)
+      grants.set(id, {
+        ...entry,
+        at: known.at,
+        waited: known.waited || entry.waited,
+        holder: known.holder ?? entry.holder,
+        note: known.note ?? entry.note,
+      });
+    else
+      Object.assign(known, {
+        at,
+        waited: entry.waited || known.waited,
+        holder: entry.holder ?? known.holder,
+        note: entry.note ?? known.note,
+      });
   }
   return [...grants.values(), ...others].sort((a, b) => b.at - a.at);
 }
@@ -61,7 +92,9 @@ export function entries(events, now, held = []) {
 export function cooldowns(list) {
   return list.flatMap((entry) => {
     if (!entry.until || !entry.cooldown) return [];
-    const early = list.filter((e) => (e.kind === 'cooldown_ended' ? e.token === entry.token : (e.until || e.kind === 'held') && e.at > entry.at));
+    const early = list.filter((e) =>
+      e.kind === 'cooldown_ended' ? e.token === entry.token : (e.until || e.kind === 'held') && e.at > entry.at,
+    );
     return [{ entry, from: entry.until, to: Math.min(entry.until + entry.cooldown, ...early.map((e) => e.at)) }];
   });
 }
@@ -78,7 +111,9 @@ export const matchDistance = 5000;
  */
 export function nearest(list, at) {
   const distance = (/** @type {Entry} */ e) => Math.abs(e.at - at) + (e.waited >= longWait ? 0 : matchDistance / 2);
-  const best = list.filter((e) => e.key).reduce((/** @type {Entry | null} */ a, b) => (a && distance(a) <= distance(b) ? a : b), null);
+  const best = list
+    .filter((e) => e.key)
+    .reduce((/** @type {Entry | null} */ a, b) => (a && distance(a) <= distance(b) ? a : b), null);
   return best && Math.abs(best.at - at) <= matchDistance ? best : null;
 }
 
@@ -113,11 +148,13 @@ export function lanes(list, most, span = (e) => [e.at - e.waited, e.at]) {
  * @returns {{from: number, to: number}[]} ms ago, the oldest first
  */
 export function gaps({ from_ms, complete_since_ms, minutes }) {
-  const minute = 60000, slack = 1000;
+  const minute = 60000,
+    slack = 1000;
   const list = complete_since_ms < from_ms - slack ? [{ from: from_ms, to: complete_since_ms }] : [];
   const known = minutes.map((m) => m.ago_ms).sort((a, b) => b - a);
   for (let i = 1; i < known.length; i++) {
-    const from = Math.min(known[i - 1] - minute, complete_since_ms), to = known[i];
+    const from = Math.min(known[i - 1] - minute, complete_since_ms),
+      to = known[i];
     if (from - to > slack) list.push({ from, to });
   }
   return list;

@@ -21,32 +21,70 @@ const holdHeight = 24;
  */
 export function Picture({ list, of, now, lockKey, chosen, onChoose }) {
   // If the server started recently, show a shorter range.
-  const range = Math.min(of.from_ms, Math.max(of.complete_since_ms * 1.05, 60000, ...list.map((e) => (now - e.at) * 1.05)));
+  const range = Math.min(
+    of.from_ms,
+    Math.max(of.complete_since_ms * 1.05, 60000, ...list.map((e) => (now - e.at) * 1.05)),
+  );
   const from = now - range;
   const x = (/** @type {number} */ at) => `${Math.max(0, Math.min(100, (100 * (at - from)) / range))}%`;
-  const across = (/** @type {number} */ a, /** @type {number} */ b) => ({ left: x(a), width: `calc(${x(b)} - ${x(a)})` });
+  const across = (/** @type {number} */ a, /** @type {number} */ b) => ({
+    left: x(a),
+    width: `calc(${x(b)} - ${x(a)})`,
+  });
   const grants = list.filter((e) => e.key && (e.until || e.kind === 'held'));
   // The API lists only some grants of a busy key. These are the minutes with more grants than listed.
-  const counted = of.minutes.filter((m) => m.granted > grants.filter((e) => e.at >= now - m.ago_ms && e.at < now - m.ago_ms + 60000).length);
-  const waits = lanes(list.filter((e) => e.key && e.waited > 0), waitLanes);
+  const counted = of.minutes.filter(
+    (m) => m.granted > grants.filter((e) => e.at >= now - m.ago_ms && e.at < now - m.ago_ms + 60000).length,
+  );
+  const waits = lanes(
+    list.filter((e) => e.key && e.waited > 0),
+    waitLanes,
+  );
   const outages = (of.outages ?? []).filter((o) => o.to_ms > from);
-  const sharing = lanes(grants.filter((e) => e.slots), holdLanes, (e) => [e.at, e.until ?? now]);
-  const laneOf = new Map(sharing.placed.map((p) => [p.entry, { top: `${p.lane * holdHeight}px`, height: `${holdHeight - 1}px` }]));
-  const explained = (/** @type {{from: number, to: number}} */ gap) => outages.some((o) => o.from_ms <= now - gap.from && now - gap.to <= o.to_ms);
-  const drawn = grants.filter((e) => !e.slots || laneOf.has(e)), cooling = cooldowns(list), unknown = gaps(of).filter((g) => g.to < range && !explained(g));
-  const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 6), labels = axisLabels(marks);
+  const sharing = lanes(
+    grants.filter((e) => e.slots),
+    holdLanes,
+    (e) => [e.at, e.until ?? now],
+  );
+  const laneOf = new Map(
+    sharing.placed.map((p) => [p.entry, { top: `${p.lane * holdHeight}px`, height: `${holdHeight - 1}px` }]),
+  );
+  const explained = (/** @type {{from: number, to: number}} */ gap) =>
+    outages.some((o) => o.from_ms <= now - gap.from && now - gap.to <= o.to_ms);
+  const drawn = grants.filter((e) => !e.slots || laneOf.has(e)),
+    cooling = cooldowns(list),
+    unknown = gaps(of).filter((g) => g.to < range && !explained(g));
+  const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 6),
+    labels = axisLabels(marks);
   const legend = [
-    ...drawn.map((e) => (resultOf(e).tone ? [resultOf(e).tone, resultOf(e).name] : ['', 'held'])), ...cooling.map(() => ['cooling', 'cooling down']),
-    ...counted.map(() => ['counted', 'grants, only counted']), ...waits.placed.map(({ entry }) => [`wait ${waitTone(entry)}`, waitTone(entry) ? `waited, ${entry.kind}` : 'waited']),
-    ...outages.map(() => ['down', 'outage']), ...unknown.map(() => ['unknown', 'not known']), ...list.filter((e) => e.kind === 'leader').map(() => ['leader', 'new leader']),
+    ...drawn.map((e) => (resultOf(e).tone ? [resultOf(e).tone, resultOf(e).name] : ['', 'held'])),
+    ...cooling.map(() => ['cooling', 'cooling down']),
+    ...counted.map(() => ['counted', 'grants, only counted']),
+    ...waits.placed.map(({ entry }) => [
+      `wait ${waitTone(entry)}`,
+      waitTone(entry) ? `waited, ${entry.kind}` : 'waited',
+    ]),
+    ...outages.map(() => ['down', 'outage']),
+    ...unknown.map(() => ['unknown', 'not known']),
+    ...list.filter((e) => e.kind === 'leader').map(() => ['leader', 'new leader']),
   ];
   return html`<${Scrub} class="lanes" label="Timeline" timeAt=${(/** @type {number} */ part) => from + part * range} query=${{ key: lockKey }}>
   <div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} listed waits since ${clock(new Date(from))}`}>
-    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map((c) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" data-mark style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
-      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`)}${drawn.map((e) => html`<i key=${e.id} data-mark class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
-      title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${resultOf(e).name}`}>${(e.until ?? now) - e.at > range / 15 && keyText(programOf(e.client) || e.address)}</i>`)}</div>
-    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(({ entry: e, lane }) => html`<i key=${e.id} data-mark class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
-      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`)}</div>
+    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map(
+      (
+        c,
+      ) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" data-mark style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
+      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`,
+    )}${drawn.map(
+      (
+        e,
+      ) => html`<i key=${e.id} data-mark class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
+      title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${resultOf(e).name}`}>${(e.until ?? now) - e.at > range / 15 && keyText(programOf(e.client) || e.address)}</i>`,
+    )}</div>
+    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(
+      ({ entry: e, lane }) => html`<i key=${e.id} data-mark class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
+      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`,
+    )}</div>
     <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms} text=${duration}/>
     <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted} text=${(/** @type {number} */ n) => `${count(n)} a minute`}/>
     <div class="over">${unknown.map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}

@@ -24,10 +24,16 @@ export function ReleaseAllButton({ of, onDone }) {
 export function ReleaseAll({ of, onClose, onDone }) {
   const { data, problem } = usePoll(`/release-preview?${new URLSearchParams(of)}`, 0);
   const title = 'Release all locks';
-  const which = 'prefix' in of ? html`with the prefix <${Key} of=${of.prefix} whole link=${false}/>` : html`of <b><${Name} of=${of.client} whole/></b>`;
-  const excluded = data?.excluded > 0 && html`<p>Outside your namespaces, ${locks(data.excluded)} ${data.excluded === 1 ? 'stays' : 'stay'}.</p>`;
+  const which =
+    'prefix' in of
+      ? html`with the prefix <${Key} of=${of.prefix} whole link=${false}/>`
+      : html`of <b><${Name} of=${of.client} whole/></b>`;
+  const excluded =
+    data?.excluded > 0 &&
+    html`<p>Outside your namespaces, ${locks(data.excluded)} ${data.excluded === 1 ? 'stays' : 'stay'}.</p>`;
   if (!data?.total) {
-    const none = excluded ? html`<p>No locks ${which} are in your namespaces.</p>`
+    const none = excluded
+      ? html`<p>No locks ${which} are in your namespaces.</p>`
       : html`<p>No locks ${which} are held.${'prefix' in of && html` To end cooldowns, use <code>ticketing locks release-all --cooldowns</code>.`}</p>`;
     return html`<${Dialog} title=${title} onClose=${onClose}>${problem ? html`<${Trouble} of=${problem}/>` : data ? none : html`<${Loading}/>`}
       <div class="buttons"><button type="button" onClick=${onClose}>Close</button></div></${Dialog}>`;
@@ -36,7 +42,8 @@ export function ReleaseAll({ of, onClose, onDone }) {
     <dl class="facts"><${Parts} name="Clients" list=${data.clients} total=${data.total}/><${Parts} name="Prefixes" list=${data.prefixes} total=${data.total}/></dl>
     ${data.renewed > 0 && html`<p class="wrong">Holders have renewed ${count(data.renewed)} of them, and are probably still working.</p>`}
     <p><b>Stop the holders first.</b> The next waiters get these locks at once.</p>`;
-  const done = (/** @type {{released: number, remaining: number}} */ r) => `Released ${locks(r.released)}.${r.remaining ? ` ${count(r.remaining)} remain: repeat the release.` : ''}`;
+  const done = (/** @type {{released: number, remaining: number}} */ r) =>
+    `Released ${locks(r.released)}.${r.remaining ? ` ${count(r.remaining)} remain: repeat the release.` : ''}`;
   return html`<${ActionDialog} title=${title} path="/actions/release-all" body=${{ ...of, up_to_token: data.up_to_token }} says=${says}
     typed=${String(data.total)} typedName=${`number ${data.total}`} button=${`Release ${locks(data.total)}`} done=${done} onClose=${onClose} onDone=${onDone}/>`;
 }

@@ -23,15 +23,25 @@ export function Found({ q, match }) {
 
 /** What is known of the trace whose ID was typed. @param {{list: NonNullable<Api.Search['traces']>}} props */
 function FoundTraces({ list }) {
-  return list.map(({ id, key, token = '', run, in_memory }) => html`<p class="clients found-trace"><span class="muted">In this trace:</span><${Key} of=${key} whole/>
+  return list.map(
+    ({
+      id,
+      key,
+      token = '',
+      run,
+      in_memory,
+    }) => html`<p class="clients found-trace"><span class="muted">In this trace:</span><${Key} of=${key} whole/>
     ${run && html`<a class="badge" href=${href('/run', { key, token })}>its run</a>`}
-    ${in_memory && html`<a class="badge" href=${href('/traces', { id })}>its spans</a>`}</p>`);
+    ${in_memory && html`<a class="badge" href=${href('/traces', { id })}>its spans</a>`}</p>`,
+  );
 }
 
 /** Programs whose names match, because many users look for a job instead of a key. @param {{q: string, past: {name: string}[]}} props */
 function Clients({ q, past }) {
   const { data } = usePoll('/connections', 10000);
-  const connected = data ? [...data.open, ...data.closed].flatMap((c) => [c.client, c.client_token]).filter((name) => name.includes(q)) : [];
+  const connected = data
+    ? [...data.open, ...data.closed].flatMap((c) => [c.client, c.client_token]).filter((name) => name.includes(q))
+    : [];
   const names = [...new Set([...connected.map(programOf), ...past.map((p) => p.name)])];
   if (names.length === 0) return null;
   return html`<p class="clients"><span class="muted">Clients:</span> ${names.slice(0, clientBadges).map((name) => html`<a key=${name} class="badge" href=${href('/client', { name })}><${Name} of=${name}/></a> `)}
@@ -42,7 +52,9 @@ function Clients({ q, past }) {
 function PastKeys({ of: { keys, matched } }) {
   return html`<section class="card flush found"><header><h2>Past keys and jobs</h2><span class="muted">${matched > keys.length && `${count(keys.length)} of `}${count(matched)}</span></header>
     <div class="scroll" tabindex="0"><table><thead><tr><th scope="col">Key</th><th scope="col" class="wide">Last holder</th><th scope="col">Last result</th><th scope="col" class="num">Last used</th></tr></thead>
-    <tbody>${keys.map((k) => html`<tr class="row" key=${k.key} data-past=${k.key}>
+    <tbody>${keys.map(
+      (k) => html`<tr class="row" key=${k.key} data-past=${k.key}>
       <td class="of-key"><div class="who"><${Key} of=${k.key}/>${k.job && html`<a class="badge" href=${href('/job', { key: k.key })}>job</a>`}</div></td><td class="wide of-name"><${Who} of=${k.last ?? {}} brief/></td>
-      <td>${k.last ? html`<${Result} of=${{ ...k.last, kind: k.last.end }}/>` : '–'}</td><td class="num">${duration(k.ago_ms)} ago</td></tr>`)}</tbody></table></div></section>`;
+      <td>${k.last ? html`<${Result} of=${{ ...k.last, kind: k.last.end }}/>` : '–'}</td><td class="num">${duration(k.ago_ms)} ago</td></tr>`,
+    )}</tbody></table></div></section>`;
 }

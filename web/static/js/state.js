@@ -43,51 +43,60 @@ export const stale = computed(() => feedState.value === 'lost' || feedState.valu
 /** How often in a row the feed has failed although the server answered. An election can cause two. */
 let feedFailures = 0;
 
-export const feed = new Feed({
-  open: () => {
-    const at = new URL('api/v1/feed', location.href);
-    at.protocol = at.protocol === 'https:' ? 'wss:' : 'ws:';
-    return new WebSocket(at, protocol);
+export const feed = new Feed(
+  {
+    open: () => {
+      const at = new URL('api/v1/feed', location.href);
+      at.protocol = at.protocol === 'https:' ? 'wss:' : 'ws:';
+      return new WebSocket(at, protocol);
+    },
+    now: () => performance.now(),
+    random: () => Math.random(),
+    after: (ms, f) => setTimeout(f, ms),
+    cancel: (timer) => clearTimeout(timer),
   },
-  now: () => performance.now(),
-  random: () => Math.random(),
-  after: (ms, f) => setTimeout(f, ms),
-  cancel: (timer) => clearTimeout(timer),
-}, {
-  changed: () => {
-    const opened = feed.state === 'open' && feedState.value !== 'open';
-    feedState.value = feed.state;
-    if (!opened) return;
-    feedFailures = 0;
-    serverProblem.value = null;
-    refreshHealth(); // the leader may have changed
-  },
-  rows: () => { rows.value++; },
-  event: (event) => eventListeners.forEach((f) => f(event)),
-  dropped: (n) => droppedListeners.forEach((f) => f(n)),
-  stats: () => { lastUpdate.value = new Date(); },
-  ended: async () => {
-    // A closed socket has no reason: the session may have expired, or there is no leader.
-    try {
-      const s = await get('/session');
-      session.value = s;
-      await get('/admission');
-      const problem = ++feedFailures > 2 ? await probeFeed() : null;
-      serverProblem.value = feed.state === 'open' ? null : problem;
-    } catch (err) {
+  {
+    changed: () => {
+      const opened = feed.state === 'open' && feedState.value !== 'open';
+      feedState.value = feed.state;
+      if (!opened) return;
       feedFailures = 0;
-      if (!(err instanceof Problem)) throw err;
-      if (err.status === 401) {
-        forgetSession();
-      } else if (err.status) {
-        serverProblem.value = err;
-        refreshHealth();
+      serverProblem.value = null;
+      refreshHealth(); // the leader may have changed
+    },
+    rows: () => {
+      rows.value++;
+    },
+    event: (event) => eventListeners.forEach((f) => f(event)),
+    dropped: (n) => droppedListeners.forEach((f) => f(n)),
+    stats: () => {
+      lastUpdate.value = new Date();
+    },
+    ended: async () => {
+      // A closed socket has no reason: the session may have expired, or there is no leader.
+      try {
+        const s = await get('/session');
+        session.value = s;
+        await get('/admission');
+        const problem = ++feedFailures > 2 ? await probeFeed() : null;
+        serverProblem.value = feed.state === 'open' ? null : problem;
+      } catch (err) {
+        feedFailures = 0;
+        if (!(err instanceof Problem)) throw err;
+        if (err.status === 401) {
+          forgetSession();
+        } else if (err.status) {
+          serverProblem.value = err;
+          refreshHealth();
+        }
       }
-    }
+    },
   },
-});
+);
 
-setInterval(() => { if (!document.hidden) tick.value++; }, 500);
+setInterval(() => {
+  if (!document.hidden) tick.value++;
+}, 500);
 
 /** The current time on the server's clock, in ms. */
 export function serverNow() {
@@ -110,7 +119,9 @@ async function refreshHealth() {
     if (err instanceof Problem && err.status === 401) forgetSession();
   }
 }
-setInterval(() => { if (!document.hidden) refreshHealth(); }, healthInterval);
+setInterval(() => {
+  if (!document.hidden) refreshHealth();
+}, healthInterval);
 
 export function forgetSession() {
   feed.stop();
@@ -134,7 +145,9 @@ export async function loadSession() {
 export function notify(text, bad = false) {
   const said = { text, bad };
   notice.value = said;
-  setTimeout(() => { if (notice.value === said) notice.value = null; }, 6000);
+  setTimeout(() => {
+    if (notice.value === said) notice.value = null;
+  }, 6000);
 }
 
 let moved = false; // whether the user has changed the page in this tab

@@ -18,7 +18,12 @@
  * @returns {Timed}
  */
 export function timed(row, now) {
-  return { ...row, granted: now - row.held_for_ms, deadline: now + (row.cooldown_ms ?? row.expires_in_ms), waiting: now - row.oldest_wait_ms };
+  return {
+    ...row,
+    granted: now - row.held_for_ms,
+    deadline: now + (row.cooldown_ms ?? row.expires_in_ms),
+    waiting: now - row.oldest_wait_ms,
+  };
 }
 
 /**
@@ -26,7 +31,8 @@ export function timed(row, now) {
  * @param {string} a @param {string} b
  */
 export function compareKeys(a, b) {
-  const left = [...a], right = [...b];
+  const left = [...a],
+    right = [...b];
   for (let i = 0; i < left.length && i < right.length; i++) {
     const d = (left[i].codePointAt(0) ?? 0) - (right[i].codePointAt(0) ?? 0);
     if (d !== 0) return d;
@@ -54,10 +60,14 @@ export function ordering(query) {
     return (a.held ? sign * by(a, b) : 0) || compareKeys(a.key, b.key);
   };
   switch (query.sort) {
-    case 'waiters': return (a, b) => sign * (a.waiters - b.waiters) || compareKeys(a.key, b.key);
-    case 'token': return grants((a, b) => compareNumbers(a.token, b.token));
-    case 'held_for': return grants((a, b) => b.granted - a.granted);
-    case 'expires_in': return grants((a, b) => a.deadline - b.deadline);
+    case 'waiters':
+      return (a, b) => sign * (a.waiters - b.waiters) || compareKeys(a.key, b.key);
+    case 'token':
+      return grants((a, b) => compareNumbers(a.token, b.token));
+    case 'held_for':
+      return grants((a, b) => b.granted - a.granted);
+    case 'expires_in':
+      return grants((a, b) => a.deadline - b.deadline);
   }
   return (a, b) => sign * compareKeys(a.key, b.key);
 }

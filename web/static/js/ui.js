@@ -13,7 +13,10 @@ export const html = htm.bind(h);
 export { Fragment };
 
 const icons = {
-  ok: 'M2 5.2l2 2.2L8.2 2.6', warn: 'M5 1.2v5M5 8.4v.6', bad: 'M2 2l6 6M8 2l-6 6', accent: 'M5 1l1.2 2.8L9 5 6.2 6.2 5 9 3.8 6.2 1 5l2.8-1.2z',
+  ok: 'M2 5.2l2 2.2L8.2 2.6',
+  warn: 'M5 1.2v5M5 8.4v.6',
+  bad: 'M2 2l6 6M8 2l-6 6',
+  accent: 'M5 1l1.2 2.8L9 5 6.2 6.2 5 9 3.8 6.2 1 5l2.8-1.2z',
 };
 
 /**
@@ -55,7 +58,8 @@ export function ClientLink({ of, children }) {
 /** A client's name and address. The address is never shortened. With brief, the address is shown only without a name. @param {{of: {client?: string, address?: string}, brief?: boolean}} props */
 export function Who({ of, brief = false }) {
   if (!of.client && !of.address) return html`<span class="muted">–</span>`;
-  const address = of.address && !(brief && of.client) && html`<span class="address ${of.client ? 'muted' : ''}">${of.address}</span>`;
+  const address =
+    of.address && !(brief && of.client) && html`<span class="address ${of.client ? 'muted' : ''}">${of.address}</span>`;
   return html`<span class="who"><${ClientLink} of=${of}>${of.client ? html`<${Name} of=${of.client} title=${whoText(of)}/>` : address}</${ClientLink}>${of.client && address}</span>`;
 }
 
@@ -64,13 +68,15 @@ export function Lease({ of }) {
   tick.value;
   const left = of.deadline - serverNow();
   if (left <= 0) return html`<span class="badge warn" role="timer" aria-live="off">expiring</span>`;
-  if (renewedInTime(of, left)) return html`<span class="muted" title=${`Renewed ${times(of.renewals)}. If the holder stops, the lease expires within ${duration(of.lease_ms)}.`}>renewed</span>`;
+  if (renewedInTime(of, left))
+    return html`<span class="muted" title=${`Renewed ${times(of.renewals)}. If the holder stops, the lease expires within ${duration(of.lease_ms)}.`}>renewed</span>`;
   return html`<span class=${of.renewals ? 'late' : ''} title=${of.renewals ? 'Renewal is overdue' : undefined} role="timer" aria-live="off">${running(left)}</span>`;
 }
 
 /** The holder of a key in a list, or why it has none. @param {{of: import('./table.js').Timed}} props */
 export function KeyState({ of }) {
-  if (of.holders) return html`<${Badge}>${of.slots === unlimited ? `shared by ${count(of.holders)}` : `${count(of.holders)} of ${count(of.slots ?? 1)} slots`}</${Badge}>`;
+  if (of.holders)
+    return html`<${Badge}>${of.slots === unlimited ? `shared by ${count(of.holders)}` : `${count(of.holders)} of ${count(of.slots ?? 1)} slots`}</${Badge}>`;
   if (of.held) return html`<${Who} of=${of} brief/>`;
   return html`<${Badge}>${of.paused ? 'job paused' : of.cooldown_ms ? 'cooling down' : of.in_progress ? 'granting' : 'free'}</${Badge}>`;
 }
@@ -96,7 +102,9 @@ export function Elapsed({ from }) {
 
 /** @param {{title: string, head?: any, question: Content, children?: any}} props head: shown instead of the title */
 export function Title({ title, head = title, question, children }) {
-  useEffect(() => { document.title = `${title} · Ticketing`; }, [title]);
+  useEffect(() => {
+    document.title = `${title} · Ticketing`;
+  }, [title]);
   return html`<div class="title"><h1>${head}</h1><p>${question}</p>${children && html`<div class="actions">${children}</div>`}</div>`;
 }
 
@@ -112,7 +120,10 @@ export function Empty({ title, children }) {
 /** @param {{of: Problem}} props */
 export function Trouble({ of }) {
   const forbidden = of.status === 403;
-  const hint = of.code === 'no_leader' ? 'No locks are granted until a leader is elected, which takes about a second. If this lasts, most nodes are down or cannot reach each other: start them, or check the network.' : of.hint;
+  const hint =
+    of.code === 'no_leader'
+      ? 'No locks are granted until a leader is elected, which takes about a second. If this lasts, most nodes are down or cannot reach each other: start them, or check the network.'
+      : of.hint;
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">
     <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hint}</small>
     ${of.leader?.admin && html`<a href=${consoleLink(of.leader.admin)}>Open the console of node ${of.leader.id}</a>`}
@@ -129,7 +140,12 @@ const leastPause = 250;
  * @returns {{data: any, at: number, problem: Problem | null, reload: () => void}}
  */
 export function usePoll(path, every, again) {
-  const [state, setState] = useState({ data: /** @type {any} */ (null), at: 0, problem: /** @type {Problem | null} */ (null), path });
+  const [state, setState] = useState({
+    data: /** @type {any} */ (null),
+    at: 0,
+    problem: /** @type {Problem | null} */ (null),
+    path,
+  });
   const run = useRef(/** @type {() => void} */ (() => {}));
   useEffect(() => {
     run.current = () => {};
@@ -176,9 +192,14 @@ export function usePoll(path, every, again) {
     };
     run.current = soon;
     ask();
-    return () => { ended = true; clearTimeout(timer); };
+    return () => {
+      ended = true;
+      clearTimeout(timer);
+    };
   }, [path, every]);
-  useEffect(() => { if (again !== undefined) run.current(); }, [again]);
+  useEffect(() => {
+    if (again !== undefined) run.current();
+  }, [again]);
   const current = state.path === path ? state : { data: null, at: 0, problem: null };
   return { data: current.data, at: current.at, problem: current.problem, reload: () => run.current() };
 }
@@ -189,7 +210,10 @@ export function usePoll(path, every, again) {
  */
 export function Answer({ of, children }) {
   // The status bar shows connection problems. Show other errors here.
-  const problem = of.problem && (of.problem.status || !of.data) && !(stale.value && of.data) && !serverProblem.value ? html`<${Trouble} of=${of.problem}/>` : null;
+  const problem =
+    of.problem && (of.problem.status || !of.data) && !(stale.value && of.data) && !serverProblem.value
+      ? html`<${Trouble} of=${of.problem}/>`
+      : null;
   if (!of.data) return problem ?? html`<${Loading}/>`;
   return html`${problem}<div class="data">${children(of.data)}</div>`;
 }

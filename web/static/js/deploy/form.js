@@ -15,8 +15,14 @@ export function Field({ label, value, at, faults, onChange, hint, type = 'text',
   const id = `field-${at.replaceAll(/[^a-z0-9]+/g, '-')}`;
   const typed = (/** @type {InputEvent} */ e) => onChange(/** @type {HTMLInputElement} */ (e.target).value);
   const common = {
-    name: at, value: value ?? '', placeholder, autocomplete: 'off', spellcheck: false, onInput: typed,
-    'aria-invalid': wrong.length > 0, 'aria-describedby': wrong.length ? `${id}-wrong` : undefined,
+    name: at,
+    value: value ?? '',
+    placeholder,
+    autocomplete: 'off',
+    spellcheck: false,
+    onInput: typed,
+    'aria-invalid': wrong.length > 0,
+    'aria-describedby': wrong.length ? `${id}-wrong` : undefined,
   };
   return html`<label class="field ${wrong.length ? 'wrong' : ''}">${label}
     ${rows ? html`<textarea class="mono" rows=${rows} ...${common}></textarea>` : html`<input type=${type} ...${common}/>`}
@@ -66,7 +72,8 @@ export function NodesCard({ spec, faults, set }) {
   const port = (/** @type {string} */ text) => (text === '' ? undefined : Number(text));
   return html`<section class="card"><header><h2>Nodes</h2><button type="button" class="small more" onClick=${() => set({ node: [...spec.node, { id: nextId(spec.node), hosts: [] }] })}>Add node</button></header>
     <${Wrong} of="node" faults=${faults}/>
-    ${spec.node.map((n, i) => html`<fieldset class="node" key=${i}><legend>Node ${n.id || i + 1}</legend><div class="form">
+    ${spec.node.map(
+      (n, i) => html`<fieldset class="node" key=${i}><legend>Node ${n.id || i + 1}</legend><div class="form">
       <${Field} label="ID" at=${`node[${i}].id`} value=${n.id} faults=${faults} onChange=${(/** @type {string} */ id) => change(i, { id })}/>
       <${ListField} label="Names and addresses" at=${`node[${i}].hosts`} value=${n.hosts} faults=${faults} onChange=${(/** @type {string[]} */ hosts) => change(i, { hosts })}
         hint="Clients and other nodes connect to the first. Write IPv6 addresses without brackets." placeholder="a.example.com, 10.0.0.1"/>
@@ -80,10 +87,15 @@ export function NodesCard({ spec, faults, set }) {
         <${ListField} label="Additional names in certificates" at=${`node[${i}].sans`} value=${n.sans ?? []} faults=${faults} onChange=${(/** @type {string[]} */ sans) => change(i, { sans })}/>
       </div></details>
       ${spec.node.length > 1 && html`<button type="button" class="small danger" onClick=${() => set({ node: spec.node.filter((_, j) => j !== i) })}>Remove node ${n.id}</button>`}
-    </div></fieldset>`)}</section>`;
+    </div></fieldset>`,
+    )}</section>`;
 }
 
-const modes = [{ value: 'generated', name: 'TLS, generated certificates' }, { value: 'provided', name: 'TLS, your own certificates' }, { value: 'off', name: 'no TLS' }];
+const modes = [
+  { value: 'generated', name: 'TLS, generated certificates' },
+  { value: 'provided', name: 'TLS, your own certificates' },
+  { value: 'off', name: 'no TLS' },
+];
 
 /** @param {Props} props */
 export function EncryptionCard({ spec, faults, set }) {
@@ -94,8 +106,11 @@ export function EncryptionCard({ spec, faults, set }) {
     <${Choice} label="Client connections" name="client_tls.mode" value=${tls.mode ?? 'generated'} options=${modes} onChange=${(/** @type {string} */ mode) => change({ mode })}/>
     <${Check} name="client_certificates" label="Require client certificates" hint="in addition to tokens" checked=${tls.client_certificates ?? false} onChange=${(/** @type {boolean} */ client_certificates) => change({ client_certificates })}/>
     ${tls.mode === 'provided' && html`<div class="whole"><${Field} label="Certificate of your CA, if clients don’t trust it yet" rows="4" at="client_tls.ca" value=${tls.ca} faults=${faults} placeholder="-----BEGIN CERTIFICATE-----" onChange=${(/** @type {string} */ ca) => change({ ca })}/></div>`}
-    ${tls.mode === 'off' && html`<div class="whole"><${Check} name="allow_plaintext" label="Allow connections without TLS" hint="anyone on the network can read, take and release locks" checked=${tls.allow_plaintext ?? false}
-      onChange=${(/** @type {boolean} */ allow_plaintext) => change({ allow_plaintext })}/></div>`}
+    ${
+      tls.mode === 'off' &&
+      html`<div class="whole"><${Check} name="allow_plaintext" label="Allow connections without TLS" hint="anyone on the network can read, take and release locks" checked=${tls.allow_plaintext ?? false}
+      onChange=${(/** @type {boolean} */ allow_plaintext) => change({ allow_plaintext })}/></div>`
+    }
     <${Wrong} of="client_tls.mode" faults=${faults}/></div></section>`;
 }
 
@@ -105,12 +120,14 @@ export function PeopleCard({ spec, faults, set }) {
     <${Wrong} of="client" faults=${faults}/><${Wrong} of="admin" faults=${faults}/>
     <div class="form"><div class="whole"><${ListField} label="Programs that take locks" at="client" value=${spec.client.map((c) => c.name)} faults=${faults.filter((f) => f.field !== 'client')}
       onChange=${(/** @type {string[]} */ names) => set({ client: names.map((name) => ({ name })) })} hint="Each gets its own token. The console shows these names." placeholder="web, batch"/></div>
-    ${spec.admin.map((a, i) => html`<fieldset class="whole row" key=${i}><legend>Console user</legend>
+    ${spec.admin.map(
+      (a, i) => html`<fieldset class="whole row" key=${i}><legend>Console user</legend>
       <${Field} label="Name" at=${`admin[${i}].name`} value=${a.name} faults=${faults} onChange=${(/** @type {string} */ name) => set({ admin: spec.admin.map((x, j) => (j === i ? { ...x, name } : x)) })}/>
       <${Choice} label="Role" name=${`admin[${i}].role`} value=${a.role} options=${['viewer', 'operator', 'admin'].map((r) => ({ value: r, name: r }))} onChange=${(/** @type {string} */ role) => set({ admin: spec.admin.map((x, j) => (j === i ? { ...x, role } : x)) })}/>
       ${spec.admin.length > 1 && html`<button type="button" class="small danger" onClick=${() => set({ admin: spec.admin.filter((_, j) => j !== i) })}>Remove ${a.name}</button>`}
       <${Manages} of=${a} at=${`admin[${i}].manages`} spec=${spec} faults=${faults}
-        onChange=${(/** @type {string[]} */ manages) => set({ admin: spec.admin.map((x) => (x === a ? { ...x, manages } : x)) })}/></fieldset>`)}
+        onChange=${(/** @type {string[]} */ manages) => set({ admin: spec.admin.map((x) => (x === a ? { ...x, manages } : x)) })}/></fieldset>`,
+    )}
     <button type="button" class="small" onClick=${() => set({ admin: [...spec.admin, { name: '', role: 'viewer' }] })}>Add user</button></div></section>`;
 }
 
@@ -122,9 +139,11 @@ export function Manages({ of: { role, manages = [] }, at, spec, faults, onChange
   /** @type {Rules[]} */
   const namespaces = role === 'admin' ? [] : (spec.settings?.namespace ?? []); // an admin may operate all of them
   const prefixes = [...new Set([...namespaces.map((n) => n.prefix), ...manages])];
-  const boxes = prefixes.map((prefix) => html`<${Check} key=${prefix} name="${at}.${prefix}" checked=${manages.includes(prefix)}
+  const boxes = prefixes.map(
+    (prefix) => html`<${Check} key=${prefix} name="${at}.${prefix}" checked=${manages.includes(prefix)}
     label=${`Manages ${prefix || 'all other keys'}`}
-    onChange=${(/** @type {boolean} */ on) => onChange(on ? [...manages, prefix] : manages.filter((p) => p !== prefix))}/>`);
+    onChange=${(/** @type {boolean} */ on) => onChange(on ? [...manages, prefix] : manages.filter((p) => p !== prefix))}/>`,
+  );
   return boxes.length > 0 && html`<div class="manages">${boxes}<${Wrong} of=${at} faults=${faults}/></div>`;
 }
 
@@ -140,16 +159,22 @@ export function NamespacesCard({ spec, faults, set }) {
   return html`<section class="card"><header><h2>Namespaces</h2><span class="muted">keys and quotas for each team</span><button type="button" class="small more" onClick=${add}>Add namespace</button></header>
     <${Wrong} of="settings.namespace" faults=${faults}/>
     ${list.length === 0 && html`<p class="muted">Every client can use every key.</p>`}
-    ${list.map((n, i) => html`<${RulesFields} key=${i} of=${n} at=${`settings.namespace[${i}]`} faults=${faults}
-      change=${(/** @type {Partial<Rules>} */ change) => setList(list.map((x) => (x === n ? { ...n, ...change } : x)))} remove=${() => setList(list.filter((x) => x !== n))}/>`)}</section>`;
+    ${list.map(
+      (n, i) => html`<${RulesFields} key=${i} of=${n} at=${`settings.namespace[${i}]`} faults=${faults}
+      change=${(/** @type {Partial<Rules>} */ change) => setList(list.map((x) => (x === n ? { ...n, ...change } : x)))} remove=${() => setList(list.filter((x) => x !== n))}/>`,
+    )}</section>`;
 }
 
-const audiences = [{ value: 'listed', name: 'only the listed clients' }, { value: 'all', name: 'all but the observers' }];
+const audiences = [
+  { value: 'listed', name: 'only the listed clients' },
+  { value: 'all', name: 'all but the observers' },
+];
 
 /** @param {{of: Rules, at: string, faults: import('./spec.js').Fault[], change: (change: Partial<Rules>) => void, remove: () => void}} props */
 function RulesFields({ of, at, faults, change, remove }) {
   /** @param {string} label @param {'max_locks' | 'max_waiters'} name */
-  const quota = (label, name) => html`<${Field} label=${label} type="number" at="${at}.${name}" value=${of[name]} placeholder="no quota" faults=${faults} onChange=${(/** @type {string} */ t) => change({ [name]: t === '' ? undefined : Number(t) })}/>`;
+  const quota = (label, name) =>
+    html`<${Field} label=${label} type="number" at="${at}.${name}" value=${of[name]} placeholder="no quota" faults=${faults} onChange=${(/** @type {string} */ t) => change({ [name]: t === '' ? undefined : Number(t) })}/>`;
   return html`<fieldset class="node"><legend>${of.prefix ? `Namespace ${of.prefix}` : 'All other keys'}</legend><div class="form">
     <${Field} label="Key prefix" at="${at}.prefix" value=${of.prefix} placeholder="all other keys" faults=${faults} onChange=${(/** @type {string} */ prefix) => change({ prefix })}/>
     <${Choice} label="Who may acquire" name="${at}.audience" value=${of.clients ? 'listed' : 'all'} options=${audiences} onChange=${(/** @type {string} */ v) => change({ clients: v === 'all' ? undefined : [] })}/>
@@ -171,8 +196,11 @@ export function RestCard({ spec, faults, set }) {
     <${Field} label="OTLP collector for traces" at="otlp_endpoint" value=${spec.otlp_endpoint} placeholder="http://collector:4318" faults=${faults} onChange=${(/** @type {string} */ otlp_endpoint) => set({ otlp_endpoint })}/>
     ${contained && html`<${Field} label="Image" at="image" value=${spec.image} placeholder="the released one of this version" faults=${faults} onChange=${(/** @type {string} */ image) => set({ image })}/>`}
     ${spec.target === 'kubernetes' && html`<${Field} label="Kubernetes namespace" at="namespace" value=${spec.namespace} placeholder=${spec.name} faults=${faults} onChange=${(/** @type {string} */ namespace) => set({ namespace })}/>`}
-    ${spec.target === 'appliance' && html`<${ListField} label="Time servers" at="time_servers" value=${spec.time_servers ?? []} placeholder="from DHCP, or else Debian’s" faults=${faults} onChange=${(/** @type {string[]} */ time_servers) => set({ time_servers })}/>
-      <${Field} label="Syslog server" at="syslog_server" value=${spec.syslog_server} placeholder="tcp://logs.example.com:514" faults=${faults} onChange=${(/** @type {string} */ syslog_server) => set({ syslog_server })}/>`}
+    ${
+      spec.target === 'appliance' &&
+      html`<${ListField} label="Time servers" at="time_servers" value=${spec.time_servers ?? []} placeholder="from DHCP, or else Debian’s" faults=${faults} onChange=${(/** @type {string[]} */ time_servers) => set({ time_servers })}/>
+      <${Field} label="Syslog server" at="syslog_server" value=${spec.syslog_server} placeholder="tcp://logs.example.com:514" faults=${faults} onChange=${(/** @type {string} */ syslog_server) => set({ syslog_server })}/>`
+    }
     <${Check} name="metrics" label="Prometheus metrics" hint="with a separate credential" checked=${spec.metrics ?? true} onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })}/>
   </div></section>`;
 }

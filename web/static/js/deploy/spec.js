@@ -25,9 +25,12 @@ export const targets = [
 /** @returns {Spec} */
 export function initialSpec() {
   return {
-    name: 'locks', target: 'systemd', client_tls: { mode: 'generated' },
+    name: 'locks',
+    target: 'systemd',
+    client_tls: { mode: 'generated' },
     node: ['a', 'b', 'c'].map((id) => ({ id, hosts: [`${id}.example.com`] })),
-    client: [{ name: 'app' }], admin: [{ name: 'admin', role: 'admin' }],
+    client: [{ name: 'app' }],
+    admin: [{ name: 'admin', role: 'admin' }],
   };
 }
 
@@ -79,8 +82,11 @@ export function conditionOf(grant) {
 /** Reports whether the form can show a provider from a link. @param {any} provider */
 function isProvider(provider) {
   const grants = provider?.grant ?? [];
-  const isGrant = (/** @type {any} */ grant) => grant !== null && typeof grant === 'object' && Array.isArray(grant.manages ?? []);
-  return provider instanceof Object && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant);
+  const isGrant = (/** @type {any} */ grant) =>
+    grant !== null && typeof grant === 'object' && Array.isArray(grant.manages ?? []);
+  return (
+    provider instanceof Object && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant)
+  );
 }
 
 /** Splits a text at commas and spaces. @param {string} text */
@@ -95,9 +101,11 @@ export function words(text) {
 export function lean(value) {
   if (Array.isArray(value)) return value.map(lean);
   if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value)
-    .filter(([, v]) => v !== '' && v !== undefined && v !== 0 && !(Array.isArray(v) && v.length === 0))
-    .map(([k, v]) => [k, k === 'namespace' && Array.isArray(v) ? v.map(leanRules) : lean(v)]));
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([, v]) => v !== '' && v !== undefined && v !== 0 && !(Array.isArray(v) && v.length === 0))
+      .map(([k, v]) => [k, k === 'namespace' && Array.isArray(v) ? v.map(leanRules) : lean(v)]),
+  );
 }
 
 /** In a namespace, an empty prefix or list has a meaning, and a quota of 0 is an error. @param {Rules} rules */
@@ -117,7 +125,10 @@ export function encode(spec) {
   if (shown.client_tls.ca?.includes('PRIVATE KEY')) delete shown.client_tls.ca;
   if (shown.otlp_endpoint?.includes('@')) delete shown.otlp_endpoint;
   const bytes = new TextEncoder().encode(JSON.stringify(lean(shown)));
-  return btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join('')).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join(''))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '');
 }
 
 /**
@@ -129,16 +140,34 @@ export function decode(text) {
     const bytes = Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
     const got = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     const lists = [got.node, got.client, got.admin, got.settings?.namespace];
-    if (typeof got.name !== 'string' || !lists.every((l) => l === undefined || (Array.isArray(l) && l.every((x) => x !== null && typeof x === 'object')))) return null;
-    if (got.settings?.namespace?.some((/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray))) return null;
+    if (
+      typeof got.name !== 'string' ||
+      !lists.every((l) => l === undefined || (Array.isArray(l) && l.every((x) => x !== null && typeof x === 'object')))
+    )
+      return null;
+    if (
+      got.settings?.namespace?.some(
+        (/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray),
+      )
+    )
+      return null;
     if (providerOf(got) !== undefined && !isProvider(providerOf(got))) return null;
     return {
-      ...got, target: String(got.target ?? ''), client_tls: { mode: 'generated', ...got.client_tls },
+      ...got,
+      target: String(got.target ?? ''),
+      client_tls: { mode: 'generated', ...got.client_tls },
       ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
-      node: (got.node ?? []).map((/** @type {any} */ n) => ({ ...n, id: String(n.id ?? ''), hosts: strings(n.hosts), ...(n.sans && { sans: strings(n.sans) }) })),
+      node: (got.node ?? []).map((/** @type {any} */ n) => ({
+        ...n,
+        id: String(n.id ?? ''),
+        hosts: strings(n.hosts),
+        ...(n.sans && { sans: strings(n.sans) }),
+      })),
       client: (got.client ?? []).map((/** @type {any} */ c) => ({ name: String(c.name ?? '') })),
       admin: (got.admin ?? []).map((/** @type {any} */ a) => ({
-        name: String(a.name ?? ''), role: String(a.role ?? 'viewer'), ...(a.manages && { manages: strings(a.manages) }),
+        name: String(a.name ?? ''),
+        role: String(a.role ?? 'viewer'),
+        ...(a.manages && { manages: strings(a.manages) }),
       })),
     };
   } catch {
@@ -156,7 +185,9 @@ function strings(list) {
  * @param {Fault[]} faults @param {string} field
  */
 export function faultsAt(faults, field) {
-  return faults.filter((f) => f.field === field || f.field.startsWith(`${field}[`) || f.field.startsWith(`${field}.`)).map((f) => f.text);
+  return faults
+    .filter((f) => f.field === field || f.field.startsWith(`${field}[`) || f.field.startsWith(`${field}.`))
+    .map((f) => f.text);
 }
 
 /**
@@ -181,15 +212,19 @@ export function folders(files) {
  * @param {Spec} spec @returns {{field: string, value: string}[]}
  */
 export function changes(spec) {
-  const now = leaves(spec), before = leaves(initialSpec());
-  return [...new Set([...now.keys(), ...before.keys()])].sort()
-    .filter((field) => now.get(field) !== before.get(field)).map((field) => ({ field, value: now.get(field) || 'empty' }));
+  const now = leaves(spec),
+    before = leaves(initialSpec());
+  return [...new Set([...now.keys(), ...before.keys()])]
+    .sort()
+    .filter((field) => now.get(field) !== before.get(field))
+    .map((field) => ({ field, value: now.get(field) || 'empty' }));
 }
 
 /** Returns the values in an object by path. @param {any} value @returns {Map<string, string>} */
 function leaves(value, path = '', into = new Map()) {
   if (Array.isArray(value)) value.forEach((v, i) => leaves(v, `${path}[${i}]`, into));
-  else if (value !== null && typeof value === 'object') Object.entries(value).forEach(([k, v]) => leaves(v, path ? `${path}.${k}` : k, into));
+  else if (value !== null && typeof value === 'object')
+    Object.entries(value).forEach(([k, v]) => leaves(v, path ? `${path}.${k}` : k, into));
   else if (value !== undefined) into.set(path, String(value));
   return into;
 }

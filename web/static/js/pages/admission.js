@@ -9,12 +9,18 @@ import { feed } from '../state.js';
 /** @type {Record<string, [string, string]>} */
 const reasons = {
   acquires: ['Acquires in flight', 'Too many acquires at once. In a cluster, check for slow disks.'],
-  keys: ['Active keys', 'Too many active keys. Check for leases that are longer than the work, and for keys that are never released.'],
+  keys: [
+    'Active keys',
+    'Too many active keys. Check for leases that are longer than the work, and for keys that are never released.',
+  ],
   waiters: ['Waiters', 'Too many waiters in total. See the page Contention.'],
   key_waiters: ['Waiters per key', 'A single key has reached max_waiters.'],
   draining: ['Draining', 'The node is stopping or transferring its leadership. Clients switch to another node.'],
   grace_period: ['Grace period', 'No locks are granted for 250 s after a snapshot is restored.'],
-  crowded: ['Few connections left', 'The last connections are kept for holders. The waiter returns later, and keeps its place.'],
+  crowded: [
+    'Few connections left',
+    'The last connections are kept for holders. The waiter returns later, and keeps its place.',
+  ],
   not_proposed: ['Not replicated', 'The cluster did not accept the request. Check that it has a leader.'],
   denied: ['Denied', 'A namespace does not allow the client token. See the page Namespaces.'],
   lock_quota: ['Quota of locks', 'A namespace has reached its max_locks.'],

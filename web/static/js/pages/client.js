@@ -15,17 +15,29 @@ export function ClientPage() {
   const answer = usePoll(`/client?name=${encodeURIComponent(name)}`, 2000);
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
-  useKeys({ Escape: () => { if (!dialog) back('/connections'); } });
+  useKeys({
+    Escape: () => {
+      if (!dialog) back('/connections');
+    },
+  });
   const mayRelease = answer.data?.held.some((/** @type {Api.Row} */ row) => mayOperate(row.key));
   return html`<${Title} title=${keyText(name)} head=${html`<${Name} of=${name} whole/>`} question="Its locks, waits and connections">
       ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload}/>`}</${Title}>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => html`<div class="grid">
       <section class="card flush span-6"><header><h2>Holds</h2><span class="muted">${some(d.held.length, 'lock')}</span></header><${Held} list=${d.held} at=${answer.at}/></section>
       <section class="card flush span-6"><header><h2>Waits for</h2><span class="muted">${some(d.waiting.length, 'acquire')}</span></header><${Waiting} list=${d.waiting}/></section></div>`}</${Answer}>
-    <div class="grid below"><${Timeline} of=${{ client: name }} idle=${answer.data ? answer.data.events[0]?.ago_ms ?? (answer.data.connections.length ? 0 : Infinity) : 0}/></div>
-    ${answer.data && html`<section class="card flush below"><header><h2>Connections</h2><span class="muted">${[some(answer.data.connections.length, 'connection'), answer.data.addresses.length && `from ${answer.data.addresses.join(', ')}`,
-      answer.data.tokens.some(Boolean) && `client token ${answer.data.tokens.filter(Boolean).join(', ')}`].filter(Boolean).join(', ')}</span></header>
-      ${answer.data.connections.length === 0 ? html`<${Empty} title="Not connected"/>` : html`<${Open} list=${answer.data.connections} onClose=${setDialog}/>`}</section>`}
+    <div class="grid below"><${Timeline} of=${{ client: name }} idle=${answer.data ? (answer.data.events[0]?.ago_ms ?? (answer.data.connections.length ? 0 : Infinity)) : 0}/></div>
+    ${
+      answer.data &&
+      html`<section class="card flush below"><header><h2>Connections</h2><span class="muted">${[
+        some(answer.data.connections.length, 'connection'),
+        answer.data.addresses.length && `from ${answer.data.addresses.join(', ')}`,
+        answer.data.tokens.some(Boolean) && `client token ${answer.data.tokens.filter(Boolean).join(', ')}`,
+      ]
+        .filter(Boolean)
+        .join(', ')}</span></header>
+      ${answer.data.connections.length === 0 ? html`<${Empty} title="Not connected"/>` : html`<${Open} list=${answer.data.connections} onClose=${setDialog}/>`}</section>`
+    }
     ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${answer.reload}/>`}`;
 }
 

@@ -16,15 +16,25 @@ export function Cluster() {
   const clustered = answer.data?.clustered;
   const hasLeader = answer.data && !(clustered && !answer.data.leader); // without a leader, all actions would fail
   return html`<${Title} title="Cluster" question="Members, health and replication">
-      ${hasRole('admin') && hasLeader && html`${clustered && html`<button type="button" onClick=${() => setDialog(add)}>Add member…</button>`}
+      ${
+        hasRole('admin') &&
+        hasLeader &&
+        html`${clustered && html`<button type="button" onClick=${() => setDialog(add)}>Add member…</button>`}
         ${here.data?.durable && html`<button type="button" onClick=${() => setDialog(snapshot)}>Save snapshot…</button>`}
-        <button type="button" class="danger" onClick=${() => setDialog(drain(here.data?.id))}>Drain ${here.data?.id ? `node ${here.data.id}` : 'this server'}…</button>`}
+        <button type="button" class="danger" onClick=${() => setDialog(drain(here.data?.id))}>Drain ${here.data?.id ? `node ${here.data.id}` : 'this server'}…</button>`
+      }
     </${Title}>
     ${here.data?.draining && html`<div class="banner">${here.data.id ? `Node ${here.data.id}` : 'This server'} is draining. It does not serve clients until it is restarted.</div>`}
     <${Upgrade} onAct=${setDialog}/>
     <${Answer} of=${answer}>${(/** @type {any} */ d) => (d.clustered ? html`<${Members} of=${d} onAct=${setDialog}/>` : html`<${Single} durable=${here.data?.durable}/>`)}</${Answer}>
     ${hasRole('admin') && here.data?.appliance && html`<${Appliance} id=${here.data.id} onAct=${setDialog}/>`}
-    ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${() => { answer.reload(); here.reload(); }}/>`}`;
+    ${
+      dialog &&
+      html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${() => {
+        answer.reload();
+        here.reload();
+      }}/>`
+    }`;
 }
 
 /** An upgrade that is not finalized. @param {{onAct?: (dialog: any) => void}} props */
@@ -40,9 +50,11 @@ export function Upgrade({ onAct }) {
 
 /** @param {{durable?: boolean}} props */
 function Single({ durable }) {
-  return html`<div class="card"><${Empty} title="Single server">${durable
-    ? html`<p>Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.</p>`
-    : html`<p>Locks are kept in memory and are lost on restart. To store them on disk, start the server with a data directory:</p><code class="command">ticketing serve --data-dir DIR</code>`}</${Empty}></div>`;
+  return html`<div class="card"><${Empty} title="Single server">${
+    durable
+      ? html`<p>Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.</p>`
+      : html`<p>Locks are kept in memory and are lost on restart. To store them on disk, start the server with a data directory:</p><code class="command">ticketing serve --data-dir DIR</code>`
+  }</${Empty}></div>`;
 }
 
 /** @param {{of: any, onAct: (dialog: any) => void}} props */
@@ -50,16 +62,26 @@ function Members({ of: d, onAct }) {
   const voters = d.members.filter((/** @type {any} */ m) => m.role !== 'nonvoter');
   const { spare } = clusterHealth(d);
   return html`<div class="grid">
-    <${MemberTable} members=${d.members} by=${d.self} actions=${hasRole('admin') && d.leader && ((/** @type {any} */ m) => html`
+    <${MemberTable} members=${d.members} by=${d.self} actions=${
+      hasRole('admin') &&
+      d.leader &&
+      ((/** @type {any} */ m) => html`
       ${m.role === 'voter' && m.health === 'healthy' && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
       ${m.role === 'nonvoter' && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
-      <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`)}/>
+      <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`)
+    }/>
     <section class="card span-6"><header><h2>Quorum</h2><${Badge} kind=${spare > 0 ? 'ok' : spare === 0 ? 'warn' : 'bad'}>${spareText(spare)}</${Badge}>
         <a class="more" href="#/history?since=7d">Show past leaders and outages</a></header>
-      <${Facts} of=${[['Leader', d.leader || 'none'], ['Needs', `${d.quorum} of ${voters.length} voters`]]}/></section>
+      <${Facts} of=${[
+        ['Leader', d.leader || 'none'],
+        ['Needs', `${d.quorum} of ${voters.length} voters`],
+      ]}/></section>
     <section class="card span-6 largest"><details><summary>Raft details</summary><${Facts} of=${[
-      ['Term', count(d.term)], ['Commit index', count(d.indexes.commit)], ['Applied index', count(d.indexes.applied)],
-      ['Last index', count(d.indexes.last)], ['Reported by', d.self],
+      ['Term', count(d.term)],
+      ['Commit index', count(d.indexes.commit)],
+      ['Applied index', count(d.indexes.applied)],
+      ['Last index', count(d.indexes.last)],
+      ['Reported by', d.self],
     ]}/></details></section>
   </div>`;
 }
@@ -68,23 +90,35 @@ function Members({ of: d, onAct }) {
 export function MemberTable({ members, by, actions }) {
   return html`<section class="card flush"><header><h2>Members</h2><span class="muted">as seen by ${by}</span></header><div class="scroll" tabindex="0"><table>
       <thead><tr><th scope="col">Node</th><th scope="col" class="wide">Role</th><th scope="col">State</th><th scope="col" class="num wider" title="Log entries that the node has not applied yet, updated about once a second">Lag</th><th scope="col" class="wider">Client address</th><th scope="col" class="wider">Cluster address</th><th scope="col" class="wider">Console</th>${actions && html`<th scope="col"><span class="sr-only">Actions</span></th>`}</tr></thead>
-      <tbody>${members.map((m) => html`<tr class="row" key=${m.id}><td><b>${m.id}</b></td><td class="wide">${m.role === 'nonvoter' ? 'non-voter' : m.role}</td>
+      <tbody>${members.map(
+        (
+          m,
+        ) => html`<tr class="row" key=${m.id}><td><b>${m.id}</b></td><td class="wide">${m.role === 'nonvoter' ? 'non-voter' : m.role}</td>
         <td title=${m.reason}>${state(m)}</td><td class="num wider ${m.health === 'healthy' ? 'muted' : ''}">${m.role === 'leader' || down(m) ? '–' : count(m.lag)}</td><td class="mono wider">${m.client}</td><td class="mono wider">${m.raft}</td>
-        <td class="wider">${m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'}</td>${actions && html`<td class="num actions">${actions(m)}</td>`}</tr>`)}</tbody></table></div></section>`;
+        <td class="wider">${m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'}</td>${actions && html`<td class="num actions">${actions(m)}</td>`}</tr>`,
+      )}</tbody></table></div></section>`;
 }
 
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */
 const health = {
-  healthy: { kind: 'ok', text: 'healthy' }, behind: { kind: 'warn', text: 'behind' }, unreachable: { kind: 'bad', text: 'unreachable' },
-  out_of_service: { kind: 'bad', text: 'out of service' }, diverged: { kind: 'bad', text: 'diverged' }, draining: { kind: 'warn', text: 'draining' },
-  waiting: { kind: 'warn', text: 'waiting to join' }, unknown: { kind: '', text: 'unknown' },
+  healthy: { kind: 'ok', text: 'healthy' },
+  behind: { kind: 'warn', text: 'behind' },
+  unreachable: { kind: 'bad', text: 'unreachable' },
+  out_of_service: { kind: 'bad', text: 'out of service' },
+  diverged: { kind: 'bad', text: 'diverged' },
+  draining: { kind: 'warn', text: 'draining' },
+  waiting: { kind: 'warn', text: 'waiting to join' },
+  unknown: { kind: '', text: 'unknown' },
 };
 
 /** @param {any} m */
 function state(m) {
   if (m.role === 'leader' && !down(m)) return html`<${Badge} kind="accent">leader</${Badge}>`;
   const { kind, text } = health[m.health];
-  const since = m.health !== 'healthy' && m.health_for_ms > 0 && `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
+  const since =
+    m.health !== 'healthy' &&
+    m.health_for_ms > 0 &&
+    `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
   return html`<${Badge} kind=${kind}>${text}</${Badge}> ${since && html`<span class="muted since" title=${`for ${duration(m.health_for_ms)}`}>${since}</span>`}`;
 }
 
@@ -93,38 +127,76 @@ const down = (m) => health[m.health].kind === 'bad';
 
 /** @param {any} m */
 const transfer = (m) => ({
-  title: `Make ${m.id} the leader`, path: '/actions/transfer', body: { to: m.id }, button: 'Transfer leadership', done: `Leadership is moving to node ${m.id}.`,
+  title: `Make ${m.id} the leader`,
+  path: '/actions/transfer',
+  body: { to: m.id },
+  button: 'Transfer leadership',
+  done: `Leadership is moving to node ${m.id}.`,
   says: html`<p><b>${m.id}</b> becomes the leader. Clients switch to it automatically within about a second. Requests in flight may end with an unknown result. No locks are lost.</p>`,
 });
 /** @param {any} m */
 const promote = (m) => ({
-  title: `Promote ${m.id} to voter`, path: '/actions/promote-member', body: { id: m.id }, button: 'Promote', done: `Node ${m.id} is now a voter.`,
+  title: `Promote ${m.id} to voter`,
+  path: '/actions/promote-member',
+  body: { id: m.id },
+  button: 'Promote',
+  done: `Node ${m.id} is now a voter.`,
   says: html`<p><b>${m.id}</b> then counts toward the quorum. This is rejected until the node has caught up.</p>`,
 });
 /** @param {any} m */
 const remove = (m) => ({
-  title: `Remove ${m.id}`, path: '/actions/remove-member', body: { id: m.id }, typed: m.id, typedName: 'node id', button: 'Remove node', done: `Node ${m.id} was removed.`,
+  title: `Remove ${m.id}`,
+  path: '/actions/remove-member',
+  body: { id: m.id },
+  typed: m.id,
+  typedName: 'node id',
+  button: 'Remove node',
+  done: `Node ${m.id} was removed.`,
   says: html`<p><b>${m.id}</b> leaves the cluster permanently, and <b>its id cannot be used again</b>. This is rejected if the remaining voters would not have a healthy majority.</p>`,
 });
 /** @param {{target: number, enables: string[]}} u */
 const finalize = (u) => ({
-  title: 'Finalize the upgrade', path: '/actions/finalize-upgrade', body: {}, typed: 'finalize', typedName: 'word finalize', button: 'Finalize', done: 'Upgrade finalized.',
+  title: 'Finalize the upgrade',
+  path: '/actions/finalize-upgrade',
+  body: {},
+  typed: 'finalize',
+  typedName: 'word finalize',
+  button: 'Finalize',
+  done: 'Upgrade finalized.',
   says: html`<p>Feature level ${u.target} enables:</p><ul>${u.enables.map((feature) => html`<li>${feature}</li>`)}</ul>
     <p>Locks stay held. <b>You cannot roll back to an older version afterwards.</b></p>`,
 });
 const add = {
-  title: 'Add member', path: '/actions/add-member', body: {}, button: 'Add member', done: 'Node added as a non-voter. Start it, then promote it when it is healthy.',
+  title: 'Add member',
+  path: '/actions/add-member',
+  body: {},
+  button: 'Add member',
+  done: 'Node added as a non-voter. Start it, then promote it when it is healthy.',
   says: html`<p>The new node joins as a non-voter and receives all data. Use an id that no node of this cluster ever had.</p>`,
-  fields: [{ name: 'id', label: 'Node id', hint: 'cluster.node_id of the new node' }, { name: 'raft', label: 'Cluster address', hint: 'host:port, for the other nodes' },
-    { name: 'client', label: 'Client address', hint: 'host:port, exactly as clients write it' }, { name: 'admin', label: 'Console address', hint: 'host:port, optional', optional: true }],
+  fields: [
+    { name: 'id', label: 'Node id', hint: 'cluster.node_id of the new node' },
+    { name: 'raft', label: 'Cluster address', hint: 'host:port, for the other nodes' },
+    { name: 'client', label: 'Client address', hint: 'host:port, exactly as clients write it' },
+    { name: 'admin', label: 'Console address', hint: 'host:port, optional', optional: true },
+  ],
 };
 const snapshot = {
-  title: 'Save snapshot', path: '/actions/snapshot', body: {}, button: 'Save snapshot', done: 'Snapshot saved.', file: 'locks.snapshot',
+  title: 'Save snapshot',
+  path: '/actions/snapshot',
+  body: {},
+  button: 'Save snapshot',
+  done: 'Snapshot saved.',
+  file: 'locks.snapshot',
   says: html`<p>The file contains all locks acknowledged so far, with their holders. To restore it into a new cluster, use <code>ticketing snapshot restore</code>.</p>`,
 };
 /** @param {string} [id] */
 const drain = (id) => ({
-  title: id ? `Drain node ${id}` : 'Drain this server', path: '/actions/drain', body: {}, typed: id || 'drain', typedName: id ? 'node id' : 'word drain',
-  button: 'Drain', done: id ? `Node ${id} is draining.` : 'The server is draining.',
+  title: id ? `Drain node ${id}` : 'Drain this server',
+  path: '/actions/drain',
+  body: {},
+  typed: id || 'drain',
+  typedName: id ? 'node id' : 'word drain',
+  button: 'Drain',
+  done: id ? `Node ${id} is draining.` : 'The server is draining.',
   says: html`<p>${id ? 'The node' : 'The server'} accepts no new connections, and all waiters get the result <i>busy</i>. ${id ? 'It transfers its leadership, but still votes. ' : ''}<b>It serves clients again only after a restart.</b></p>`,
 });

@@ -21,7 +21,11 @@ const pause = 250;
  * @returns {{preview: Preview | null, problem: Problem | null, checking: boolean}}
  */
 function useCheck(spec, allowed) {
-  const [state, setState] = useState({ preview: /** @type {Preview | null} */ (null), problem: /** @type {Problem | null} */ (null), of: /** @type {any} */ (null) });
+  const [state, setState] = useState({
+    preview: /** @type {Preview | null} */ (null),
+    problem: /** @type {Problem | null} */ (null),
+    of: /** @type {any} */ (null),
+  });
   const newest = useRef(spec);
   newest.current = spec;
   useEffect(() => {
@@ -53,7 +57,9 @@ export function Deploy({ alone = false }) {
     const isOpen = alone || location.hash.startsWith('#/deploy');
     if (isOpen) replaceParams('/deploy', { spec: encode(spec) });
   }, [spec]);
-  useEffect(() => { if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true); }, []);
+  useEffect(() => {
+    if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true);
+  }, []);
   if (!allowed) {
     return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/>
       <div class="banner" role="alert">Only users with the role admin can create keys and tokens.</div>`;
@@ -73,12 +79,19 @@ export function Deploy({ alone = false }) {
   };
   const props = { spec, faults, set };
   const linked = given && decode(given) ? changes(spec) : [];
-  return html`${linked.length > 0 && html`<section class="card from-link" role="alert"><b>A link filled in this form</b>
+  return html`${
+    linked.length > 0 &&
+    html`<section class="card from-link" role="alert"><b>A link filled in this form</b>
       <p>Check everything that differs from the defaults before you create the bundle:</p>
-      <ul class="findings">${linked.map((c) => html`<li><code><${Name} of=${c.field} whole/></code> <${Name} of=${c.value} whole/></li>`)}</ul></section>`}
+      <ul class="findings">${linked.map((c) => html`<li><code><${Name} of=${c.field} whole/></code> <${Name} of=${c.value} whole/></li>`)}</ul></section>`
+  }
     <${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster">
       <button type="button" onClick=${() => setDialog('toml')} disabled=${!preview?.toml}>Show cluster.toml…</button>
-      <button type="button" onClick=${() => navigator.clipboard.writeText(location.href).then(() => notify('Copied. The link contains the form, but no secrets.'), () => notify('Copy failed.', true))}>Copy link</button>
+      <button type="button" onClick=${() =>
+        navigator.clipboard.writeText(location.href).then(
+          () => notify('Copied. The link contains the form, but no secrets.'),
+          () => notify('Copy failed.', true),
+        )}>Copy link</button>
       <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>Create bundle${alone ? '' : '…'}</button>
     </${Title}>
     ${problem && html`<${Trouble} of=${problem}/>`}
@@ -89,11 +102,17 @@ export function Deploy({ alone = false }) {
           <div aria-live="polite">${preview && html`<${Findings} faults=${faults} notes=${preview.notes}/>`}</div></section>
         <section class="card"><header><h2>Files</h2><span class="muted">${preview?.files.length ? `${preview.files.length} files; secrets are created with the bundle` : ''}</span></header><${Files} files=${preview?.files ?? []}/></section>
         ${preview && html`<${Snippets} files=${preview.files} spec=${spec}/>`}</div></div>
-    ${dialog === 'make' && html`<${ActionDialog} title="Create bundle" path="/deploy/bundle" body=${{ spec: lean(spec) }} button="Create bundle" done="Bundle created. Store it as you store passwords." file=${`${spec.name}.tar.gz`}
-      says=${html`<p>This creates new keys, certificates and tokens for the cluster <b>${spec.name}</b> and sends them to this browser. <b>The server keeps no copy.</b></p>`} onClose=${() => setDialog('')} onDone=${() => setMade(true)}/>`}
+    ${
+      dialog === 'make' &&
+      html`<${ActionDialog} title="Create bundle" path="/deploy/bundle" body=${{ spec: lean(spec) }} button="Create bundle" done="Bundle created. Store it as you store passwords." file=${`${spec.name}.tar.gz`}
+      says=${html`<p>This creates new keys, certificates and tokens for the cluster <b>${spec.name}</b> and sends them to this browser. <b>The server keeps no copy.</b></p>`} onClose=${() => setDialog('')} onDone=${() => setMade(true)}/>`
+    }
     ${made && html`<${Made} name=${spec.name} onClose=${() => setMade(false)}/>`}
-    ${dialog === 'toml' && html`<${Dialog} title="cluster.toml" onClose=${() => setDialog('')}><p>This file contains the form, but no secrets. To create the bundle on the command line, save the file and run <code>ticketing generate render cluster.toml</code>.</p>
-      <pre class="raw" tabindex="0" aria-label="cluster.toml">${preview?.toml}</pre><div class="buttons"><${Copy} text=${preview?.toml ?? ''}/><button type="button" class="primary" onClick=${() => setDialog('')}>Close</button></div></${Dialog}>`}`;
+    ${
+      dialog === 'toml' &&
+      html`<${Dialog} title="cluster.toml" onClose=${() => setDialog('')}><p>This file contains the form, but no secrets. To create the bundle on the command line, save the file and run <code>ticketing generate render cluster.toml</code>.</p>
+      <pre class="raw" tabindex="0" aria-label="cluster.toml">${preview?.toml}</pre><div class="buttons"><${Copy} text=${preview?.toml ?? ''}/><button type="button" class="primary" onClick=${() => setDialog('')}>Close</button></div></${Dialog}>`
+    }`;
 }
 
 /** @param {{name: string, onClose: () => void}} props */

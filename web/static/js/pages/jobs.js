@@ -11,23 +11,36 @@ const pageRows = '50';
 
 export function Jobs() {
   const [q, state, after] = ['q', 'state', 'after'].map((name) => currentPage().query.get(name) ?? '');
-  const answer = usePoll(`/jobs?${new URLSearchParams({ q, state, after, limit: pageRows, ...mineParameter() })}`, 2000);
+  const answer = usePoll(
+    `/jobs?${new URLSearchParams({ q, state, after, limit: pageRows, ...mineParameter() })}`,
+    2000,
+  );
   const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
   counts.current = answer.data?.states ?? counts.current;
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?"/>
     <div class="toolbar"><input type="search" aria-label="Search jobs" placeholder="Search jobs" value=${q} maxlength="128"
       onInput=${(/** @type {InputEvent} */ e) => replaceParams('/jobs', { q: /** @type {HTMLInputElement} */ (e.target).value, state })}/>
-      ${Object.keys(states).filter((s) => counts.current[s] || s === state).map((s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
-        onClick=${() => replaceParams('/jobs', { q, state: s === state ? '' : s })}>${count(counts.current[s] ?? 0)} ${words(s)}</button>`)}
+      ${Object.keys(states)
+        .filter((s) => counts.current[s] || s === state)
+        .map(
+          (s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
+        onClick=${() => replaceParams('/jobs', { q, state: s === state ? '' : s })}>${count(counts.current[s] ?? 0)} ${words(s)}</button>`,
+        )}
       ${answer.data?.total > 0 && html`<span class="count">${count(answer.data.rows.length)} of ${count(answer.data.matched)}</span>`}</div>
-    <${Answer} of=${answer}>${(/** @type {{rows: Api.Job[], total: number, next: string}} */ d) => html`<section class="card flush">
-      ${d.rows.length === 0 ? html`<${NoJobs} total=${d.total}/>` : html`<div class="scroll" tabindex="0"><table class="jobs">
+    <${Answer} of=${answer}>${(
+      /** @type {{rows: Api.Job[], total: number, next: string}} */ d,
+    ) => html`<section class="card flush">
+      ${
+        d.rows.length === 0
+          ? html`<${NoJobs} total=${d.total}/>`
+          : html`<div class="scroll" tabindex="0"><table class="jobs">
         <thead><tr><th scope="col">Job</th><th scope="col">State</th><th scope="col" class="wide">Last success</th>
           ${hasTicks(d.rows) && html`<th scope="col" class="wide">Next tick</th>`}<th scope="col" class="wider">Last run on</th>
           <th scope="col" class="num wider">Duration</th><th scope="col" class="num wider">Recent runs</th></tr></thead>
         <tbody>${d.rows.map((j) => html`<${Row} key=${j.key} of=${j} ticks=${hasTicks(d.rows)}/>`)}</tbody></table></div>
-        <${RunLegend} runs=${d.rows.flatMap((j) => j.runs)}>A bar's height is its run's duration. Times without a zone are in ${zoneName()}.</${RunLegend}>`}</section>
+        <${RunLegend} runs=${d.rows.flatMap((j) => j.runs)}>A bar's height is its run's duration. Times without a zone are in ${zoneName()}.</${RunLegend}>`
+      }</section>
       <div class="toolbar below">${after && html`<a class="button" href=${href('/jobs', { q, state })}>First page</a>`}
         ${d.next && html`<a class="button" href=${href('/jobs', { q, state, after: d.next })}>Next page</a>`}</div>`}</${Answer}>`;
 }

@@ -21,13 +21,30 @@ export function KeyPage() {
   const [happened, setHappened] = useState(0);
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
   const [skip, setSkip] = useState(0);
-  const answer = usePoll(`/key?key=${encodeURIComponent(key)}${skip ? `&skip_holders=${skip}` : ''}`, 2000, `${happened} ${rowOf(key)}`);
-  useEffect(() => { if (answer.data?.holders?.length === 0) setSkip(0); }, [answer.data]);
+  const answer = usePoll(
+    `/key?key=${encodeURIComponent(key)}${skip ? `&skip_holders=${skip}` : ''}`,
+    2000,
+    `${happened} ${rowOf(key)}`,
+  );
+  useEffect(() => {
+    if (answer.data?.holders?.length === 0) setSkip(0);
+  }, [answer.data]);
   const last = answer.data?.grants[0];
   useEffect(() => {
     feed.subscribe({
-      query: { q: key, match: 'prefix', held: false, contended: false, expiring_ms: 0, sort: 'key', order: 'asc', offset: 0, limit: 1 },
-      events: true, event_key: key,
+      query: {
+        q: key,
+        match: 'prefix',
+        held: false,
+        contended: false,
+        expiring_ms: 0,
+        sort: 'key',
+        order: 'asc',
+        offset: 0,
+        limit: 1,
+      },
+      events: true,
+      event_key: key,
     });
     let timer = 0; // a busy key has hundreds of events per second
     const on = () => {
@@ -37,9 +54,16 @@ export function KeyPage() {
       }, redrawTime);
     };
     eventListeners.add(on);
-    return () => { eventListeners.delete(on); clearTimeout(timer); };
+    return () => {
+      eventListeners.delete(on);
+      clearTimeout(timer);
+    };
   }, [key]);
-  useKeys({ Escape: () => { if (!dialog) back('/keys'); } });
+  useKeys({
+    Escape: () => {
+      if (!dialog) back('/keys');
+    },
+  });
   const row = answer.data?.row;
   const hasOneHolder = row?.held && !row.holders;
   const canRelease = mayOperate(key) && hasOneHolder;
@@ -55,8 +79,11 @@ export function KeyPage() {
     <div class="grid aside">
       <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
         <${PauseNote} of=${d.pause}/>
-        ${d.row.holders ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onStopped=${answer.reload} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
-        : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`}
+        ${
+          d.row.holders
+            ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onStopped=${answer.reload} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
+            : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`
+        }
         <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
           <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>
         <${KeyUse} of=${key}/>`}</${Answer}></div>
@@ -71,9 +98,19 @@ export function KeyPage() {
  * @param {any} d @param {number} at when the response arrived, by performance.now()
  * @returns {import('../past.js').Entry[]}
  */
-function holding({ row, holders = row.held ? [row] : [] }, at) { // an older leader sends no list
+function holding({ row, holders = row.held ? [row] : [] }, at) {
+  // an older leader sends no list
   const now = Date.now() - (performance.now() - at);
-  return holders.map((/** @type {any} */ h) => ({ ...h, id: h.token, kind: 'held', waited: 0, at: now - h.held_for_ms, until: null, holder: null, text: '' }));
+  return holders.map((/** @type {any} */ h) => ({
+    ...h,
+    id: h.token,
+    kind: 'held',
+    waited: 0,
+    at: now - h.held_for_ms,
+    until: null,
+    holder: null,
+    text: '',
+  }));
 }
 
 /** Returns the key's row in the feed. The page polls again when it changes. @param {string} key */
@@ -85,17 +122,30 @@ function rowOf(key) {
 
 /** @param {Api.Key} d @param {Api.Row} grant @returns {import('../stop.js').Target} */
 function stopTarget({ row, job, pause }, grant) {
-  return { key: row.key, token: grant.token, client: grant.client || grant.address, stoppable: grant.stoppable, job, pause };
+  return {
+    key: row.key,
+    token: grant.token,
+    client: grant.client || grant.address,
+    stoppable: grant.stoppable,
+    job,
+    pause,
+  };
 }
 
 /** @param {string} key @param {any} d */
 function release(key, d) {
   return {
-    title: 'Force release', path: '/actions/force-release', body: { key, token: d.row.token }, typed: keyText(key), typedName: 'key',
-    button: 'Release lock', done: d.queue_total ? 'Lock released. The next waiter gets it.' : 'Lock released.',
+    title: 'Force release',
+    path: '/actions/force-release',
+    body: { key, token: d.row.token },
+    typed: keyText(key),
+    typedName: 'key',
+    button: 'Release lock',
+    done: d.queue_total ? 'Lock released. The next waiter gets it.' : 'Lock released.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p><b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>. ${d.row.renewals
-        ? 'The holder learns about the release at its next renewal' : 'The holder is not notified'}, so it may still be working: only a fencing check at the resource stops it. ${' '}
+      <p><b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>. ${
+        d.row.renewals ? 'The holder learns about the release at its next renewal' : 'The holder is not notified'
+      }, so it may still be working: only a fencing check at the resource stops it. ${' '}
       ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>
       ${d.row.stoppable && !d.row.stop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, and then no two copies overlap.</p>`}
       <p class="muted">If the token has changed in the meantime, nothing is released.</p>`,
@@ -105,7 +155,13 @@ function release(key, d) {
 /** @param {string} key @param {import('../table.js').Row} grant one that is not exclusive */
 function releaseOne(key, grant) {
   return {
-    title: 'Force release', path: '/actions/force-release', body: { key, token: grant.token }, typed: keyText(key), typedName: 'key', button: 'Release lock', done: 'Lock released.',
+    title: 'Force release',
+    path: '/actions/force-release',
+    body: { key, token: grant.token },
+    typed: keyText(key),
+    typedName: 'key',
+    button: 'Release lock',
+    done: 'Lock released.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
       <p>This ends the grant of <b>${whoText(grant)}</b> with token <code>${grant.token}</code>. Other holders keep theirs.</p>
       <p><b>Stop this holder first.</b> It may still be working, and fencing doesn’t cover semaphores and shared locks.</p>`,
@@ -115,7 +171,11 @@ function releaseOne(key, grant) {
 /** @param {string} key @param {any} d */
 function endCooldown(key, d) {
   return {
-    title: 'End cooldown', path: '/actions/end-cooldown', body: { key, token: d.row.cooldown_token }, button: 'End cooldown', done: 'Cooldown ended.',
+    title: 'End cooldown',
+    path: '/actions/end-cooldown',
+    body: { key, token: d.row.cooldown_token },
+    button: 'End cooldown',
+    done: 'Cooldown ended.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
       <p>The key becomes available ${duration(d.row.cooldown_ms)} early, so <b>a job that has just run can run again</b>. ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>`,
   };
@@ -124,7 +184,11 @@ function endCooldown(key, d) {
 /** @param {string} key @param {any} w */
 function drop(key, w) {
   return {
-    title: 'Drop waiter', path: '/actions/drop-waiter', body: { key, waiter: w.id }, button: 'Drop waiter', done: 'Waiter dropped.',
+    title: 'Drop waiter',
+    path: '/actions/drop-waiter',
+    body: { key, waiter: w.id },
+    button: 'Drop waiter',
+    done: 'Waiter dropped.',
     says: html`<p><b>${whoText(w)}</b>, number ${w.position} in the queue, gets the result <i>busy</i>: it does not get the lock. It can try again.</p>`,
   };
 }
@@ -142,9 +206,11 @@ function latest(row, at) {
 /** @param {{of: any, at: number}} props */
 function Holder({ of: d, at }) {
   tick.value;
-  if (!d.row.held) return html`<${Empty} title=${d.row.in_progress ? 'Granting' : d.pause ? 'Paused' : 'Free'}><p>${d.row.in_progress ? 'The next waiter is about to get this lock.' : 'This key is not held.'}</p></${Empty}>`;
+  if (!d.row.held)
+    return html`<${Empty} title=${d.row.in_progress ? 'Granting' : d.pause ? 'Paused' : 'Free'}><p>${d.row.in_progress ? 'The next waiter is about to get this lock.' : 'This key is not held.'}</p></${Empty}>`;
   const row = latest(d.row, at);
-  const held = serverNow() - row.granted, left = Math.max(0, row.deadline - serverNow());
+  const held = serverNow() - row.granted,
+    left = Math.max(0, row.deadline - serverNow());
   return html`<div class="lease">
     <div><div class="held">${running(held)}</div><span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span></div>
     <${StopNote} of=${d.row.stop} pending/>
@@ -163,14 +229,25 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
   const { row, holders } = of;
   return html`<section class="card flush"><header><h2>Holders</h2><span class="muted">${count(row.holders)}, oldest first</span></header>
     <p class="limit">${row.slots === unlimited ? 'Shared, without a limit' : html`<span><b>Limit ${count(row.slots)}</b>, set by </span><${Who} of=${row} brief/>`}</p>
-    <ol class="queue">${holders.map((/** @type {any} */ h, /** @type {number} */ i) => html`<li key=${h.token} data-holder=${h.token} title=${`Token ${h.token}`}>
+    <ol class="queue">${holders.map(
+      (
+        /** @type {any} */ h,
+        /** @type {number} */ i,
+      ) => html`<li key=${h.token} data-holder=${h.token} title=${`Token ${h.token}`}>
       <span class="place">${skip + i + 1}</span><${Who} of=${h} brief/>
       <span class="for"><span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> <${Lease} of=${timed(h, at - feed.offset)}/>
         <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div><${StopNote} of=${h.stop}/></span>
-      ${mayOperate(row.key) && html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
-        <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button></div>`}</li>`)}</ol>
-    ${row.holders > holderRows && html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
-      <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`}</section>`;
+      ${
+        mayOperate(row.key) &&
+        html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
+        <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button></div>`
+      }</li>`,
+    )}</ol>
+    ${
+      row.holders > holderRows &&
+      html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
+      <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`
+    }</section>`;
 }
 
 /** @param {{of: any, at: number}} props */
@@ -196,11 +273,14 @@ function LeaseBar({ of: row, left }) {
 
 /** @param {{of: any, onDrop: (w: any) => void}} props */
 function Queue({ of: d, onDrop }) {
-  if (d.queue.length === 0) return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
-  return html`<ol class="queue">${d.queue.map((/** @type {any} */ w) => html`<li key=${w.id} data-waiter=${w.id}>
+  if (d.queue.length === 0)
+    return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
+  return html`<ol class="queue">${d.queue.map(
+    (/** @type {any} */ w) => html`<li key=${w.id} data-waiter=${w.id}>
       <span class="place" aria-label=${`Position ${w.position}`}>${w.position}</span><${Who} of=${w} brief/>
       <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`}</span>`}
         ${(w.slots || d.row.holders) && html`<div class="muted detail">${[modeOf(w.slots), !w.in_progress && obstacle(w, d.row)].filter(Boolean).join(': ')}</div>`}</span>
-      ${hasRole('admin') && !w.in_progress && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}</li>`)}
+      ${hasRole('admin') && !w.in_progress && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}</li>`,
+  )}
     ${d.queue_total > d.queue.length && html`<li class="muted">and ${count(d.queue_total - d.queue.length)} more</li>`}</ol>`;
 }

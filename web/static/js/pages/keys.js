@@ -13,7 +13,16 @@ const windowRows = 200;
 const rowsBefore = 70;
 const renderedRows = 90;
 
-const defaults = { q: '', match: 'substring', held: '', cooling: '', contended: '', expiring: '', sort: 'key', order: 'asc' };
+const defaults = {
+  q: '',
+  match: 'substring',
+  held: '',
+  cooling: '',
+  contended: '',
+  expiring: '',
+  sort: 'key',
+  order: 'asc',
+};
 
 /** @returns {Record<string, string>} */
 function view() {
@@ -24,8 +33,15 @@ function view() {
 /** @param {Record<string, string>} v @returns {import('../table.js').Query} */
 function queryOf(v) {
   return {
-    q: v.q, match: v.match, held: v.held === '1', contended: v.contended === '1', expiring_ms: Number(v.expiring || 0) * 1000,
-    sort: v.sort, order: v.order, ...(v.cooling === '1' && { cooling: true }), ...(onlyMine() && { mine: true }),
+    q: v.q,
+    match: v.match,
+    held: v.held === '1',
+    contended: v.contended === '1',
+    expiring_ms: Number(v.expiring || 0) * 1000,
+    sort: v.sort,
+    order: v.order,
+    ...(v.cooling === '1' && { cooling: true }),
+    ...(onlyMine() && { mine: true }),
   };
 }
 
@@ -39,8 +55,13 @@ export function Keys() {
   rows.value;
   const queryText = JSON.stringify(query);
 
-  useEffect(() => feed.subscribe({ query: { ...query, offset, limit: windowRows }, events: false, event_key: '' }), [queryText, offset]);
-  useEffect(() => { if (!feed.awaitingSnapshot && feedState.value === 'open') setLoaded({ query: queryText, offset }); }, [rows.value]);
+  useEffect(
+    () => feed.subscribe({ query: { ...query, offset, limit: windowRows }, events: false, event_key: '' }),
+    [queryText, offset],
+  );
+  useEffect(() => {
+    if (!feed.awaitingSnapshot && feedState.value === 'open') setLoaded({ query: queryText, offset });
+  }, [rows.value]);
   useEffect(() => {
     setOffset(0);
     if (scroll.current) scroll.current.scrollTop = 0;
@@ -55,14 +76,25 @@ export function Keys() {
   /** @param {Record<string, string>} change */
   const change = (change) => {
     const next = { ...v, ...change };
-    replaceParams('/keys', Object.fromEntries(Object.entries(next).map(([n, value]) => [n, value === /** @type {any} */ (defaults)[n] ? '' : value])));
+    replaceParams(
+      '/keys',
+      Object.fromEntries(
+        Object.entries(next).map(([n, value]) => [n, value === /** @type {any} */ (defaults)[n] ? '' : value]),
+      ),
+    );
   };
   /** @param {string} by */
-  const sort = (by) => change(by === v.sort ? { order: v.order === 'asc' ? 'desc' : 'asc' } : { sort: by, order: by === 'waiters' || by === 'held_for' ? 'desc' : 'asc' });
+  const sort = (by) =>
+    change(
+      by === v.sort
+        ? { order: v.order === 'asc' ? 'desc' : 'asc' }
+        : { sort: by, order: by === 'waiters' || by === 'held_for' ? 'desc' : 'asc' },
+    );
   const onScroll = () => {
     const at = Math.floor((scroll.current?.scrollTop ?? 0) / rowHeight);
     setTop(at);
-    if (at < offset || at + renderedRows > offset + windowRows) setOffset(Math.max(0, Math.min(at - rowsBefore, matched - 1)));
+    if (at < offset || at + renderedRows > offset + windowRows)
+      setOffset(Math.max(0, Math.min(at - rowsBefore, matched - 1)));
   };
   useKeys({ ArrowDown: () => step(1), ArrowUp: () => step(-1) });
 
@@ -72,7 +104,11 @@ export function Keys() {
   const below = Math.max(0, (matched - first - from - shown.length) * rowHeight);
   const filtered = v.q || v.held || v.cooling || v.contended || v.expiring || query.mine;
   /** @param {string} name @param {string} text @param {string} [value] */
-  const toggle = (name, text, value = '1') => html`<button type="button" aria-pressed=${v[name] === value ? 'true' : 'false'}
+  const toggle = (
+    name,
+    text,
+    value = '1',
+  ) => html`<button type="button" aria-pressed=${v[name] === value ? 'true' : 'false'}
     onClick=${() => change({ [name]: v[name] === value ? '' : value })}>${text}</button>`;
 
   return html`<${Title} title="Keys" question="Keys that are held, cooling down or waited for"/>
@@ -86,7 +122,12 @@ export function Keys() {
     </div>
     <div class="card flush data fill ${v.q && matched < 10 ? 'few' : ''}">
       <div class="scroll keys-scroll" ref=${scroll} onScroll=${onScroll} tabindex="0" role="region" aria-label="Keys">
-        ${table.seq === 0 || (loaded.query !== queryText && list.length === 0) ? html`<${Loading}/>` : matched === 0 ? html`<${NoKeys} filtered=${filtered}/>` : html`
+        ${
+          table.seq === 0 || (loaded.query !== queryText && list.length === 0)
+            ? html`<${Loading}/>`
+            : matched === 0
+              ? html`<${NoKeys} filtered=${filtered}/>`
+              : html`
         <table class="keys" aria-rowcount=${matched + 1}>
           <thead><tr>
             <${Sortable} name="Key" by="key" sort=${v.sort} order=${v.order} onSort=${sort}/>
@@ -97,14 +138,17 @@ export function Keys() {
           </tr></thead>
           <tbody>
             <tr class="spacer" aria-hidden="true"><td colspan="6" style=${{ height: `${above}px` }}></td></tr>
-            ${shown.map((r, i) => html`<tr class="row" key=${r.key} data-key=${r.key} aria-rowindex=${first + from + i + 2}>
+            ${shown.map(
+              (r, i) => html`<tr class="row" key=${r.key} data-key=${r.key} aria-rowindex=${first + from + i + 2}>
               <td class="of-key"><${Key} of=${r.key}/><div class="narrow"><${KeyState} of=${r}/></div></td>
               <td class="wide of-name"><${KeyState} of=${r}/></td><td class="mono wider">${(!r.holders && r.address) || '–'}</td>
               <td class="num">${r.waiters ? html`<b>${count(r.waiters)}</b>` : html`<span class="muted">0</span>`}</td>
               <td class="num wide">${r.held ? html`<${Elapsed} from=${r.granted}/>` : '–'}</td>
-              <td class="num"><${TimeLeft} of=${r}/></td></tr>`)}
+              <td class="num"><${TimeLeft} of=${r}/></td></tr>`,
+            )}
             <tr class="spacer" aria-hidden="true"><td colspan="6" style=${{ height: `${below}px` }}></td></tr>
-          </tbody></table>`}
+          </tbody></table>`
+        }
       </div>
     </div>
     ${v.q && html`<${Found} q=${v.q} match=${v.match}/>`}
@@ -113,6 +157,7 @@ export function Keys() {
 
 /** @param {{filtered: any}} props */
 function NoKeys({ filtered }) {
-  return filtered ? html`<${Empty} title=${onlyMine() ? 'No active key in your namespaces matches' : 'No active key matches'}/>`
+  return filtered
+    ? html`<${Empty} title=${onlyMine() ? 'No active key in your namespaces matches' : 'No active key matches'}/>`
     : html`<${Empty} title="No active keys"><p>To acquire a lock, run this in the directory of the program:</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`;
 }

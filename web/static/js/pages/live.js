@@ -28,7 +28,13 @@ export function Live() {
       const foreign = mine && e.key && !managesKey(e.key);
       if (!foreign) incoming.current.push({ ...e, at: new Date(Date.now() - e.ago_ms) });
     };
-    const dropped = (/** @type {number} */ n) => on({ kind: 'dropped', seq: `dropped ${Math.random()}`, ago_ms: 0, text: `${count(n)} events skipped: too many to show` });
+    const dropped = (/** @type {number} */ n) =>
+      on({
+        kind: 'dropped',
+        seq: `dropped ${Math.random()}`,
+        ago_ms: 0,
+        text: `${count(n)} events skipped: too many to show`,
+      });
     eventListeners.add(on);
     droppedListeners.add(dropped);
     const flush = setInterval(() => {
@@ -46,22 +52,39 @@ export function Live() {
   useKeys({ p: () => setPaused((p) => !p) });
   const shown = (kind ? events.filter((e) => e.kind === kind) : events).slice(0, keptPerKind);
   /** @param {string} name */
-  const setting = (name) => (/** @type {Event} */ e) => replaceParams('/live', { key, kind, renewals: renewals ? '1' : '', [name]: /** @type {HTMLInputElement} */ (e.target).value });
+  const setting = (name) => (/** @type {Event} */ e) =>
+    replaceParams('/live', {
+      key,
+      kind,
+      renewals: renewals ? '1' : '',
+      [name]: /** @type {HTMLInputElement} */ (e.target).value,
+    });
   return html`<${Title} title="Live" question="Events as they happen">
       <button type="button" aria-pressed=${paused ? 'true' : 'false'} onClick=${() => setPaused(!paused)}>${paused ? `Resume${buffered ? ` (${count(buffered)} new)` : ''}` : 'Pause'} <kbd>p</kbd></button></${Title}>
     <div class="toolbar"><input type="search" aria-label="Filter by key" placeholder="Filter by exact key" value=${key} maxlength="128" spellcheck=${false} onChange=${setting('key')}/>
       <select aria-label="Event type" value=${kind} onChange=${setting('kind')}><option value="">All events</option>${Object.keys(kinds).map((k) => html`<option value=${k}>${k.replace('_', ' ')}</option>`)}</select>
       ${key && html`<button type="button" aria-pressed=${renewals ? 'true' : 'false'} title="Long-held locks are renewed every few seconds" onClick=${() => replaceParams('/live', { key, kind, renewals: renewals ? '' : '1' })}>Show renewals</button>`}
       <span class="count">${paused ? 'Paused' : 'Live'}, newest first</span></div>
-    <div class="card flush data fill">${shown.length === 0 ? html`<${Empty} title="No events yet"><p>Grants, releases, expired leases and rejected acquires appear here.</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`
-      : html`<div class="events scroll" role="log" aria-live="off" aria-label="Events" tabindex="0">${shown.map((e) => html`<div class="event" key=${e.seq}>
+    <div class="card flush data fill">${
+      shown.length === 0
+        ? html`<${Empty} title="No events yet"><p>Grants, releases, expired leases and rejected acquires appear here.</p><code class="command">./ticketing run nightly-report -- sleep 30</code></${Empty}>`
+        : html`<div class="events scroll" role="log" aria-live="off" aria-label="Events" tabindex="0">${shown.map(
+            (e) => html`<div class="event" key=${e.seq}>
         <span class="muted">${clock(e.at)}<span class="wide">.${String(e.at.getMilliseconds()).padStart(3, '0')}</span></span><span class="kind ${resultOf(e).tone}" title=${resultOf(e).means}>${resultOf(e).name}</span>
-        <span>${e.key ? html`<${Key} of=${e.key}/>` : ''}</span><span class="said">${said(e)}</span></div>`)}</div>`}</div>`;
+        <span>${e.key ? html`<${Key} of=${e.key}/>` : ''}</span><span class="said">${said(e)}</span></div>`,
+          )}</div>`
+    }</div>`;
 }
 
 /** @param {any} e */
 function said(e) {
-  const parts = [resultOf(e).code, e.kind === 'expired' && 'lease expired', e.released_by && `released by ${whoText(e.released_by)}`, e.slots && modeOf(e.slots), e.note && `note ${keyText(e.note)}`].filter(Boolean);
+  const parts = [
+    resultOf(e).code,
+    e.kind === 'expired' && 'lease expired',
+    e.released_by && `released by ${whoText(e.released_by)}`,
+    e.slots && modeOf(e.slots),
+    e.note && `note ${keyText(e.note)}`,
+  ].filter(Boolean);
   if (e.waited_ms) parts.push(`waited ${duration(e.waited_ms)}`);
   if (e.held_for_ms) parts.push(`held ${duration(e.held_for_ms)}`);
   if (e.renewals) parts.push(`renewed ${times(e.renewals)}`);

@@ -27,20 +27,34 @@ const ratio = (q) => (q.limit ? q.in_use / q.limit : 0);
 const fullness = (n) => Math.max(ratio(n.locks), ratio(n.waiters));
 
 export function Namespaces() {
-  const spaces = usePoll('/namespaces', 2000), usage = usePoll('/usage', 3000);
+  const spaces = usePoll('/namespaces', 2000),
+    usage = usePoll('/usage', 3000);
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
   useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
   return html`<${Title} title="Namespaces" question="Who uses this server, and how much of their quotas"/>
     <${Answer} of=${spaces}>${(/** @type {Api.NamespaceList} */ d) => html`<${Quotas} list=${d.namespaces} since=${d.totals_since}/><${Denials} list=${d.namespaces}/>`}</${Answer}>
-    ${spaces.data && html`<${Answer} of=${usage}>${(/** @type {{locks: Summary, waiters: Summary}} */ d) => html`<div class="grid below">
+    ${
+      spaces.data &&
+      html`<${Answer} of=${usage}>${(
+        /** @type {{locks: Summary, waiters: Summary}} */ d,
+      ) => html`<div class="grid below">
       <${Largest} what="Locks" by="client" of=${d.locks} onRelease=${select}/><${Largest} what="Locks" by="prefix" of=${d.locks} onRelease=${select}/>
-      <${Largest} what="Waiters" by="client" of=${d.waiters}/><${Largest} what="Waiters" by="prefix" of=${d.waiters}/></div>`}</${Answer}>`}
-    ${selection && html`<${ReleaseAll} of=${selection} onClose=${() => select(null)} onDone=${() => { spaces.reload(); usage.reload(); }}/>`}`;
+      <${Largest} what="Waiters" by="client" of=${d.waiters}/><${Largest} what="Waiters" by="prefix" of=${d.waiters}/></div>`}</${Answer}>`
+    }
+    ${
+      selection &&
+      html`<${ReleaseAll} of=${selection} onClose=${() => select(null)} onDone=${() => {
+        spaces.reload();
+        usage.reload();
+      }}/>`
+    }`;
 }
 
 /** A link to the keys with a prefix. @param {{of: string}} props */
 function Prefix({ of }) {
-  return of ? html`<a href=${href('/keys', { q: of, match: 'prefix' })}><${Key} of=${of} link=${false}/></a>` : 'Other keys';
+  return of
+    ? html`<a href=${href('/keys', { q: of, match: 'prefix' })}><${Key} of=${of} link=${false}/></a>`
+    : 'Other keys';
 }
 
 /** Nearly full namespaces come first. The others keep their places. @param {{list: Namespace[], since?: string}} props */
@@ -49,7 +63,8 @@ function Quotas({ list, since }) {
     return html`<section class="card"><header><h2>No namespaces</h2></header><p class="muted">Every client can use every key, and fill the server.
       To give a team its own prefix and quotas, add <code>[[namespace]]</code> to the configuration and reload it.</p></section>`;
   }
-  const rank = (/** @type {Namespace} */ n) => (fullness(n) >= 1 ? 0 : fullness(n) >= nearlyFull ? 1 : n.prefix ? 2 : 3);
+  const rank = (/** @type {Namespace} */ n) =>
+    fullness(n) >= 1 ? 0 : fullness(n) >= nearlyFull ? 1 : n.prefix ? 2 : 3;
   return html`<section class="card flush"><header><h2>Quotas</h2><span class="muted">totals and times since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}</span>
       <a class="more" href="#/contention">Waiting by namespace</a></header>
     <div class="scroll quotas" tabindex="0"><table><thead><tr><th scope="col">Namespace</th><th scope="col">Locks</th><th scope="col">Waiters</th>
@@ -59,8 +74,14 @@ function Quotas({ list, since }) {
 
 /** @param {{of: Namespace}} props */
 function Row({ of }) {
-  const access = `clients: ${of.clients ? of.clients.join(', ') || 'none' : 'all'}` + (of.observers ? `; observers: ${of.observers.join(', ')}` : '');
-  const failed = Object.entries({ 'over quota': of.locks.rejected + of.waiters.rejected, busy: of.busy, denied: of.denied });
+  const access =
+    `clients: ${of.clients ? of.clients.join(', ') || 'none' : 'all'}` +
+    (of.observers ? `; observers: ${of.observers.join(', ')}` : '');
+  const failed = Object.entries({
+    'over quota': of.locks.rejected + of.waiters.rejected,
+    busy: of.busy,
+    denied: of.denied,
+  });
   return html`<tr class="row"><td class="of-key"><${Prefix} of=${of.prefix}/><small class="muted" title=${access}>${access}</small>
       <div class="narrow early">${count(of.granted)} granted${failed.map(([name, n]) => n > 0 && `, ${count(n)} ${name}`)}</div></td>
     <${Use} of=${of.locks}/><${Use} of=${of.waiters}/><td class="num wider">${count(of.granted)}</td>
@@ -83,22 +104,42 @@ function Bar({ part, kind = '' }) {
 /** @param {{list: Namespace[]}} props */
 function Denials({ list }) {
   const denials = list.flatMap((n) => n.last_denial ?? []).sort((a, b) => a.ago_ms - b.ago_ms);
-  return denials.length > 0 && html`<section class="card flush below"><header><h2>Denied requests</h2><span class="muted">the last one in each namespace; the log has more</span></header>
+  return (
+    denials.length > 0 &&
+    html`<section class="card flush below"><header><h2>Denied requests</h2><span class="muted">the last one in each namespace; the log has more</span></header>
     <div class="scroll some" tabindex="0"><table><thead><tr><th scope="col">Key</th><th scope="col" class="wide">Request</th><th scope="col" class="wide">Client token</th><th scope="col" class="wider">Client</th><th scope="col" class="num">When</th></tr></thead>
-    <tbody>${denials.map((d) => html`<tr class="row" key=${d.key}><td class="of-key"><${Key} of=${d.key}/><div class="narrow">${d.operation} with the token ${d.token_name}</div></td>
-      <td class="wide">${d.operation}</td><td class="wide">${d.token_name}</td><td class="of-name wider"><${Who} of=${d} brief/></td><td class="num">${duration(d.ago_ms)} ago</td></tr>`)}</tbody></table></div></section>`;
+    <tbody>${denials.map(
+      (
+        d,
+      ) => html`<tr class="row" key=${d.key}><td class="of-key"><${Key} of=${d.key}/><div class="narrow">${d.operation} with the token ${d.token_name}</div></td>
+      <td class="wide">${d.operation}</td><td class="wide">${d.token_name}</td><td class="of-name wider"><${Who} of=${d} brief/></td><td class="num">${duration(d.ago_ms)} ago</td></tr>`,
+    )}</tbody></table></div></section>`
+  );
 }
 
 /** @param {{what: string, by: 'client' | 'prefix', of: Summary, onRelease?: (s: Selection) => void}} props */
 function Largest({ what, by, of, onRelease }) {
-  const clients = by === 'client', list = clients ? of.clients : of.prefixes;
+  const clients = by === 'client',
+    list = clients ? of.clients : of.prefixes;
   // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.
   const mayRelease = (/** @type {{name: string}} */ p) => (clients ? hasRole('admin') : mayReleaseIn(p.name));
   return html`<section class="card flush span-6 largest"><header><h2>${what} by ${by}</h2><span class="muted">${list.length ? `${count(of.total)} now` : 'none'}</span></header>
-    ${list.length > 0 && html`<table aria-label="${what} by ${by}"><tbody>${list.map((p) => html`<tr class="row" key=${p.name}>
+    ${
+      list.length > 0 &&
+      html`<table aria-label="${what} by ${by}"><tbody>${list.map(
+        (p) => html`<tr class="row" key=${p.name}>
       <td class="of-key">${clients ? html`<${Who} of=${{ client: p.name }}/>` : html`<${Prefix} of=${p.name}/>`}</td>
       <td class="wider"><${Bar} part=${p.count / of.total}/></td><td class="num">${count(p.count)}</td>
-      ${onRelease && list.some(mayRelease) && html`<td class="actions">
-        ${mayRelease(p) && html`<button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}"
-          onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button>`}</td>`}</tr>`)}</tbody></table>`}</section>`;
+      ${
+        onRelease &&
+        list.some(mayRelease) &&
+        html`<td class="actions">
+        ${
+          mayRelease(p) &&
+          html`<button type="button" class="small" aria-label="Release the locks of ${keyText(p.name)}"
+          onClick=${() => onRelease(clients ? { client: p.name } : { prefix: p.name })}>Release…</button>`
+        }</td>`
+      }</tr>`,
+      )}</tbody></table>`
+    }</section>`;
 }
