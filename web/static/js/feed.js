@@ -1,5 +1,5 @@
 // The feed: a WebSocket with live data. It reconnects automatically. Start at Feed.
-import { Table } from './table.js';
+import { Table } from './feed-rows.js';
 
 export const protocol = 'ticketing.console.v1';
 
@@ -15,7 +15,7 @@ export const clockSpan = 60000;
 
 /**
  * The data that a page needs.
- * @typedef {{query: (import('./table.js').Query & {offset: number, limit: number}) | null, events: boolean, event_key: string, renewals?: boolean}} Subscription
+ * @typedef {{query: (import('./feed-rows.js').Query & {offset: number, limit: number}) | null, events: boolean, event_key: string, renewals?: boolean}} Subscription
  *
  * The functions of the browser that a feed needs. Tests replace them.
  * @typedef {{open: () => WebSocketLike, now: () => number, random: () => number,

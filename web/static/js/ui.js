@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
 import htm from '../vendor/htm.mjs';
 import { count, duration, hostOf, keyEnds, keyParts, keyText, programOf, running, times, whoText } from './format.js';
 import { resultOf, unlimited } from './outcome.js';
-import { renewedInTime } from './table.js';
+import { renewedInTime } from './feed-rows.js';
 import { tick, serverNow, href, stale, serverProblem } from './state.js';
 import { consoleLink } from './signin/provider.js';
 import { get, Problem } from './api.js';
@@ -63,7 +63,7 @@ export function Who({ of, brief = false }) {
   return html`<span class="who"><${ClientLink} of=${of}>${of.client ? html`<${Name} of=${of.client} title=${whoText(of)}/>` : address}</${ClientLink}>${of.client && address}</span>`;
 }
 
-/** The lease of a held key: "renewed" or the remaining time. At its end, it is "expiring" until the server has removed the grant. @param {{of: import('./table.js').Timed}} props */
+/** The lease of a held key: "renewed" or the remaining time. At its end, it is "expiring" until the server has removed the grant. @param {{of: import('./feed-rows.js').Timed}} props */
 export function Lease({ of }) {
   tick.value;
   const left = of.deadline - serverNow();
@@ -73,7 +73,7 @@ export function Lease({ of }) {
   return html`<span class=${of.renewals ? 'late' : ''} title=${of.renewals ? 'Renewal is overdue' : undefined} role="timer" aria-live="off">${running(left)}</span>`;
 }
 
-/** The holder of a key in a list, or why it has none. @param {{of: import('./table.js').Timed}} props */
+/** The holder of a key in a list, or why it has none. @param {{of: import('./feed-rows.js').Timed}} props */
 export function KeyState({ of }) {
   if (of.holders)
     return html`<${Badge}>${of.slots === unlimited ? `shared by ${count(of.holders)}` : `${count(of.holders)} of ${count(of.slots ?? 1)} slots`}</${Badge}>`;
@@ -87,7 +87,7 @@ export function Result({ of }) {
   return html`<span class=${tone && of.kind !== 'granted' ? `kind ${tone}` : 'muted'} title=${means || keyText(of.text ?? '')}>${name}</span>${code && html` <span class="muted detail">${code}</span>`}`;
 }
 
-/** What is left of a key's lease or cooldown. @param {{of: import('./table.js').Timed}} props */
+/** What is left of a key's lease or cooldown. @param {{of: import('./feed-rows.js').Timed}} props */
 export function TimeLeft({ of }) {
   if (!of.cooldown_ms) return of.held ? html`<${Lease} of=${of}/>` : '–';
   tick.value;

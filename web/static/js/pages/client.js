@@ -2,7 +2,7 @@ import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Name, Key, Answer, Empty, Lease, usePoll } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { count, duration, keyText } from '../format.js';
-import { timed } from '../table.js';
+import { timed } from '../feed-rows.js';
 import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Timeline } from '../timeline.js';

@@ -3,7 +3,7 @@ import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, Answer, u
 import { ActionDialog } from '../dialog.js';
 import { count, duration, keyText, moment, running, times, whoText } from '../format.js';
 import { modeOf, obstacle, unlimited } from '../outcome.js';
-import { renewedInTime, timed } from '../table.js';
+import { renewedInTime, timed } from '../feed-rows.js';
 import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
@@ -152,7 +152,7 @@ function release(key, d) {
   };
 }
 
-/** @param {string} key @param {import('../table.js').Row} grant one that is not exclusive */
+/** @param {string} key @param {import('../feed-rows.js').Row} grant one that is not exclusive */
 function releaseOne(key, grant) {
   return {
     title: 'Force release',
@@ -261,7 +261,7 @@ function Cooldown({ of: d, at }) {
     <dl class="facts">${last && html`<dt>Last holder</dt><dd><${Who} of=${last} brief/></dd>`}<dt>Last token</dt><dd class="mono">${d.row.cooldown_token}</dd></dl></div>`;
 }
 
-/** The remaining time of the lease as a bar. @param {{of: import('../table.js').Timed, left: number}} props */
+/** The remaining time of the lease as a bar. @param {{of: import('../feed-rows.js').Timed, left: number}} props */
 function LeaseBar({ of: row, left }) {
   const part = Math.min(1, left / row.lease_ms);
   const late = row.renewals > 0 && !renewedInTime(row, left);

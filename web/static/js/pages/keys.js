@@ -30,7 +30,7 @@ function view() {
   return Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, query.get(name) ?? value]));
 }
 
-/** @param {Record<string, string>} v @returns {import('../table.js').Query} */
+/** @param {Record<string, string>} v @returns {import('../feed-rows.js').Query} */
 function queryOf(v) {
   return {
     q: v.q,

@@ -11,7 +11,7 @@ import { presets } from '../parts/range.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { feed, href, outage, overview } from '../state.js';
-import { timed } from '../table.js';
+import { timed } from '../feed-rows.js';
 import { chosenTeam } from '../team.js';
 import { MemberTable, Upgrade } from './cluster.js';
 

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { Table, compareKeys, compareNumbers, ordering, renewedInTime, timed } from '../static/js/table.js';
+import { Table, compareKeys, compareNumbers, ordering, renewedInTime, timed } from '../static/js/feed-rows.js';
 
 const row = (key, more = {}) => ({
   key,
