@@ -21,6 +21,11 @@ export default [
       'max-len': ['error', { code: 130 }], // Prettier leaves templates and comments as they are
       'no-nested-ternary': 'error',
       'no-var': 'error',
+      // reject-any-type sees only the first tag of a line.
+      'no-warning-comments': [
+        'error',
+        { terms: ['{any', 'any}', 'any[]', '<any', 'any>', ': any,'], location: 'anywhere' },
+      ],
       'prefer-const': 'error',
     },
   },

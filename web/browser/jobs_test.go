@@ -217,7 +217,7 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	w.inspect("deadlock", loadAxe(t))
 	w.click(".problems summary")
 	w.to("/keys")
-	w.await("document.querySelector('.keys') && document.querySelector('.problems').offsetHeight < 48") // it stays folded
+	w.await("document.querySelector('.keys table') && document.querySelector('.problems').offsetHeight < 48") // it stays folded
 	eventually(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
 	if awaitPromise(w, `fetch('metrics').then((r) => r.text()).then((text) => Number(/^ticketing_deadlocks (.*)/m.exec(text)[1]))`) != 1 {
 		t.Error("the metrics have no deadlock")

@@ -106,7 +106,8 @@ test('after a missing delta, it requests a new snapshot', () => {
   begin(w);
   w.say({ type: 'delta', seq: 3, now: 500, upserts: [row('x')], deletes: [], total: 2, matched: 2 });
   assert.equal(w.last().sent.at(-1).type, 'subscribe');
-  w.say({ type: 'delta', seq: 4, now: 500, upserts: [row('y')], deletes: [], total: 2, matched: 2 }); // already sent by the server
+  // The server has already sent this one.
+  w.say({ type: 'delta', seq: 4, now: 500, upserts: [row('y')], deletes: [], total: 2, matched: 2 });
   assert.deepEqual([...w.feed.table.rows.keys()], ['a']);
   w.say({ type: 'snapshot', seq: 5, part: 1, parts: 1, now: 500, rows: [row('x'), row('y')], total: 2, matched: 2 });
   w.say({ type: 'delta', seq: 6, now: 500, upserts: [], deletes: ['x'], total: 1, matched: 1 });

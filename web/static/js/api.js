@@ -27,7 +27,8 @@ const unanswered = {
 /**
  * @template T
  * @param {string} method @param {string} path @param {(response: Response) => T | Promise<T>} read @param {object} [body]
- * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options] headers of a request without a body; a signal instead of the timeout
+ * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options] headers of a request without a body;
+ *   a signal instead of the timeout
  * @returns {Promise<T>}
  */
 async function ask(method, path, read, body, { headers, signal } = {}) {
@@ -59,22 +60,52 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
 /** Paths that every node can answer. Without a leader, the console asks its own node. */
 const copied = /^\/(overview|jobs?|run|cluster|history|timeline|audit)\b/;
 
-/** @param {string} path @returns {Promise<any>} */
-export async function get(path) {
+/** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
+
+/**
+ * Returns the path of a request. The parameter id fills the {id} of a route that has one.
+ * @param {string} route
+ * @param {Query} query
+ */
+export function pathOf(route, query) {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
+  const parameters = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+  const path = route.replace('{id}', encodeURIComponent(query.id ?? ''));
+  if (path !== route) parameters.delete('id');
+  const text = parameters.toString();
+  return text ? `${path}?${text}` : path;
+}
+
+/**
+ * Requests a route once. It throws a Problem.
+ * @template {keyof Api.Routes} Route
+ * @param {Route} route
+ * @param {Query} [query]
+ * @returns {Promise<Api.Routes[Route]>}
+ */
+export async function get(route, query = {}) {
   try {
-    return await ask('GET', path, (r) => r.json());
+    return await ask('GET', pathOf(route, query), (r) => r.json());
   } catch (err) {
-    if (!(err instanceof Problem) || err.status < 500 || !copied.test(path)) throw err;
-    return ask('GET', `${path}${path.includes('?') ? '&' : '?'}local=1`, (r) => r.json());
+    if (!(err instanceof Problem) || err.status < 500 || !copied.test(route)) throw err;
+    return ask('GET', pathOf(route, { ...query, local: 1 }), (r) => r.json());
   }
 }
 
-/** @param {string} path @param {object} body a file is sent as it is @returns {Promise<any>} */
+/**
+ * @param {string} path
+ * @param {object} body a file is sent as it is
+ * @returns {Promise<unknown>}
+ */
 export async function post(path, body) {
   return ask('POST', path, (r) => r.json(), body);
 }
 
-/** Returns a file. That may take any time, and fails if nothing arrives for silenceTime. @param {string} path @param {object} body */
+/**
+ * Returns a file. That may take any time, and fails if nothing arrives for silenceTime.
+ * @param {string} path
+ * @param {object} body
+ */
 export async function download(path, body) {
   const silence = new AbortController();
   const watch = () => setTimeout(() => silence.abort(), silenceTime);

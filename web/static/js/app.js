@@ -2,11 +2,11 @@
 import { render } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import '../vendor/signals.mjs';
-import { html, Loading, Title } from './ui.js';
+import { html, Loading, Title, Toasts } from './ui.js';
 import { Dialog } from './dialog.js';
 import { Announcer, Strip } from './header.js';
 import { Notices, Outage } from './health.js';
-import { session, feedState, outage, stale, notice, currentPage, loadSession, forgetSession } from './state.js';
+import { session, feedState, outage, stale, currentPage, loadSession, forgetSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, Tabs, currentPlace } from './navigation.js';
@@ -16,8 +16,10 @@ import { SignIn } from './pages/signin.js';
 
 /** Who is signed in, and the choices that this browser remembers. */
 function Account() {
-  return html`<span class="muted" title=${`Signed in via ${session.value?.identity ?? session.value?.via}`}>${session.value?.user} · ${session.value?.role}</span>
-    <div><${ThemeButton}/> ${session.value?.via === 'session' && html`<button type="button" class="quiet small" onClick=${leave}>Sign out</button>`}</div>`;
+  const { user, role, identity, via } = session.value ?? {};
+  const signOutButton = html`<button type="button" class="quiet small" onClick=${leave}>Sign out</button>`;
+  return html`<span class="muted" title=${`Signed in via ${identity ?? via}`}>${user} · ${role}</span>
+    <div><${ThemeButton} /> ${via === 'session' && signOutButton}</div>`;
 }
 
 async function leave() {
@@ -60,8 +62,14 @@ function Help({ onClose = () => {} }) {
     ['Esc', 'Go back, or close'],
     ['?', 'Show this help'],
   ];
-  return html`<${Dialog} title="Keyboard shortcuts" onClose=${onClose}><dl class="facts">${keys.map(([k, says]) => html`<dt>${k.split('  ').map((one) => html`<kbd>${one}</kbd> `)}</dt><dd>${says}</dd>`)}</dl>
-    <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div></${Dialog}>`;
+  const list = keys.map(([names, says]) => {
+    const caps = names.split('  ').map((name) => html`<kbd>${name}</kbd> `);
+    return html`<dt>${caps}</dt><dd>${says}</dd>`;
+  });
+  return html`<${Dialog} title="Keyboard shortcuts" onClose=${onClose}>
+    <dl class="facts">${list}</dl>
+    <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
+  </${Dialog}>`;
 }
 
 function Page() {
@@ -76,6 +84,12 @@ function Page() {
   return html`${page.filtered && html`<${TeamFilter}/>`}<${page.show} key=${`${page.path} ${subject}`}/>`;
 }
 
+/** @param {Event} event */
+function skipToContent(event) {
+  event.preventDefault();
+  document.getElementById('main')?.focus();
+}
+
 function App() {
   const [help, setHelp] = useState(false);
   useEffect(() => {
@@ -85,17 +99,14 @@ function App() {
   if (session.value === undefined) return html`<div class="loading" role="status">Connecting to the server…</div>`;
   if (session.value === null) return html`<${SignIn}/>`;
   return html`<div class="frame ${stale.value ? 'stale' : ''}" data-feed=${feedState.value}>
-    <a class="skip" href="#main" onClick=${(/** @type {Event} */ e) => {
-      e.preventDefault();
-      document.getElementById('main')?.focus();
-    }}>Skip to content</a>
+    <a class="skip" href="#main" onClick=${skipToContent}>Skip to content</a>
     <${Rail}><${Account}/></${Rail}><${Strip}/>
     <main id="main" tabindex="-1">
       <${Notices}/>
       <${Tabs}/>
       <${Page}/></main>
     <${Announcer}/>
-    <div class="toasts" role="status">${notice.value && html`<div class="toast ${notice.value.bad ? 'bad' : ''}">${notice.value.text}</div>`}</div>
+    <${Toasts} />
     ${help && html`<${Help} onClose=${() => setHelp(false)}/>`}
   </div>`;
 }

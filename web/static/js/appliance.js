@@ -1,24 +1,42 @@
 // The part of the Cluster page that manages an appliance. It works without a leader.
-import { html, Answer, Empty, usePoll } from './ui.js';
+import { html, Empty } from './ui.js';
 import { bytes, moment } from './format.js';
+import { answered, useApi } from './parts/data.js';
+import { table } from './parts/table.js';
 
-/** @param {{id?: string, onAct: (dialog: any) => void}} props id: of the node; none without a bundle */
+/** @param {{id?: string, onAct: (action: import('./dialog.js').Action) => void}} props id: of the node; none without a bundle */
 export function Appliance({ id, onAct }) {
-  const answer = usePoll('/backups', 30000);
-  return html`<section class="card flush appliance"><header><h2>${id ? `Appliance of node ${id}` : 'Appliance'}</h2><span>
-      ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
-      <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button></span></header>
-    <${Answer} of=${answer}>${(/** @type {{backups: any[]}} */ { backups }) =>
-      backups.length === 0
-        ? html`<${Empty} title="No daily backups yet"><p>${id ? 'The first one is saved a few minutes after the cluster has started.' : 'They begin when the appliance is configured from a bundle.'}</p></${Empty}>`
-        : html`<div class="scroll" tabindex="0"><table>
-        <thead><tr><th scope="col">Daily backup</th><th scope="col">Saved</th><th scope="col" class="num wide">Size</th><th scope="col"><span class="sr-only">Actions</span></th></tr></thead>
-        <tbody>${backups.map(
-          (
-            b,
-          ) => html`<tr class="row" key=${b.id}><td>${b.id}</td><td>${moment(new Date(b.saved), new Date())}</td><td class="num wide">${bytes(b.bytes)}</td>
-          <td class="num actions"><button type="button" class="small" onClick=${() => onAct(download(b))}>Download…</button></td></tr>`,
-        )}</tbody></table></div>`}</${Answer}>
+  const answer = useApi('/backups', {}, 30000);
+  const whenFirst = id
+    ? 'The first one is saved a few minutes after the cluster has started.'
+    : 'They begin when the appliance is configured from a bundle.';
+  const list = answered(answer, ({ backups }) =>
+    table({
+      label: 'Daily backups',
+      rows: backups,
+      rowKey: (b) => b.id,
+      empty: html`<${Empty} title="No daily backups yet"><p>${whenFirst}</p></${Empty}>`,
+      columns: [
+        { name: 'Daily backup', cell: (b) => b.id },
+        { name: 'Saved', cell: (b) => moment(new Date(b.saved), new Date()) },
+        { name: 'Size', kind: 'num', from: 'tablet', cell: (b) => bytes(b.bytes) },
+        {
+          name: 'Actions',
+          kind: 'actions',
+          cell: (b) => html`<button type="button" class="small" onClick=${() => onAct(download(b))}>Download…</button>`,
+        },
+      ],
+    }),
+  );
+  return html`<section class="card flush appliance">
+    <header>
+      <h2>${id ? `Appliance of node ${id}` : 'Appliance'}</h2>
+      <span>
+        ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
+        <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button>
+      </span>
+    </header>
+    ${list}
   </section>`;
 }
 
@@ -34,10 +52,13 @@ const configure = (id) => ({
     magic: 'TICKETING ',
     wrong: 'not the appliance.iso of a bundle',
   },
-  done: (/** @type {{changed: string[], need_restart: string[]}} */ r) =>
+  done: (/** @type {Api.Configured} */ r) =>
     (r.changed.length ? 'Configuration applied.' : 'The node already has this configuration.') +
     (r.need_restart.length ? ` Restart the machine to apply ${r.need_restart.join(', ')}.` : ''),
-  says: html`<p>The node validates the file, and applies its tokens, certificates, credentials, time servers and syslog server without a restart. Locks stay held.</p>
+  says: html`<p>
+      The node validates the file, and applies its tokens, certificates, credentials, time servers and syslog server
+      without a restart. Locks stay held.
+    </p>
     <p><b>Tokens and credentials that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
 });
 /** @param {string} [id] */
@@ -48,7 +69,10 @@ const update = (id) => ({
   button: 'Update and restart',
   done: 'The appliance installs the update and restarts.',
   upload: { label: 'Signed update file', offset: 0, magic: 'manifest.sig', wrong: 'not an update of the appliance' },
-  says: html`<p>The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.${id && ' Before it restarts, it waits until all other nodes are healthy.'}</p>`,
+  says: html`<p>
+    The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.
+    ${id && ' Before it restarts, it waits until all other nodes are healthy.'}
+  </p>`,
 });
 /** @param {{id: string, saved: string}} b */
 const download = (b) => ({
@@ -58,5 +82,8 @@ const download = (b) => ({
   button: 'Download backup',
   done: 'Backup downloaded.',
   file: `locks-${b.saved.slice(0, 10)}.snapshot`,
-  says: html`<p>The file contains the locks of ${b.saved.slice(0, 10)} with their holders. To restore it into a new cluster, use <code>ticketing snapshot restore</code>.</p>`,
+  says: html`<p>
+    The file contains the locks of ${b.saved.slice(0, 10)} with their holders.
+    To restore it into a new cluster, use <code>ticketing snapshot restore</code>.
+  </p>`,
 });

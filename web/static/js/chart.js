@@ -41,8 +41,8 @@ export function summary(series, unit) {
 }
 
 /**
- * @param {{label: string, unit: string, series: Series[], step: number, newest: number, points: number, leaders: {ago_ms: number, id: string}[],
- *   outages: Api.Outage[]}} props
+ * @param {{label: string, unit: string, series: Series[], step: number, newest: number, points: number,
+ *   leaders: Api.History['leaders'], outages: Api.Outage[]}} props
  *   newest: time of the last point, by Date.now(); leaders: changes of leadership
  */
 export function Chart({ label, unit, series, step, newest, points, leaders, outages }) {
@@ -51,27 +51,18 @@ export function Chart({ label, unit, series, step, newest, points, leaders, outa
   const bands = useRef(outages);
   bands.current = outages;
   const host = useRef(/** @type {HTMLDivElement | null} */ (null));
-  const plot = useRef(/** @type {any} */ (null));
+  const plot = useRef(/** @type {Plot | null} */ (null));
   useEffect(() => {
     const element = host.current;
     if (!element) return;
+    const decorate = (/** @type {Plot} */ u) => {
+      shade(u, bands.current);
+      mark(u, marks.current);
+    };
     const draw = () => {
       plot.current?.destroy();
-      plot.current = new window.uPlot(
-        {
-          ...options(element, series, unit, label),
-          hooks: {
-            draw: [
-              (/** @type {any} */ u) => {
-                shade(u, bands.current);
-                mark(u, marks.current);
-              },
-            ],
-          },
-        },
-        data(series, unit, step, newest, points),
-        element,
-      );
+      const all = { ...options(element, series, unit, label), hooks: { draw: [decorate] } };
+      plot.current = new window.uPlot(all, data(series, unit, step, newest, points), element);
     };
     draw();
     const sized = new ResizeObserver(() => plot.current?.setSize({ width: element.clientWidth, height }));
@@ -91,14 +82,24 @@ export function Chart({ label, unit, series, step, newest, points, leaders, outa
   useEffect(() => {
     plot.current?.setData(data(series, unit, step, newest, points));
   }, [newest]);
+  const metrics = [...new Set(series.map((s) => s.metric))].join(', ');
+  const timeAt = (/** @type {number} */ part) => newest - (1 - part) * (shownPoints(series, points) - 1) * step;
   return html`<figure class="card" style=${{ margin: 0 }}>
-    <header><h2 id=${`chart-${label}`}>${label}</h2><span class="muted" title=${`Metric: ${[...new Set(series.map((s) => s.metric))].join(', ')}`}>${unit === 'ms' ? 'upper limits of p50 and p99' : unit}</span></header>
-    <${Scrub} class="plot" label=${label} timeAt=${(/** @type {number} */ part) => newest - (1 - part) * (shownPoints(series, points) - 1) * step}>
-      <div class="chart" ref=${host} role="img" aria-label=${`${label}. ${summary(series, unit)}`}></div></${Scrub}>
+    <header>
+      <h2 id=${`chart-${label}`}>${label}</h2>
+      <span class="muted" title=${`Metric: ${metrics}`}>${unit === 'ms' ? 'upper limits of p50 and p99' : unit}</span>
+    </header>
+    <${Scrub} class="plot" label=${label} timeAt=${timeAt}>
+      <div class="chart" ref=${host} role="img" aria-label=${`${label}. ${summary(series, unit)}`}></div>
+    </${Scrub}>
   </figure>`;
 }
 
-/** If the server started recently, the chart starts with it, but shows at least a tenth of the range. @param {Series[]} series @param {number} points */
+/**
+ * If the server started recently, the chart starts with it, but shows at least a tenth of the range.
+ * @param {Series[]} series
+ * @param {number} points
+ */
 function shownPoints(series, points) {
   return Math.max(Math.ceil(points / 10), ...series.map((s) => s.values.length));
 }
@@ -117,6 +118,18 @@ function data(series, unit, step, newest, points) {
   ];
 }
 
+/** The scale of waits, which is logarithmic. */
+const waitScale = {
+  distr: 3,
+  /** @type {(u: Plot, low: number, high: number) => number[]} */
+  range: (_, low, high) => [power(low || leastWait), Math.max(high, 10) * 1.5],
+};
+
+const linearScale = {
+  /** @type {(u: Plot, low: number, high: number) => number[]} */
+  range: (_, _low, high) => [0, Math.max(high * 1.1, 1)],
+};
+
 /** @param {HTMLElement} element @param {Series[]} series @param {string} unit @param {string} label */
 function options(element, series, unit, label) {
   const style = getComputedStyle(document.documentElement);
@@ -127,41 +140,23 @@ function options(element, series, unit, label) {
     ticks: { show: false },
     font: `11px ${colour('--sans')}`,
   };
+  const axisLabel = unit === 'ms' ? short : rate;
   return {
     width: element.clientWidth,
     height,
     padding: [8, 28, 0, 0], // with the sizes of the axes, this is the inset of .plot in pages.css
     cursor: { y: false, sync: { key: 'ticketing' }, points: { size: 6 }, drag: { x: false } },
     legend: { live: true },
-    scales: {
-      y:
-        unit === 'ms' // waits need a logarithmic axis
-          ? {
-              distr: 3,
-              range: (/** @type {any} */ _, /** @type {number} */ low, /** @type {number} */ high) => [
-                power(low || leastWait),
-                Math.max(high, 10) * 1.5,
-              ],
-            }
-          : {
-              range: (/** @type {any} */ _, /** @type {number} */ _low, /** @type {number} */ high) => [
-                0,
-                Math.max(high * 1.1, 1),
-              ],
-            },
-    },
+    scales: { y: unit === 'ms' ? waitScale : linearScale },
     axes: [
       {
         ...axis,
         size: 28,
         font: `12px ${colour('--sans')}`,
-        splits: (
-          /** @type {any} */ u,
-          /** @type {number} */ _axis,
-          /** @type {number} */ from,
-          /** @type {number} */ to,
-        ) => ticks(from * 1000, to * 1000, u.width / labelWidth).map((at) => at / 1000),
-        values: (/** @type {any} */ _, /** @type {number[]} */ at) => axisLabels(at.map((s) => s * 1000)),
+        /** @type {(u: Plot, axis: number, from: number, to: number) => number[]} */
+        splits: (u, _axis, from, to) => ticks(from * 1000, to * 1000, u.width / labelWidth).map((at) => at / 1000),
+        /** @type {(u: Plot, at: number[]) => string[]} */
+        values: (_, at) => axisLabels(at.map((s) => s * 1000)),
       },
       {
         ...axis,
@@ -169,15 +164,15 @@ function options(element, series, unit, label) {
         space: 32,
         incrs: steps,
         ...(unit === 'ms' && { splits: powers, filter: undefined }),
-        values: (/** @type {any} */ _, /** @type {number[]} */ at) =>
-          at.map((v) => (v === null ? null : unit === 'ms' ? short(v) : rate(v))),
+        /** @type {(u: Plot, at: (number | null)[]) => (string | null)[]} */
+        values: (_, at) => at.map((v) => (v === null ? null : axisLabel(v))),
       },
     ],
     series: [
       {
         label: 'time',
-        value: (/** @type {any} */ _, /** @type {number | null} */ s) =>
-          s === null ? 'now' : moment(new Date(s * 1000), new Date()),
+        /** @type {(u: Plot, seconds: number | null) => string} */
+        value: (_, s) => (s === null ? 'now' : moment(new Date(s * 1000), new Date())),
       },
       ...series.map((s, i) => {
         const stroke = colour(s.colour ?? colours[i]);
@@ -191,12 +186,8 @@ function options(element, series, unit, label) {
           // Dashes distinguish the series without colours.
           dash: [[], [6, 3], [2, 3]][i],
           // Without a cursor, show the newest value.
-          value: (
-            /** @type {any} */ u,
-            /** @type {number | null} */ v,
-            /** @type {number} */ at,
-            /** @type {number | null} */ index,
-          ) => {
+          /** @type {(u: Plot, v: number | null, series: number, index: number | null) => string} */
+          value: (u, v, at, index) => {
             const shown = index === null ? u.data[at][u.data[at].length - 1] : v;
             return shown === null || shown === undefined ? '–' : amount(shown, unit);
           },
@@ -208,7 +199,7 @@ function options(element, series, unit, label) {
   };
 }
 
-/** Draws outages as bands, so that they don't look like missing data. @param {any} u @param {Api.Outage[]} outages */
+/** Draws outages as bands, so that they don't look like missing data. @param {Plot} u @param {Api.Outage[]} outages */
 function shade(u, outages) {
   const { ctx, bbox } = u,
     dots = window.devicePixelRatio;
@@ -230,7 +221,7 @@ function shade(u, outages) {
   ctx.restore();
 }
 
-/** Marks changes of leadership. @param {any} u @param {{at: number, text: string}[]} marks */
+/** Marks changes of leadership. @param {Plot} u @param {{at: number, text: string}[]} marks */
 function mark(u, marks) {
   const { ctx, bbox } = u,
     dots = window.devicePixelRatio;
@@ -258,7 +249,7 @@ function power(v) {
   return 10 ** Math.floor(Math.log10(v));
 }
 
-/** @param {any} _ @param {number} _axis @param {number} low @param {number} high */
+/** @param {Plot} _ @param {number} _axis @param {number} low @param {number} high */
 function powers(_, _axis, low, high) {
   const list = [];
   for (let at = power(low); at <= high; at *= 10) list.push(Number(at.toPrecision(1)));

@@ -6,7 +6,7 @@ import { notify } from './state.js';
 
 /**
  * A modal dialog. Escape closes it.
- * @param {{title: string, onClose: () => void, children?: any}} props
+ * @param {{title: string, onClose: () => void, children?: Content}} props
  */
 export function Dialog({ title, onClose, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
@@ -31,11 +31,41 @@ export function Dialog({ title, onClose, children }) {
 }
 
 /**
- * Asks for a reason and, for dangerous actions, a text to confirm. Then it sends the request. upload describes
- * a file that the request sends instead of the body.
- * @param {{title: string, path: string, body: Record<string, any>, says: any, button: string, typed?: string, typedName?: string,
- *   done: string | ((answer: any) => string), file?: string, upload?: Upload, onClose: () => void, onDone?: () => void, fields?: {name: string, label: string, hint: string, optional?: boolean}[],
- *   harmless?: boolean, children?: Content}} props children: more fields, whose values the caller puts into body
+ * An action, and the texts of its dialog.
+ * @template [Answer=never]
+ * @typedef {object} Action
+ * @property {string} title
+ * @property {string} path
+ * @property {object} body
+ * @property {Content} says
+ * @property {string} button
+ * @property {string | ((answer: Answer) => string)} done the message after a success
+ * @property {string} [typed] the text that confirms a dangerous action
+ * @property {string} [typedName] what that text is
+ * @property {string} [file] saves the response under this name
+ * @property {Upload} [upload] a file that the request sends instead of the body
+ * @property {{name: string, label: string, hint: string, optional?: boolean}[]} [fields] further members of the body
+ * @property {boolean} [harmless]
+ */
+
+/**
+ * Returns a page's open dialog, if there is one, and the function that opens it.
+ * @param {() => void} onDone
+ * @returns {[dialog: Content, open: (action: Action) => void]}
+ */
+export function useAction(onDone) {
+  const [action, setAction] = useState(/** @type {Action | null} */ (null));
+  return [
+    action && html`<${ActionDialog} ...${action} onClose=${() => setAction(null)} onDone=${onDone} />`,
+    setAction,
+  ];
+}
+
+/**
+ * Asks for a reason and, for dangerous actions, a text to confirm. Then it sends the request.
+ * @template Answer
+ * @param {Action<Answer> & {onClose: () => void, onDone?: () => void, children?: Content}} props
+ *   children: more fields, whose values the caller puts into body
  */
 export function ActionDialog({
   title,
@@ -79,7 +109,7 @@ export function ActionDialog({
         answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
       else if (file) save(await download(path, sent), file);
       else answer = await post(path, sent);
-      notify(typeof done === 'string' ? done : done(answer));
+      notify(typeof done === 'string' ? done : done(/** @type {Answer} */ (answer)));
       onDone?.();
       onClose();
     } catch (err) {
@@ -90,28 +120,40 @@ export function ActionDialog({
     }
   };
   /** @param {(text: string) => void} set */
-  const typing = (set) => (/** @type {InputEvent} */ e) => set(/** @type {HTMLInputElement} */ (e.target).value);
+  const typing = (set) => (/** @type {Typed} */ e) => set(e.currentTarget.value);
+  const choose = (/** @type {Typed} */ e) => setUploaded(e.currentTarget.files?.[0]);
+  const ownFields = fields.map(
+    ({ name, label, hint }) => html`<label class="field">
+      ${label}
+      <input name=${name} value=${values[name] ?? ''} maxlength="255" autocomplete="off"
+        onInput=${typing((text) => setValues({ ...values, [name]: text }))} />
+      <small>${hint}</small>
+    </label>`,
+  );
+  const confirmation = html`<label class="field">
+    Type the ${typedName} to confirm
+    <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)} />
+  </label>`;
   return html`<${Dialog} title=${title} onClose=${onClose}>
     <div class="says">${says}</div>
     <form style=${{ padding: 0 }} onSubmit=${act}>
       ${children}
-      ${fields.map(
-        (
-          f,
-        ) => html`<label class="field">${f.label}<input name=${f.name} value=${values[f.name] ?? ''} maxlength="255" autocomplete="off"
-        onInput=${typing((v) => setValues({ ...values, [f.name]: v }))}/><small>${f.hint}</small></label>`,
-      )}
-      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${(/** @type {Event} */ e) => setUploaded(/** @type {HTMLInputElement} */ (e.target).files?.[0])}/></label>`}
-      ${
-        typed !== undefined &&
-        html`<label class="field">Type the ${typedName} to confirm
-        <input class="mono" name="typed" value=${confirmed} autocomplete="off" spellcheck=${false} onInput=${typing(setConfirmed)}/></label>`
-      }
-      <label class="field">Reason<input name="reason" autofocus=${Boolean(children)} value=${reason} maxlength="500" autocomplete="off" onInput=${typing(setReason)}/>
-        <small>Recorded in the audit log with your name.</small></label>
+      ${ownFields}
+      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${choose} /></label>`}
+      ${typed !== undefined && confirmation}
+      <label class="field">
+        Reason
+        <input name="reason" autofocus=${Boolean(children)} value=${reason} maxlength="500" autocomplete="off"
+          onInput=${typing(setReason)} />
+        <small>Recorded in the audit log with your name.</small>
+      </label>
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
-      <div class="buttons"><button type="button" onClick=${onClose}>Cancel</button>
-        <button type="submit" class="primary ${harmless ? '' : 'danger'}" disabled=${!ready || acting}>${acting ? 'Working…' : button}</button></div>
+      <div class="buttons">
+        <button type="button" onClick=${onClose}>Cancel</button>
+        <button type="submit" class="primary ${harmless ? '' : 'danger'}" disabled=${!ready || acting}>
+          ${acting ? 'Working…' : button}
+        </button>
+      </div>
     </form>
   </${Dialog}>`;
 }

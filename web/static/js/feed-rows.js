@@ -1,19 +1,18 @@
 // The rows of a feed, sorted like on the server. No side effects.
 
 /**
- * A row from the server.
- * @typedef {{key: string, held: boolean, token: string, owner: string, client: string, address: string,
- *   held_for_ms: number, lease_ms: number, expires_in_ms: number, renewals: number, waiters: number, oldest_wait_ms: number,
- *   in_progress: boolean, cooldown_ms?: number, cooldown_token?: string, holders?: number, slots?: number, note?: string, paused?: boolean}} Row
- *
  * A row with absolute times on the server's clock. The deadline is the end of its lease or cooldown.
- * @typedef {Row & {granted: number, deadline: number, waiting: number}} Timed
+ * @typedef {Api.Row & {granted: number, deadline: number, waiting: number}} Timed
  *
- * @typedef {{q: string, match: string, held: boolean, cooling?: boolean, mine?: boolean, contended: boolean, expiring_ms: number, sort: string, order: string}} Query
+ * @typedef {{q: string, match: string, held: boolean, cooling?: boolean, mine?: boolean, contended: boolean,
+ *   expiring_ms: number, sort: string, order: string}} Query
+ *
+ * @typedef {{seq: number, part: number, parts: number, now: number, rows: Api.Row[], total: number, matched: number}} Snapshot
+ * @typedef {{seq: number, now: number, upserts: Api.Row[], deletes: string[], total: number, matched: number}} Delta
  */
 
 /**
- * @param {Row} row
+ * @param {Api.Row} row
  * @param {number} now when the server sent the row, on its clock
  * @returns {Timed}
  */
@@ -43,7 +42,8 @@ export function compareKeys(a, b) {
 /** Compares decimal 64-bit numbers. @param {string} a @param {string} b */
 export function compareNumbers(a, b) {
   if (a.length !== b.length) return a.length - b.length;
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }
 
 /**
@@ -95,7 +95,7 @@ export class Table {
 
   /**
    * Adds a part of a snapshot. Returns true after the last part, when the table changes.
-   * @param {{seq: number, part: number, parts: number, now: number, rows: Row[], total: number, matched: number}} frame
+   * @param {Snapshot} frame
    */
   snapshot(frame) {
     if (frame.part === 1) this.incomplete = new Map();
@@ -112,7 +112,7 @@ export class Table {
 
   /**
    * Applies a delta. Returns false if a delta is missing, so that a new snapshot is needed.
-   * @param {{seq: number, now: number, upserts: Row[], deletes: string[], total: number, matched: number}} frame
+   * @param {Delta} frame
    */
   delta(frame) {
     if (frame.seq !== this.seq + 1) return false;

@@ -15,15 +15,32 @@ export const clockSpan = 60000;
 
 /**
  * The data that a page needs.
- * @typedef {{query: (import('./feed-rows.js').Query & {offset: number, limit: number}) | null, events: boolean, event_key: string, renewals?: boolean}} Subscription
- *
+ * @typedef {object} Subscription
+ * @property {(import('./feed-rows.js').Query & {offset: number, limit: number}) | null} query
+ * @property {boolean} events
+ * @property {string} event_key
+ * @property {boolean} [renewals]
+ */
+
+/**
+ * What the server sends, as in admin/feed/frame.go.
+ * @typedef {{type: 'hello', epoch: string, node: string, leader: string, now: number}
+ *   | {type: 'snapshot'} & import('./feed-rows.js').Snapshot
+ *   | {type: 'delta'} & import('./feed-rows.js').Delta
+ *   | {type: 'event', event: Api.Event}
+ *   | {type: 'dropped', dropped: number}
+ *   | {type: 'stats', now: number, stats: Api.Stats}
+ *   | {type: 'bye', reason?: string}} Frame
+ */
+
+/**
  * The functions of the browser that a feed needs. Tests replace them.
  * @typedef {{open: () => WebSocketLike, now: () => number, random: () => number,
- *   after: (ms: number, f: () => void) => unknown, cancel: (timer: any) => void}} World
- * @typedef {{send: (text: string) => void, close: () => void, onopen: any, onmessage: any, onclose: any}} WebSocketLike
+ *   after: (ms: number, f: () => void) => number, cancel: (timer: number) => void}} World
+ * @typedef {Pick<WebSocket, 'send' | 'close' | 'onopen' | 'onmessage' | 'onclose'>} WebSocketLike
  *
- * @typedef {{changed: () => void, rows: (table: Table) => void, event: (event: any) => void,
- *   dropped: (n: number) => void, stats: (stats: any) => void, ended: (reason: string) => void}} Listener
+ * @typedef {{changed: () => void, rows: (table: Table) => void, event: (event: Api.Event) => void,
+ *   dropped: (n: number) => void, stats: (stats: Api.Stats) => void, ended: (reason?: string) => void}} Listener
  */
 
 export class Feed {
@@ -46,9 +63,10 @@ export class Feed {
     this.attempts = 0;
     /** @type {WebSocketLike | null} */
     this.socket = null;
+    /** @type {string | undefined} */
     this.reason = '';
     this.subscribed = false; // whether this connection has sent its first request
-    /** @type {unknown} */
+    /** @type {number | null} */
     this.timer = null;
     this.awaitingSnapshot = false; // waiting for a snapshot; deltas belong to the previous subscription
   }
@@ -87,7 +105,7 @@ export class Feed {
       this.subscribed = true;
       this.watchTimeout();
     };
-    socket.onmessage = (/** @type {{data: string}} */ m) => this.receive(JSON.parse(m.data));
+    socket.onmessage = (message) => this.receive(JSON.parse(message.data));
     socket.onclose = () => this.lost();
   }
 
@@ -155,10 +173,10 @@ export class Feed {
     this.offset = Math.min(...this.fastest);
   }
 
-  /** @param {any} frame */
+  /** @param {Frame} frame */
   receive(frame) {
     this.lastFrame = this.world.now();
-    if (typeof frame.now === 'number') this.updateOffset(this.lastFrame - frame.now, frame.type === 'hello');
+    if ('now' in frame) this.updateOffset(this.lastFrame - frame.now, frame.type === 'hello');
     switch (frame.type) {
       case 'hello':
         if (frame.epoch !== this.epoch) this.table = new Table();

@@ -126,7 +126,10 @@ function escapeOf(char) {
   return code <= 0xff ? `\\x${code.toString(16).padStart(2, '0')}` : `\\u{${code.toString(16)}}`;
 }
 
-/** The number of characters that always stay visible at the end of a shortened text. Many keys have the same prefix, and client names end with the process ID. */
+/**
+ * The number of characters that always stay visible at the end of a shortened text. Many keys have the same prefix, and
+ * client names end with the process ID.
+ */
 const tailLength = 10;
 
 // Letters of scripts that are written from right to left.
@@ -179,5 +182,6 @@ export function hostOf(address) {
  * @param {number} n
  */
 export function times(n) {
-  return n === 0 ? 'never' : n === 1 ? 'once' : `${count(n)} times`;
+  if (n === 0) return 'never';
+  return n === 1 ? 'once' : `${count(n)} times`;
 }

@@ -1,14 +1,9 @@
 // The health of a cluster's members. No side effects.
 
 /**
- * A member from the API.
- * @typedef {{id: string, admin: string, role: 'leader' | 'voter' | 'nonvoter', health: string, health_for_ms: number, reason: string}} Member
- */
-
-/**
  * Returns how many more voters may fail before the cluster loses its quorum (negative if it is lost),
  * and the unhealthy members.
- * @param {{quorum: number, members: Member[]}} cluster
+ * @param {{quorum: number, members: Api.Member[]}} cluster
  */
 export function clusterHealth(cluster) {
   const well = cluster.members.filter((m) => m.role !== 'nonvoter' && m.health === 'healthy');
@@ -23,7 +18,7 @@ export function spareText(spare) {
 
 /**
  * Returns the members whose consoles are probably reachable, without the lost one.
- * @param {Member[]} members @param {string} [lost]
+ * @param {Api.Member[]} members @param {string} [lost]
  */
 export function otherConsoles(members, lost) {
   return members.filter((m) => m.id !== lost && m.admin && m.health !== 'unreachable');

@@ -2,7 +2,10 @@
 import { kinds } from './events.js';
 import { count } from './format.js';
 
-/** @typedef {{outcome?: string, exit_code?: number, signal?: number, slots?: number, note?: string, released_by?: {client: string, address: string}}} Details */
+/**
+ * @typedef {{outcome?: string, exit_code?: number, signal?: number, slots?: number, note?: string,
+ *   released_by?: Api.Releaser}} Details
+ */
 
 /** @type {Record<string, [tone: string, explanation: string]>} */
 const outcomes = {
@@ -37,26 +40,22 @@ const rules = {
  */
 export function resultOf(e) {
   const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
-  const reason =
-    e.kind === 'skipped'
-      ? 'The job had already succeeded in this period.'
-      : e.kind === 'rejected'
-        ? rules[e.text ?? '']
-        : '';
-  const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reason ?? ''];
+  const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reasonOf(e)];
   const name = outcome === 'signalled' ? 'failed' : (outcome || e.kind).replace('_', ' ');
-  return {
-    name,
-    tone,
-    means,
-    code: e.exit_code
-      ? `exit code ${e.exit_code}`
-      : e.signal
-        ? `signal ${e.signal}`
-        : outcome === 'cut_short'
-          ? 'children stopped'
-          : '',
-  };
+  return { name, tone, means, code: codeOf(e) };
+}
+
+/** Returns why an acquire was skipped or rejected. @param {{kind: string, text?: string}} e */
+function reasonOf({ kind, text = '' }) {
+  if (kind === 'skipped') return 'The job had already succeeded in this period.';
+  return kind === 'rejected' ? (rules[text] ?? '') : '';
+}
+
+/** @param {Details} e */
+function codeOf({ exit_code, signal, outcome }) {
+  if (exit_code) return `exit code ${exit_code}`;
+  if (signal) return `signal ${signal}`;
+  return outcome === 'cut_short' ? 'children stopped' : '';
 }
 
 /** The slots of a shared lock. */
@@ -64,7 +63,8 @@ export const unlimited = 2 ** 32 - 1;
 
 /** @param {number} [slots] */
 export function modeOf(slots) {
-  return !slots ? 'exclusive' : slots === unlimited ? 'shared' : `${count(slots)} slots`;
+  if (!slots) return 'exclusive';
+  return slots === unlimited ? 'shared' : `${count(slots)} slots`;
 }
 
 /**

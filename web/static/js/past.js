@@ -2,14 +2,25 @@
 import { afterMidnight } from './zone.js';
 
 /**
- * An event from the API.
- * @typedef {{id: string, ago_ms: number, kind: string, key: string, client: string, address: string, token: string, waited_ms: number,
- *   held_for_ms: number, renewals: number, holder: {client: string, address: string, token: string, cooling?: boolean} | null, text: string, cooldown_ms?: number,
- *   cooldown_after?: {client: string, address: string, token: string}} & import('./outcome.js').Details} PastEvent
- *
  * The result of one acquire, or an event that affects all keys, such as a new leader. Times are those of Date.now().
- * @typedef {{id: string, kind: string, key: string, client: string, address: string, token: string, waited: number, at: number, until: number | null,
- *   renewals: number, holder: PastEvent['holder'], text: string, cooldown?: number} & import('./outcome.js').Details} Entry at: when it was granted or failed; until: when the grant ended
+ * @typedef {object} EntryBase
+ * @property {string} id
+ * @property {string} kind
+ * @property {string} key
+ * @property {string} client
+ * @property {string} address
+ * @property {string} token
+ * @property {number} waited
+ * @property {number} at when it was granted or failed
+ * @property {number | null} until when the grant ended
+ * @property {number} renewals
+ * @property {(Api.Blocker & {cooling?: boolean}) | null} holder
+ * @property {string} text
+ * @property {number} [cooldown]
+ */
+
+/**
+ * @typedef {EntryBase & import('./outcome.js').Details} Entry
  */
 
 /** The time ranges of a timeline, in ms. @type {Record<string, number>} */
@@ -25,7 +36,7 @@ const ends = ['released', 'expired', 'forced'];
 /**
  * Returns one entry for each acquire, the newest first. A grant and its end are one entry, which begins at the
  * time of the grant if that is known: the server has put it after the previous release.
- * @param {PastEvent[]} events
+ * @param {Api.PastEvent[]} events
  * @param {number} now when the events were received
  * @param {Entry[]} [held] the grants that have not ended
  */

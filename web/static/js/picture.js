@@ -13,11 +13,11 @@ const holdLanes = 8;
 /** The height of a lane of grants, in px. */
 const holdHeight = 24;
 
-/** @typedef {{ago_ms: number, granted: number, max_wait_ms: number}} Minute */
+/** @typedef {Api.Minute} Minute */
 
 /**
- * @param {{list: Entry[], of: {from_ms: number, complete_since_ms: number, minutes: Minute[], outages?: Api.Outage[]}, now: number,
- *   lockKey: string, chosen: Entry | null, onChoose: (e: Entry) => void}} props
+ * @param {{list: Entry[], of: Api.Timeline, now: number, lockKey: string, chosen: Entry | null,
+ *   onChoose: (e: Entry) => void}} props
  */
 export function Picture({ list, of, now, lockKey, chosen, onChoose }) {
   // If the server started recently, show a shorter range.
@@ -56,6 +56,7 @@ export function Picture({ list, of, now, lockKey, chosen, onChoose }) {
     unknown = gaps(of).filter((g) => g.to < range && !explained(g));
   const marks = ticks(from + range / 15, now - range / 15, innerWidth < 760 ? 3 : 6),
     labels = axisLabels(marks);
+  const leaders = list.filter((e) => e.kind === 'leader');
   const legend = [
     ...drawn.map((e) => (resultOf(e).tone ? [resultOf(e).tone, resultOf(e).name] : ['', 'held'])),
     ...cooling.map(() => ['cooling', 'cooling down']),
@@ -66,52 +67,97 @@ export function Picture({ list, of, now, lockKey, chosen, onChoose }) {
     ]),
     ...outages.map(() => ['down', 'outage']),
     ...unknown.map(() => ['unknown', 'not known']),
-    ...list.filter((e) => e.kind === 'leader').map(() => ['leader', 'new leader']),
+    ...leaders.map(() => ['leader', 'new leader']),
   ];
-  return html`<${Scrub} class="lanes" label="Timeline" timeAt=${(/** @type {number} */ part) => from + part * range} query=${{ key: lockKey }}>
-  <div class="past" role="img" aria-label=${`${count(grants.length)} holders and ${count(waits.placed.length + waits.hidden)} listed waits since ${clock(new Date(from))}`}>
-    <span>Held</span><div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}><${Bars} of=${counted} range=${range} most=${1} value=${() => 1}/>${cooling.map(
-      (
-        c,
-      ) => html`<i key=${`cooling ${c.entry.id}`} class="cooling" data-mark style=${across(c.from, c.to)} onClick=${() => onChoose(c.entry)}
-      title=${`Cooling down for ${duration(c.to - c.from)}`}>${Math.min(c.to, now) - c.from > range / 6 && 'cooling down'}</i>`,
-    )}${drawn.map(
-      (
-        e,
-      ) => html`<i key=${e.id} data-mark class=${`${resultOf(e).tone} ${e === chosen ? 'chosen' : ''}`} style=${{ ...across(e.at, e.until ?? now), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
-      title=${`${whoText(e)}: held for ${duration((e.until ?? now) - e.at)}, ${resultOf(e).name}`}>${(e.until ?? now) - e.at > range / 15 && keyText(programOf(e.client) || e.address)}</i>`,
-    )}</div>
-    <span>Waited</span><div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waits.placed.map(
-      ({ entry: e, lane }) => html`<i key=${e.id} data-mark class=${`${waitTone(e)} ${e === chosen ? 'chosen' : ''}`}
-      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)} title=${`${whoText(e)}: waited ${duration(e.waited)}${e.holder ? ` for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}` : ''}`}></i>`,
-    )}</div>
-    <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms} text=${duration}/>
-    <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted} text=${(/** @type {number} */ n) => `${count(n)} a minute`}/>
-    <div class="over">${unknown.map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}
-      ${outages.map((o) => html`<i class="down" style=${across(o.from_ms, o.to_ms)}></i>`)}
-      ${list.filter((e) => e.kind === 'leader').map((e) => html`<i class="leader" style=${{ left: x(e.at) }} title=${`New leader at ${clock(new Date(e.at))}: ${e.text}`}></i>`)}</div>
-    <div class="axis">${marks.map((at, i) => html`<span style=${{ left: x(at) }}>${labels[i]}</span>`)}</div>
-  </div></${Scrub}><${Legend} of=${legend} hidden=${sharing.hidden + waits.hidden}/>`;
+
+  const coolingMarks = cooling.map((c) => {
+    const hasRoom = Math.min(c.to, now) - c.from > range / 6;
+    return html`<i key=${`cooling ${c.entry.id}`} class="cooling" data-mark style=${across(c.from, c.to)}
+      onClick=${() => onChoose(c.entry)} title="Cooling down for ${duration(c.to - c.from)}">${hasRoom && 'cooling down'}</i>`;
+  });
+  const holdMarks = drawn.map((e) => {
+    const until = e.until ?? now;
+    const { tone, name } = resultOf(e);
+    const text = until - e.at > range / 15 && keyText(programOf(e.client) || e.address);
+    return html`<i key=${e.id} data-mark class="${tone} ${e === chosen ? 'chosen' : ''}"
+      style=${{ ...across(e.at, until), ...laneOf.get(e) }} onClick=${() => onChoose(e)}
+      title="${whoText(e)}: held for ${duration(until - e.at)}, ${name}">${text}</i>`;
+  });
+  const waitMarks = waits.placed.map(
+    ({ entry: e, lane }) => html`<i key=${e.id} data-mark class="${waitTone(e)} ${e === chosen ? 'chosen' : ''}"
+      style=${{ ...across(e.at - e.waited, e.at), top: `${lane * 10}px` }} onClick=${() => onChoose(e)}
+      title=${waitText(e)}></i>`,
+  );
+  const leaderMarks = leaders.map(
+    (e) =>
+      html`<i class="leader" style=${{ left: x(e.at) }} title="New leader at ${clock(new Date(e.at))}: ${e.text}"></i>`,
+  );
+
+  const listedWaits = waits.placed.length + waits.hidden;
+  const summary = `${count(grants.length)} holders and ${count(listedWaits)} listed waits since ${clock(new Date(from))}`;
+  const timeAt = (/** @type {number} */ part) => from + part * range;
+  return html`<${Scrub} class="lanes" label="Timeline" timeAt=${timeAt} query=${{ key: lockKey }}>
+      <div class="past" role="img" aria-label=${summary}>
+        <span>Held</span>
+        <div class="lane holds" style=${{ height: `${Math.max(1, sharing.count) * holdHeight}px` }}>
+          <${Bars} of=${counted} range=${range} most=${1} value=${() => 1} />${coolingMarks}${holdMarks}
+        </div>
+        <span>Waited</span>
+        <div class="lane waits" style=${{ height: `${Math.max(1, waits.count) * 10}px` }}>${waitMarks}</div>
+        <${Minutes} name="Longest wait" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.max_wait_ms}
+          text=${duration} />
+        <${Minutes} name="Grants" of=${of.minutes} range=${range} value=${(/** @type {Minute} */ m) => m.granted}
+          text=${(/** @type {number} */ n) => `${count(n)} a minute`} />
+        <div class="over">
+          ${unknown.map((g) => html`<i class="unknown" style=${across(now - g.from, now - g.to)} title="Not known"></i>`)}
+          ${outages.map((o) => html`<i class="down" style=${across(o.from_ms, o.to_ms)}></i>`)}
+          ${leaderMarks}
+        </div>
+        <div class="axis">${marks.map((at, i) => html`<span style=${{ left: x(at) }}>${labels[i]}</span>`)}</div>
+      </div>
+    </${Scrub}>
+    <${Legend} of=${legend} hidden=${sharing.hidden + waits.hidden} />`;
+}
+
+/** @param {Entry} e */
+function waitText(e) {
+  const text = `${whoText(e)}: waited ${duration(e.waited)}`;
+  if (!e.holder) return text;
+  return `${text} for ${e.holder.cooling ? 'the cooldown' : whoText(e.holder)}`;
 }
 
 /** Returns the colour of a wait, which only failed acquires have. @param {Entry} e */
 const waitTone = (e) => (e.token ? '' : resultOf(e).tone);
 
-/** Explains each colour of the picture once. @param {{of: string[][], hidden: number}} props of: class and meaning of each mark */
+/**
+ * Explains each colour of the picture once.
+ * @param {{of: string[][], hidden: number}} props of: class and meaning of each mark
+ */
 function Legend({ of, hidden }) {
   const classes = [...new Set(of.map(([css]) => css))].sort();
-  return html`<ul class="legend" aria-label="Legend">${classes.map((css) => html`<li><i class=${css}></i>${[...new Set(of.filter((m) => m[0] === css).map((m) => m[1]))].sort().join(' or ')}</li>`)}
-    ${hidden > 0 && html`<li>${count(hidden)} more in the table</li>`}</ul>`;
+  const items = classes.map((css) => {
+    const meanings = new Set(of.filter(([other]) => other === css).map(([, meaning]) => meaning));
+    return html`<li><i class=${css}></i>${[...meanings].sort().join(' or ')}</li>`;
+  });
+  return html`<ul class="legend" aria-label="Legend">
+    ${items}${hidden > 0 && html`<li>${count(hidden)} more in the table</li>`}
+  </ul>`;
 }
 
-/** Values per minute as bars, with the highest value as text. @param {{name: string, of: Minute[], range: number, value: (m: Minute) => number, text: (n: number) => string}} props */
+/**
+ * Values per minute as bars, with the highest value as text.
+ * @param {{name: string, of: Minute[], range: number, value: (m: Minute) => number, text: (n: number) => string}} props
+ */
 function Minutes({ name, of, range, value, text }) {
   const most = Math.max(0, ...of.map(value));
   if (most === 0) return null;
-  return html`<span>${name}</span><div class="lane"><${Bars} ...${{ of, range, most, value }}/><b>up to ${text(most)}</b></div>`;
+  return html`<span>${name}</span>
+    <div class="lane"><${Bars} ...${{ of, range, most, value }} /><b>up to ${text(most)}</b></div>`;
 }
 
 /** @param {{of: Minute[], range: number, most: number, value: (m: Minute) => number}} props */
 function Bars({ of, range, most, value }) {
-  return html`<svg viewBox="0 0 ${range} ${most}" preserveAspectRatio="none"><path d=${of.map((m) => `M${range - m.ago_ms} ${most}v${-value(m)}h${Math.max(60000, range / 500)}V${most}`).join('')}/></svg>`;
+  const width = Math.max(60000, range / 500);
+  const path = of.map((m) => `M${range - m.ago_ms} ${most}v${-value(m)}h${width}V${most}`).join('');
+  return html`<svg viewBox="0 0 ${range} ${most}" preserveAspectRatio="none"><path d=${path} /></svg>`;
 }

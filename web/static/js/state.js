@@ -26,7 +26,7 @@ export const notice = signal(/** @type {{text: string, bad: boolean} | null} */ 
 /** Why the server can't provide data. */
 export const serverProblem = signal(/** @type {Problem | null} */ (null));
 
-/** @type {Set<(event: any) => void>} */
+/** @type {Set<(event: Api.Event) => void>} */
 export const eventListeners = new Set();
 /** @type {Set<(n: number) => void>} */
 export const droppedListeners = new Set();

@@ -3,7 +3,7 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Empty } from '../ui.js';
 import { folders } from './spec.js';
 
-/** @typedef {{path: string, mode: string, bytes: number, secret: boolean, text: string}} File */
+/** @typedef {Api.PreviewFile} File */
 
 /** The nodes in a ring, all connected to each other. @param {{spec: import('./spec.js').Spec}} props */
 export function Picture({ spec }) {
@@ -18,22 +18,30 @@ export function Picture({ spec }) {
     };
   });
   const says = `${n} nodes: ${spec.node.map((node) => `${node.id} at ${node.hosts[0] ?? 'no host yet'}`).join(', ')}`;
-  return html`<svg class="topology" viewBox="0 0 ${width} ${height}" role="img" aria-label=${says}>
-    ${at.flatMap((a, i) => at.slice(i + 1).map((b) => html`<line class="edge" x1=${a.x} y1=${a.y} x2=${b.x} y2=${b.y}/>`))}
-    ${spec.node.map(
-      (
-        node,
-        i,
-      ) => html`<g><circle cx=${at[i].x} cy=${at[i].y} r="30"/><text x=${at[i].x} y=${at[i].y + 5}>${node.id}</text>
-      <text class="sub" x=${at[i].x} y=${at[i].y + 48}>${node.hosts[0] ?? 'no host yet'}</text></g>`,
-    )}</svg>`;
+  const edges = at.flatMap((a, i) =>
+    at.slice(i + 1).map((b) => html`<line class="edge" x1=${a.x} y1=${a.y} x2=${b.x} y2=${b.y} />`),
+  );
+  const nodes = spec.node.map((node, i) => {
+    const { x, y } = at[i];
+    return html`<g>
+      <circle cx=${x} cy=${y} r="30" />
+      <text x=${x} y=${y + 5}>${node.id}</text>
+      <text class="sub" x=${x} y=${y + 48}>${node.hosts[0] ?? 'no host yet'}</text>
+    </g>`;
+  });
+  return html`<svg class="topology" viewBox="0 0 ${width} ${height}" role="img" aria-label=${says}>${edges}${nodes}</svg>`;
 }
 
-/** @param {{faults: import('./spec.js').Fault[], notes: import('./spec.js').Fault[]}} props */
+/** @param {{faults: Api.Fault[], notes: Api.Fault[]}} props */
 export function Findings({ faults, notes }) {
   if (!faults.length && !notes.length) return html`<p><${Badge} kind="ok">no errors</${Badge}></p>`;
+  const errors = faults.map(
+    ({ field, text }) => html`<li>
+      <${Badge} kind="bad">error</${Badge}> <span>${field && html`<code>${field}</code> `}${text}</span>
+    </li>`,
+  );
   return html`<ul class="findings">
-    ${faults.map((f) => html`<li><${Badge} kind="bad">error</${Badge}> <span>${f.field && html`<code>${f.field}</code> `}${f.text}</span></li>`)}
+    ${errors}
     ${notes.map((f) => html`<li><${Badge} kind="warn">note</${Badge}> <span>${f.text}</span></li>`)}</ul>`;
 }
 
@@ -57,17 +65,28 @@ export function Files({ files }) {
   const [chosen, setChosen] = useState('README.md');
   const file = files.find((f) => f.path === chosen) ?? files.find((f) => f.path === 'README.md') ?? files[0];
   if (!file) return html`<${Empty} title="No files yet"><p>Correct the errors to see the files.</p></${Empty}>`;
-  return html`<div class="files"><nav aria-label="Files of the bundle" tabindex="0">${folders(files).map(
-    (f) => html`<div key=${f.folder}>${f.folder && html`<h3>${f.folder}/</h3>`}
-      ${f.files.map(
-        (
-          /** @type {File} */ one,
-        ) => html`<button type="button" class="file" key=${one.path} aria-current=${one.path === file.path ? 'true' : undefined} onClick=${() => setChosen(one.path)}>
-        ${one.path.slice(one.path.lastIndexOf('/') + 1)}${one.secret && html` <span class="muted" title="only the owner can read this file">secret</span>`}</button>`,
-      )}</div>`,
-  )}</nav>
-    <div class="shown"><header><code>${file.path}</code><span class="muted">${file.mode} · ${file.bytes.toLocaleString('en')} bytes</span>${file.text && !file.secret && html`<${Copy} text=${file.text}/>`}</header>
-      <pre class="raw" tabindex="0" aria-label=${`Contents of ${file.path}`}>${file.text || 'A Grafana dashboard. It is not shown here.'}</pre></div></div>`;
+
+  const entry = (/** @type {File} */ { path, secret }) =>
+    html`<button type="button" class="file" key=${path} aria-current=${path === file.path ? 'true' : undefined}
+      onClick=${() => setChosen(path)}>
+      ${path.slice(path.lastIndexOf('/') + 1)}
+      ${secret && html` <span class="muted" title="only the owner can read this file">secret</span>`}
+    </button>`;
+  const tree = folders(files).map(
+    (f) => html`<div key=${f.folder}>${f.folder && html`<h3>${f.folder}/</h3>`}${f.files.map(entry)}</div>`,
+  );
+  const text = file.text || 'A Grafana dashboard. It is not shown here.';
+  return html`<div class="files">
+    <nav aria-label="Files of the bundle" tabindex="0">${tree}</nav>
+    <div class="shown">
+      <header>
+        <code>${file.path}</code>
+        <span class="muted">${file.mode} · ${file.bytes.toLocaleString('en')} bytes</span>
+        ${file.text && !file.secret && html`<${Copy} text=${file.text} />`}
+      </header>
+      <pre class="raw" tabindex="0" aria-label="Contents of ${file.path}">${text}</pre>
+    </div>
+  </div>`;
 }
 
 const languages = [
@@ -82,6 +101,12 @@ export function Snippets({ files, spec }) {
   const client = spec.client[0]?.name;
   const file = files.find((f) => f.path === `clients/${client}/${language}`);
   if (!file) return null;
-  return html`<section class="card"><header><h2>How ${client} takes a lock</h2><div class="segment more">${languages.map((l) => html`<button type="button" aria-pressed=${language === l.file} onClick=${() => setLanguage(l.file)}>${l.name}</button>`)}</div><${Copy} text=${file.text}/></header>
-    <pre class="raw" tabindex="0" aria-label="Example">${file.text}</pre></section>`;
+  const buttons = languages.map(
+    (l) =>
+      html`<button type="button" aria-pressed=${language === l.file} onClick=${() => setLanguage(l.file)}>${l.name}</button>`,
+  );
+  return html`<section class="card">
+    <header><h2>How ${client} takes a lock</h2><div class="segment more">${buttons}</div><${Copy} text=${file.text} /></header>
+    <pre class="raw" tabindex="0" aria-label="Example">${file.text}</pre>
+  </section>`;
 }

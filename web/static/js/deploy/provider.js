@@ -1,6 +1,6 @@
 // The part of the form about the sign-in through an identity provider.
 import { html } from '../ui.js';
-import { Check, Choice, Field, ListField, Manages, Wrong } from './form.js';
+import { Check, Choice, Field, ListField, Manages, roleOptions, Wrong } from './form.js';
 import { conditionOf, conditions, providerOf, withProvider } from './spec.js';
 
 /** @typedef {import('./spec.js').Grant} Grant */
@@ -16,7 +16,6 @@ const words = {
   subject: { name: 'a subject', label: 'Subject', example: "the user's ID at the provider" },
 };
 const conditionOptions = conditions.map((value) => ({ value, name: words[value].name }));
-const roleOptions = ['viewer', 'operator', 'admin'].map((value) => ({ value, name: value }));
 
 /**
  * @param {{of: Grant, field: string, spec: Props['spec'], faults: Props['faults'], replace: (grant: Grant) => void,

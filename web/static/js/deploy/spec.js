@@ -1,16 +1,18 @@
 // The data of the form: a cluster.toml as JSON.
 
 /**
- * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number, admin_port?: number, http_port?: number, data_dir?: string, settings?: Record<string, any>}} Node
- * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean, http?: boolean,
- *   time_servers?: string[], syslog_server?: string, certificate_days?: number,
+ * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number,
+ *   admin_port?: number, http_port?: number, data_dir?: string, settings?: Settings}} Node
+ * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
+ *   http?: boolean, time_servers?: string[], syslog_server?: string, certificate_days?: number,
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
- *   settings?: Record<string, any>, node: Node[], client: {name: string}[], admin: User[]}} Spec
+ *   settings?: Settings, node: Node[], client: {name: string}[], admin: User[]}} Spec
+ * @typedef {{namespace?: Rules[], admin?: {oidc?: Provider}, max_waiters?: number, max_total_waiters?: number,
+ *   max_connections?: number}} Settings those that the form has fields for; a link can have others
  * @typedef {{name: string, role: string, manages?: string[]}} User
  * @typedef {{prefix: string, clients?: string[], observers?: string[], max_locks?: number, max_waiters?: number}} Rules
  * @typedef {{group?: string, email?: string, domain?: string, subject?: string, role: string, manages?: string[]}} Grant
  * @typedef {{issuer?: string, client_id?: string, groups_claim?: string, scopes?: string[], grant?: Grant[]}} Provider
- * @typedef {{field: string, text: string}} Fault
  */
 
 export const targets = [
@@ -79,14 +81,17 @@ export function conditionOf(grant) {
   return conditions.find((key) => key in grant) ?? 'group';
 }
 
-/** Reports whether the form can show a provider from a link. @param {any} provider */
+/** @param {unknown} value @returns {value is Record<string, unknown>} */
+function isObject(value) {
+  return value !== null && typeof value === 'object';
+}
+
+/** Reports whether the form can show a provider from a link. @param {unknown} provider */
 function isProvider(provider) {
-  const grants = provider?.grant ?? [];
-  const isGrant = (/** @type {any} */ grant) =>
-    grant !== null && typeof grant === 'object' && Array.isArray(grant.manages ?? []);
-  return (
-    provider instanceof Object && Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant)
-  );
+  if (!isObject(provider)) return false;
+  const grants = provider.grant ?? [];
+  const isGrant = (/** @type {unknown} */ grant) => isObject(grant) && Array.isArray(grant.manages ?? []);
+  return Array.isArray(provider.scopes ?? []) && Array.isArray(grants) && grants.every(isGrant);
 }
 
 /** Splits a text at commas and spaces. @param {string} text */
@@ -96,11 +101,12 @@ export function words(text) {
 
 /**
  * Removes empty values, to make the link short. false is kept, because it may differ from the default.
- * @param {any} value @returns {any}
+ * @param {unknown} value
+ * @returns {unknown}
  */
 export function lean(value) {
   if (Array.isArray(value)) return value.map(lean);
-  if (value === null || typeof value !== 'object') return value;
+  if (!isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, v]) => v !== '' && v !== undefined && v !== 0 && !(Array.isArray(v) && v.length === 0))
@@ -138,51 +144,62 @@ export function encode(spec) {
 export function decode(text) {
   try {
     const bytes = Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
-    const got = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    const lists = [got.node, got.client, got.admin, got.settings?.namespace];
-    if (
-      typeof got.name !== 'string' ||
-      !lists.every((l) => l === undefined || (Array.isArray(l) && l.every((x) => x !== null && typeof x === 'object')))
-    )
-      return null;
-    if (
-      got.settings?.namespace?.some(
-        (/** @type {any} */ n) => ![n.clients ?? [], n.observers ?? []].every(Array.isArray),
-      )
-    )
-      return null;
-    if (providerOf(got) !== undefined && !isProvider(providerOf(got))) return null;
-    return {
-      ...got,
-      target: String(got.target ?? ''),
-      client_tls: { mode: 'generated', ...got.client_tls },
-      ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
-      node: (got.node ?? []).map((/** @type {any} */ n) => ({
-        ...n,
-        id: String(n.id ?? ''),
-        hosts: strings(n.hosts),
-        ...(n.sans && { sans: strings(n.sans) }),
-      })),
-      client: (got.client ?? []).map((/** @type {any} */ c) => ({ name: String(c.name ?? '') })),
-      admin: (got.admin ?? []).map((/** @type {any} */ a) => ({
-        name: String(a.name ?? ''),
-        role: String(a.role ?? 'viewer'),
-        ...(a.manages && { manages: strings(a.manages) }),
-      })),
-    };
+    return specOf(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)));
   } catch {
     return null;
   }
 }
 
-/** @param {any} list @returns {string[]} */
+/**
+ * Returns a spec that the form can show, or null. The server checks the values that this passes on.
+ * @param {unknown} got
+ * @returns {Spec | null}
+ */
+function specOf(got) {
+  if (!isObject(got) || typeof got.name !== 'string') return null;
+  const settings = isObject(got.settings) ? got.settings : {};
+  const [nodes, clients, users, namespaces] = [got.node, got.client, got.admin, settings.namespace].map(objects);
+  if (!nodes || !clients || !users || !namespaces) return null;
+
+  const hasValidLists = namespaces.every((n) => Array.isArray(n.clients ?? []) && Array.isArray(n.observers ?? []));
+  if (!hasValidLists) return null;
+  const provider = isObject(settings.admin) ? settings.admin.oidc : undefined;
+  if (provider !== undefined && !isProvider(provider)) return null;
+
+  return {
+    ...got,
+    name: got.name,
+    target: String(got.target ?? ''),
+    client_tls: { mode: 'generated', ...(isObject(got.client_tls) && got.client_tls) },
+    ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
+    node: nodes.map((n) => ({
+      ...n,
+      id: String(n.id ?? ''),
+      hosts: strings(n.hosts),
+      ...(Boolean(n.sans) && { sans: strings(n.sans) }),
+    })),
+    client: clients.map((c) => ({ name: String(c.name ?? '') })),
+    admin: users.map((a) => ({
+      name: String(a.name ?? ''),
+      role: String(a.role ?? 'viewer'),
+      ...(Boolean(a.manages) && { manages: strings(a.manages) }),
+    })),
+  };
+}
+
+/** Returns a list of objects, or null if it is something else. A missing list is empty. @param {unknown} list */
+function objects(list = []) {
+  return Array.isArray(list) && list.every(isObject) ? list : null;
+}
+
+/** @param {unknown} list @returns {string[]} */
 function strings(list) {
   return Array.isArray(list) ? list.filter((s) => typeof s === 'string') : [];
 }
 
 /**
  * Returns the errors of a field and its subfields.
- * @param {Fault[]} faults @param {string} field
+ * @param {Api.Fault[]} faults @param {string} field
  */
 export function faultsAt(faults, field) {
   return faults
@@ -192,10 +209,10 @@ export function faultsAt(faults, field) {
 
 /**
  * Groups files by directory, the root first.
- * @param {{path: string}[]} files @returns {{folder: string, files: any[]}[]}
+ * @param {Api.PreviewFile[]} files
  */
 export function folders(files) {
-  /** @type {Map<string, any[]>} */
+  /** @type {Map<string, Api.PreviewFile[]>} */
   const byFolder = new Map([['', []]]);
   for (const f of files) {
     const at = f.path.lastIndexOf('/');
@@ -220,11 +237,14 @@ export function changes(spec) {
     .map((field) => ({ field, value: now.get(field) || 'empty' }));
 }
 
-/** Returns the values in an object by path. @param {any} value @returns {Map<string, string>} */
+/**
+ * Returns the values in an object by path.
+ * @param {unknown} value
+ * @param {Map<string, string>} into
+ */
 function leaves(value, path = '', into = new Map()) {
   if (Array.isArray(value)) value.forEach((v, i) => leaves(v, `${path}[${i}]`, into));
-  else if (value !== null && typeof value === 'object')
-    Object.entries(value).forEach(([k, v]) => leaves(v, path ? `${path}.${k}` : k, into));
+  else if (isObject(value)) Object.entries(value).forEach(([k, v]) => leaves(v, path ? `${path}.${k}` : k, into));
   else if (value !== undefined) into.set(path, String(value));
   return into;
 }

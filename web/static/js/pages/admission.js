@@ -1,10 +1,10 @@
-import { useEffect } from '../../vendor/hooks.mjs';
-import { html, Title, Answer, Empty, usePoll } from '../ui.js';
+import { html, Title, Empty } from '../ui.js';
 import { Gauge, limitNames as names } from '../gauge.js';
 import { count } from '../format.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
-import { feed } from '../state.js';
 
 /** @type {Record<string, [string, string]>} */
 const reasons = {
@@ -29,23 +29,50 @@ const reasons = {
 };
 
 export function Admission() {
-  const answer = usePoll('/admission', 1000);
-  useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
-  return html`<${Title} title="Limits" question="Admission limits, requests in flight and rejected acquires"/>
-    <${Answer} of=${answer}>${(/** @type {any} */ d) => {
-      const closed = d.limits.filter((/** @type {any} */ g) => g.rejecting);
-      return html`${closed.length > 0 && html`<div class="banner bad" role="alert">Limit reached: ${closed.map((/** @type {any} */ g) => names[g.name]).join(', ')}. <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small> <a href="#/namespaces">Show who fills it</a></div>`}
+  const answer = useApi('/admission', {}, 1000);
+  useNoFeed();
+  const content = answered(
+    answer,
+    (d) => html`<${Reached} limits=${d.limits} />
       <div class="grid">
-        ${d.limits.map((/** @type {any} */ g) => html`<section class="card span-4"><${Gauge} of=${g}/></section>`)}
-        <${Rejected} of=${d}/>
-        <section class="card span-4"><header><h2>Usage and limits</h2></header><dl class="facts">
-          <dt>Acquires in flight</dt><dd>${count(d.in_flight.acquires.in_use)} of ${count(d.in_flight.acquires.limit)}</dd>
-          <dt>Releases in flight</dt><dd>${count(d.in_flight.releases.in_use)} of ${count(d.in_flight.releases.limit)} <span class="muted">(never rejected)</span></dd>
-          <dt>Waiters per key</dt><dd>${count(d.capacity.waiters_per_key)}</dd><dt>Waiters</dt><dd>${count(d.capacity.waiters)}</dd>
-          <dt>Active keys</dt><dd>${count(d.capacity.keys)}</dd><dt>Connections</dt><dd>${count(d.capacity.connections)}</dd></dl>
-          <p class="muted" style=${{ marginTop: '12px' }}>New acquires are rejected when acquires in flight, active keys or waiters reach 90% of their limit, and accepted again below 75%.</p></section>
-      </div>`;
-    }}</${Answer}>`;
+        ${d.limits.map((limit) => html`<section class="card span-4"><${Gauge} of=${limit} /></section>`)}
+        <${Rejected} of=${d} />
+        <${Usage} of=${d} />
+      </div>`,
+  );
+  return html`<${Title} title="Limits" question="Admission limits, requests in flight and rejected acquires" />${content}`;
+}
+
+/** @param {{limits: Api.Limit[]}} props */
+function Reached({ limits }) {
+  const reached = limits.filter((limit) => limit.rejecting).map((limit) => names[limit.name]);
+  if (reached.length === 0) return null;
+  return html`<div class="banner bad" role="alert">
+    Limit reached: ${reached.join(', ')}.${' '}
+    <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small>${' '}
+    <a href="#/namespaces">Show who fills it</a>
+  </div>`;
+}
+
+/** @param {{of: Api.Admission}} props */
+function Usage({ of: { in_flight, capacity } }) {
+  const used = (/** @type {Api.InFlight} */ { in_use, limit }) => `${count(in_use)} of ${count(limit)}`;
+  const facts = [
+    ['Acquires in flight', used(in_flight.acquires)],
+    ['Releases in flight', html`${used(in_flight.releases)} <span class="muted">(never rejected)</span>`],
+    ['Waiters per key', count(capacity.waiters_per_key)],
+    ['Waiters', count(capacity.waiters)],
+    ['Active keys', count(capacity.keys)],
+    ['Connections', count(capacity.connections)],
+  ];
+  return html`<section class="card span-4">
+    <header><h2>Usage and limits</h2></header>
+    <${Facts} of=${facts} />
+    <p class="muted" style=${{ marginTop: '12px' }}>
+      New acquires are rejected when acquires in flight, active keys or waiters reach 90% of their limit,
+      and accepted again below 75%.
+    </p>
+  </section>`;
 }
 
 /** @param {{of: Api.Admission}} props */

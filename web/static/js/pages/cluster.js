@@ -1,102 +1,153 @@
-import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Answer, Badge, Empty, usePoll } from '../ui.js';
+import { html, Title, Badge, Empty } from '../ui.js';
 import { Appliance } from '../appliance.js';
-import { ActionDialog } from '../dialog.js';
+import { useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
-import { feed, hasRole, overview } from '../state.js';
+import { table } from '../parts/table.js';
+import { hasRole, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 import { consoleLink } from '../signin/provider.js';
 
+/** @typedef {(action: import('../dialog.js').Action) => void} OnAct */
+
 export function Cluster() {
-  const answer = usePoll('/cluster', 1500);
-  const here = usePoll('/node', 1500);
-  const [dialog, setDialog] = useState(/** @type {any} */ (null));
-  useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
+  const answer = useApi('/cluster', {}, 1500);
+  const here = useApi('/node', {}, 1500);
+  const [dialog, openDialog] = useAction(() => {
+    answer.reload();
+    here.reload();
+  });
+  useNoFeed();
+  const { id, durable, draining, appliance } = here.data ?? {};
   const clustered = answer.data?.clustered;
   const hasLeader = answer.data && !(clustered && !answer.data.leader); // without a leader, all actions would fail
+  const actions = html`${clustered && html`<button type="button" onClick=${() => openDialog(add)}>Add member…</button>`}
+    ${durable && html`<button type="button" onClick=${() => openDialog(snapshot)}>Save snapshot…</button>`}
+    <button type="button" class="danger" onClick=${() => openDialog(drain(id))}>
+      Drain ${id ? `node ${id}` : 'this server'}…
+    </button>`;
+  const drainingNote = html`<div class="banner">
+    ${id ? `Node ${id}` : 'This server'} is draining. It does not serve clients until it is restarted.
+  </div>`;
+  const content = answered(answer, (d) =>
+    d.clustered ? html`<${Members} of=${d} onAct=${openDialog} />` : html`<${Single} durable=${durable} />`,
+  );
   return html`<${Title} title="Cluster" question="Members, health and replication">
-      ${
-        hasRole('admin') &&
-        hasLeader &&
-        html`${clustered && html`<button type="button" onClick=${() => setDialog(add)}>Add member…</button>`}
-        ${here.data?.durable && html`<button type="button" onClick=${() => setDialog(snapshot)}>Save snapshot…</button>`}
-        <button type="button" class="danger" onClick=${() => setDialog(drain(here.data?.id))}>Drain ${here.data?.id ? `node ${here.data.id}` : 'this server'}…</button>`
-      }
+      ${hasRole('admin') && hasLeader && actions}
     </${Title}>
-    ${here.data?.draining && html`<div class="banner">${here.data.id ? `Node ${here.data.id}` : 'This server'} is draining. It does not serve clients until it is restarted.</div>`}
-    <${Upgrade} onAct=${setDialog}/>
-    <${Answer} of=${answer}>${(/** @type {any} */ d) => (d.clustered ? html`<${Members} of=${d} onAct=${setDialog}/>` : html`<${Single} durable=${here.data?.durable}/>`)}</${Answer}>
-    ${hasRole('admin') && here.data?.appliance && html`<${Appliance} id=${here.data.id} onAct=${setDialog}/>`}
-    ${
-      dialog &&
-      html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${() => {
-        answer.reload();
-        here.reload();
-      }}/>`
-    }`;
+    ${draining && drainingNote}
+    <${Upgrade} onAct=${openDialog} />
+    ${content}
+    ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
+    ${dialog}`;
 }
 
-/** An upgrade that is not finalized. @param {{onAct?: (dialog: any) => void}} props */
+/** An upgrade that is not finalized. @param {{onAct?: OnAct}} props */
 export function Upgrade({ onAct }) {
   const u = overview.value?.data.upgrade;
   if (!u) return null;
   const due = u.waiting_for.length === 0;
-  return html`<section class="banner upgrade" aria-label="Upgrade"><div>
+  const action = onAct
+    ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>`
+    : html`<a href="#/cluster">Finalize on the Cluster page</a>`;
+  return html`<section class="banner upgrade" aria-label="Upgrade">
+    <div>
       <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>
-      <small>${due && u.can_roll_back ? 'Until then, new features are off, and you can roll back.' : u.hint}</small></div>
-    ${due && hasRole('admin') && (onAct ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>` : html`<a href="#/cluster">Finalize on the Cluster page</a>`)}</section>`;
+      <small>${due && u.can_roll_back ? 'Until then, new features are off, and you can roll back.' : u.hint}</small>
+    </div>
+    ${due && hasRole('admin') && action}
+  </section>`;
 }
 
 /** @param {{durable?: boolean}} props */
 function Single({ durable }) {
-  return html`<div class="card"><${Empty} title="Single server">${
-    durable
-      ? html`<p>Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.</p>`
-      : html`<p>Locks are kept in memory and are lost on restart. To store them on disk, start the server with a data directory:</p><code class="command">ticketing serve --data-dir DIR</code>`
-  }</${Empty}></div>`;
+  const says = durable
+    ? html`<p>Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.</p>`
+    : html`<p>
+          Locks are kept in memory and are lost on restart. To store them on disk, start the server with a data directory:
+        </p>
+        <code class="command">ticketing serve --data-dir DIR</code>`;
+  return html`<div class="card"><${Empty} title="Single server">${says}</${Empty}></div>`;
 }
 
-/** @param {{of: any, onAct: (dialog: any) => void}} props */
+/** @param {{of: Api.Cluster, onAct: OnAct}} props */
 function Members({ of: d, onAct }) {
-  const voters = d.members.filter((/** @type {any} */ m) => m.role !== 'nonvoter');
+  const voters = d.members.filter((m) => m.role !== 'nonvoter');
   const { spare } = clusterHealth(d);
+  const quorum = [
+    ['Leader', d.leader || 'none'],
+    ['Needs', `${d.quorum} of ${voters.length} voters`],
+  ];
+  const raft = [
+    ['Term', count(d.term)],
+    ['Commit index', count(d.indexes.commit)],
+    ['Applied index', count(d.indexes.applied)],
+    ['Last index', count(d.indexes.last)],
+    ['Reported by', d.self],
+  ];
+  const mayAct = hasRole('admin') && d.leader;
   return html`<div class="grid">
-    <${MemberTable} members=${d.members} by=${d.self} actions=${
-      hasRole('admin') &&
-      d.leader &&
-      ((/** @type {any} */ m) => html`
-      ${m.role === 'voter' && m.health === 'healthy' && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
-      ${m.role === 'nonvoter' && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
-      <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`)
-    }/>
-    <section class="card span-6"><header><h2>Quorum</h2><${Badge} kind=${spare > 0 ? 'ok' : spare === 0 ? 'warn' : 'bad'}>${spareText(spare)}</${Badge}>
-        <a class="more" href="#/history?since=7d">Show past leaders and outages</a></header>
-      <${Facts} of=${[
-        ['Leader', d.leader || 'none'],
-        ['Needs', `${d.quorum} of ${voters.length} voters`],
-      ]}/></section>
-    <section class="card span-6 largest"><details><summary>Raft details</summary><${Facts} of=${[
-      ['Term', count(d.term)],
-      ['Commit index', count(d.indexes.commit)],
-      ['Applied index', count(d.indexes.applied)],
-      ['Last index', count(d.indexes.last)],
-      ['Reported by', d.self],
-    ]}/></details></section>
+    <${MemberTable} members=${d.members} by=${d.self} onAct=${mayAct ? onAct : undefined} />
+    <section class="card span-6">
+      <header>
+        <h2>Quorum</h2>
+        <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
+        <a class="more" href="#/history?since=7d">Show past leaders and outages</a>
+      </header>
+      <${Facts} of=${quorum} />
+    </section>
+    <section class="card span-6 largest"><details><summary>Raft details</summary><${Facts} of=${raft} /></details></section>
   </div>`;
 }
 
-/** @param {{members: any[], by: string, actions?: false | ((m: any) => any)}} props by: the node that sees them so */
-export function MemberTable({ members, by, actions }) {
-  return html`<section class="card flush"><header><h2>Members</h2><span class="muted">as seen by ${by}</span></header><div class="scroll" tabindex="0"><table>
-      <thead><tr><th scope="col">Node</th><th scope="col" class="wide">Role</th><th scope="col">State</th><th scope="col" class="num wider" title="Log entries that the node has not applied yet, updated about once a second">Lag</th><th scope="col" class="wider">Client address</th><th scope="col" class="wider">Cluster address</th><th scope="col" class="wider">Console</th>${actions && html`<th scope="col"><span class="sr-only">Actions</span></th>`}</tr></thead>
-      <tbody>${members.map(
-        (
-          m,
-        ) => html`<tr class="row" key=${m.id}><td><b>${m.id}</b></td><td class="wide">${m.role === 'nonvoter' ? 'non-voter' : m.role}</td>
-        <td title=${m.reason}>${state(m)}</td><td class="num wider ${m.health === 'healthy' ? 'muted' : ''}">${m.role === 'leader' || down(m) ? '–' : count(m.lag)}</td><td class="mono wider">${m.client}</td><td class="mono wider">${m.raft}</td>
-        <td class="wider">${m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'}</td>${actions && html`<td class="num actions">${actions(m)}</td>`}</tr>`,
-      )}</tbody></table></div></section>`;
+/** @param {number} spare */
+function spareTone(spare) {
+  if (spare < 0) return 'bad';
+  return spare === 0 ? 'warn' : 'ok';
+}
+
+/** @param {{members: Api.Member[], by: string, onAct?: OnAct}} props by: the node that sees them so */
+export function MemberTable({ members, by, onAct }) {
+  const list = table({
+    label: 'Members',
+    rows: members,
+    rowKey: (m) => m.id,
+    columns: [
+      { name: 'Node', cell: (m) => html`<b>${m.id}</b>` },
+      { name: 'Role', from: 'tablet', cell: (m) => (m.role === 'nonvoter' ? 'non-voter' : m.role) },
+      { name: 'State', title: (m) => m.reason, cell: state },
+      {
+        name: 'Lag',
+        kind: 'num',
+        from: 'desktop',
+        help: 'Log entries that the node has not applied yet, updated about once a second',
+        class: (m) => (m.health === 'healthy' ? 'muted' : ''),
+        cell: (m) => (m.role === 'leader' || down(m) ? '–' : count(m.lag)),
+      },
+      { name: 'Client address', from: 'desktop', class: 'mono', cell: (m) => m.client },
+      { name: 'Cluster address', from: 'desktop', class: 'mono', cell: (m) => m.raft },
+      {
+        name: 'Console',
+        from: 'desktop',
+        cell: (m) => (m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'),
+      },
+      onAct !== undefined && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct) },
+    ],
+  });
+  return html`<section class="card flush">
+    <header><h2>Members</h2><span class="muted">as seen by ${by}</span></header>
+    ${list}
+  </section>`;
+}
+
+/** @param {Api.Member} m @param {OnAct} onAct */
+function memberActions(m, onAct) {
+  const canLead = m.role === 'voter' && m.health === 'healthy';
+  const canVote = m.role === 'nonvoter';
+  return html`${canLead && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
+    ${canVote && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
+    <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`;
 }
 
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */
@@ -111,7 +162,7 @@ const health = {
   unknown: { kind: '', text: 'unknown' },
 };
 
-/** @param {any} m */
+/** @param {Api.Member} m */
 function state(m) {
   if (m.role === 'leader' && !down(m)) return html`<${Badge} kind="accent">leader</${Badge}>`;
   const { kind, text } = health[m.health];
@@ -119,22 +170,26 @@ function state(m) {
     m.health !== 'healthy' &&
     m.health_for_ms > 0 &&
     `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
-  return html`<${Badge} kind=${kind}>${text}</${Badge}> ${since && html`<span class="muted since" title=${`for ${duration(m.health_for_ms)}`}>${since}</span>`}`;
+  const note = since && html`<span class="muted since" title="for ${duration(m.health_for_ms)}">${since}</span>`;
+  return html`<${Badge} kind=${kind}>${text}</${Badge}> ${note}`;
 }
 
-/** @param {any} m */
+/** @param {Api.Member} m */
 const down = (m) => health[m.health].kind === 'bad';
 
-/** @param {any} m */
+/** @param {Api.Member} m */
 const transfer = (m) => ({
   title: `Make ${m.id} the leader`,
   path: '/actions/transfer',
   body: { to: m.id },
   button: 'Transfer leadership',
   done: `Leadership is moving to node ${m.id}.`,
-  says: html`<p><b>${m.id}</b> becomes the leader. Clients switch to it automatically within about a second. Requests in flight may end with an unknown result. No locks are lost.</p>`,
+  says: html`<p>
+    <b>${m.id}</b> becomes the leader. Clients switch to it automatically within about a second.
+    Requests in flight may end with an unknown result. No locks are lost.
+  </p>`,
 });
-/** @param {any} m */
+/** @param {Api.Member} m */
 const promote = (m) => ({
   title: `Promote ${m.id} to voter`,
   path: '/actions/promote-member',
@@ -143,7 +198,7 @@ const promote = (m) => ({
   done: `Node ${m.id} is now a voter.`,
   says: html`<p><b>${m.id}</b> then counts toward the quorum. This is rejected until the node has caught up.</p>`,
 });
-/** @param {any} m */
+/** @param {Api.Member} m */
 const remove = (m) => ({
   title: `Remove ${m.id}`,
   path: '/actions/remove-member',
@@ -152,7 +207,10 @@ const remove = (m) => ({
   typedName: 'node id',
   button: 'Remove node',
   done: `Node ${m.id} was removed.`,
-  says: html`<p><b>${m.id}</b> leaves the cluster permanently, and <b>its id cannot be used again</b>. This is rejected if the remaining voters would not have a healthy majority.</p>`,
+  says: html`<p>
+    <b>${m.id}</b> leaves the cluster permanently, and <b>its id cannot be used again</b>.
+    This is rejected if the remaining voters would not have a healthy majority.
+  </p>`,
 });
 /** @param {{target: number, enables: string[]}} u */
 const finalize = (u) => ({
@@ -187,7 +245,10 @@ const snapshot = {
   button: 'Save snapshot',
   done: 'Snapshot saved.',
   file: 'locks.snapshot',
-  says: html`<p>The file contains all locks acknowledged so far, with their holders. To restore it into a new cluster, use <code>ticketing snapshot restore</code>.</p>`,
+  says: html`<p>
+    The file contains all locks acknowledged so far, with their holders.
+    To restore it into a new cluster, use <code>ticketing snapshot restore</code>.
+  </p>`,
 };
 /** @param {string} [id] */
 const drain = (id) => ({
@@ -198,5 +259,8 @@ const drain = (id) => ({
   typedName: id ? 'node id' : 'word drain',
   button: 'Drain',
   done: id ? `Node ${id} is draining.` : 'The server is draining.',
-  says: html`<p>${id ? 'The node' : 'The server'} accepts no new connections, and all waiters get the result <i>busy</i>. ${id ? 'It transfers its leadership, but still votes. ' : ''}<b>It serves clients again only after a restart.</b></p>`,
+  says: html`<p>
+    ${id ? 'The node' : 'The server'} accepts no new connections, and all waiters get the result <i>busy</i>.${' '}
+    ${id && 'It transfers its leadership, but still votes. '}<b>It serves clients again only after a restart.</b>
+  </p>`,
 });

@@ -1,8 +1,9 @@
-import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, ClientLink, Name, Answer, Badge, Empty, usePoll } from '../ui.js';
-import { ActionDialog } from '../dialog.js';
+import { html, Title, ClientLink, Name, Badge, Empty } from '../ui.js';
+import { useAction } from '../dialog.js';
 import { bytes, count, duration, hostOf, programOf, times, whoText } from '../format.js';
-import { feed, hasRole, currentPage, replaceParams } from '../state.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { table } from '../parts/table.js';
+import { hasRole, currentPage, replaceParams } from '../state.js';
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -25,73 +26,122 @@ const reasons = {
 };
 
 export function Connections() {
-  const answer = usePoll('/connections', 2000);
-  const [dialog, setDialog] = useState(/** @type {any} */ (null));
+  const answer = useApi('/connections', {}, 2000);
+  const [dialog, openDialog] = useAction(answer.reload);
   const q = currentPage().query.get('q') ?? '';
-  useEffect(() => feed.subscribe({ query: null, events: false, event_key: '' }), []);
-  const fits = (/** @type {any} */ c) =>
+  useNoFeed();
+  const fits = (/** @type {Api.Connection & {reason?: string}} */ c) =>
     `${c.client} ${c.client_token} ${c.address} ${c.subject} ${c.reason ?? ''}`.includes(q);
-  return html`<${Title} title="Connections" question="Open a client to see its locks and waits"/>
-    <div class="toolbar"><input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q} maxlength="128"
-      onInput=${(/** @type {InputEvent} */ e) => replaceParams('/connections', { q: /** @type {HTMLInputElement} */ (e.target).value })}/></div>
-    <${Answer} of=${answer}>${(/** @type {any} */ d) => {
-      const open = d.open.filter(fits),
-        ended = grouped(d.closed.filter(fits));
-      return html`<div class="grid">
-      <section class="card flush"><header><h2>Open</h2><span class="muted">${count(d.open_total)} of ${count(d.limit)}${d.open_total > d.open.length ? `, showing the newest ${count(d.open.length)}` : ''}</span></header>
-        ${open.length === 0 ? html`<${Empty} title="No open connections"/>` : html`<${Open} list=${open} onClose=${setDialog}/>`}</section>
-      <section class="card flush"><header><h2>Recently closed</h2></header>
-        ${
-          ended.length === 0
-            ? html`<p class="muted none">No closed connections.</p>`
-            : html`<div class="scroll" tabindex="0" style=${{ maxHeight: '52vh' }}><table>
-        <thead><tr><th scope="col">Client</th><th scope="col" class="wide">Address</th><th scope="col">Reason</th><th scope="col" class="num wide">Duration</th><th scope="col" class="num">Closed</th></tr></thead>
-        <tbody>${ended.map(
-          (
-            /** @type {any} */ c,
-          ) => html`<tr class="row" key=${c.id}><td class="of-key"><${Client} of=${c}/><div class="narrow">${c.address}</div></td><td class="mono wide">${c.address}</td><td title=${c.reason}>${reasons[c.reason] ?? `protocol error: ${c.reason}`}${c.n > 1 && html` <span class="muted detail">${times(c.n)}</span>`}</td>
-          <td class="num wide">${duration(c.duration_ms)}</td><td class="num">${duration(c.ago_ms)} ago</td></tr>`,
-        )}</tbody></table></div>`
-        }</section></div>`;
-    }}</${Answer}>
-    ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${answer.reload}/>`}`;
+  const content = answered(answer, ({ open, open_total: total, limit, closed }) => {
+    const shortened = total > open.length && `, showing the newest ${count(open.length)}`;
+    return html`<div class="grid">
+      <section class="card flush">
+        <header><h2>Open</h2><span class="muted">${count(total)} of ${count(limit)}${shortened}</span></header>
+        <${Open} list=${open.filter(fits)} empty=${html`<${Empty} title="No open connections" />`} onAct=${openDialog} />
+      </section>
+      <section class="card flush">
+        <header><h2>Recently closed</h2></header>
+        <${Closed} list=${closed.filter(fits)} />
+      </section>
+    </div>`;
+  });
+  return html`<${Title} title="Connections" question="Open a client to see its locks and waits" />
+    <div class="toolbar">
+      <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
+        maxlength="128" onInput=${(/** @type {Typed} */ e) => replaceParams('/connections', { q: e.currentTarget.value })} />
+    </div>
+    ${content}${dialog}`;
 }
 
-/** Returns the newest closed connection of each program and reason, with their number. @param {any[]} list the newest first */
+/**
+ * Returns the newest closed connection of each program and reason, with their number.
+ * @param {Api.ClosedConnection[]} list the newest first
+ */
 function grouped(list) {
+  /** @type {Map<string, Api.ClosedConnection & {n: number}>} */
   const groups = new Map();
   for (const c of list) {
-    const client = programOf(c.client),
-      id = JSON.stringify([client, hostOf(c.address), c.client_token, c.reason]),
-      newest = groups.get(id);
+    const client = programOf(c.client);
+    const id = JSON.stringify([client, hostOf(c.address), c.client_token, c.reason]);
+    const newest = groups.get(id);
     groups.set(id, newest ? { ...newest, client, n: newest.n + 1 } : { ...c, n: 1 });
   }
   return [...groups.values()];
 }
 
-/** @param {{list: any[], onClose: (dialog: any) => void}} props */
-export function Open({ list, onClose }) {
-  return html`<div class="scroll" tabindex="0" style=${{ maxHeight: '52vh' }}><table>
-    <thead><tr><th scope="col">Client</th><th scope="col" class="wide">Address</th><th scope="col" class="wide">State</th><th scope="col" class="num">Age</th><th scope="col" class="num wider">Received</th><th scope="col" class="num wider">Sent</th><th scope="col"><span class="sr-only">Actions</span></th></tr></thead>
-    <tbody>${list.map(
-      (
-        c,
-      ) => html`<tr class="row" key=${c.id}><td class="of-key"><${Client} of=${c}/><div class="narrow">${c.address}</div></td><td class="mono wide">${c.address}</td>
-      <td class="wide">${c.state === 'open' ? 'open' : html`<${Badge} kind="warn">handshake</${Badge}>`}${c.tls && html` <span class="muted">TLS</span>`}</td>
-      <td class="num">${duration(c.age_ms)}</td><td class="num wider">${bytes(c.received)}</td><td class="num wider">${bytes(c.sent)}</td>
-      <td class="num">${hasRole('admin') && html`<button type="button" class="small" onClick=${() => onClose(close(c))}>Close…</button>`}</td></tr>`,
-    )}</tbody></table></div>`;
+/** @type {import('../parts/table.js').Column<Api.Connection>[]} */
+const clientColumns = [
+  { name: 'Client', kind: 'key', cell: (c) => html`<${Client} of=${c} /><div class="narrow">${c.address}</div>` },
+  { name: 'Address', from: 'tablet', class: 'mono', cell: (c) => c.address },
+];
+
+/** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('../dialog.js').Action) => void}} props */
+export function Open({ list, empty, onAct }) {
+  return table({
+    label: 'Open connections',
+    box: { class: 'connections' },
+    rows: list,
+    rowKey: (c) => c.id,
+    empty,
+    columns: [
+      ...clientColumns,
+      {
+        name: 'State',
+        from: 'tablet',
+        cell: (c) => html`${c.state === 'open' ? 'open' : html`<${Badge} kind="warn">handshake</${Badge}>`}
+          ${c.tls && html` <span class="muted">TLS</span>`}`,
+      },
+      { name: 'Age', kind: 'num', cell: (c) => duration(c.age_ms) },
+      { name: 'Received', kind: 'num', from: 'desktop', cell: (c) => bytes(c.received) },
+      { name: 'Sent', kind: 'num', from: 'desktop', cell: (c) => bytes(c.sent) },
+      {
+        name: 'Actions',
+        kind: 'actions',
+        cell: (c) =>
+          hasRole('admin') &&
+          html`<button type="button" class="small" onClick=${() => onAct(close(c))}>Close…</button>`,
+      },
+    ],
+  });
 }
 
-/** The name of a client, with its client token and certificate, which prove its identity. @param {{of: any}} props */
+/** @param {{list: Api.ClosedConnection[]}} props */
+function Closed({ list }) {
+  return table({
+    label: 'Closed connections',
+    box: { class: 'connections' },
+    rows: grouped(list),
+    rowKey: (c) => c.id,
+    empty: html`<p class="muted none">No closed connections.</p>`,
+    columns: [
+      ...clientColumns,
+      {
+        name: 'Reason',
+        title: (c) => c.reason,
+        cell: (c) => html`${reasons[c.reason] ?? `protocol error: ${c.reason}`}
+          ${c.n > 1 && html` <span class="muted detail">${times(c.n)}</span>`}`,
+      },
+      { name: 'Duration', kind: 'num', from: 'tablet', cell: (c) => duration(c.duration_ms) },
+      { name: 'Closed', kind: 'num', cell: (c) => `${duration(c.ago_ms)} ago` },
+    ],
+  });
+}
+
+/**
+ * The name of a client, with its client token and certificate, which prove its identity.
+ * @param {{of: Api.Connection}} props
+ */
 function Client({ of: c }) {
   const proven = [c.client_token !== c.client && c.client_token && `token ${c.client_token}`, c.subject]
     .filter(Boolean)
     .join(', ');
-  return html`<span class="who"><${ClientLink} of=${c}>${c.client ? html`<${Name} of=${c.client}/>` : 'unnamed'}</${ClientLink}>${proven && html`<span class="muted wide">${proven}</span>`}</span>`;
+  return html`<span class="who">
+    <${ClientLink} of=${c}>${c.client ? html`<${Name} of=${c.client} />` : 'unnamed'}</${ClientLink}>
+    ${proven && html`<span class="muted wide">${proven}</span>`}
+  </span>`;
 }
 
-/** @param {any} c */
+/** @param {Api.Connection} c */
 function close(c) {
   return {
     title: 'Close connection',
@@ -99,6 +149,10 @@ function close(c) {
     body: { connection: c.id },
     button: 'Close connection',
     done: 'Connection closed.',
-    says: html`<p>This closes the connection of <b>${whoText(c)}</b>. Its waiters leave their queues, and the results of its pending requests are unknown to the client. <b>Its locks stay held</b> until their leases expire. Ticketing clients reconnect immediately.</p>`,
+    says: html`<p>
+      This closes the connection of <b>${whoText(c)}</b>. Its waiters leave their queues, and the results of its pending
+      requests are unknown to the client. <b>Its locks stay held</b> until their leases expire.
+      Ticketing clients reconnect immediately.
+    </p>`,
   };
 }

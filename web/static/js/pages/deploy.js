@@ -12,19 +12,19 @@ import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
 /** The delay after the last key press before the form is checked, in ms. */
 const pause = 250;
 
-/** @typedef {{faults: any[], notes: any[], toml: string, files: any[]}} Preview */
+/** @typedef {import('../deploy/spec.js').Spec} Spec */
 
 /**
  * Lets the server check a spec, shortly after its last change.
- * @param {import('../deploy/spec.js').Spec} spec
+ * @param {Spec} spec
  * @param {boolean} allowed whether the user may use the generator
- * @returns {{preview: Preview | null, problem: Problem | null, checking: boolean}}
+ * @returns {{preview: Api.Preview | null, problem: Problem | null, checking: boolean}}
  */
 function useCheck(spec, allowed) {
   const [state, setState] = useState({
-    preview: /** @type {Preview | null} */ (null),
+    preview: /** @type {Api.Preview | null} */ (null),
     problem: /** @type {Problem | null} */ (null),
-    of: /** @type {any} */ (null),
+    of: /** @type {Spec | null} */ (null),
   });
   const newest = useRef(spec);
   newest.current = spec;
@@ -32,7 +32,7 @@ function useCheck(spec, allowed) {
     if (!allowed) return undefined;
     const timer = setTimeout(async () => {
       try {
-        const preview = await post('/deploy/check', { spec: lean(spec) });
+        const preview = /** @type {Api.Preview} */ (await post('/deploy/check', { spec: lean(spec) }));
         if (newest.current === spec) setState({ preview, problem: null, of: spec });
       } catch (err) {
         if (!(err instanceof Problem)) throw err;
@@ -79,45 +79,104 @@ export function Deploy({ alone = false }) {
   };
   const props = { spec, faults, set };
   const linked = given && decode(given) ? changes(spec) : [];
-  return html`${
-    linked.length > 0 &&
-    html`<section class="card from-link" role="alert"><b>A link filled in this form</b>
-      <p>Check everything that differs from the defaults before you create the bundle:</p>
-      <ul class="findings">${linked.map((c) => html`<li><code><${Name} of=${c.field} whole/></code> <${Name} of=${c.value} whole/></li>`)}</ul></section>`
-  }
+  const close = () => setDialog('');
+  return html`${linked.length > 0 && html`<${FromLink} changed=${linked} />`}
     <${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster">
       <button type="button" onClick=${() => setDialog('toml')} disabled=${!preview?.toml}>Show cluster.toml…</button>
-      <button type="button" onClick=${() =>
-        navigator.clipboard.writeText(location.href).then(
-          () => notify('Copied. The link contains the form, but no secrets.'),
-          () => notify('Copy failed.', true),
-        )}>Copy link</button>
-      <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>Create bundle${alone ? '' : '…'}</button>
+      <button type="button" onClick=${copyLink}>Copy link</button>
+      <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>
+        Create bundle${alone ? '' : '…'}
+      </button>
     </${Title}>
-    ${problem && html`<${Trouble} of=${problem}/>`}
-    <div class="deploy"><form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
-        <${ClusterCard} ...${props}/><${NodesCard} ...${props}/><${EncryptionCard} ...${props}/><${PeopleCard} ...${props}/>
-        <${NamespacesCard} ...${props}/><${ProviderCard} ...${props}/><${RestCard} ...${props}/></form>
-      <div class="beside"><section class="card"><header><h2>Overview</h2><span class="more">${checking ? html`<${Badge}>checking</${Badge}>` : ''}</span></header><${Picture} spec=${spec}/>
-          <div aria-live="polite">${preview && html`<${Findings} faults=${faults} notes=${preview.notes}/>`}</div></section>
-        <section class="card"><header><h2>Files</h2><span class="muted">${preview?.files.length ? `${preview.files.length} files; secrets are created with the bundle` : ''}</span></header><${Files} files=${preview?.files ?? []}/></section>
-        ${preview && html`<${Snippets} files=${preview.files} spec=${spec}/>`}</div></div>
-    ${
-      dialog === 'make' &&
-      html`<${ActionDialog} title="Create bundle" path="/deploy/bundle" body=${{ spec: lean(spec) }} button="Create bundle" done="Bundle created. Store it as you store passwords." file=${`${spec.name}.tar.gz`}
-      says=${html`<p>This creates new keys, certificates and tokens for the cluster <b>${spec.name}</b> and sends them to this browser. <b>The server keeps no copy.</b></p>`} onClose=${() => setDialog('')} onDone=${() => setMade(true)}/>`
-    }
-    ${made && html`<${Made} name=${spec.name} onClose=${() => setMade(false)}/>`}
-    ${
-      dialog === 'toml' &&
-      html`<${Dialog} title="cluster.toml" onClose=${() => setDialog('')}><p>This file contains the form, but no secrets. To create the bundle on the command line, save the file and run <code>ticketing generate render cluster.toml</code>.</p>
-      <pre class="raw" tabindex="0" aria-label="cluster.toml">${preview?.toml}</pre><div class="buttons"><${Copy} text=${preview?.toml ?? ''}/><button type="button" class="primary" onClick=${() => setDialog('')}>Close</button></div></${Dialog}>`
-    }`;
+    ${problem && html`<${Trouble} of=${problem} />`}
+    <div class="deploy">
+      <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
+        <${ClusterCard} ...${props} />
+        <${NodesCard} ...${props} />
+        <${EncryptionCard} ...${props} />
+        <${PeopleCard} ...${props} />
+        <${NamespacesCard} ...${props} />
+        <${ProviderCard} ...${props} />
+        <${RestCard} ...${props} />
+      </form>
+      <${Beside} spec=${spec} preview=${preview} checking=${checking} />
+    </div>
+    ${dialog === 'make' && html`<${MakeDialog} spec=${spec} onClose=${close} onDone=${() => setMade(true)} />`}
+    ${made && html`<${Made} name=${spec.name} onClose=${() => setMade(false)} />`}
+    ${dialog === 'toml' && html`<${TomlDialog} toml=${preview?.toml ?? ''} onClose=${close} />`}`;
+}
+
+function copyLink() {
+  navigator.clipboard.writeText(location.href).then(
+    () => notify('Copied. The link contains the form, but no secrets.'),
+    () => notify('Copy failed.', true),
+  );
+}
+
+/** @param {{changed: ReturnType<typeof changes>}} props */
+function FromLink({ changed }) {
+  return html`<section class="card from-link" role="alert">
+    <b>A link filled in this form</b>
+    <p>Check everything that differs from the defaults before you create the bundle:</p>
+    <ul class="findings">
+      ${changed.map((c) => html`<li><code><${Name} of=${c.field} whole /></code> <${Name} of=${c.value} whole /></li>`)}
+    </ul>
+  </section>`;
+}
+
+/** The preview beside the form. @param {{spec: Spec, preview: Api.Preview | null, checking: boolean}} props */
+function Beside({ spec, preview, checking }) {
+  const files = preview?.files ?? [];
+  return html`<div class="beside">
+    <section class="card">
+      <header><h2>Overview</h2><span class="more">${checking && html`<${Badge}>checking</${Badge}>`}</span></header>
+      <${Picture} spec=${spec} />
+      <div aria-live="polite">${preview && html`<${Findings} faults=${preview.faults} notes=${preview.notes} />`}</div>
+    </section>
+    <section class="card">
+      <header>
+        <h2>Files</h2>
+        <span class="muted">${files.length > 0 && `${files.length} files; secrets are created with the bundle`}</span>
+      </header>
+      <${Files} files=${files} />
+    </section>
+    ${preview && html`<${Snippets} files=${files} spec=${spec} />`}
+  </div>`;
+}
+
+/** @param {{spec: Spec, onClose: () => void, onDone: () => void}} props */
+function MakeDialog({ spec, onClose, onDone }) {
+  const says = html`<p>
+    This creates new keys, certificates and tokens for the cluster <b>${spec.name}</b> and sends them to this
+    browser. <b>The server keeps no copy.</b>
+  </p>`;
+  return html`<${ActionDialog} title="Create bundle" path="/deploy/bundle" body=${{ spec: lean(spec) }} says=${says}
+    button="Create bundle" done="Bundle created. Store it as you store passwords." file="${spec.name}.tar.gz"
+    onClose=${onClose} onDone=${onDone} />`;
+}
+
+/** @param {{toml: string, onClose: () => void}} props */
+function TomlDialog({ toml, onClose }) {
+  return html`<${TextDialog} title="cluster.toml" label="cluster.toml" text=${toml} onClose=${onClose}>
+    This file contains the form, but no secrets. To create the bundle on the command line, save the file and
+    run <code>ticketing generate render cluster.toml</code>.
+  </${TextDialog}>`;
 }
 
 /** @param {{name: string, onClose: () => void}} props */
 function Made({ name, onClose }) {
   const commands = `tar -xzf ${name}.tar.gz\nticketing generate verify ${name}\nless ${name}/README.md`;
-  return html`<${Dialog} title="Bundle created" onClose=${onClose}><p>Your browser saves <b>${name}.tar.gz</b>. It contains every key and token of the cluster: store it as you store passwords. To install the cluster, unpack the file and follow its README.md:</p>
-    <pre class="raw" tabindex="0" aria-label="Commands">${commands}</pre><div class="buttons"><${Copy} text=${commands}/><button type="button" class="primary" onClick=${onClose}>Close</button></div></${Dialog}>`;
+  return html`<${TextDialog} title="Bundle created" label="Commands" text=${commands} onClose=${onClose}>
+    Your browser saves <b>${name}.tar.gz</b>. It contains every key and token of the cluster: store it as you store passwords.
+    To install the cluster, unpack the file and follow its README.md:
+  </${TextDialog}>`;
+}
+
+/** A text to copy. @param {{title: string, label: string, text: string, onClose: () => void, children: Content}} props */
+function TextDialog({ title, label, text, onClose, children }) {
+  return html`<${Dialog} title=${title} onClose=${onClose}>
+    <p>${children}</p>
+    <pre class="raw" tabindex="0" aria-label=${label}>${text}</pre>
+    <div class="buttons"><${Copy} text=${text} /><button type="button" class="primary" onClick=${onClose}>Close</button></div>
+  </${Dialog}>`;
 }

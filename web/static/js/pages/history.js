@@ -1,10 +1,10 @@
 // What happened on the whole server, in a time range.
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Title } from '../ui.js';
-import { Problem } from '../api.js';
+import { get, Problem } from '../api.js';
 import { count } from '../format.js';
 import { currentPage, href, notify, outage } from '../state.js';
-import { answered, fetchApi, useApi, useNoFeed } from '../parts/data.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
 import { pageRange, RangePicker } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
@@ -14,7 +14,7 @@ import { change, pageFilters, Search, Topics } from '../history/filters.js';
 import { Byline, List, nearest, Story } from '../history/list.js';
 import { topics } from '../history/words.js';
 
-/** @typedef {import('../parts/data.js').Query} Query */
+/** @typedef {import('../api.js').Query} Query */
 
 /** How often the live mode asks, in ms. */
 const liveInterval = 2000;
@@ -107,7 +107,7 @@ function Entries({ of: activity, query, range, live, onOlder }) {
   const loadOlder = async () => {
     onOlder();
     try {
-      setPages([...shown, await fetchApi('/activity', { ...query, before: next })]);
+      setPages([...shown, await get('/activity', { ...query, before: next })]);
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
       notify(err.message, true);

@@ -1,11 +1,12 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, Answer, usePoll } from '../ui.js';
-import { ActionDialog } from '../dialog.js';
+import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, RawJson } from '../ui.js';
+import { useAction } from '../dialog.js';
 import { count, duration, keyText, moment, running, times, whoText } from '../format.js';
 import { modeOf, obstacle, unlimited } from '../outcome.js';
 import { renewedInTime, timed } from '../feed-rows.js';
 import { back, feed, rows, currentPage, hasRole, href, tick, eventListeners, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
+import { answered, arrival, useApi } from '../parts/data.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
 import { mayOperate } from '../team.js';
 import { KeyUse } from '../contention/key-use.js';
@@ -19,17 +20,12 @@ const holderRows = 100;
 export function KeyPage() {
   const key = currentPage().query.get('key') ?? '';
   const [happened, setHappened] = useState(0);
-  const [dialog, setDialog] = useState(/** @type {any} */ (null));
   const [skip, setSkip] = useState(0);
-  const answer = usePoll(
-    `/key?key=${encodeURIComponent(key)}${skip ? `&skip_holders=${skip}` : ''}`,
-    2000,
-    `${happened} ${rowOf(key)}`,
-  );
+  const answer = useApi('/key', { key, skip_holders: skip || undefined }, 2000, `${happened} ${rowOf(key)}`);
+  const [dialog, openDialog] = useAction(answer.reload);
   useEffect(() => {
     if (answer.data?.holders?.length === 0) setSkip(0);
   }, [answer.data]);
-  const last = answer.data?.grants[0];
   useEffect(() => {
     feed.subscribe({
       query: {
@@ -64,44 +60,62 @@ export function KeyPage() {
       if (!dialog) back('/keys');
     },
   });
-  const row = answer.data?.row;
-  const hasOneHolder = row?.held && !row.holders;
-  const canRelease = mayOperate(key) && hasOneHolder;
-  const canEndCooldown = mayOperate(key) && Boolean(row?.cooldown_ms);
-  const askToRelease = () => setDialog(release(key, answer.data));
-  const askToEndCooldown = () => setDialog(endCooldown(key, answer.data));
-  return html`<${Title} title=${keyText(key)} head=${html`<span class="name"><${Key} of=${key} whole link=${false}/></span>`} question="Who holds it, who waits, and what happened">
-      ${answer.data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
-      <${StopButton} of=${hasOneHolder ? stopTarget(answer.data, row) : undefined} onDone=${answer.reload}/>
-      ${canRelease && html`<button type="button" class="danger" onClick=${askToRelease}>Force release…</button>`}
-      ${canEndCooldown && html`<button type="button" class="danger" onClick=${askToEndCooldown}>End cooldown…</button>`}
+  const { data, at, reload } = answer;
+  const content = answered(answer, (d) => {
+    const holders = d.row.holders
+      ? html`<${Holders} of=${d} at=${at} skip=${skip} onSkip=${setSkip} onStopped=${reload}
+          onRelease=${(/** @type {Api.Row} */ grant) => openDialog(releaseOne(key, grant))} />`
+      : html`<section class="card">
+          <header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header>
+          <${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${at} />
+        </section>`;
+    const waiting = d.queue_total > 0 && `${count(d.queue_total)} waiting, first come, first served`;
+    return html`<${PauseNote} of=${d.pause} />
+      ${holders}
+      <section class="card flush">
+        <header><h2>Queue</h2><span class="muted">${waiting}</span></header>
+        <${Queue} of=${d} onDrop=${(/** @type {Api.Waiter} */ waiter) => openDialog(drop(key, waiter))} />
+      </section>
+      <${KeyUse} of=${key} />`;
+  });
+
+  const hasOneHolder = data?.row.held && !data.row.holders;
+  const mayRelease = hasOneHolder && mayOperate(key);
+  const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);
+  /** @param {string} text @param {import('../dialog.js').Action} action */
+  const button = (text, action) =>
+    html`<button type="button" class="danger" onClick=${() => openDialog(action)}>${text}</button>`;
+  const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
+  return html`<${Title} title=${keyText(key)} head=${head} question="Who holds it, who waits, and what happened">
+      ${data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
+      <${StopButton} of=${hasOneHolder ? stopTarget(data, data.row) : undefined} onDone=${reload} />
+      ${mayRelease && button('Force release…', release(key, data))}
+      ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
     </${Title}>
     <div class="grid aside">
-      <div class="stack span-4"><${Answer} of=${answer}>${(/** @type {any} */ d) => html`
-        <${PauseNote} of=${d.pause}/>
-        ${
-          d.row.holders
-            ? html`<${Holders} of=${d} at=${answer.at} skip=${skip} onSkip=${setSkip} onStopped=${answer.reload} onRelease=${(/** @type {any} */ h) => setDialog(releaseOne(key, h))}/>`
-            : html`<section class="card"><header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header><${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${answer.at}/></section>`
-        }
-        <section class="card flush"><header><h2>Queue</h2><span class="muted">${d.queue_total ? `${count(d.queue_total)} waiting, first come, first served` : ''}</span></header>
-          <${Queue} of=${d} onDrop=${(/** @type {any} */ w) => setDialog(drop(key, w))}/></section>
-        <${KeyUse} of=${key}/>`}</${Answer}></div>
-      <div class="stack span-8"><${Timeline} of=${{ key }} idle=${last && !answer.data.row.held ? last.ago_ms + last.held_for_ms : 0} held=${answer.data ? holding(answer.data, answer.at) : []}/></div>
-      ${answer.data && html`<section class="card"><details><summary>Raw JSON</summary><pre class="raw">${JSON.stringify(answer.data, null, 2)}</pre></details></section>`}
+      <div class="stack span-4">${content}</div>
+      <div class="stack span-8">
+        <${Timeline} of=${{ key }} idle=${data ? idleTime(data) : 0} held=${data ? holding(data, at) : []} />
+      </div>
+      ${data && html`<${RawJson} of=${data} />`}
     </div>
-    ${dialog && html`<${ActionDialog} ...${dialog} onClose=${() => setDialog(null)} onDone=${answer.reload}/>`}`;
+    ${dialog}`;
+}
+
+/** Returns the time since the last grant of a key that is not held, in ms. @param {Api.Key} d */
+function idleTime({ row, grants: [last] }) {
+  return last && !row.held ? last.ago_ms + last.held_for_ms : 0;
 }
 
 /**
  * Returns the current grants as entries of the timeline.
- * @param {any} d @param {number} at when the response arrived, by performance.now()
+ * @param {Api.Key} d
+ * @param {number} at when the response arrived, by performance.now()
  * @returns {import('../past.js').Entry[]}
  */
-function holding({ row, holders = row.held ? [row] : [] }, at) {
-  // an older leader sends no list
-  const now = Date.now() - (performance.now() - at);
-  return holders.map((/** @type {any} */ h) => ({
+function holding(d, at) {
+  const now = arrival(at);
+  return holdersOf(d).map((h) => ({
     ...h,
     id: h.token,
     kind: 'held',
@@ -111,6 +125,11 @@ function holding({ row, holders = row.held ? [row] : [] }, at) {
     holder: null,
     text: '',
   }));
+}
+
+/** Returns the current grants. An older leader sends no list. @param {Api.Key} d */
+function holdersOf({ row, holders }) {
+  return holders ?? (row.held ? [row] : []);
 }
 
 /** Returns the key's row in the feed. The page polls again when it changes. @param {string} key */
@@ -132,8 +151,12 @@ function stopTarget({ row, job, pause }, grant) {
   };
 }
 
-/** @param {string} key @param {any} d */
+/** @param {string} key @param {Api.Key} d */
 function release(key, d) {
+  const learns = d.row.renewals
+    ? 'The holder learns about the release at its next renewal'
+    : 'The holder is not notified';
+  const canStop = d.row.stoppable && !d.row.stop;
   return {
     title: 'Force release',
     path: '/actions/force-release',
@@ -143,16 +166,17 @@ function release(key, d) {
     button: 'Release lock',
     done: d.queue_total ? 'Lock released. The next waiter gets it.' : 'Lock released.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p><b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>. ${
-        d.row.renewals ? 'The holder learns about the release at its next renewal' : 'The holder is not notified'
-      }, so it may still be working: only a fencing check at the resource stops it. ${' '}
-      ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>
-      ${d.row.stoppable && !d.row.stop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, and then no two copies overlap.</p>`}
+      <p>
+        <b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>.${' '}
+        ${learns}, so it may still be working: only a fencing check at the resource stops it.${' '}
+        ${d.queue_total > 0 && 'The next waiter gets the lock immediately.'}
+      </p>
+      ${canStop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, and then no two copies overlap.</p>`}
       <p class="muted">If the token has changed in the meantime, nothing is released.</p>`,
   };
 }
 
-/** @param {string} key @param {import('../feed-rows.js').Row} grant one that is not exclusive */
+/** @param {string} key @param {Api.Row} grant one that is not exclusive */
 function releaseOne(key, grant) {
   return {
     title: 'Force release',
@@ -168,7 +192,7 @@ function releaseOne(key, grant) {
   };
 }
 
-/** @param {string} key @param {any} d */
+/** @param {string} key @param {Api.Key} d */
 function endCooldown(key, d) {
   return {
     title: 'End cooldown',
@@ -177,11 +201,14 @@ function endCooldown(key, d) {
     button: 'End cooldown',
     done: 'Cooldown ended.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p>The key becomes available ${duration(d.row.cooldown_ms)} early, so <b>a job that has just run can run again</b>. ${d.queue_total ? 'The next waiter gets the lock immediately.' : ''}</p>`,
+      <p>
+        The key becomes available ${duration(d.row.cooldown_ms ?? 0)} early, so <b>a job that has just run can run again</b>.
+        ${d.queue_total > 0 && ' The next waiter gets the lock immediately.'}
+      </p>`,
   };
 }
 
-/** @param {string} key @param {any} w */
+/** @param {string} key @param {Api.Waiter} w */
 function drop(key, w) {
   return {
     title: 'Drop waiter',
@@ -189,13 +216,17 @@ function drop(key, w) {
     body: { key, waiter: w.id },
     button: 'Drop waiter',
     done: 'Waiter dropped.',
-    says: html`<p><b>${whoText(w)}</b>, number ${w.position} in the queue, gets the result <i>busy</i>: it does not get the lock. It can try again.</p>`,
+    says: html`<p>
+      <b>${whoText(w)}</b>, number ${w.position} in the queue, gets the result <i>busy</i>: it does not get the lock.
+      It can try again.
+    </p>`,
   };
 }
 
 /**
  * Returns the key's row from the feed, which is more recent, or else the one from the response.
- * @param {any} row from the response @param {number} at when the response arrived
+ * @param {Api.Row} row from the response
+ * @param {number} at when the response arrived
  */
 function latest(row, at) {
   rows.value;
@@ -203,84 +234,146 @@ function latest(row, at) {
   return fromFeed && fromFeed.token === row.token ? fromFeed : timed(row, at - feed.offset);
 }
 
-/** @param {{of: any, at: number}} props */
+/** @param {{of: Api.Key, at: number}} props */
 function Holder({ of: d, at }) {
   tick.value;
-  if (!d.row.held)
-    return html`<${Empty} title=${d.row.in_progress ? 'Granting' : d.pause ? 'Paused' : 'Free'}><p>${d.row.in_progress ? 'The next waiter is about to get this lock.' : 'This key is not held.'}</p></${Empty}>`;
+  if (d.row.in_progress && !d.row.held) {
+    return html`<${Empty} title="Granting"><p>The next waiter is about to get this lock.</p></${Empty}>`;
+  }
+  if (!d.row.held) return html`<${Empty} title=${d.pause ? 'Paused' : 'Free'}><p>This key is not held.</p></${Empty}>`;
+
   const row = latest(d.row, at);
-  const held = serverNow() - row.granted,
-    left = Math.max(0, row.deadline - serverNow());
+  const held = serverNow() - row.granted;
+  const left = Math.max(0, row.deadline - serverNow());
+  const client = d.holder.client
+    ? html`<${ClientLink} of=${d.holder}><${Name} of=${d.holder.client} whole /></${ClientLink}>`
+    : html`<span class="muted">unnamed</span>`;
+  const connection = d.holder.connection
+    ? 'open'
+    : html`<span class="muted">none to this node; the lock stays held while its lease is renewed</span>`;
   return html`<div class="lease">
-    <div><div class="held">${running(held)}</div><span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span></div>
-    <${StopNote} of=${d.row.stop} pending/>
-    <${LeaseBar} of=${row} left=${left}/>
-    <dl class="facts"><dt>Client</dt><dd>${d.holder.client ? html`<${ClientLink} of=${d.holder}><${Name} of=${d.holder.client} whole/></${ClientLink}>` : html`<span class="muted">unnamed</span>`}</dd>
-      ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole/></dd>`}
+    <div>
+      <div class="held">${running(held)}</div>
+      <span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span>
+    </div>
+    <${StopNote} of=${d.row.stop} pending />
+    <${LeaseBar} of=${row} left=${left} />
+    <dl class="facts">
+      <dt>Client</dt><dd>${client}</dd>
+      ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole /></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
-      <dt>Connection</dt><dd>${d.holder.connection ? 'open' : html`<span class="muted">none to this node; the lock stays held while its lease is renewed</span>`}</dd>
+      <dt>Connection</dt><dd>${connection}</dd>
       <dt>Renewed</dt><dd>${times(row.renewals)}</dd>
-      <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd></dl></div>`;
+      <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd>
+    </dl>
+  </div>`;
 }
 
-/** The grants of a semaphore or a shared lock. @param {{of: any, at: number, skip: number, onSkip: (n: number) => void, onStopped: () => void, onRelease: (grant: any) => void}} props */
+/**
+ * The grants of a semaphore or a shared lock.
+ * @param {{of: Api.Key, at: number, skip: number, onSkip: (n: number) => void, onStopped: () => void,
+ *   onRelease: (grant: Api.Row) => void}} props
+ */
 function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
-  const { row, holders } = of;
-  return html`<section class="card flush"><header><h2>Holders</h2><span class="muted">${count(row.holders)}, oldest first</span></header>
-    <p class="limit">${row.slots === unlimited ? 'Shared, without a limit' : html`<span><b>Limit ${count(row.slots)}</b>, set by </span><${Who} of=${row} brief/>`}</p>
-    <ol class="queue">${holders.map(
-      (
-        /** @type {any} */ h,
-        /** @type {number} */ i,
-      ) => html`<li key=${h.token} data-holder=${h.token} title=${`Token ${h.token}`}>
-      <span class="place">${skip + i + 1}</span><${Who} of=${h} brief/>
-      <span class="for"><span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> <${Lease} of=${timed(h, at - feed.offset)}/>
-        <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole/>`}</div><${StopNote} of=${h.stop}/></span>
-      ${
-        mayOperate(row.key) &&
-        html`<div class="acts"><${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped}/>
-        <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button></div>`
-      }</li>`,
-    )}</ol>
-    ${
-      row.holders > holderRows &&
-      html`<footer><button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
-      <button type="button" class="small" disabled=${skip + holderRows >= row.holders} onClick=${() => onSkip(skip + holderRows)}>Next</button></footer>`
-    }</section>`;
+  const { key, holders: total = 0, slots = 1 } = of.row;
+  const limit =
+    slots === unlimited
+      ? 'Shared, without a limit'
+      : html`<span><b>Limit ${count(slots)}</b>, set by </span><${Who} of=${of.row} brief />`;
+  const items = holdersOf(of).map((h, i) => {
+    const lease = html`<${Lease} of=${timed(h, at - feed.offset)} />`;
+    const actions = html`<div class="acts">
+      <${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped} />
+      <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button>
+    </div>`;
+    return html`<li key=${h.token} data-holder=${h.token} title="Token ${h.token}">
+      <span class="place">${skip + i + 1}</span><${Who} of=${h} brief />
+      <span class="for">
+        <span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> ${lease}
+        <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole />`}</div>
+        <${StopNote} of=${h.stop} />
+      </span>
+      ${mayOperate(key) && actions}
+    </li>`;
+  });
+  const next = skip + holderRows;
+  const pager = html`<footer>
+    <button type="button" class="small" disabled=${skip === 0} onClick=${() => onSkip(skip - holderRows)}>Previous</button>${' '}
+    <button type="button" class="small" disabled=${next >= total} onClick=${() => onSkip(next)}>Next</button>
+  </footer>`;
+  return html`<section class="card flush">
+    <header><h2>Holders</h2><span class="muted">${count(total)}, oldest first</span></header>
+    <p class="limit">${limit}</p>
+    <ol class="queue">${items}</ol>
+    ${total > holderRows && pager}
+  </section>`;
 }
 
-/** @param {{of: any, at: number}} props */
+/** @param {{of: Api.Key, at: number}} props */
 function Cooldown({ of: d, at }) {
   tick.value;
   const left = timed(d.row, at - feed.offset).deadline - serverNow();
-  const last = d.grants.find((/** @type {any} */ g) => g.token === d.row.cooldown_token);
+  const last = d.grants.find((g) => g.token === d.row.cooldown_token);
+  const why =
+    last?.end === 'expired'
+      ? 'The last lease ended before the minimum time that its holder asked for.'
+      : 'Its last holder asked for that.';
   return html`<div class="lease" data-cooldown>
-    <div><div class="held" role="timer" aria-live="off">${running(left)}</div><span class="muted">left, until ${moment(new Date(Date.now() + left), new Date())}</span></div>
-    <p>Nobody holds this key, and nobody can acquire it until then. ${last && (last.end === 'expired' ? 'The last lease ended before the minimum time that its holder asked for.' : 'Its last holder asked for that.')}</p>
-    <dl class="facts">${last && html`<dt>Last holder</dt><dd><${Who} of=${last} brief/></dd>`}<dt>Last token</dt><dd class="mono">${d.row.cooldown_token}</dd></dl></div>`;
+    <div>
+      <div class="held" role="timer" aria-live="off">${running(left)}</div>
+      <span class="muted">left, until ${moment(new Date(Date.now() + left), new Date())}</span>
+    </div>
+    <p>Nobody holds this key, and nobody can acquire it until then. ${last && why}</p>
+    <dl class="facts">
+      ${last && html`<dt>Last holder</dt><dd><${Who} of=${last} brief /></dd>`}
+      <dt>Last token</dt><dd class="mono">${d.row.cooldown_token}</dd>
+    </dl>
+  </div>`;
 }
 
 /** The remaining time of the lease as a bar. @param {{of: import('../feed-rows.js').Timed, left: number}} props */
 function LeaseBar({ of: row, left }) {
   const part = Math.min(1, left / row.lease_ms);
   const late = row.renewals > 0 && !renewedInTime(row, left);
-  const colour = part < 0.1 ? 'bad' : late || part < 0.25 ? 'warn' : '';
-  return html`<div><div class="bar ${colour}" role="meter" aria-label="Remaining lease" aria-valuenow=${Math.round(left / 1000)} aria-valuemin="0" aria-valuemax=${row.lease_ms / 1000}><i style=${{ width: `${part * 100}%` }}></i></div>
-    <span data-left>${left > 0 ? html`Expires in <b>${running(left)}</b>` : html`<${Badge} kind="warn">expiring</${Badge}>`}</span>
-    <span class="muted">${late ? ', renewal is overdue' : row.renewals > 0 ? ' unless renewed' : ''} (lease ${duration(row.lease_ms)})</span></div>`;
+  const renewal = late ? ', renewal is overdue' : ' unless renewed';
+  const expiry = left > 0 ? html`Expires in <b>${running(left)}</b>` : html`<${Badge} kind="warn">expiring</${Badge}>`;
+  return html`<div>
+    <div class="bar ${leaseTone(part, late)}" role="meter" aria-label="Remaining lease" aria-valuenow=${Math.round(left / 1000)}
+      aria-valuemin="0" aria-valuemax=${row.lease_ms / 1000}><i style=${{ width: `${part * 100}%` }}></i></div>
+    <span data-left>${expiry}</span>
+    <span class="muted">${row.renewals > 0 && renewal} (lease ${duration(row.lease_ms)})</span>
+  </div>`;
 }
 
-/** @param {{of: any, onDrop: (w: any) => void}} props */
-function Queue({ of: d, onDrop }) {
-  if (d.queue.length === 0)
+/** @param {number} part of the lease that is left @param {boolean} late whether the renewal is overdue */
+function leaseTone(part, late) {
+  if (part < 0.1) return 'bad';
+  return late || part < 0.25 ? 'warn' : '';
+}
+
+/** @param {{of: Api.Key, onDrop: (w: Api.Waiter) => void}} props */
+function Queue({ of: { row, queue, queue_total: total }, onDrop }) {
+  if (queue.length === 0)
     return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
-  return html`<ol class="queue">${d.queue.map(
-    (/** @type {any} */ w) => html`<li key=${w.id} data-waiter=${w.id}>
-      <span class="place" aria-label=${`Position ${w.position}`}>${w.position}</span><${Who} of=${w} brief/>
-      <span class="for">${w.in_progress ? html`<${Badge} kind="ok">being granted</${Badge}>` : html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`}</span>`}
-        ${(w.slots || d.row.holders) && html`<div class="muted detail">${[modeOf(w.slots), !w.in_progress && obstacle(w, d.row)].filter(Boolean).join(': ')}</div>`}</span>
-      ${hasRole('admin') && !w.in_progress && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}</li>`,
-  )}
-    ${d.queue_total > d.queue.length && html`<li class="muted">and ${count(d.queue_total - d.queue.length)} more</li>`}</ol>`;
+  const items = queue.map((w) => {
+    const isShared = w.slots || row.holders;
+    const mode = [modeOf(w.slots), !w.in_progress && obstacle(w, row)].filter(Boolean).join(': ');
+    const mayDrop = hasRole('admin') && !w.in_progress;
+    return html`<li key=${w.id} data-waiter=${w.id}>
+      <span class="place" aria-label="Position ${w.position}">${w.position}</span><${Who} of=${w} brief />
+      <span class="for">${waiterState(w)}${isShared && html`<div class="muted detail">${mode}</div>`}</span>
+      ${mayDrop && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}
+    </li>`;
+  });
+  return html`<ol class="queue">
+    ${items}${total > queue.length && html`<li class="muted">and ${count(total - queue.length)} more</li>`}
+  </ol>`;
+}
+
+/** @param {Api.Waiter} w */
+function waiterState(w) {
+  if (w.in_progress) return html`<${Badge} kind="ok">being granted</${Badge}>`;
+  const limit = w.unlimited ? 'no limit' : `${duration(w.remaining_ms)} left`;
+  return html`<span class="muted">waiting</span> ${duration(w.waited_ms)}<span class="muted">, ${limit}</span>`;
 }

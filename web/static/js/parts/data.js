@@ -1,10 +1,10 @@
 // Requests to the API, with the types of admin/api/openapi.yaml.
-import { useEffect } from '../../vendor/hooks.mjs';
-import { get } from '../api.js';
-import { feed } from '../state.js';
-import { html, Answer, usePoll } from '../ui.js';
+import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
+import { get, pathOf, Problem } from '../api.js';
+import { feed, serverProblem, stale } from '../state.js';
+import { html, Loading, Trouble } from '../ui.js';
 
-/** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
+/** @typedef {import('../api.js').Query} Query */
 
 /**
  * The state of a polled request.
@@ -12,27 +12,12 @@ import { html, Answer, usePoll } from '../ui.js';
  * @typedef {object} Polled
  * @property {Data | null} data null until the first response
  * @property {number} at when the response arrived, by performance.now()
- * @property {import('../api.js').Problem | null} problem
+ * @property {Problem | null} problem
  * @property {() => void} reload
  */
 
-/** @param {string} route @param {Query} query */
-function pathOf(route, query) {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
-  const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
-  return text ? `${route}?${text}` : route;
-}
-
-/**
- * Requests a route once. It throws a Problem.
- * @template {keyof Api.Routes} Route
- * @param {Route} route
- * @param {Query} query
- * @returns {Promise<Api.Routes[Route]>}
- */
-export function fetchApi(route, query) {
-  return get(pathOf(route, query));
-}
+/** The shortest interval between two requests for the same data, in ms. */
+const leastPause = 250;
 
 /**
  * Polls a route while the page is visible.
@@ -40,10 +25,73 @@ export function fetchApi(route, query) {
  * @param {Route} route
  * @param {Query | null} query null sends no request
  * @param {number} every milliseconds; 0 stops after the first response
+ * @param {string} [again] a change triggers a request
  * @returns {Polled<Api.Routes[Route]>}
  */
-export function useApi(route, query, every) {
-  return usePoll(query ? pathOf(route, query) : '', every);
+export function useApi(route, query, every, again) {
+  const path = query ? pathOf(route, query) : '';
+  const [state, setState] = useState({
+    data: /** @type {Api.Routes[Route] | null} */ (null),
+    at: 0,
+    problem: /** @type {Problem | null} */ (null),
+    path,
+  });
+  const run = useRef(/** @type {() => void} */ (() => {}));
+  useEffect(() => {
+    run.current = () => {};
+    if (!query) return;
+    let ended = false;
+    let timer = 0;
+    let asking = false;
+    let begun = -leastPause;
+    let due = Infinity; // time of the next request
+    let missed = false; // a request was triggered during another one
+    /** @param {number} pause */
+    const askIn = (pause) => {
+      const at = performance.now() + pause;
+      if (at >= due) return;
+      clearTimeout(timer);
+      due = at;
+      timer = setTimeout(ask, pause);
+    };
+    const soon = () => {
+      if (asking) missed = true;
+      else askIn(Math.max(0, begun + leastPause - performance.now()));
+    };
+    const ask = async () => {
+      asking = true;
+      due = Infinity;
+      missed = false;
+      let status = 200;
+      begun = performance.now();
+      try {
+        if (!document.hidden) {
+          const data = await get(route, query);
+          if (!ended) setState({ data, at: performance.now(), problem: null, path });
+        }
+      } catch (err) {
+        if (!(err instanceof Problem)) throw err;
+        status = err.status;
+        if (!ended) setState((s) => ({ ...s, problem: err, path }));
+      } finally {
+        asking = false;
+      }
+      if (ended || status === 403) return; // access is denied: don't retry
+      if (missed) soon();
+      else if (every || status !== 200) askIn(every || 2000);
+    };
+    run.current = soon;
+    ask();
+    return () => {
+      ended = true;
+      clearTimeout(timer);
+    };
+  }, [path, every]);
+  useEffect(() => {
+    if (again !== undefined) run.current();
+  }, [again]);
+  const current = state.path === path ? state : { data: null, at: 0, problem: null };
+  return { data: current.data, at: current.at, problem: current.problem, reload: () => run.current() };
 }
 
 /**
@@ -54,6 +102,23 @@ export function useApi(route, query, every) {
  */
 export function answered(polled, show) {
   return html`<${Answer} of=${polled}>${show}</${Answer}>`;
+}
+
+/**
+ * @template Data
+ * @param {{of: Polled<Data>, children: (data: Data) => Content}} props
+ */
+function Answer({ of: { data, problem }, children: show }) {
+  // The status bar shows connection problems. Show other errors here.
+  const isConnectionLost = Boolean(data) && (problem?.status === 0 || stale.value);
+  const trouble = problem && !isConnectionLost && !serverProblem.value ? html`<${Trouble} of=${problem} />` : null;
+  if (!data) return trouble ?? html`<${Loading} />`;
+  return html`${trouble}<div class="data">${show(data)}</div>`;
+}
+
+/** Returns when a response arrived, by Date.now(). @param {number} at by performance.now() */
+export function arrival(at) {
+  return Date.now() - (performance.now() - at);
 }
 
 /** Ends the previous page's subscription to the feed. For pages without live rows or events. */

@@ -83,7 +83,8 @@ function showPage(page) {
 export async function goToProvider(prompt) {
   progress.value = { leaving: true };
   try {
-    const { url } = await post('/session/provider/start', { console: new URL('.', location.href).href, prompt });
+    const started = await post('/session/provider/start', { console: new URL('.', location.href).href, prompt });
+    const { url } = /** @type {{url: string}} */ (started);
     if (prompt === 'silent') {
       // Another tab may have signed in by now. A new session would end its one, and the tabs would take turns.
       await loadSession();
@@ -117,8 +118,7 @@ export async function returnFromProvider() {
   const answer = location.hash.slice(callback.length);
   showPage(readTrip()?.page ?? '');
   try {
-    /** @type {Api.SignInOutcome} */
-    const { outcome, sent } = await post('/session/provider/finish', { answer });
+    const { outcome, sent } = /** @type {Api.SignInOutcome} */ (await post('/session/provider/finish', { answer }));
     progress.value = { sent };
     if (outcome !== 'signed_in') return;
     changeTrip({ unfinished: false });
