@@ -8,12 +8,12 @@ import (
 // The server's one-time link signs in only the first user who opens it.
 func TestOneTimeLinkWorksOnce(t *testing.T) {
 	s := startAlone(t)
-	link := s.link()
+	link := signInLink(t, s)
 	w := openTab(t)
 	w.open(link)
 	w.await("document.querySelector('.frame[data-feed=open]')")
 	w.awaitText("local · admin")
-	if at := eval[string](w, "location.href"); at != "http://"+s.admin+"/" {
+	if at := eval[string](w, "location.href"); at != s.AdminURL+"/" {
 		t.Errorf("address after sign-in: got %s, want the overview", at)
 	}
 	other := openTab(t)
@@ -25,7 +25,7 @@ func TestOneTimeLinkWorksOnce(t *testing.T) {
 // Viewers see no actions, and the server rejects their requests for some.
 func TestViewerHasNoActions(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	acquire(t, b, "held", 200*time.Second)
 	w := openTab(t)
 	w.expects("403")
@@ -59,7 +59,7 @@ func TestSignInWithWrongToken(t *testing.T) {
 	s, _ := startSingle(t)
 	w := openTab(t)
 	w.expects("/api/v1/session")
-	w.open("http://" + s.admin + "/")
+	w.open(s.AdminURL + "/")
 	w.fill(`input[name="token"]`, "tka_wrong")
 	w.click(`button[type="submit"]`)
 	w.awaitText("nvalid or expired credential")

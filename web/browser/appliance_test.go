@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // The test stands in for the appliance's configuration service. The node has no leader.
 func TestManageAnAppliance(t *testing.T) {
 	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
-	t.Setenv("DESTDIR", root)
 	for name, content := range map[string]string{
 		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",
 	} {
@@ -38,16 +39,20 @@ func TestManageAnAppliance(t *testing.T) {
 			}
 		}
 	}()
-	c := startCluster(t)
+	c := newCluster(t)
+	for _, n := range c.Nodes {
+		n.Variables = []string{"DESTDIR=" + root}
+	}
+	c.start()
 	b := openTab(t)
 	b.expects("409", "502", "503", "WebSocket")
-	b.signIn(c.nodes[0], c.tokens["admin"])
+	b.signIn(c.Nodes[0], c.tokens["admin"])
 	b.to("/cluster")
 	b.awaitText("Appliance of node n1")
 	b.awaitText("friday")
 	b.accessible(t, loadAxe(t), themes[0])
-	c.nodes[1].kill()
-	c.nodes[2].kill()
+	c.Nodes[1].Kill()
+	c.Nodes[2].Kill()
 
 	b.button("Configure appliance…")
 	b.fill("dialog input[name=reason]", "yearly renewal")
@@ -61,7 +66,7 @@ func TestManageAnAppliance(t *testing.T) {
 	b.button("Download…")
 	b.fill("dialog input[name=reason]", "off-site copy")
 	b.click("dialog button[type=submit]:enabled")
-	eventually(t, "the backup is downloaded", func() bool {
+	testenv.Await(t, "the backup is downloaded", func() bool {
 		found, _ := filepath.Glob(root + "/locks-*.snapshot")
 		data, _ := os.ReadFile(strings.Join(found, ""))
 		return string(data) == "locks"

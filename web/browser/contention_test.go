@@ -10,6 +10,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // pastWaiting is a contention.Source with the rows of some minutes, by their age.
@@ -28,7 +30,7 @@ func (p *pastWaiting) CollectContention(each func(*contention.Batch, time.Durati
 func (*pastWaiting) MeasureKey(string) {}
 
 // startWithProfile starts a server whose data directory has a profile of the past.
-func startWithProfile(t testing.TB, past *pastWaiting) (*server, credentials) {
+func startWithProfile(t testing.TB, past *pastWaiting) (*testcluster.Node, credentials) {
 	dir, store := t.TempDir(), new(contention.Store)
 	contention.New(store, past, func() time.Time { return time.Time{} }).Report(time.Now(), time.Now(), scope.Scope{})
 	spec := kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
@@ -94,9 +96,9 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 
 func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
 	s, tokens := startSingle(t)
-	holder := connectWith(t, client.Config{Addrs: []string{s.client}, Name: "api-0 checkout[7]"})
+	holder := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-0 checkout[7]"})
 	ticket := acquire(t, holder, "stock/42", time.Minute)
-	next := wait(t, connect(t, s.client), "stock/42", time.Minute)
+	next := wait(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/key?key=stock/42")
@@ -125,9 +127,9 @@ func BenchmarkContentionPage(b *testing.B) {
 		}
 	}
 	s, tokens := startWithProfile(b, past)
-	eventually(b, "the profile is loaded", func() bool {
+	testenv.Await(b, "the profile is loaded", func() bool {
 		var last struct{ Rows []any }
-		return s.get(tokens["viewer"], "/contention?since=2m", &last) == nil && len(last.Rows) > 0
+		return get(s, tokens["viewer"], "/contention?since=2m", &last) == nil && len(last.Rows) > 0
 	})
 	w := openTab(b)
 	w.signIn(s, tokens["viewer"])

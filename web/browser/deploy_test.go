@@ -3,11 +3,9 @@ package browser
 import (
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +13,9 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // set replaces the value of a field.
@@ -34,7 +35,7 @@ func (b *tab) downloads(dir string) {
 // saved waits until the browser has saved a file.
 func saved(t *testing.T, name string) string {
 	t.Helper()
-	eventually(t, name+" is saved", func() bool {
+	testenv.Await(t, name+" is saved", func() bool {
 		info, err := os.Stat(name)
 		return err == nil && info.Size() > 0
 	})
@@ -42,16 +43,11 @@ func saved(t *testing.T, name string) string {
 }
 
 // startPage starts "ticketing generate --web".
-func startPage(t *testing.T) (s *server, url string) {
+func startPage(t *testing.T) (page *testcluster.Process, url string) {
 	t.Helper()
-	s = &server{t: t, name: "the page", args: []string{"generate", "--web", "--listen", "127.0.0.1:0"}}
-	s.start()
-	t.Cleanup(s.stop)
-	eventually(t, "the server prints its URL", func() bool {
-		url = regexp.MustCompile(`http://\S+/`).FindString(s.out.String())
-		return url != ""
-	})
-	return s, url
+	need.Tool(t, "chromium") // skip before the program is built
+	page = testcluster.Run(t, exec.Command(testenv.Program(t), "generate", "--web", "--listen", "127.0.0.1:0"))
+	return page, awaitPrinted(t, page, `http://\S+/`)
 }
 
 // The form creates a valid bundle, and its cluster grants locks.
@@ -67,12 +63,14 @@ func TestFormCreatesWorkingCluster(t *testing.T) {
 	w.await(`[...document.querySelectorAll('button')].find((b) => b.textContent === 'Create bundle').disabled`)
 	w.set("name", "shop")
 	w.set("target", "")
-	ports := freePorts(t, 9)
+	var addrs []string
 	for i := range 3 {
 		w.set(fmt.Sprintf("node[%d].hosts", i), "127.0.0.1")
-		for j, field := range []string{"client_port", "raft_port", "admin_port"} {
-			w.set(fmt.Sprintf("node[%d].%s", i, field), ports[3*i+j])
+		ports := map[string]int{"client_port": testenv.FreePort(t), "raft_port": testenv.FreePort(t), "admin_port": testenv.FreePort(t)}
+		for field, port := range ports {
+			w.set(fmt.Sprintf("node[%d].%s", i, field), fmt.Sprint(port))
 		}
+		addrs = append(addrs, fmt.Sprint("127.0.0.1:", ports["client_port"]))
 		w.set(fmt.Sprintf("node[%d].data_dir", i), "data")
 	}
 	w.do(evaluate(`document.querySelector('[name="client_certificates"]').click()`))
@@ -96,27 +94,14 @@ func TestFormCreatesWorkingCluster(t *testing.T) {
 	if out, err := exec.Command("tar", "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("unpack: %v\n%s", err, out)
 	}
-	if out, err := exec.Command(program, "generate", "verify", bundle).CombinedOutput(); err != nil || !strings.Contains(string(out), "is valid") {
+	if out, err := exec.Command(testenv.Program(t), "generate", "verify", bundle).CombinedOutput(); err != nil || !strings.Contains(string(out), "is valid") {
 		t.Fatalf("verify: %v\n%s", err, out)
 	}
 	onlyTheOwnerReads(t, bundle)
-	if strings.Contains(page.out.String(), "tkc_") {
+	if strings.Contains(printed(page), "tkc_") {
 		t.Error("the server's output contains a token")
 	}
-	startAndLock(t, bundle, ports)
-}
-
-// freePorts returns unused ports.
-func freePorts(t *testing.T, n int) (ports []string) {
-	t.Helper()
-	for range n {
-		_, port, err := net.SplitHostPort(freeAddr(t))
-		if err != nil {
-			t.Fatal(err)
-		}
-		ports = append(ports, port)
-	}
-	return ports
+	startAndLock(t, bundle, addrs)
 }
 
 func onlyTheOwnerReads(t *testing.T, dir string) {
@@ -138,14 +123,12 @@ func onlyTheOwnerReads(t *testing.T, dir string) {
 }
 
 // startAndLock starts the nodes of a bundle and acquires a lock with the files of its client.
-func startAndLock(t *testing.T, bundle string, ports []string) {
+func startAndLock(t *testing.T, bundle string, addrs []string) {
 	t.Helper()
-	var addrs []string
-	for i, id := range []string{"a", "b", "c"} {
-		s := &server{t: t, name: "node " + id, args: []string{"serve", "--config", filepath.Join(bundle, "nodes", id, "ticketing.toml")}}
-		s.start()
-		t.Cleanup(s.stop)
-		addrs = append(addrs, "127.0.0.1:"+ports[3*i])
+	for _, id := range []string{"a", "b", "c"} {
+		n := testcluster.NewServer(t, testenv.Program(t))
+		n.ID, n.Config, n.Flags = id, filepath.Join(bundle, "nodes", id, "ticketing.toml"), nil
+		n.Start()
 	}
 	folder := filepath.Join(bundle, "clients", "app")
 	b, err := client.New(client.Config{

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // After the leader was killed, the page shows stale data, then recovers without a reload. The
@@ -15,20 +17,20 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	c := startCluster(t)
 	b := connectAs(t, "reports", c.clients()...)
 	acquire(t, b, "held-through", 200*time.Second)
-	leads, follows := c.leader()
+	leads, follows := c.Leader(), c.Follower()
 	w := openTab(t)
 	w.expects("503", "502", "WebSocket", "Failed to load resource")
 	w.signIn(follows, c.tokens["admin"]) // each node's console works
 	w.to("/keys")
 	w.await(`document.querySelector('tr[data-key="held-through"]')`)
 	w.do(evaluate("window.neverLoadedAgain = true"))
-	leads.kill()
+	leads.Kill()
 	w.await("document.querySelector('.stale')")
 	w.awaitText("stale since")
-	leads, _ = c.leaderExcept(leads)
+	leads = c.Leader()
 	w.await("!document.querySelector('.stale') && document.querySelector('.frame[data-feed=open]')")
 	w.await(`document.querySelector('tr[data-key="held-through"] [role=timer]')?.textContent.includes('min')`)
-	w.await("[...document.querySelectorAll('.strip dl')].some((d) => d.textContent === 'Leader" + leads.name + "')")
+	w.await("[...document.querySelectorAll('.strip dl')].some((d) => d.textContent === 'Leader" + leads.ID + "')")
 	if !eval[bool](w, "window.neverLoadedAgain === true") {
 		t.Error("the page was reloaded")
 	}
@@ -48,62 +50,62 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 func TestAuditLogAfterFailover(t *testing.T) {
 	c := startCluster(t)
 	acquire(t, connectAs(t, "reports", c.clients()...), "stuck", 200*time.Second)
-	led, follows := c.leader()
+	led, follows := c.Leader(), c.Follower()
 	w := openTab(t)
 	w.expects("503", "502", "WebSocket", "Failed to load resource")
 	w.signIn(follows, c.tokens["admin"])
 	forceRelease(w, "stuck", "before the fail-over")
 	w.to("/audit")
 	w.awaitText("before the fail-over")
-	led.kill()
-	c.leaderExcept(led)
-	w.awaitText("Entries of " + led.name + " are missing")
-	led.restart()
+	led.Kill()
+	c.Leader()
+	w.awaitText("Entries of " + led.ID + " are missing")
+	led.Start()
 	w.await("!document.body.innerText.includes('are missing') && document.body.innerText.includes('before the fail-over')")
 }
 
 // Every page shows an unreachable node, although the cluster still serves.
 func TestUnreachableFollowerIsShown(t *testing.T) {
 	c := startCluster(t)
-	leads, follows := c.leader()
+	leads, follows := c.Leader(), c.Follower()
 	w := openTab(t)
 	w.signIn(leads, c.tokens["viewer"])
 	w.await(`document.querySelector('.strip .badge.ok')`)
-	follows.kill()
-	w.awaitText("ode " + follows.name + " is unreachable")
+	follows.Kill()
+	w.awaitText("ode " + follows.ID + " is unreachable")
 	w.awaitText("if one more fails, no locks are granted")
-	follows.restart()
+	follows.Start()
 	w.await(`document.querySelector('.strip .badge.ok')`)
 }
 
 // If the server hangs, the page keeps its data and marks it as stale.
 func TestStaleDataIsMarked(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	acquire(t, b, "held", 250*time.Second)
 	w := openTab(t)
 	w.expects("WebSocket", "Failed to load resource")
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
 	w.await(`document.querySelector('tr[data-key="held"]')`)
-	s.signal(syscall.SIGSTOP)
+	s.Freeze()
 	w.await("document.querySelector('.stale')")
 	w.awaitText("stale since")
 	w.await(`document.querySelector('tr[data-key="held"]')`) // the data stays visible
-	s.signal(syscall.SIGCONT)
+	s.Thaw()
 	w.await("!document.querySelector('.stale')")
 }
 
 // Without a quorum, every page says what to do, and the cluster page shows the unreachable nodes.
 func TestLostQuorumIsShown(t *testing.T) {
 	c := startCluster(t)
-	_, follows := c.leader()
+	follows := c.Follower()
 	w := openTab(t)
 	w.expects("503", "502", "WebSocket", "Failed to load resource")
 	w.signIn(follows, c.tokens["admin"])
-	for _, s := range c.nodes {
+	for _, s := range c.Nodes {
 		if s != follows {
-			s.kill()
+			s.Kill()
 		}
 	}
 	w.awaitText("No locks are granted")
@@ -123,14 +125,12 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
 	file, tokens := makeCredentials(t)
-	s := &server{t: t, name: "the server", client: freeAddr(t), admin: freeAddr(t)}
-	s.args = []string{"serve", "--listen", s.client, "--admin-listen", s.admin, "--admin-credentials-file", file, "--data-dir", filepath.Join(disk, "data")}
-	s.start()
-	t.Cleanup(s.stop)
-	eventually(t, "the console answers", func() bool { return s.get(tokens["admin"], "/node", new(any)) == nil })
+	s := testcluster.NewServer(t, testenv.Program(t), "--admin-credentials-file", file, "--data-dir", filepath.Join(disk, "data"))
+	s.Start()
+	testenv.Await(t, "the console answers", func() bool { return get(s, tokens["admin"], "/node", new(any)) == nil })
 	w := openTab(t)
 	w.expects("503", "WebSocket", "Failed to load resource", "/api/v1/session")
-	w.open("http://" + s.admin + "/") // signIn would wait for the feed
+	w.open(s.AdminURL + "/") // signIn would wait for the feed
 	w.fill(`input[name="token"]`, tokens["admin"])
 	w.click(`button[type="submit"]`)
 	w.await("document.querySelector('.strip')?.innerText.includes('out of service')")
@@ -144,22 +144,22 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", syscall.MS_REMOUNT, "size=160m"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the server is ready", s.ready)
-	acquire(t, connect(t, s.client), "held", 250*time.Second)
+	s.AwaitReady()
+	acquire(t, connect(t, s.Addr), "held", 250*time.Second)
 	w.await(`document.querySelector('tr[data-key="held"]')`)
 }
 
 // If the console's node fails, the page links to the same page on the other nodes.
 func TestPageLinksToOtherConsoles(t *testing.T) {
 	c := startCluster(t)
-	_, follows := c.leader()
+	follows := c.Follower()
 	w := openTab(t)
 	w.expects("WebSocket", "Failed to load resource", "/api/v1/session")
 	w.signIn(follows, c.tokens["viewer"])
 	w.to("/key?key=nightly-report")
 	w.await("document.querySelector('.strip .badge.ok')")
-	follows.kill()
-	w.awaitText("Node " + follows.name + " doesn't respond.")
+	follows.Kill()
+	w.awaitText("Node " + follows.ID + " doesn't respond.")
 	if n := eval[int](w, "document.querySelectorAll('.elsewhere a').length"); n != 2 {
 		t.Errorf("got %d links to other consoles, want 2", n)
 	}

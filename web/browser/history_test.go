@@ -6,24 +6,25 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const failedTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
 
 // deadlockUntil lets two clients wait for each other until a condition is true.
-func deadlockUntil(t *testing.T, s *server, enough func() bool) {
+func deadlockUntil(t *testing.T, s *testcluster.Node, enough func() bool) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var holding, ended sync.WaitGroup
 	holding.Add(2)
 	for name, keys := range map[string][]string{"billing": {"orders", "stock"}, "warehouse": {"stock", "orders"}} {
-		b := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames[name]})
+		b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames[name]})
 		ended.Go(func() {
 			b.Hold(ctx, keys[:1], client.HoldOptions{}, func(ctx context.Context, _ []*client.Ticket) error {
 				holding.Done()
@@ -35,7 +36,7 @@ func deadlockUntil(t *testing.T, s *server, enough func() bool) {
 	}
 	defer ended.Wait()
 	defer cancel()
-	eventually(t, "the deadlock", enough)
+	testenv.Await(t, "the deadlock", enough)
 }
 
 func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
@@ -43,32 +44,30 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 	has := func(query string) func() bool {
 		return func() bool {
 			var f struct{ Entries []any }
-			return s.get(tokens["viewer"], "/activity?"+query, &f) == nil && len(f.Entries) > 0
+			return get(s, tokens["viewer"], "/activity?"+query, &f) == nil && len(f.Entries) > 0
 		}
 	}
 	fail := func(key string) {
-		cmd := exec.Command(program, "run", "--addr", s.client, key, "--overdue", "26h", "--", "sh", "-c", "exit 3")
-		cmd.Env = append(cmd.Environ(), "TRACEPARENT=00-"+failedTrace+"-00f067aa0ba902b7-01")
-		cmd.Run()
+		trace := "TRACEPARENT=00-" + failedTrace + "-00f067aa0ba902b7-01"
+		startRun(t, s, []string{trace}, key, "--overdue", "26h", "--", "sh", "-c", "exit 3").Wait()
 	}
 	fail("billing/<b>payroll")
 	deadlockUntil(t, s, has("kind=deadlock"))
-	elected := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]})
+	elected := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]})
 	var during time.Time
 	elected.Hold(t.Context(), []string{"election"}, client.HoldOptions{Lease: 5 * time.Second}, func(ctx context.Context, _ []*client.Ticket) error {
-		s.signal(syscall.SIGTERM)
-		<-s.ended
+		s.Stop()
 		<-ctx.Done() // the lock is lost
 		during = time.Now()
 		return nil
 	})
 	elected.Close()
-	s.restart()
-	eventually(t, "the lost lock", has("kind=lost"))
+	s.Start()
+	testenv.Await(t, "the lost lock", has("kind=lost"))
 	credential := filepath.Join(t.TempDir(), "credential")
 	save(t, credential, []byte(tokens["admin"]))
-	reset := exec.Command(program, "jobs", "reset", "billing/<b>payroll", "--reason", "the table exists now",
-		"--admin", "http://"+s.admin, "--credential-file", credential)
+	reset := exec.Command(testenv.Program(t), "jobs", "reset", "billing/<b>payroll", "--reason", "the table exists now",
+		"--admin", s.AdminURL, "--credential-file", credential)
 	if out, err := reset.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

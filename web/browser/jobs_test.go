@@ -7,8 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +19,8 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // pastJob is a job with one character for each period, up to the current one.
@@ -82,13 +82,13 @@ func (j *pastJob) requests(t testing.TB, now time.Duration) []lock.Schedule {
 }
 
 // restoreJobs gives a new server a past of many days, through a backup.
-func restoreJobs(t testing.TB, s *server, admin string, list []pastJob) {
+func restoreJobs(t testing.TB, s *testcluster.Node, admin string, list []pastJob) {
 	t.Helper()
 	restoreJobsOf(t, s, admin, list, time.Now())
 }
 
 // restoreJobsOf restores a backup that was made when a clock showed the given time.
-func restoreJobsOf(t testing.TB, s *server, admin string, list []pastJob, clock time.Time) {
+func restoreJobsOf(t testing.TB, s *testcluster.Node, admin string, list []pastJob, clock time.Time) {
 	t.Helper()
 	m, now := lock.New(), time.Duration(clock.UnixNano())
 	m.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
@@ -116,23 +116,16 @@ func restoreJobsOf(t testing.TB, s *server, admin string, list []pastJob, clock 
 	if _, err := m.Snapshot().WriteTo(&backup); err != nil {
 		t.Fatal(err)
 	}
-	cmd := s.manage(admin, "snapshot", "restore", "-", "--without-grace-period", "no-lease-is-live")
+	cmd := manage(t, s, admin, "snapshot", "restore", "-", "--without-grace-period", "no-lease-is-live")
 	cmd.Stdin = &backup
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 }
 
-// manage returns an operator's command for this server.
-func (s *server) manage(token string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(s.t.Context(), program, append(args, "--admin", "http://"+s.admin)...)
-	cmd.Env = append(os.Environ(), "TICKETING_ADMIN_CREDENTIAL="+token)
-	return cmd
-}
-
 func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	c := startCluster(t)
-	leads, _ := c.leader()
+	leads := c.Leader()
 	restoreJobs(t, leads, c.tokens["admin"], exampleJobs)
 	once, runs := client.HoldOptions{OncePer: client.Day, ScheduledAt: time.Now(), Location: time.UTC}, 0
 	run := func() {
@@ -143,14 +136,10 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 		}
 	}
 	run()
-	for _, s := range c.nodes {
-		s.kill()
-	}
-	for _, s := range c.nodes {
-		s.restart()
-	}
-	_, follows := c.leader()
-	eventually(t, "the cluster is healthy", func() bool { return follows.manage(c.tokens["viewer"], "status").Run() == nil })
+	c.Kill()
+	c.Start()
+	follows := c.Follower()
+	testenv.Await(t, "the cluster is healthy", func() bool { return manage(t, follows, c.tokens["viewer"], "status").Run() == nil })
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(follows, c.tokens["admin"])
 	w.awaitText("1 overdue")
@@ -190,7 +179,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 
 // The console, status, the metrics and the webhook show a deadlock, and the advice ends it.
 func TestADeadlockIsShownEverywhere(t *testing.T) {
-	var posts output
+	var posts received
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(&posts, r.Body) }))
 	t.Cleanup(receiver.Close)
 	file := filepath.Join(t.TempDir(), "url")
@@ -199,7 +188,7 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	var holding, ended sync.WaitGroup
 	holding.Add(2)
 	for name, keys := range map[string][]string{"billing": {"orders", "stock"}, "warehouse": {"stock", "orders"}} {
-		b, o := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames[name]}), client.HoldOptions{Lease: time.Minute, Overdue: time.Hour}
+		b, o := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames[name]}), client.HoldOptions{Lease: time.Minute, Overdue: time.Hour}
 		ended.Go(func() {
 			b.Hold(t.Context(), keys[:1], o, func(ctx context.Context, _ []*client.Ticket) error {
 				holding.Done()
@@ -218,22 +207,22 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	w.click(".problems summary")
 	w.to("/keys")
 	w.await("document.querySelector('.keys table') && document.querySelector('.problems').offsetHeight < 48") // it stays folded
-	eventually(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
+	testenv.Await(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
 	if awaitPromise(w, `fetch('metrics').then((r) => r.text()).then((text) => Number(/^ticketing_deadlocks (.*)/m.exec(text)[1]))`) != 1 {
 		t.Error("the metrics have no deadlock")
 	}
-	out, err := s.manage(tokens["viewer"], "status").Output()
+	out, err := manage(t, s, tokens["viewer"], "status").Output()
 	status := string(out)
-	if err != nil || !s.ready() || !strings.HasPrefix(status, "DEADLOCK") || !strings.Contains(status, sentence) {
+	if err != nil || !s.Ready() || !strings.HasPrefix(status, "DEADLOCK") || !strings.Contains(status, sentence) {
 		t.Fatalf("%v: %s", err, status)
 	}
 	_, advice, _ := strings.Cut(status, "its lock: ticketing ")
 	advice, _, _ = strings.Cut(advice, "\n")
-	if out, err := s.manage(tokens["admin"], strings.Fields(advice)...).CombinedOutput(); err != nil {
+	if out, err := manage(t, s, tokens["admin"], strings.Fields(advice)...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", advice, err, out)
 	}
 	w.awaitText("healthy")
-	eventually(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an operator") })
+	testenv.Await(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an operator") })
 }
 
 // BenchmarkOpenJobs measures the time until the rows are painted, from another page and with loading the console.

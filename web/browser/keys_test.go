@@ -15,7 +15,7 @@ import (
 // A new key appears without a reload, counts down, and disappears only when its lease has expired.
 func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
@@ -36,7 +36,7 @@ func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 func TestRenewedLockHasNoCountdown(t *testing.T) {
 	s, tokens := startSingle(t)
 	name := "web-3.a-very-long-name-of-a-host.eu-central-1.compute.example.com /opt/jobs/bin/<b>scheduler</b>\u202e[4121]"
-	elect(t, connectWith(t, client.Config{Addrs: []string{s.client}, Name: name}), "scheduler", 9*time.Second)
+	elect(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name}), "scheduler", 9*time.Second)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
@@ -65,7 +65,7 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 // When the lock is released, the first waiter becomes the holder and the others move up.
 func TestWaitersMoveUp(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "busy", 200*time.Second)
 	first := wait(t, b, "busy", 100*time.Second)
 	w := openTab(t)
@@ -90,7 +90,7 @@ func TestWaitersMoveUp(t *testing.T) {
 // The page of a busy key limits its requests, however often the holder changes.
 func TestPageOfBusyKeyLimitsItsRequests(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -121,7 +121,7 @@ func TestPageOfBusyKeyLimitsItsRequests(t *testing.T) {
 // since, the page reports it and the lock is not released.
 func TestForcedReleaseRejectsStaleToken(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "moving", 200*time.Second)
 	w := openTab(t)
 	w.expects("409")
@@ -147,7 +147,7 @@ func TestForcedReleaseRejectsStaleToken(t *testing.T) {
 // current, and the audit log has the reason.
 func TestForcedRelease(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "stuck", 200*time.Second)
 	next := wait(t, b, "stuck", 100*time.Second)
 	w := openTab(t)
@@ -166,7 +166,7 @@ func TestForcedRelease(t *testing.T) {
 
 func TestDroppedWaiterGetsBusy(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	acquire(t, b, "busy", 200*time.Second)
 	result := make(chan error, 1)
 	go func() {
@@ -188,7 +188,7 @@ func TestDroppedWaiterGetsBusy(t *testing.T) {
 // Keys with HTML, URLs and control characters are shown completely and escaped.
 func TestHostileKeys(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	keys := map[string]string{
 		`<script>window.hacked=1</script>`:      `<script>window.hacked=1</script>`,
 		`"><img/src=x/onerror=window.hacked=1>`: `"><img/src=x/onerror=window.hacked=1>`,
@@ -227,7 +227,7 @@ func TestHostileKeys(t *testing.T) {
 // The list stays fast with many keys, because the page contains only the visible rows.
 func TestManyKeys(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	const many = 20000
 	hold(t, b, many, func(i int) string { return fmt.Sprintf("key-%05d", i) })
 	w := openTab(t)
@@ -253,7 +253,7 @@ func TestManyKeys(t *testing.T) {
 // The selected key stays selected and focused when the list changes.
 func TestSelectedKeyStaysSelected(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	before := acquire(t, b, "a-first", 200*time.Second)
 	chosen := acquire(t, b, "b-second", 200*time.Second)
 	acquire(t, b, "c-third", 200*time.Second)
@@ -284,7 +284,7 @@ func TestSelectedKeyStaysSelected(t *testing.T) {
 
 func TestKeyboardShortcuts(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.client)
+	b := connect(t, s.Addr)
 	for _, key := range []string{"a-first", "b-second", "c-third"} {
 		acquire(t, b, key, 200*time.Second)
 	}
@@ -329,7 +329,7 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.await("document.querySelector('button[aria-pressed=true]')")
 	// In a new tab, Escape leads from a key to the list, because there is no history.
 	other := w.another()
-	other.open("http://" + s.admin + "/#/key?key=a-first")
+	other.open(s.AdminURL + "/#/key?key=a-first")
 	other.await("document.querySelector('.name .key')?.textContent === 'a-first'")
 	other.press(escape)
 	other.await("document.querySelectorAll('tr[data-key]').length === 3")

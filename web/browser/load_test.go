@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // connect returns a broker that is closed at the end of the test.
@@ -34,7 +35,7 @@ func connectWith(t *testing.T, c client.Config) *client.Broker {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { b.Close() })
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 	defer cancel()
 	if err := b.WaitReady(ctx); err != nil {
 		t.Fatal(err)
@@ -75,8 +76,8 @@ func elect(t *testing.T, b *client.Broker, key string, lease time.Duration) {
 	})
 	select {
 	case <-held:
-	case <-time.After(timeout):
-		t.Fatalf("%s: not granted after %v", key, timeout)
+	case <-time.After(testenv.Patience):
+		t.Fatalf("%s: not granted after %v", key, testenv.Patience)
 	}
 }
 

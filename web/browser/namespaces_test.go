@@ -28,7 +28,7 @@ namespace = [
 	}
 	s, tokens := startSingle(t, "--config", filepath.Join(dir, "ticketing.toml"))
 	as := func(team string) *client.Broker {
-		b, err := client.New(client.Config{Addrs: []string{s.client}, Token: "the-token-of-" + team, Name: "web-3 " + team + "[4121]"})
+		b, err := client.New(client.Config{Addrs: []string{s.Addr}, Token: "the-token-of-" + team, Name: "web-3 " + team + "[4121]"})
 		if err != nil {
 			t.Fatal(err)
 		}

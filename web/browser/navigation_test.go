@@ -15,25 +15,20 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // drag moves the pressed mouse along the top of the first chart, between two parts of its width.
 func (b *tab) drag(from, to float64) {
 	b.t.Helper()
-	type rectangle struct{ X, Y, Width float64 }
-	measure := func() rectangle {
-		return eval[rectangle](b, `(() => {
-			const area = document.querySelector('.scrub-area');
-			area?.scrollIntoView({block: 'center'});
-			return area?.getBoundingClientRect().toJSON() ?? {};
-		})()`)
-	}
-	var box rectangle
-	eventually(b.t, "the chart stays in its place", func() bool {
-		before := box
-		box = measure()
-		return box.Width > 0 && box == before
-	})
+	b.do(evaluate("window.place = null"))
+	b.await(`(() => { // until the chart stays in its place
+		const area = document.querySelector('.scrub-area'), before = window.place;
+		area?.scrollIntoView({block: 'center'});
+		const now = window.place = area?.getBoundingClientRect();
+		return now?.width > 0 && ['x', 'y', 'width'].every((name) => now[name] === before?.[name]);
+	})()`)
+	box := eval[struct{ X, Y, Width float64 }](b, "window.place.toJSON()")
 	mouse := func(kind input.MouseType, part float64) chromedp.Action {
 		return input.DispatchMouseEvent(kind, box.X+part*box.Width, box.Y+2).WithButton(input.Left).WithClickCount(1)
 	}
@@ -67,7 +62,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 			Duration float64 `json:"duration_ms"`
 		}
 	}
-	eventually(t, "the server has the job", func() bool { return s.get(tokens["viewer"], "/job?key=etl", &record) == nil })
+	testenv.Await(t, "the server has the job", func() bool { return get(s, tokens["viewer"], "/job?key=etl", &record) == nil })
 	runs := record.Runs
 	w := openTab(t)
 	w.do(emulation.SetTimezoneOverride("Asia/Kathmandu"))

@@ -15,15 +15,13 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "ticketing.toml")
 	save(t, file, nil)
 	s, tokens := startSingle(t, "--config", file)
-	err := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]}).Hold(t.Context(), []string{"digest"}, client.HoldOptions{Cooldown: time.Hour, Overdue: client.Day},
+	err := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]}).Hold(t.Context(), []string{"digest"}, client.HoldOptions{Cooldown: time.Hour, Overdue: client.Day},
 		func(context.Context, []*client.Ticket) error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
 	save(t, file, []byte("typo = 1"))
-	if err := s.cmd.Process.Signal(syscall.SIGHUP); err != nil {
-		t.Fatal(err)
-	}
+	s.Signal(syscall.SIGHUP)
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	w.to("/job?key=digest")
@@ -44,7 +42,7 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
 	s, tokens := startSingle(t)
 	beforeRestart := uint64(time.Now().Add(-time.Hour).UnixMicro())
-	broker := connectWith(t, client.Config{Addrs: []string{s.client}, Name: clientNames["reports"]})
+	broker := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]})
 	if err := broker.Renew(t.Context(), "digest", beforeRestart, time.Minute); err == nil {
 		t.Fatal("a grant from before the start was renewed")
 	}

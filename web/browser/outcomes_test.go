@@ -1,11 +1,11 @@
 package browser
 
 import (
-	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // review checks the current page in light, dark and on a phone, and saves screenshots.
@@ -23,25 +23,14 @@ func (b *tab) review(t *testing.T, name string) {
 
 func TestPastRunsAndSharedKeys(t *testing.T) {
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
-	run := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(program, append([]string{"run", "--addr", s.client}, args...)...)
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			cmd.Process.Signal(syscall.SIGTERM)
-			cmd.Wait()
-		})
-		return cmd
-	}
-	acquire(t, connect(t, s.client), "backup", 3*time.Second) // its holder vanishes
+	run := func(args ...string) *testcluster.Process { return startRun(t, s, nil, args...) }
+	acquire(t, connect(t, s.Addr), "backup", 3*time.Second) // its holder vanishes
 	for _, script := range []string{"true", "exit 3", "true"} {
 		run("backup", "--", "sh", "-c", script).Wait()
 	}
-	s.signal(syscall.SIGTERM)
-	<-s.ended
-	s.restart()
-	eventually(t, "the server is ready", s.ready)
+	s.Stop()
+	s.Start()
+	s.AwaitReady()
 
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])

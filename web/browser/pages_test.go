@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // artefacts is the directory for screenshots.
@@ -37,11 +39,11 @@ var allPages = []consolePage{
 func TestAllPagesInAllThemes(t *testing.T) {
 	c := startCluster(t)
 	if *update { // for the pictures
-		leads, _ := c.leader()
+		leads := c.Leader()
 		restoreJobs(t, leads, c.tokens["admin"], exampleJobs[1:])
 	}
 	load(t, c.clients()...)
-	leads, _ := c.leader()
+	leads := c.Leader()
 	b, other := connectAs(t, "reports", c.clients()...), connectAs(t, "billing", c.clients()...)
 	if err := handOver(t, leads, c.tokens["viewer"], other, b, "nightly-report").Release(t.Context()); err != nil {
 		t.Fatal(err)
@@ -80,17 +82,17 @@ func TestAllPagesInAllThemes(t *testing.T) {
 
 // handOver lets one client wait more than a second for a key that another holds, so that its
 // acquire is traced. It returns the waiter's ticket.
-func handOver(t *testing.T, leads *server, viewer string, from, to *client.Broker, key string) *client.Ticket {
+func handOver(t *testing.T, leads *testcluster.Node, viewer string, from, to *client.Broker, key string) *client.Ticket {
 	t.Helper()
 	ticket := acquire(t, from, key, 100*time.Second)
 	next := wait(t, to, key, 200*time.Second)
-	eventually(t, "the client has waited for more than a second", func() bool {
+	testenv.Await(t, "the client has waited for more than a second", func() bool {
 		var k struct {
 			Row struct {
 				Oldest int `json:"oldest_wait_ms"`
 			}
 		}
-		return leads.get(viewer, "/key?key="+key, &k) == nil && k.Row.Oldest > 1100
+		return get(leads, viewer, "/key?key="+key, &k) == nil && k.Row.Oldest > 1100
 	})
 	if err := ticket.Release(t.Context()); err != nil {
 		t.Fatal(err)
@@ -105,7 +107,7 @@ func handOver(t *testing.T, leads *server, viewer string, from, to *client.Broke
 // wide checks that the page is not wider than the window. It waits, because charts resize after the window.
 func (b *tab) wide(t testing.TB) {
 	t.Helper()
-	eventually(t, "the page is not wider than the window", func() bool {
+	testenv.Await(t, "the page is not wider than the window", func() bool {
 		return eval[bool](b, "document.documentElement.scrollWidth <= document.documentElement.clientWidth")
 	})
 }

@@ -12,7 +12,7 @@ import (
 func TestReasonForWait(t *testing.T) {
 	c := startCluster(t)
 	reports, billing := connectAs(t, "reports", c.clients()...), connectAs(t, "billing", c.clients()...)
-	leads, follows := c.leader()
+	leads, follows := c.Leader(), c.Follower()
 	if err := handOver(t, leads, c.tokens["viewer"], reports, billing, "nightly-report").Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,8 @@ func TestReasonForWait(t *testing.T) {
 	w.do(evaluate(row + ".click()"))
 	w.await("location.hash.startsWith('#/key?') && " + answer)
 
-	leads.kill()
-	c.leaderExcept(leads)
+	leads.Kill()
+	c.Leader()
 	w.to("/key?key=nightly-report")
 	w.await(row)
 	w.do(evaluate(row + ".click()"))
@@ -42,7 +42,7 @@ func TestReasonForWait(t *testing.T) {
 
 func TestSearchFindsClientByName(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connectWith(t, client.Config{Addrs: []string{s.client}, Name: "web-1 stock[30512]"})
+	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "web-1 stock[30512]"})
 	acquire(t, b, "stock/berlin", 200*time.Second)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])

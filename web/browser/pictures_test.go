@@ -56,9 +56,9 @@ func savePictures(w *tab, c *cluster) {
 	if err := os.WriteFile(script, []byte("#!/bin/sh\n"+failingScript), 0o700); err != nil {
 		w.t.Fatal(err)
 	}
-	leads, _ := c.leader()
+	leads := c.Leader()
 	command := fmt.Sprintf("hostname web-2; exec %s run billing/send-invoices --addr %s --once-per 1h --zone UTC --keep-output -- %s",
-		program, leads.client, script)
+		c.Program, leads.Addr, script)
 	cmd := exec.Command("unshare", "--map-root-user", "--uts", "sh", "-c", command)
 	cmd.Env = append(os.Environ(), "TICKETING_TOKEN="+clientTokens["billing"])
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 3 {

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +22,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const (
@@ -31,33 +32,17 @@ const (
 	markupGroup    = "<img src=x onerror=alert(1)>"
 )
 
-const signInConfig = `
-[admin.oidc]
-issuer = %q
-client_id = "ticketing"
-client_secret_file = "oidc-secret"
-ca = "oidc-ca.pem"
-scopes = ["profile", "email", "groups"]
-
-[[admin.oidc.grant]]
-group = "billing-oncall"
-role = "viewer"
-manages = ["billing/"]
-
-[[admin.oidc.grant]]
-email = "alice@example.com"
-role = "admin"
-
-[[namespace]]
-prefix = "billing/"
-`
-
-func writeFile(t *testing.T, name, text string) string {
-	t.Helper()
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+// setProvider writes the settings of a provider with its files in dir. It grants roles to a group and an email address.
+func (c *cluster) setProvider(issuer, dir, group, email string) {
+	type table = map[string]any
+	for _, n := range c.Nodes {
+		n.Set("namespace", []table{{"prefix": "billing/"}})
+		n.Set("admin.oidc", table{
+			"issuer": issuer, "client_id": "ticketing", "scopes": []string{"profile", "email", "groups"},
+			"client_secret_file": filepath.Join(dir, "oidc-secret"), "ca": filepath.Join(dir, "oidc-ca.pem"),
+			"grant": []table{{"group": group, "role": "viewer", "manages": []string{"billing/"}}, {"email": email, "role": "admin"}},
+		})
 	}
-	return name
 }
 
 // writeCertificate writes a certificate for localhost that is its own CA.
@@ -78,8 +63,8 @@ func writeCertificate(t *testing.T, certFile, keyFile string) {
 	writeFile(t, keyFile, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 }
 
-// startProvider runs oidc-provider for these consoles, with the files in dir. It returns a function that ends it.
-func startProvider(t *testing.T, issuer, dir string, consoles ...string) (stop func()) {
+// startProvider runs oidc-provider for these consoles, with the files in dir.
+func startProvider(t *testing.T, issuer, dir string, consoles ...string) *testcluster.Process {
 	t.Helper()
 	if _, err := os.Stat("../node_modules/oidc-provider"); err != nil {
 		need.Missing(t, "oidc-provider: npm install --prefix web")
@@ -105,24 +90,9 @@ func startProvider(t *testing.T, issuer, dir string, consoles ...string) (stop f
 		t.Fatal(err)
 	}
 
-	var out output
-	cmd := exec.Command(need.Tool(t, "node"), "../tools/provider.js", string(settings))
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	stop = func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-	}
-	t.Cleanup(func() {
-		stop()
-		if t.Failed() {
-			t.Logf("output of the provider:\n%s", &out)
-		}
-	})
-	eventually(t, "the provider listens", func() bool { return strings.Contains(out.String(), "listening") })
-	return stop
+	provider := testcluster.Run(t, exec.Command(need.Tool(t, "node"), "../tools/provider.js", string(settings)))
+	awaitPrinted(t, provider, "listening")
+	return provider
 }
 
 // reach waits until an expression is true. Unlike await, it survives the loading of other documents.
@@ -134,7 +104,7 @@ func (b *tab) reach(expression string) {
 			b.t.Logf("text of the page:\n%s", b.text())
 		}
 	}()
-	eventually(b.t, expression, func() bool {
+	testenv.Await(b.t, expression, func() bool {
 		return chromedp.Run(b.ctx, chromedp.Evaluate("!!("+expression+")", &done)) == nil && done
 	})
 }
@@ -162,9 +132,9 @@ func (b *tab) logIn(account string) {
 }
 
 // signIns returns the nodes on which a user of the provider has signed in, once for each session.
-func (c *cluster) signIns() (homes []*server) {
-	for _, s := range c.nodes {
-		for range strings.Count(s.out.String(), `signed in to the console" user="alice`) {
+func (c *cluster) signIns() (homes []*testcluster.Node) {
+	for _, s := range c.Nodes {
+		for range strings.Count(printed(s.Process), `signed in to the console" user="alice`) {
 			homes = append(homes, s)
 		}
 	}
@@ -174,20 +144,19 @@ func (c *cluster) signIns() (homes []*server) {
 // The provider is at localhost and the consoles at 127.0.0.1, which are different sites for the browser.
 func TestSignInThroughARealProvider(t *testing.T) {
 	dir := t.TempDir()
-	_, port, _ := net.SplitHostPort(freeAddr(t))
-	issuer := "https://localhost:" + port
+	issuer := fmt.Sprint("https://localhost:", testenv.FreePort(t))
 	writeCertificate(t, filepath.Join(dir, "oidc-ca.pem"), filepath.Join(dir, "key.pem"))
 	writeFile(t, filepath.Join(dir, "oidc-secret"), clientSecret+"\n")
-	settings := fmt.Sprintf(signInConfig, issuer)
-	config := writeFile(t, filepath.Join(dir, "ticketing.toml"), settings)
 
-	c := startCluster(t, "--config", config) // while the provider is down
-	console := startBalancer(t, c.nodes)
+	c := newCluster(t)
+	c.setProvider(issuer, dir, "billing-oncall", "alice@example.com")
+	c.start() // while the provider is down
+	console := startBalancer(t, c.Nodes)
 	consoles := []string{console}
-	for _, s := range c.nodes {
-		consoles = append(consoles, "http://"+s.admin+"/")
+	for _, s := range c.Nodes {
+		consoles = append(consoles, s.AdminURL+"/")
 	}
-	stopProvider := startProvider(t, issuer, dir, consoles...)
+	provider := startProvider(t, issuer, dir, consoles...)
 	w, axe := openTab(t), loadAxe(t)
 	w.expects("401", "424", "502", "503", "/api/v1/feed", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "fonts.googleapis.com", "favicon.ico")
 	w.do(security.SetIgnoreCertificateErrors(true))
@@ -226,10 +195,10 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	w.expects("/actions/force-release") // nobody holds the key
 	type line struct{ User, Node string }
 	var audit struct{ Lines []line }
-	eventually(t, "a follower forwards the action", func() bool {
+	testenv.Await(t, "a follower forwards the action", func() bool {
 		awaitPromise(w, `fetch('api/v1/actions/force-release', {method: 'POST',
 			body: JSON.stringify({key: 'billing/nightly', token: '1', reason: 'a test'})}).then((r) => r.status)`)
-		err := c.nodes[0].get(c.tokens["admin"], "/audit", &audit)
+		err := get(c.Nodes[0], c.tokens["admin"], "/audit", &audit)
 		return err == nil && slices.ContainsFunc(audit.Lines, func(l line) bool { return l.Node != "" })
 	})
 	for _, entry := range audit.Lines {
@@ -241,15 +210,16 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	t.Log("after the session's node has died, the same page opens without input")
 	home := c.signIns()[0]
 	w.leaveMark()
-	home.kill()
+	home.Kill()
 	w.reachConsole(console + page)
-	home.restart()
+	home.Start()
+	home.AwaitReady()
 
 	t.Log("so it does on another node's own address, by the console's link")
 	w.open(consoles[1] + page)
 	w.reachConsole(consoles[1] + page)
 	w.reach("document.querySelector('.strip').innerText.includes('healthy')") // it knows the other nodes
-	c.nodes[0].kill()
+	c.Nodes[0].Kill()
 	w.reach("document.querySelector('.elsewhere a')")
 	next := eval[string](w, "document.querySelector('.elsewhere a').href")
 	for _, name := range []string{"ticketing.automatic", "ticketing-n1", "ticketing-n2", "ticketing-n3"} {
@@ -273,23 +243,23 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	}
 
 	t.Log("a session ends with its grants")
-	writeFile(t, config, strings.NewReplacer("billing-oncall", "others", "alice@", "kim@").Replace(settings))
-	for _, s := range c.nodes[1:] {
-		s.signal(syscall.SIGHUP)
+	c.setProvider(issuer, dir, "others", "kim@example.com")
+	for _, s := range c.Nodes[1:] {
+		s.Signal(syscall.SIGHUP)
 	}
 	w.reachText("Your account has no access")
 
 	t.Log("without the provider, a credential works on all nodes")
-	stopProvider()
-	eventually(t, "the nodes notice that the provider is down", func() bool {
+	provider.Kill()
+	testenv.Await(t, "the nodes notice that the provider is down", func() bool {
 		const start = `fetch('api/v1/session/provider/start', {method: 'POST', body: JSON.stringify({console: %q})}).then((r) => r.status)`
 		failures := 0
-		for range 2 * len(c.nodes) {
+		for range 2 * len(c.Nodes) {
 			if awaitPromise(w, fmt.Sprintf(start, console)) == 424 {
 				failures++
 			}
 		}
-		return failures == 2*len(c.nodes)
+		return failures == 2*len(c.Nodes)
 	})
 	w.button("Try again")
 	w.reachText("annot use the identity provider")
@@ -302,12 +272,12 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	}
 
 	var shown json.RawMessage
-	if err := c.nodes[1].get(c.tokens["admin"], "/config", &shown); err != nil {
+	if err := get(c.Nodes[1], c.tokens["admin"], "/config", &shown); err != nil {
 		t.Fatal(err)
 	}
-	for _, s := range c.nodes {
-		if strings.Contains(s.out.String()+string(shown), clientSecret) {
-			t.Errorf("the log of %s or the configuration has the client secret", s.name)
+	for _, s := range c.Nodes {
+		if strings.Contains(printed(s.Process)+string(shown), clientSecret) {
+			t.Errorf("the log of %s or the configuration has the client secret", s.ID)
 		}
 	}
 	w.open("about:blank") // before nginx stops

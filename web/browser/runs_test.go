@@ -7,27 +7,47 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"syscall"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+// received collects what a test's HTTP server gets.
+type received struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (r *received) Write(p []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.text.Write(p)
+}
+
+func (r *received) String() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.text.String()
+}
 
 // pager receives the server's notifications like an Alertmanager, which gets them without a chat's delay.
 // It shows the first link to a run on a page of its own.
 type pager struct {
 	t     *testing.T
 	url   string
-	links output
+	links received
 }
 
 // startWithPager starts a server that notifies a pager.
-func startWithPager(t *testing.T, args ...string) (*server, credentials, *pager) {
+func startWithPager(t *testing.T, args ...string) (*testcluster.Node, credentials, *pager) {
 	t.Helper()
 	p := &pager{t: t}
 	receiver := httptest.NewServer(p)
@@ -61,47 +81,23 @@ func (p *pager) findLink() string { return runLink.FindString(p.links.String()) 
 // link waits for the first link to a run.
 func (p *pager) link() string {
 	p.t.Helper()
-	eventually(p.t, "a notification links to a run", func() bool { return p.findLink() != "" })
+	testenv.Await(p.t, "a notification links to a run", func() bool { return p.findLink() != "" })
 	return p.findLink()
-}
-
-// job is a process of "ticketing run".
-type job struct {
-	out   output
-	ended chan struct{}
-}
-
-// runJob starts "ticketing run" with a shell script.
-func (s *server) runJob(script string, args ...string) *job {
-	s.t.Helper()
-	j := &job{ended: make(chan struct{})}
-	cmd := exec.Command(program, append(append([]string{"run", "--addr", s.client}, args...), "--", "sh", "-c", script)...)
-	cmd.Env = append(os.Environ(), "TRACEPARENT=00-"+exampleTrace+"-00f067aa0ba902b7-01")
-	cmd.Stdout, cmd.Stderr = &j.out, &j.out
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	go func() {
-		cmd.Wait()
-		close(j.ended)
-	}()
-	s.t.Cleanup(func() {
-		cmd.Process.Signal(syscall.SIGTERM)
-		<-j.ended
-	})
-	return j
 }
 
 const exampleTrace = "5b8aa5a2d2c872e8321cf37308d69df2"
 
-func (j *job) awaitEnd(t *testing.T) string {
+// runJob starts "ticketing run" with a shell script.
+func runJob(t *testing.T, s *testcluster.Node, script string, args ...string) *testcluster.Process {
 	t.Helper()
-	select {
-	case <-j.ended:
-	case <-time.After(timeout):
-		t.Fatalf("the job still runs: %s", j.out.String())
-	}
-	return j.out.String()
+	trace := "TRACEPARENT=00-" + exampleTrace + "-00f067aa0ba902b7-01"
+	return startRun(t, s, []string{trace}, slices.Concat(args, []string{"--", "sh", "-c", script})...)
+}
+
+// awaitEnd waits for the end of a job, and returns what it has printed.
+func awaitEnd(job *testcluster.Process) string {
+	job.Wait()
+	return printed(job)
 }
 
 // awaitOnFirstScreen waits until a text can be read without scrolling: nothing covers or clips it.
@@ -130,7 +126,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	s, tokens, pager := startWithPager(t, "--admin-log-url", "https://logs.example/search?q={key}")
 	const reason = `relation "<b>ledger</b>" does not exist`
 	script := fmt.Sprintf(`seq -f 'imported row %%g' 500; printf '\033[31mERROR:\033[0m %%s\n' '%s'; exit 3`, reason)
-	s.runJob(script, "billing/pay&roll", "--overdue", "26h", "--keep-output").awaitEnd(t)
+	runJob(t, s, script, "billing/pay&roll", "--overdue", "26h", "--keep-output").Wait()
 
 	w := openTab(t)
 	w.expects("/api/v1/session")
@@ -177,22 +173,22 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	flags := []string{"backup", "--once-per", "24h", "--warn-after", "1s", "--lease", "200s"}
-	hung := s.runJob("trap 'echo cleaned up; exit 1' TERM; sleep 600 & wait", flags...)
+	hung := runJob(t, s, "trap 'echo cleaned up; exit 1' TERM; sleep 600 & wait", flags...)
 	pager.link()
-	next := s.runJob("echo second copy", flags...)
+	next := runJob(t, s, "echo second copy", flags...)
 
 	// The pager is another site, so the first request has no cookie.
 	w.open(strings.Replace(pager.url, "127.0.0.1", "localhost", 1))
 	w.do(evaluate("document.querySelector('a').click()"))
-	eventually(t, "the page says that the run is slow", func() bool { return strings.Contains(w.text(), "longer than its limit of 1 s") })
+	testenv.Await(t, "the page says that the run is slow", func() bool { return strings.Contains(w.text(), "longer than its limit of 1 s") })
 	w.button("Stop…")
 	w.fill(`dialog input[name="reason"]`, "the NAS hangs")
 	w.inspect("stop-dialog", loadAxe(t))
 	w.button("Stop and pause")
-	if out := hung.awaitEnd(t); !strings.Contains(out, "cleaned up") {
+	if out := awaitEnd(hung); !strings.Contains(out, "cleaned up") {
 		t.Errorf("the hung job got no TERM: %s", out)
 	}
-	if out := next.awaitEnd(t); strings.Contains(out, "second copy") || !strings.Contains(out, "the NAS hangs") {
+	if out := awaitEnd(next); strings.Contains(out, "second copy") || !strings.Contains(out, "the NAS hangs") {
 		t.Errorf("the next machine must skip the job, and say why: %s", out)
 	}
 	w.await(`/interrupted.*the-admin asked it to stop.*the NAS hangs/s.test(document.querySelector('.verdict').innerText)`)
@@ -206,7 +202,7 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	w.fill(`dialog input[name="reason"]`, "the NAS is back")
 	w.button("Resume job")
 	w.awaitText("Job resumed.")
-	if out := s.runJob("echo second copy", flags...).awaitEnd(t); !strings.Contains(out, "second copy") {
+	if out := awaitEnd(runJob(t, s, "echo second copy", flags...)); !strings.Contains(out, "second copy") {
 		t.Errorf("the job didn't run after its pause: %s", out)
 	}
 
@@ -218,20 +214,20 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	var paused struct {
 		Pause struct{ Since, Until time.Time }
 	}
-	err := s.get(tokens["viewer"], "/job?key=backup", &paused)
+	err := get(s, tokens["viewer"], "/job?key=backup", &paused)
 	if length := paused.Pause.Until.Sub(paused.Pause.Since); err != nil || length.Round(time.Second) != 15*time.Minute {
 		t.Errorf("got a pause of %v, %v; want 15 minutes", length, err)
 	}
 
 	// The page of a key stops any holder that offers it, and explains why it can't stop another.
-	worker := s.runJob("sleep 600", "worker")
+	worker := runJob(t, s, "sleep 600", "worker")
 	w.to("/key?key=worker")
 	w.awaitText("Force release…")
 	w.button("Stop…")
 	w.fill(`dialog input[name="reason"]`, "a test")
 	w.button("Stop")
-	worker.awaitEnd(t)
-	acquire(t, connectWith(t, client.Config{Addrs: []string{s.client}, Name: "web-1 legacy"}), "worker", 200*time.Second)
+	worker.Wait()
+	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "web-1 legacy"}), "worker", 200*time.Second)
 	w.await(fact("Client") + " === 'web-1 legacy'")
 	w.button("Stop…")
 	w.awaitText("This holder can't be asked to stop")

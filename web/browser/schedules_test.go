@@ -21,7 +21,7 @@ func TestAConflictAndARecordFromTheFutureAreShownAndReset(t *testing.T) {
 	daily, monthly := fmt.Sprintf("%d %d * * *", minute, hour), fmt.Sprintf("%d %d 1 * *", minute, hour)
 	run := func(name, key string, o client.HoldOptions) error {
 		o.Location = time.UTC
-		c := connectWith(t, client.Config{Addrs: []string{s.client}, Name: name})
+		c := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})
 		return c.Hold(t.Context(), []string{key}, o, func(context.Context, []*client.Ticket) error { return nil })
 	}
 	for _, step := range []struct {
@@ -43,7 +43,7 @@ func TestAConflictAndARecordFromTheFutureAreShownAndReset(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	w.awaitText("1 impossible")
 	w.awaitText("1 conflict")
-	status, err := s.manage(tokens["viewer"], "status", "--strict").Output()
+	status, err := manage(t, s, tokens["viewer"], "status", "--strict").Output()
 	if err == nil || !strings.Contains(string(status), "1 IMPOSSIBLE, 1 CONFLICT") {
 		t.Errorf("status --strict: %v: %s", err, status)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // inspect checks the current page in light, dark and on a phone, and saves screenshots.
@@ -24,10 +25,10 @@ func (b *tab) inspect(name, axe string) {
 
 func TestEndCooldown(t *testing.T) {
 	s, tokens := startSingle(t)
-	if out, err := exec.Command(program, "run", "nightly-report", "--addr", s.client, "--try", "--cooldown", "14m", "--", "true").CombinedOutput(); err != nil {
+	if out, err := exec.Command(testenv.Program(t), "run", "nightly-report", "--addr", s.Addr, "--try", "--cooldown", "14m", "--", "true").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	b := connectWith(t, client.Config{Addrs: []string{s.client}, Name: "batch-2 report.sh[311]"})
+	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "batch-2 report.sh[311]"})
 	acquire(t, b, "stock/berlin", 200*time.Second)
 	next := wait(t, b, "nightly-report", 200*time.Second)
 	w, axe := openTab(t), loadAxe(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // tab is a tab of the browser. Unexpected exceptions, console errors, failed requests and
@@ -35,7 +36,7 @@ type tab struct {
 func openTab(t testing.TB) *tab {
 	t.Helper()
 	need.Tool(t, "chromium")
-	browser, end := chromedp.NewExecAllocator(context.Background(), options...)
+	browser, end := chromedp.NewExecAllocator(context.Background(), browserOptions()...)
 	t.Cleanup(end)
 	ctx, cancel := chromedp.NewContext(browser)
 	t.Cleanup(cancel)
@@ -193,10 +194,10 @@ const (
 )
 
 // signIn opens the console of a server and signs in with the form.
-func (b *tab) signIn(s *server, token string) {
+func (b *tab) signIn(s *testcluster.Node, token string) {
 	b.t.Helper()
 	b.expects("/api/v1/session") // the first request fails without a session
-	b.open("http://" + s.admin + "/")
+	b.open(s.AdminURL + "/")
 	b.fill(`input[name="token"]`, token)
 	b.click(`button[type="submit"]`)
 	b.await("document.querySelector('.frame[data-feed=open]')")

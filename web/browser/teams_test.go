@@ -2,7 +2,6 @@ package browser
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // awaitActions waits until the title of the page has exactly these buttons.
@@ -20,28 +20,28 @@ func (b *tab) awaitActions(names ...string) {
 
 // The console is a follower's, so that each right must survive the way to the leader.
 func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
-	dir := t.TempDir()
-	config, credentials := filepath.Join(dir, "ticketing.toml"), filepath.Join(dir, "credentials")
-	if err := os.WriteFile(config, []byte(`namespace = [{prefix = "billing/"}, {prefix = "billing/eu/"}]`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	out, err := exec.Command(program, "admin", "credential", "add", "bob", "--role", "viewer",
+	credentials := filepath.Join(t.TempDir(), "credentials")
+	out, err := exec.Command(testenv.Program(t), "admin", "credential", "add", "bob", "--role", "viewer",
 		"--manages", "billing/", "--manages", "biling/old/", "--file", credentials).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	bob := strings.TrimSpace(string(out))
-	c := startCluster(t, "--config", config, "--admin-credentials-file", credentials)
+	c := newCluster(t, "--admin-credentials-file", credentials)
+	for _, n := range c.Nodes {
+		n.Set("namespace", []map[string]string{{"prefix": "billing/"}, {"prefix": "billing/eu/"}})
+	}
+	c.start()
 	c.tokens["viewer"] = bob
-	leader, follower := c.leader()
-	if !strings.Contains(leader.out.String(), "gets no rights from") {
+	leader, follower := c.Leader(), c.Follower()
+	if !strings.Contains(printed(leader.Process), "gets no rights from") {
 		t.Errorf("the log doesn't report the unknown namespace")
 	}
 
 	t.Setenv("TICKETING_TOKEN", clientTokens["billing"])
 	b := connectWith(t, client.Config{Addrs: c.clients(), Token: clientTokens["billing"], Name: "web-3 billing[4121]"})
 	for _, prefix := range []string{"billing/", "billing/eu/"} {
-		leader.runJob("echo no such table; exit 3", prefix+"invoices", "--once-per", "24h", "--keep-output").awaitEnd(t)
+		runJob(t, leader, "echo no such table; exit 3", prefix+"invoices", "--once-per", "24h", "--keep-output").Wait()
 		acquire(t, b, prefix+"ledger", 250*time.Second)
 		wait(t, b, prefix+"ledger", 250*time.Second)
 	}
@@ -83,12 +83,12 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 		}
 		return strings.Contains(eval[string](w, "document.querySelector('main').textContent"), key)
 	}
-	eventually(t, "Live shows the team's events", func() bool { return showsEvent("billing/live-") })
+	testenv.Await(t, "Live shows the team's events", func() bool { return showsEvent("billing/live-") })
 	if showsEvent("billing/eu/live-") {
 		t.Error("Live shows the events of another team")
 	}
 	w.button("All")
-	eventually(t, "Live shows all events", func() bool { return showsEvent("billing/eu/live-") })
+	testenv.Await(t, "Live shows all events", func() bool { return showsEvent("billing/eu/live-") })
 	w.button("My namespaces")
 
 	// Links to the keys of another team work, but offer no actions.
@@ -123,7 +123,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.button("Release 1 lock")
 	w.awaitText("Released 1 lock.")
 
-	out, err = follower.manage(bob, "jobs", "pause", "billing/eu/invoices", "--for", "1h", "--reason", "a test").CombinedOutput()
+	out, err = manage(t, follower, bob, "jobs", "pause", "billing/eu/invoices", "--for", "1h", "--reason", "a test").CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "which you don't manage") {
 		t.Errorf("the command paused the job of another team, or didn't say why not: %v: %s", err, out)
 	}
