@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { download, get, post, Problem } from '../static/js/api.js';
+import { download, get, pathOf, post, Problem } from '../static/js/api.js';
 
 // Pages continue polling only after a Problem.
 test('an incomplete response is reported like a missing one', async () => {
@@ -58,4 +58,10 @@ test('a download fails only if nothing arrives', async (t) => {
   const stalled = download('/actions/snapshot', {});
   await pass(140000);
   await assert.rejects(stalled, Problem);
+});
+
+test('a path has no empty parameters, and its ID is escaped', () => {
+  assert.equal(pathOf('/jobs', { q: 'a&b', state: '', after: undefined, limit: 50 }), '/jobs?q=a%26b&limit=50');
+  assert.equal(pathOf('/traces/{id}', { id: '../x', span: '' }), '/traces/..%2Fx');
+  assert.equal(pathOf('/traces/{id}', { id: 'a', span: 'b' }), '/traces/a?span=b');
 });
