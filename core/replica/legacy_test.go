@@ -227,7 +227,7 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 		dir := released.Files(t, rec.Name, "backup", "held")
 		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "backup")), false))
-			time.Sleep(3 * time.Second)
+			m.run(3 * time.Second)
 			// A restore erases claims.
 			want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
 			for _, n := range m.nodes {
