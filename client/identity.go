@@ -57,7 +57,9 @@ func (b *Broker) sightings() (seen []follow.Sighting) {
 		// At "upgrade finalize", a follower's S may overtake that of its leader, which must not look like another cluster.
 		leader := b.serving
 		aheadOfLeader := leader != nil && leader.identified() && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
-		if s.announces() && !aheadOfLeader {
+		// A session may retire before its first S. The acquires that it took meanwhile must still get their answers.
+		isFirstWord := s.state == sessionRetiring && s.announced && b.takesAnyIdentity()
+		if s.announces() && !aheadOfLeader || isFirstWord {
 			seen = append(seen, follow.Sighting{Identity: s.identity, Addr: s.node.addr, Listed: s.node.configured})
 		}
 	}
@@ -107,11 +109,15 @@ func (b *Broker) nextReview() time.Duration {
 	return never
 }
 
-// admits reports whether s may serve if it leads. With one address and nothing to compare, any identity will do, so
-// the first request needn't wait for it.
+// takesAnyIdentity reports whether there is one address and nothing to compare. The first request then needn't wait.
+func (b *Broker) takesAnyIdentity() bool {
+	return len(b.cfg.Addrs) == 1 && b.following.Followed().IsNone()
+}
+
+// admits reports whether s may serve if it leads.
 func (b *Broker) admits(s *session) bool {
 	if !s.identified() {
-		return len(b.cfg.Addrs) == 1 && b.following.Followed().IsNone()
+		return b.takesAnyIdentity()
 	}
 	return b.decision.HasTarget && s.identity == b.decision.Target
 }

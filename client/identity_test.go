@@ -401,3 +401,19 @@ func TestALeaderThatWaitedForTheRoundServesWhateverWasNamedLater(t *testing.T) {
 		})
 	})
 }
+
+// With one address, the first acquire goes out before the node has said who it is.
+func TestTheFirstIdentityCountsAlsoFromALeaderThatHasJustSteppedDown(t *testing.T) {
+	inLab(t, func(l *lab) {
+		n := l.node("a:1")
+		b := l.broker(func(c *Config) { c.Addrs = []string{"a:1"} })
+		a := l.acquire(b, "k", time.Second)
+		p := n.session(leaderIs("a:1"))
+		request := p.acquire("k")
+
+		p.send(leaderIs("b:1"))
+		p.announce(production, false)
+		p.send(grant(request, 7))
+		a.wantTicket()
+	})
+}
