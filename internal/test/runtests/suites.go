@@ -19,10 +19,10 @@ type suite struct {
 	command   []string
 }
 
-// minParallel is how many tests of a package run at once even on few processors. The longest ones mostly wait.
-const minParallel = 4
+// manyAtOnce runs four tests of a package at once even on fewer processors. It is for tests that mostly wait.
+var manyAtOnce = fmt.Sprint("-parallel=", max(4, runtime.GOMAXPROCS(0)))
 
-var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-parallel=", max(minParallel, runtime.GOMAXPROCS(0))), "./...")}
+var quickSuite = suite{"Go tests", ".", goTest(manyAtOnce, "./...")}
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
 var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked"}}
@@ -68,8 +68,11 @@ func slowSuites() (suites []suite, err error) {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(tests)) {
 		command := goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$")
-		if dir == lintSuite {
+		switch dir {
+		case lintSuite:
 			command = append(command, "-exec=nice -n 19")
+		case "cmd/ticketing":
+			command = append(command, manyAtOnce)
 		}
 		suites = append(suites, suite{dir, dir, append(command, ".")})
 	}
