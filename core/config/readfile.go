@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 
@@ -24,12 +25,17 @@ func (c *checker) readFile(key, name string) (data []byte, ok bool) {
 		if cause, ok := errors.AsType[*fs.PathError](err); ok {
 			err = cause.Err
 		}
-		fault := c.note(key, "cannot read file %q: %v", name, err)
-		fault.Unreadable = errors.Is(err, fs.ErrPermission)
-		c.addFault(key, fault)
+		c.fileFault(key, fmt.Errorf("cannot read file %q: %w", name, err))
 		return nil, false
 	}
 	return data, true
+}
+
+// fileFault reports an error that may come from reading a file.
+func (c *checker) fileFault(key string, err error) {
+	fault := c.note(key, "%v", err)
+	fault.Unreadable = errors.Is(err, fs.ErrPermission)
+	c.addFault(key, fault)
 }
 
 // readSecret is readFile for a file with secrets. It warns if all users can access it.

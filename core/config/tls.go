@@ -47,7 +47,7 @@ func (c *checker) clusterTLS() {
 		c.fault(c.firstSet("cluster.cert", "cluster.ca"), "cluster.cert and cluster.ca belong together; set both, or remove both")
 	} else if conf != nil {
 		if err := link.Check(link.Files{Cert: cluster.Cert, Key: cluster.Key, CA: cluster.CA}, cluster.NodeID); err != nil {
-			c.fault("cluster.cert", "%v", err)
+			c.fileFault("cluster.cert", err)
 		}
 	}
 }
