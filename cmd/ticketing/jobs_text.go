@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/duration"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
 // runMarks are the characters of a strip of runs. All other outcomes are failures.
@@ -45,7 +46,7 @@ func jobReasonText(j *jobs.Job) string {
 	if j.Text == string(j.State) {
 		return ""
 	}
-	return printable(cmp.Or(j.Detail, j.Text)) // a server of 0.3.0 sends no detail
+	return printable(cmp.Or(j.Detail, legacy.JobDetail(j.State.Words(), j.Text)))
 }
 
 // scheduleText returns a text such as "every day at 02:00, in Europe/Berlin (0 2 * * *)".

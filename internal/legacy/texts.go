@@ -39,6 +39,14 @@ func SplitHint(hint string) (effect, remedy string) {
 	return effect + ".", strings.TrimSpace(remedy)
 }
 
+// JobDetail returns the text of a job without its heading, if that only repeats the words of its state.
+func JobDetail(state, text string) string {
+	if state == "paused" {
+		return strings.TrimPrefix(text, "paused ")
+	}
+	return strings.TrimPrefix(text, state+": ")
+}
+
 // SplitAction splits the text of an operator's action.
 func SplitAction(text string) (name, outcome, reason string) {
 	name, rest, _ := strings.Cut(text, ", ")
