@@ -171,7 +171,8 @@ func overview(ctx context.Context, r *remote) (*api.Overview, error) {
 // reportedReasons returns the reasons of nodes that the problems of a view already name.
 func reportedReasons(view *api.Overview) []string {
 	reasons := []string{view.Node.Why}
-	if view.Node.Role == string(replica.Waiting) { // it reports no problems of members
+	isSuperseded := slices.ContainsFunc(view.Health.Problems, func(p api.Notice) bool { return p.Kind == api.KindStranger })
+	if isSuperseded || view.Node.Role == string(replica.Waiting) { // it reports no problems of members
 		return reasons
 	}
 	for _, m := range view.Members {

@@ -89,6 +89,23 @@ func TestStatusWithoutALeader(t *testing.T) {
 	})
 }
 
+// A node that has stopped for a later life of its cluster reports no problems of members, although it knows them.
+func TestStatusOfASupersededNodeKeepsTheProblemsOfOthers(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		for id, problem := range map[string]api.Notice{"a": {Kind: api.KindStranger, Message: "superseded"}, "b": {Message: "disk failed"}} {
+			o := &api.Overview{Members: []api.Member{{ID: "b", Health: api.OutOfService, Reason: "disk failed"}}}
+			o.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{problem}}
+			o.Node.ID, o.Node.Why = id, problem.Message
+			n := f.node(id)
+			n.fail(noLeader)
+			n.answers["/overview?local=1"] = o
+		}
+		if r := f.run("status", "--node", "a.example:5226", "--node", "b.example:5226"); !strings.Contains(r.stdout, "node b: disk failed") {
+			t.Error(r)
+		}
+	})
+}
+
 // For a second after a leader fails, the other nodes still report a healthy cluster. status must not repeat
 // that, because scripts rely on it to restart one node after the other.
 func TestStatusWhenTheLeaderHasJustFailed(t *testing.T) {
@@ -138,6 +155,14 @@ members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { i
 
 		view.Members = []api.Member{{ID: "a", Health: api.Unreachable, Reason: link.ErrRemoved.Error()}}
 		own.fail(noLeader)
+		check("node c was removed from the cluster")
+
+		// Servers after 0.3.0 send fields, so their words can change.
+		view.Members = []api.Member{{ID: "a", Health: api.Unreachable, Reason: "other words", SaysRemoved: true}}
+		check("node c was removed from the cluster")
+
+		view.Members = nil
+		own.fail(&answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Unavailable, Message: "other words", RemovedNode: "c"})
 		check("node c was removed from the cluster")
 	})
 }

@@ -2,12 +2,16 @@ package replica
 
 import (
 	"context"
+	"fmt"
+	"log/slog"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/link"
 )
 
 // The leader reports the health of its cluster and the lag of each member. Followers report
@@ -149,4 +153,15 @@ func TestStatusNamesMissingMembersAtTheFirstStart(t *testing.T) {
 			t.Errorf("health of the members: got %v, want %v", health, want)
 		}
 	})
+}
+
+func TestAMemberSaysRemovedOnlyWhileItRejectsThisNode(t *testing.T) {
+	r, b := &Replica{log: slog.New(slog.DiscardHandler), peers: map[string]peerState{}}, Member{ID: "b"}
+	removed := fmt.Errorf("dial b: %w", link.ErrRemoved)
+	for _, err := range []error{removed, link.ErrRefused, removed, nil} {
+		r.recordAnswer(answer{member: b, err: err}, 0)
+		if got := r.memberState(b, &Status{}); got.SaysRemoved != (err == removed) {
+			t.Errorf("after the error %v: got %+v", err, got)
+		}
+	}
 }
