@@ -22,7 +22,7 @@ func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
 	earlier := internalUses(t, released.Source(t, releases[len(releases)-1]))
 	for _, use := range internalUses(t, root) {
 		if !slices.Contains(earlier, use) {
-			t.Errorf("%s, which a release would freeze: declare the type beside the name, or don't export the name", use)
+			t.Errorf("%s, which a release would freeze: use a public or unnamed type, or don't export the name", use)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
 func TestEachKindOfInternalUseIsFound(t *testing.T) {
 	t.Parallel()
 	dir := sample(t, map[string]string{
-		"internal/x/x.go": "package x\ntype T int\ntype Box[E any] struct{}",
+		"internal/x/x.go": "package x\ntype T int\ntype Box[E any] struct{ Behind T }",
 		"core/lock/lock.go": `package lock
 			import "` + module + `/internal/x"
 			const Constant = x.T(1)
@@ -53,7 +53,7 @@ func TestEachKindOfInternalUseIsFound(t *testing.T) {
 	} {
 		want = append(want, "core/lock."+name+" uses internal/x.T")
 	}
-	want = append(want, "core/lock.Struct.Nested.Deep uses internal/x.Box")
+	want = append(want, "core/lock.Struct.Nested.Deep uses internal/x.Box", "internal/x.Box.Behind uses internal/x.T")
 	slices.Sort(want)
 	if got := internalUses(t, dir); !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -92,7 +92,7 @@ func nameOf(object types.Object) string {
 	return strings.TrimPrefix(object.Pkg().Path(), module+"/") + "." + object.Name()
 }
 
-// typeWalk follows all that a program can reach from exported names, as far as the first internal type.
+// typeWalk follows all that a program can reach from exported names, also through internal types.
 type typeWalk struct {
 	declared map[*types.TypeName]bool // whose declaration was visited
 	uses     []string
@@ -143,12 +143,14 @@ func (w *typeWalk) visitNamed(user string, t *types.Named) {
 
 	declaration := t.Obj()
 	isOurs := declaration.Pkg() != nil && strings.HasPrefix(declaration.Pkg().Path(), module+"/")
-	if !isOurs || w.declared[declaration] {
+	if !isOurs {
 		return
 	}
 	name := nameOf(declaration)
 	if isInternal(declaration.Pkg().Path()) {
 		w.uses = append(w.uses, user+" uses "+name)
+	}
+	if w.declared[declaration] {
 		return
 	}
 
