@@ -32,7 +32,10 @@ var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", 
 const lintSuite = "core/internal/lint"
 
 // longest are the slow suites that start first, the last one at once. So none runs alone at the end.
-var longest = []string{"internal/test/librarytest", "internal/test/pythontest", "core/node", "client/fence/fencetest", "dashboards", "web/browser", "cmd/ticketing", lintSuite}
+var longest = []string{
+	"internal/test/compat", "internal/test/released", "core/node", "client/fence/fencetest", "internal/test/pythontest", "dashboards",
+	"web/browser", "internal/test/librarytest", "cmd/ticketing", lintSuite,
+}
 
 // needs lists what slow suites need besides Go and the network.
 var needs = map[string]string{
@@ -45,7 +48,7 @@ var needs = map[string]string{
 	"deploy":                    "cargo, shellcheck",
 	"deploy/packaging":          "root, podman, runc, gcc",
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
-	"internal/test/librarytest": "a JDK, Maven, cargo, python3, PostgreSQL, MariaDB, nginx with its stream module, haproxy",
+	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, python3, PostgreSQL, MariaDB, nginx with its stream module, haproxy",
 	"internal/test/mistakes":    "root, ip, the git history",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
