@@ -95,20 +95,22 @@ function ending({ outcome, exit_code: code, signal }) {
   return outcome === 'interrupted' ? 'was interrupted' : 'failed';
 }
 
-/** Puts the length of a pause into words. The target has it as a field of the API. @param {string} target */
-function targetText(target) {
-  return target.replace(/^(?:for|pause)_ms (\d+)(?=,|$)/, (_, ms) => `pause of ${duration(Number(ms))}`);
+/** Says what an action changed beside the key. @param {NonNullable<Api.ActivityEntry['action']>} action */
+function targetText({ target = '', pause_ms: pause, token }) {
+  if (!pause) return target;
+  return token ? `pause of ${duration(pause)}, token ${token}` : `pause of ${duration(pause)}`;
 }
 
 /** @param {NonNullable<Api.ActivityEntry['action']>} action @returns {[string, string]} */
-function describeAction({ name, outcome, reason, user, target }) {
+function describeAction(action) {
+  const { name, outcome, reason, user } = action;
   const who = user ? keyText(user) : 'An operator';
   const sentences = {
     done: `${who} ${deeds[name] ?? `used ${name}`}`,
     rejected: `${who} tried ${name}, which was rejected`,
     unknown: `${who} tried ${name}, with an unknown result`,
   };
-  const detail = [reason && `“${keyText(reason)}”`, target && keyText(targetText(target))].filter(Boolean).join(' · ');
+  const detail = [reason && `“${keyText(reason)}”`, keyText(targetText(action))].filter(Boolean).join(' · ');
   return [sentences[outcome], detail];
 }
 

@@ -40,7 +40,8 @@ export function JobPage() {
 
 /** @param {{of: Api.Job}} props */
 function Summary({ of: job }) {
-  const steps = job.advice?.split('\n').map((step) => html`<${Step} of=${step} />`);
+  const lines = job.advice?.split('\n').map((text) => ({ text })); // a leader of 0.3.0 sends no steps
+  const steps = (job.steps ?? lines)?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
   return html`<section class="card verdict">
     <p class="job-states job-verdict"><${JobState} of=${job.state} />${headline(job)}</p>
@@ -62,9 +63,11 @@ function Failure({ query }) {
   return data?.has_output && html`<${Output} of=${data} />`;
 }
 
-/** A step of the advice, which may end with a command or flags to copy. @param {{of: string}} props */
-function Step({ of }) {
-  const [text, command] = of.split(/(?<=:) (?=ticketing |--)/);
+/**
+ * A step of the advice, which may end with a command or flags to copy.
+ * @param {{of: {text: string, command?: string}}} props
+ */
+function Step({ of: { text, command } }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 

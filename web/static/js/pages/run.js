@@ -54,7 +54,7 @@ function Verdict({ of: details, job }) {
   const slow = isCurrent && Date.parse(job.slow_at ?? '') <= Date.parse(job.now);
   const state = slow ? 'slow' : run.outcome;
 
-  let text = runText(run).replace(`${words(run.outcome)}: `, '');
+  let text = runText({ ...run, text: run.detail ?? run.text });
   if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an operator';
   if (running) text = `running for ${duration(run.duration_ms)}`;
   if (slow) text += `, longer than its limit of ${setting(job.warn_after_ms ?? 0)}`;
