@@ -239,7 +239,7 @@ func TestRotateSecretsUnderLoad(t *testing.T) {
 	m.run("x", "ticketing generate render cluster.toml")
 	nodes := map[string]*testcluster.Process{}
 	start := func(id string) {
-		nodes[id] = m.start("x", "ticketing serve --config shop/nodes/"+id+"/ticketing.toml "+strings.Join(slowTimers, " "))
+		nodes[id] = m.start("x", "ticketing serve --config shop/nodes/"+id+"/ticketing.toml "+strings.Join(testcluster.SlowTimers, " "))
 	}
 	for _, id := range []string{"a", "b", "c"} {
 		start(id)

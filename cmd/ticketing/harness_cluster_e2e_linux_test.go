@@ -26,19 +26,15 @@ type testCluster struct {
 	t *testing.T
 }
 
-// slowTimers prevent unwanted elections on a busy machine. Most tests don't depend on how fast a new leader
-// is elected.
-var slowTimers = []string{"--cluster-heartbeat-timeout", "2s", "--cluster-election-timeout", "2s", "--cluster-leader-lease-timeout", "2s"}
-
 // defaultTimers are the defaults in core/config.
 var defaultTimers = []string{"--cluster-heartbeat-timeout", "500ms", "--cluster-election-timeout", "500ms", "--cluster-leader-lease-timeout", "250ms"}
 
-// newCluster creates a cluster with slowTimers, but starts no node. flags are additional flags for all
+// newCluster creates a cluster with testcluster.SlowTimers, but starts no node. flags are additional flags for all
 // nodes, and override the timers.
 func newCluster(t *testing.T, size, spares int, flags ...string) *testCluster {
 	t.Helper()
 	if size+spares > 1 { // a node that is alone can't lose an election
-		flags = slices.Concat(slowTimers, flags)
+		flags = slices.Concat(testcluster.SlowTimers, flags)
 	}
 	c := testcluster.New(t, testcluster.Options{Bare: true, Size: size, Spares: spares, Program: thisTest, Variables: serverVariables(), Flags: flags})
 	for _, n := range c.Spares {

@@ -30,8 +30,7 @@ func TestPythonIntegration(t *testing.T) {
 	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
 
 	// The applications keep the machine busy, which must not cause elections.
-	timers := []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
-	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: timers})
+	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
 	// Without bytecode, each process would compile its framework again.
 	env := append(cluster.Env(), "PYTHONPATH="+library+"/src", "PYTHONDONTWRITEBYTECODE=")
 	env = append(env, "TEST_CONSOLE="+cluster.Nodes[0].AdminURL, "TEST_ADMIN_TOKEN_FILE="+cluster.AdminTokenFile)
