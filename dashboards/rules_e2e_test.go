@@ -1,6 +1,6 @@
 //go:build e2e
 
-package dashboards
+package dashboards_test
 
 import (
 	"testing"
