@@ -161,6 +161,9 @@ func cutPower(t *testing.T, what string, nodes, cuts int) {
 		}
 		reboot()
 		c.Start()
+		for _, n := range c.Nodes {
+			n.AwaitReady()
+		}
 		if c.logged("started the grace period") > 0 {
 			t.Fatalf("cut %d has cost a grace period", cut)
 		}
