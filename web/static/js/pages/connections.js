@@ -119,9 +119,9 @@ function Closed({ list }) {
         name: 'Reason',
         title: (c) => c.reason,
         cell: (c) => html`${reasons[c.reason] ?? `protocol error: ${c.reason}`}
-          ${c.n > 1 && html` <span class="muted detail">${times(c.n)}</span>`}`,
+          ${c.n > 1 && html`<div class="muted detail">${times(c.n)}</div>`}`,
       },
-      { name: 'Duration', kind: 'num', from: 'tablet', cell: (c) => duration(c.duration_ms) },
+      { name: 'Duration', kind: 'num', from: 'desktop', cell: (c) => duration(c.duration_ms) },
       { name: 'Closed', kind: 'num', cell: (c) => `${duration(c.ago_ms)} ago` },
     ],
   });
@@ -137,7 +137,7 @@ function Client({ of: c }) {
     .join(', ');
   return html`<span class="who">
     <${ClientLink} of=${c}>${c.client ? html`<${Name} of=${c.client} />` : 'unnamed'}</${ClientLink}>
-    ${proven && html`<span class="muted wide">${proven}</span>`}
+    ${proven && html`<span class="muted wider">${proven}</span>`}
   </span>`;
 }
 
