@@ -36,6 +36,7 @@ func anchors(text string) map[string]bool {
 // exist. dir is the file's directory.
 func deadLinks(text, dir string) []string {
 	var dead []string
+	headings := map[string]map[string]bool{} // by the name of the linked file
 	for _, m := range regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)\s]*))?\)`).FindAllStringSubmatch(text, -1) {
 		name, anchor := m[1], m[2]
 		target := filepath.Join(dir, name)
@@ -54,7 +55,10 @@ func deadLinks(text, dir string) []string {
 				linked, _ = os.ReadFile(target)
 			}
 		}
-		if anchor != "" && !anchors(string(linked))[anchor] {
+		if anchor != "" && headings[name] == nil {
+			headings[name] = anchors(string(linked))
+		}
+		if anchor != "" && !headings[name][anchor] {
 			dead = append(dead, name+"#"+anchor)
 		}
 	}

@@ -19,10 +19,10 @@ type suite struct {
 	command   []string
 }
 
-// manyAtOnce runs four tests of a package at once even on fewer processors. It is for tests that mostly wait.
-var manyAtOnce = fmt.Sprint("-parallel=", max(4, runtime.GOMAXPROCS(0)))
+// atOnce is how many tests or packages run together where many of them wait, even on fewer processors.
+var atOnce = max(4, runtime.GOMAXPROCS(0))
 
-var quickSuite = suite{"Go tests", ".", goTest(manyAtOnce, "./...")}
+var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-p=", atOnce), fmt.Sprint("-parallel=", atOnce), "./...")}
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
 var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked"}}
@@ -75,7 +75,7 @@ func slowSuites() (suites []suite, err error) {
 		case lintSuite:
 			command = append(command, "-exec=nice -n 19")
 		case "cmd/ticketing":
-			command = append(command, manyAtOnce)
+			command = append(command, fmt.Sprint("-parallel=", atOnce))
 		}
 		suites = append(suites, suite{dir, dir, append(command, ".")})
 	}
