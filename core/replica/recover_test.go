@@ -250,6 +250,7 @@ func TestAPlanIsVoidIfTheNodeHasRunSince(t *testing.T) {
 	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 		n := m.others(m.leader(t))[0]
 		without, _ := n.notes.Read()
+		n.end(t) // it reads its options while it runs
 		ask := n.opts.Ask
 		n.opts.Ask = nil // as in a partition
 		planRecovery(t, []*meshNode{n}, false, n)
