@@ -174,7 +174,7 @@ func TestANewServerHasLostNoHistory(t *testing.T) {
 	})
 }
 
-func TestActionsHaveFieldsWhoeverRecordedThem(t *testing.T) {
+func TestStoredActionsKeepTheirFormatAndAreDecoded(t *testing.T) {
 	line := audit.Line{User: "alice", Action: "stop", Outcome: audit.Done, Reason: "a, b: c", Target: map[string]string{"key": "k", "token": "5", "pause_ms": "120000"}}
 	event := actionEvent(&line)
 	want := PastAction{Name: "stop", Outcome: "done", Reason: "a, b: c", User: "alice", Target: "pause_ms 120000, token 5", Pause: 120000, Token: "5"}

@@ -129,7 +129,8 @@ func TestUnknownVariables(t *testing.T) {
 		t.Error(warnings)
 	}
 
-	if line := startServerWith(t, []string{"TICKETING_DATADIR=secret"}).AwaitLog("TICKETING_DATA_DIR"); !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
+	line := startServerWith(t, []string{"TICKETING_DATADIR=secret"}).AwaitLog("TICKETING_DATA_DIR")
+	if !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
 		t.Errorf("got log line %s", line)
 	}
 }

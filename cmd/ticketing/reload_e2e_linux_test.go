@@ -27,8 +27,9 @@ func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
 	if r := ticketing(t, nil, "reload", "--config", writeFile(t, "other.toml", config)); r.code != exitError || !strings.Contains(r.stderr, file) {
 		t.Errorf("a file that the server doesn't use: %s", r)
 	}
-	if r := ticketing(t, []string{"TICKETING_ADMIN_LISTEN=" + s.Admin}, "reload"); r.code != exitOK || !strings.Contains(r.stdout, "no configuration file was checked") {
-		t.Errorf("without a file: %s", r)
+	withoutFile := ticketing(t, []string{"TICKETING_ADMIN_LISTEN=" + s.Admin}, "reload")
+	if withoutFile.code != exitOK || !strings.Contains(withoutFile.stdout, "no configuration file was checked") {
+		t.Errorf("without a file: %s", withoutFile)
 	}
 	s.Kill()
 	if r := ticketing(t, nil, "reload", "--config", file); r.code != exitError {

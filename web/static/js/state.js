@@ -73,7 +73,7 @@ export const feed = new Feed(
       lastUpdate.value = new Date();
     },
     ended: async () => {
-      // A closed socket has no reason: the session may have expired, or there is no leader.
+      // A closed socket gives no reason. The session may have expired, or the cluster lost its leader.
       try {
         const s = await get('/session');
         session.value = s;
