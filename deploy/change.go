@@ -16,8 +16,6 @@ type Change struct {
 	Steps []string
 	// EndsWithRotation is set if the last step ends with the next command of a CA's rotation, which needs the keys of the CAs.
 	EndsWithRotation bool
-
-	startsWithApply bool
 }
 
 // rerender renders a bundle again from its own Spec.
@@ -56,7 +54,7 @@ func (s *Spec) installerHint(client string) string {
 
 // StartsWithApply reports whether the first step is "ticketing apply".
 func (c Change) StartsWithApply() bool {
-	return len(c.Steps) > 0 && c.startsWithApply
+	return len(c.Steps) > 0 && strings.HasPrefix(c.Steps[0], applyCommand)
 }
 
 // canApply reports whether "ticketing apply" can bring a rendered bundle to its nodes. The earlier
@@ -70,20 +68,20 @@ func (b *Bundle) canApply(s *Spec) bool {
 }
 
 // installStep returns the step that brings the files of a rendered bundle to the nodes. With keys, they
-// contain new private keys. applies is set if the step is "ticketing apply".
-func installStep(b *Bundle, keys bool) (step string, applies bool, err error) {
+// contain new private keys.
+func installStep(b *Bundle, keys bool) (string, error) {
 	s, err := b.Spec()
 	if err != nil {
-		return "", false, err
+		return "", err
 	}
-	step, applies = s.applyStep(), b.canApply(&s)
-	if !applies {
+	step := s.applyStep()
+	if !b.canApply(&s) {
 		step = s.installStep(keys)
 	}
 	for _, other := range s.otherTargets() {
 		step += "\n     Or: " + other.installStep(keys)
 	}
-	return step, applies, nil
+	return step, nil
 }
 
 // installStep returns the step that brings the new files to the nodes without "ticketing apply".
@@ -114,8 +112,8 @@ func withInstallStep(b *Bundle, err error, keys bool, steps ...string) (Change, 
 	if err != nil {
 		return Change{}, err
 	}
-	first, applies, err := installStep(b, keys)
-	return Change{Bundle: b, Steps: append([]string{first}, steps...), startsWithApply: applies}, err
+	first, err := installStep(b, keys)
+	return Change{Bundle: b, Steps: append([]string{first}, steps...)}, err
 }
 
 // Update renders a bundle again with a changed Spec.
@@ -129,7 +127,7 @@ func Update(b *Bundle, s Spec, o Options) (Change, error) {
 	after, err := c.Bundle.Revision()
 	nodesStay := before.ID == after.ID && !s.inPods()
 	if nodesStay {
-		c.Steps, c.startsWithApply = nil, false
+		c.Steps = nil
 	}
 	if b.clientFilesDiffer(c.Bundle) {
 		c.Steps = append(c.Steps, s.clientsStep())
@@ -178,7 +176,7 @@ func FinishToken(b *Bundle, client string, o Options) (Change, error) {
 	if err != nil {
 		return Change{}, err
 	}
-	last, _, err := installStep(out, false)
+	last, err := installStep(out, false)
 	previous, next := client, client+newSuffix
 	if tokens, _ := b.tokens(); tokens[next] == "" { // see oldSuffix
 		previous, next = client+oldSuffix, client

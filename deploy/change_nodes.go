@@ -166,14 +166,13 @@ func withNodes(b *Bundle, s Spec, o Options, before, after, byHand []string) (Ch
 		return Change{}, err
 	}
 
-	applies := out.canApply(&s)
 	steps := slices.Concat(before, []string{s.applyStep()}, after)
-	if !applies {
+	if !out.canApply(&s) {
 		steps = append(byHand, "When it suits you, give the other nodes the new list of members. "+s.installStep(false))
 	}
 	steps = append(steps, s.clientsStep())
 	if s.metrics() && !s.has(TargetKubernetes) {
 		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, and reload it.")
 	}
-	return Change{Bundle: out, Steps: steps, startsWithApply: applies && len(before) == 0}, nil
+	return Change{Bundle: out, Steps: steps}, nil
 }

@@ -130,3 +130,9 @@ func TestOnlyTheHostOfRaftCountsAsAMove(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeThatAProgramHasCopiedStillStartsWithApply(t *testing.T) {
+	if c := (Change{Steps: []string{applyCommand}}); !c.StartsWithApply() {
+		t.Errorf("%q doesn't start with apply", c.Steps)
+	}
+}
