@@ -3,21 +3,16 @@
 package schedule
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/internal/test/testcron"
 )
 
 func TestTicksAgreeWithDebiansCronAcrossBothChanges(t *testing.T) {
@@ -76,69 +71,42 @@ func compareWithCron(t *testing.T, texts []string, zone string, now time.Time, s
 	}
 }
 
-// cronDaemon is Debian's cron with a clock that stands still between the test's steps, so load can't change the result.
+// cronDaemon is a real cron whose jobs write their numbers to a file.
 type cronDaemon struct {
-	t       *testing.T
-	dir     string
-	process *os.Process
-	texts   []string
+	*testcron.Cron
+	t     *testing.T
+	log   string
+	texts []string
 }
 
-// isolate hides the machine's crontabs, process ID file and PAM rules. It runs in a new mount namespace.
-const isolate = `set -e
-for dir in /run /dev/shm /var/spool/cron /etc/cron.d /etc/pam.d; do mount -t tmpfs -o mode=755 none $dir; done
-mkdir -m 1730 /var/spool/cron/crontabs
-mount --bind crontab /etc/crontab
-printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
-LD_PRELOAD=$1 exec "$0" -f -L 0`
-
 func startCron(t *testing.T, texts []string, zone string, now time.Time) *cronDaemon {
-	program, unshare := need.Tool(t, "/usr/sbin/cron"), need.Tool(t, "unshare")
-	libraries, _ := filepath.Glob("/usr/lib/*/faketime/libfaketime.so.1")
-	if len(libraries) == 0 {
-		need.Missing(t, "libfaketime")
-	}
-	if os.Geteuid() != 0 || exec.Command(unshare, "--mount", "--net", "true").Run() != nil {
-		t.Skip("needs root, and mount namespaces")
-	}
-
-	d := &cronDaemon{t: t, dir: t.TempDir(), texts: texts}
+	log := filepath.Join(t.TempDir(), "started")
 	crontab := "MAILTO=\"\"\n"
 	for i, text := range texts {
-		crontab += fmt.Sprintf("%s root echo %d >>'%s/started'\n", text, i, d.dir)
+		crontab += fmt.Sprintf("%s root echo %d >>'%s'\n", text, i, log)
 	}
-	crontab += fmt.Sprintf("* * * * * root echo awake >>'%s/started'\n", d.dir)
-	d.write("crontab", crontab)
-	d.setClock(now)
-
-	cmd := exec.Command(unshare, "--mount", "--net", "--propagation", "private", "sh", "-c", isolate, program, libraries[0])
-	cmd.Dir, cmd.Stderr = d.dir, os.Stderr
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=" + zone, "FAKETIME_TIMESTAMP_FILE=" + d.dir + "/clock", "FAKETIME_FMT=%s", "FAKETIME_NO_CACHE=1"}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	err := cmd.Start()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	d.process = cmd.Process
-	d.awaitSleep(-1)
-	return d
+	crontab += fmt.Sprintf("* * * * * root echo awake >>'%s'\n", log)
+	return &cronDaemon{testcron.Start(t, testcron.Options{Crontab: crontab, Zone: zone, Now: now}), t, log, texts}
 }
 
 // jobsAt sets the clock, and returns the schedules of the jobs that cron then starts, each once.
 //
 // Cron pauses between the jobs that it catches up on. So it is done only when waking it starts nothing more.
 func (d *cronDaemon) jobsAt(now time.Time) []string {
-	d.write("started", "")
-	d.setClock(now)
+	err := os.WriteFile(d.log, nil, 0o644)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.SetClock(now)
 	var started []string
 	for {
-		d.wake()
+		d.Wake()
+		log, err := os.ReadFile(d.log)
+		if err != nil {
+			d.t.Fatal(err)
+		}
 		before := len(started)
-		started = strings.Fields(d.read(d.dir + "/started"))
+		started = strings.Fields(string(log))
 		if len(started) == before {
 			break
 		}
@@ -153,51 +121,4 @@ func (d *cronDaemon) jobsAt(now time.Time) []string {
 		}
 	}
 	return texts
-}
-
-// wake interrupts cron's sleep, and waits for the next one.
-func (d *cronDaemon) wake() {
-	sleeps := d.awaitSleep(-1)
-	err := d.process.Signal(syscall.SIGCHLD)
-	if err != nil {
-		d.t.Fatal(err)
-	}
-	d.awaitSleep(sleeps)
-}
-
-var sleepingCron = regexp.MustCompile(`(?s)^Name:\tcron\n.*\nState:\tS .*\nvoluntary_ctxt_switches:\t(\d+)`)
-
-// awaitSleep waits until cron sleeps, has no children, and has slept more often than given. It returns how often.
-func (d *cronDaemon) awaitSleep(moreThan int) (sleeps int) {
-	proc := fmt.Sprintf("/proc/%[1]d/task/%[1]d/", d.process.Pid)
-	testenv.AwaitNoError(d.t, testenv.Patience, func() error {
-		status := d.read(proc + "status")
-		match := sleepingCron.FindStringSubmatch(status)
-		if match == nil || d.read(proc+"children") != "" {
-			return fmt.Errorf("cron doesn't sleep:\n%s", status)
-		}
-		sleeps, _ = strconv.Atoi(match[1])
-		if sleeps <= moreThan {
-			return errors.New("cron hasn't woken up")
-		}
-		return nil
-	})
-	return sleeps
-}
-
-func (d *cronDaemon) setClock(now time.Time) { d.write("clock", fmt.Sprintln(now.Unix()+1)) }
-
-func (d *cronDaemon) write(name, text string) {
-	err := os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o644)
-	if err != nil {
-		d.t.Fatal(err)
-	}
-}
-
-func (d *cronDaemon) read(path string) string {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		d.t.Fatal(err)
-	}
-	return string(text)
 }

@@ -1,0 +1,123 @@
+package testcron
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// Cron is Debian's cron with a clock that stands still between the test's steps, so load can't change the result.
+// Its jobs have the real clock.
+type Cron struct {
+	t       *testing.T
+	dir     string
+	process *os.Process
+}
+
+// Options say what cron finds when it starts.
+type Options struct {
+	Crontab string // the content of /etc/crontab
+	Zone    string
+	Now     time.Time
+	// Setup is a shell script that runs in the namespace before cron, for example to fill the empty /etc/cron.d.
+	Setup string
+}
+
+// isolate hides the machine's crontabs, process ID file and PAM rules. It runs in a new mount namespace.
+const isolate = `set -e
+for dir in /run /dev/shm /var/spool/cron /etc/cron.d /etc/pam.d; do mount -t tmpfs -o mode=755 none $dir; done
+mkdir -m 1730 /var/spool/cron/crontabs
+mount --bind crontab /etc/crontab
+printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
+eval "$2"
+LD_PRELOAD=$1 exec "$0" -f -L 0`
+
+// Start starts cron, and returns when it has read its crontabs. It skips the test if this machine can't run it.
+func Start(t *testing.T, o Options) *Cron {
+	program, unshare := need.Tool(t, "/usr/sbin/cron"), need.Tool(t, "unshare")
+	libraries, _ := filepath.Glob("/usr/lib/*/faketime/libfaketime.so.1")
+	if len(libraries) == 0 {
+		need.Missing(t, "libfaketime")
+	}
+	if os.Geteuid() != 0 || exec.Command(unshare, "--mount", "true").Run() != nil {
+		t.Skip("needs root, and mount namespaces")
+	}
+
+	c := &Cron{t: t, dir: t.TempDir()}
+	c.write("crontab", o.Crontab)
+	c.SetClock(o.Now)
+
+	cmd := exec.Command(unshare, "--mount", "--propagation", "private", "sh", "-c", isolate, program, libraries[0], o.Setup)
+	cmd.Dir, cmd.Stderr = c.dir, os.Stderr
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=" + o.Zone, "FAKETIME_TIMESTAMP_FILE=" + c.dir + "/clock", "FAKETIME_FMT=%s", "FAKETIME_NO_CACHE=1"}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	err := cmd.Start()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	c.process = cmd.Process
+	c.awaitSleep(-1)
+	return c
+}
+
+// SetClock moves the clock into the minute that begins at now. Cron sees that after Wake.
+func (c *Cron) SetClock(now time.Time) { c.write("clock", fmt.Sprintln(now.Unix()+1)) }
+
+// Wake interrupts cron's sleep, and waits until the jobs that it then starts have ended.
+func (c *Cron) Wake() {
+	sleeps := c.awaitSleep(-1)
+	err := c.process.Signal(syscall.SIGCHLD)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.awaitSleep(sleeps)
+}
+
+var sleepingCron = regexp.MustCompile(`(?s)^Name:\tcron\n.*\nState:\tS .*\nvoluntary_ctxt_switches:\t(\d+)`)
+
+// awaitSleep waits until cron sleeps, has no children, and has slept more often than given. It returns how often.
+func (c *Cron) awaitSleep(moreThan int) (sleeps int) {
+	proc := fmt.Sprintf("/proc/%[1]d/task/%[1]d/", c.process.Pid)
+	testenv.AwaitNoError(c.t, testenv.Patience, func() error {
+		status := c.read(proc + "status")
+		match := sleepingCron.FindStringSubmatch(status)
+		if match == nil || c.read(proc+"children") != "" {
+			return fmt.Errorf("cron doesn't sleep:\n%s", status)
+		}
+		sleeps, _ = strconv.Atoi(match[1])
+		if sleeps <= moreThan {
+			return errors.New("cron hasn't woken up")
+		}
+		return nil
+	})
+	return sleeps
+}
+
+func (c *Cron) write(name, text string) {
+	err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o644)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *Cron) read(path string) string {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return string(text)
+}
