@@ -34,7 +34,7 @@ func TestTicksAgreeWithCronsim(t *testing.T) {
 	for len(questions) < cases {
 		s := randomSchedule(t, random)
 		text, zone := s.String(), s.Zone().String()
-		if !s.fixedTime && slices.Contains(onlyFixedTimes, zone) {
+		if !s.lines[0].fixedTime && slices.Contains(onlyFixedTimes, zone) {
 			continue
 		}
 		at := randomTime(random, s.Zone())

@@ -51,31 +51,83 @@ var parser = cron.MustNewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month 
 	WithMaxSearchYears(2)
 
 // Parse returns the schedule for the time fields of a crontab line, or a shortcut such as "@daily", in the named zone.
-// It rejects a schedule that never fires, or that can leave more than a year between two ticks.
+// The text can have several such parts, with ";" between them.
+// It rejects a part that never fires, or that can leave more than a year between two ticks.
 func Parse(text, zone string) (*Schedule, error) {
-	if len(text) > MaxLength {
-		return nil, fmt.Errorf("invalid schedule: it has %d bytes, and the limit is %d", len(text), MaxLength)
-	}
-	s, err := parse(text)
+	err := checkLength(text)
 	if err != nil {
-		return nil, fmt.Errorf("invalid schedule %q: %w", text, err)
+		return nil, err
 	}
-	s.zone, err = LoadZone(zone)
+	var lines []*line
+	for part := range strings.SplitSeq(text, separator) {
+		l, err := parseLine(part)
+		if err != nil {
+			return nil, fmt.Errorf("invalid schedule %q: %w", strings.Trim(part, " "), err)
+		}
+		lines = append(lines, l)
+	}
+	location, err := LoadZone(zone)
+	if err != nil {
+		return nil, err
+	}
+	s := newSchedule(lines, location)
+	err = checkLength(s.text) // records store this text, which has a space after each separator
 	if err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-func parse(text string) (*Schedule, error) {
+func checkLength(text string) error {
+	if len(text) > MaxLength {
+		return fmt.Errorf("invalid schedule: it has %d bytes, and the limit is %d", len(text), MaxLength)
+	}
+	return nil
+}
+
+// newSchedule returns the schedule with copies of the lines in a zone.
+func newSchedule(lines []*line, zone *time.Location) *Schedule {
+	s := &Schedule{zone: zone}
+	var texts []string
+	for _, l := range lines {
+		inZone := *l
+		inZone.zone = zone
+		s.lines = append(s.lines, &inZone)
+		texts = append(texts, l.text)
+	}
+	s.text = Join(texts...)
+	return s
+}
+
+// separator is between the parts of a schedule.
+const separator = ";"
+
+// Join returns the text of the schedule that has the ticks of all texts. It keeps the order of their parts, and drops
+// those that are empty or repeated. A single text stays as it is.
+func Join(texts ...string) string {
+	if len(texts) == 1 {
+		return texts[0]
+	}
+	var parts []string
+	for part := range strings.SplitSeq(strings.Join(texts, separator), separator) {
+		part = strings.TrimSpace(part)
+		if part != "" && !slices.Contains(parts, part) {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, separator+" ")
+}
+
+func parseLine(text string) (*line, error) {
 	written := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '\t' })
 	columns, err := columnsOf(written)
 	if err != nil {
 		return nil, err
 	}
 	starred := func(i int) bool { return strings.HasPrefix(columns[i], "*") }
-	s := &Schedule{
+	l := &line{
 		text:      strings.Join(written, " "),
+		columns:   columns,
 		fixedTime: !starred(0) && !starred(1),
 		eitherDay: !starred(2) && !starred(4),
 	}
@@ -87,7 +139,7 @@ func parse(text string) (*Schedule, error) {
 			return nil, err
 		}
 	}
-	err = checkEmpty(columns, translated, s.eitherDay)
+	err = checkEmpty(columns, translated, l.eitherDay)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +148,8 @@ func parse(text string) (*Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.calendar = parsed.(*cron.SpecSchedule)
-	return s, checkGaps(s.calendar)
+	l.calendar = parsed.(*cron.SpecSchedule)
+	return l, checkGaps(l.calendar)
 }
 
 // fieldCountError names the likely cause of a wrong number of fields.

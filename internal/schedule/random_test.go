@@ -25,10 +25,10 @@ func TestTicksAgreeWithAWalkingClock(t *testing.T) {
 		read := func(at time.Time) time.Time { return at.UTC().Add(offsetAt(at, s.zone)) }
 		highest, next := read(start), s.Next(start)
 		for at := start.Add(time.Minute); at.Sub(start) < 30*time.Hour; at = at.Add(time.Minute) {
-			starts := !s.fixedTime && matches(s.sets(), read(at))
-			for s.fixedTime && highest.Before(read(at)) {
+			starts := !s.lines[0].fixedTime && matches(s.lines[0].sets(), read(at))
+			for s.lines[0].fixedTime && highest.Before(read(at)) {
 				highest = highest.Add(time.Minute)
-				starts = starts || matches(s.sets(), highest)
+				starts = starts || matches(s.lines[0].sets(), highest)
 			}
 			if starts != at.Equal(next) {
 				t.Fatalf("%q at %v: the model starts a job: %v; the next tick is %v", s, at, starts, next)

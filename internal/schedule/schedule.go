@@ -4,6 +4,7 @@ package schedule
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	cron "github.com/netresearch/go-cron"
@@ -27,6 +28,16 @@ type Schedule struct {
 	text string
 	zone *time.Location
 
+	// lines has at least one element. A tick of any of them is a tick of the schedule.
+	lines []*line
+}
+
+// line is a single cron expression: the time fields of one line of a crontab.
+type line struct {
+	text    string
+	columns []string // the five fields, also of a shortcut
+	zone    *time.Location
+
 	// calendar matches readings of a clock. It works in UTC, and knows nothing of the zone.
 	calendar *cron.SpecSchedule
 
@@ -38,7 +49,7 @@ type Schedule struct {
 	fixedTime bool
 }
 
-// String returns the schedule as it was written, with one space between its fields.
+// String returns the schedule as it was written, with one space between its fields, and "; " between its parts.
 func (s *Schedule) String() string { return s.text }
 
 // Zone returns the schedule's zone. All names of UTC give time.UTC.
@@ -75,31 +86,46 @@ func (s *Schedule) PeriodOfStart(t time.Time) (Period, error) {
 }
 
 // Same reports whether two schedules differ only in spelling, as "@daily" in Asia/Calcutta and
-// "0 0 * * *" in Asia/Kolkata do. It compares the zones for the year after t.
+// "0 0 * * *" in Asia/Kolkata do, or in the order of their parts. It compares the zones for the year after t.
 func (s *Schedule) Same(other *Schedule, t time.Time) bool {
-	if s.sets() != other.sets() {
-		return false
-	}
-	if s.fixedTime != other.fixedTime && !sameOffsets(s.zone, fixedAt(s.zone, t), t) {
-		return false
-	}
-	return sameOffsets(s.zone, other.zone, t)
+	return s.Includes(other, t) && other.Includes(s, t)
 }
 
-// sets are the values that a schedule's fields match, one bit for each.
+// Includes reports whether each part of other is the Same as a part of s.
+func (s *Schedule) Includes(other *Schedule, t time.Time) bool {
+	for _, wanted := range other.lines {
+		found := slices.ContainsFunc(s.lines, func(l *line) bool { return l.same(wanted, t) })
+		if !found {
+			return false
+		}
+	}
+	return true
+}
+
+func (l *line) same(other *line, t time.Time) bool {
+	if l.sets() != other.sets() {
+		return false
+	}
+	if l.fixedTime != other.fixedTime && !sameOffsets(l.zone, fixedAt(l.zone, t), t) {
+		return false
+	}
+	return sameOffsets(l.zone, other.zone, t)
+}
+
+// sets are the values that a line's fields match, one bit for each.
 type sets struct {
 	minutes, hours, days, months, weekdays uint64
 	eitherDay                              bool // only if both days and weekdays are restricted
 }
 
-func (s *Schedule) sets() sets {
-	c := s.calendar
+func (l *line) sets() sets {
+	c := l.calendar
 	v := sets{
 		minutes: c.Minute & minute.all(), hours: c.Hour & hour.all(), months: c.Month & month.all(),
 		days: c.Dom & dayOfMonth.all(), weekdays: c.Dow & allWeekdays,
 	}
 	switch {
-	case !s.eitherDay:
+	case !l.eitherDay:
 	case v.days == dayOfMonth.all() || v.weekdays == allWeekdays:
 		v.days, v.weekdays = dayOfMonth.all(), allWeekdays
 	case v.days == 0:

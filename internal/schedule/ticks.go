@@ -6,6 +6,18 @@ import "time"
 
 // Next returns the first tick after t, in the schedule's zone. It is zero if there is none within MaxGap.
 func (s *Schedule) Next(t time.Time) time.Time {
+	var next time.Time
+	for _, l := range s.lines {
+		tick := l.next(t)
+		sooner := !tick.IsZero() && tick.Before(next)
+		if next.IsZero() || sooner {
+			next = tick
+		}
+	}
+	return next
+}
+
+func (l *line) next(t time.Time) time.Time {
 	if !inRange(t) {
 		return time.Time{}
 	}
@@ -14,16 +26,16 @@ func (s *Schedule) Next(t time.Time) time.Time {
 
 	// When the clock is set back, a later reading can have an earlier tick. So the search starts at the
 	// lowest reading that can follow t, and goes on while a reading could beat the best tick.
-	before, after := offsetsAround(t, s.zone)
+	before, after := offsetsAround(t, l.zone)
 	reading := t.UTC().Add(min(before, after))
 	for {
-		reading = s.calendar.Next(reading)
-		before, after = offsetsAround(reading, s.zone)
+		reading = l.calendar.Next(reading)
+		before, after = offsetsAround(reading, l.zone)
 		earliest := reading.Add(-max(before, after))
 		if reading.IsZero() || earliest.After(limit) {
 			return next
 		}
-		for _, tick := range s.ticksAt(reading, before, after) {
+		for _, tick := range l.ticksAt(reading, before, after) {
 			if tick.After(t) && !tick.After(limit) {
 				next, limit = tick, tick
 			}
@@ -33,22 +45,33 @@ func (s *Schedule) Next(t time.Time) time.Time {
 
 // Latest returns the last tick at or before t, in the schedule's zone. It is zero if there is none within MaxGap.
 func (s *Schedule) Latest(t time.Time) time.Time {
+	var latest time.Time
+	for _, l := range s.lines {
+		tick := l.latest(t)
+		if tick.After(latest) {
+			latest = tick
+		}
+	}
+	return latest
+}
+
+func (l *line) latest(t time.Time) time.Time {
 	if !inRange(t) {
 		return time.Time{}
 	}
 	var latest time.Time
 	limit := t.Add(-MaxGap)
 
-	before, after := offsetsAround(t, s.zone)
+	before, after := offsetsAround(t, l.zone)
 	reading := t.UTC().Truncate(time.Second).Add(max(before, after) + time.Second)
 	for {
-		reading = s.calendar.Prev(reading)
-		before, after = offsetsAround(reading, s.zone)
+		reading = l.calendar.Prev(reading)
+		before, after = offsetsAround(reading, l.zone)
 		last := reading.Add(-min(before, after))
 		if reading.IsZero() || last.Before(limit) {
 			return latest
 		}
-		for _, tick := range s.ticksAt(reading, before, after) {
+		for _, tick := range l.ticksAt(reading, before, after) {
 			if !tick.After(t) && !tick.Before(limit) {
 				latest, limit = tick, tick
 			}
@@ -64,23 +87,23 @@ func inRange(t time.Time) bool {
 
 // ticksAt returns the instants at which cron starts the job for a reading that matches the calendar.
 // before and after are the zone's offsets around that reading.
-func (s *Schedule) ticksAt(reading time.Time, before, after time.Duration) []time.Time {
-	byOld := reading.Add(-before).In(s.zone)
-	byNew := reading.Add(-after).In(s.zone)
+func (l *line) ticksAt(reading time.Time, before, after time.Duration) []time.Time {
+	byOld := reading.Add(-before).In(l.zone)
+	byNew := reading.Add(-after).In(l.zone)
 	if before == after {
 		return []time.Time{byOld}
 	}
-	shownBefore := offsetAt(byOld, s.zone) == before
-	shownAfter := offsetAt(byNew, s.zone) == after
+	shownBefore := offsetAt(byOld, l.zone) == before
+	shownAfter := offsetAt(byNew, l.zone) == after
 	switch {
-	case shownBefore && shownAfter && !s.fixedTime:
+	case shownBefore && shownAfter && !l.fixedTime:
 		return []time.Time{byOld, byNew}
 	case shownBefore:
 		return []time.Time{byOld}
 	case shownAfter:
 		return []time.Time{byNew}
-	case s.fixedTime:
-		return []time.Time{changeBetween(byNew, byOld, s.zone)}
+	case l.fixedTime:
+		return []time.Time{changeBetween(byNew, byOld, l.zone)}
 	}
 	return nil
 }

@@ -14,7 +14,18 @@ const maxListedTimes = 4
 // Words returns the schedule in English, without its zone: "at 02:00 on Monday to Friday".
 // It describes what the fields match, so schedules that differ only in spelling read the same.
 func (s *Schedule) Words() string {
-	v := s.sets()
+	var parts []string
+	for _, l := range s.lines {
+		words := l.words()
+		if !slices.Contains(parts, words) {
+			parts = append(parts, words)
+		}
+	}
+	return strings.Join(parts, "; and ")
+}
+
+func (l *line) words() string {
+	v := l.sets()
 	times, repeats := timeWords(values(v.minutes), values(v.hours))
 	days := dayWords(v)
 	switch {
