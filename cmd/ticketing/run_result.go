@@ -32,7 +32,7 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 		report.Output = r.keptOutput(end.Output, lostOutput(end))
 	}
 	if succeeded && r.flags.isJob() {
-		return r.recordSuccess(lock, report)
+		return r.recordSuccess(lock, report, end.Exit)
 	}
 	held := lock.Remaining() > 0
 	stoppedForLease := end.Cause == job.NotRenewed || end.Cause == job.Forgotten || end.Cause == job.Suspended
@@ -54,7 +54,7 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 // reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
 func (r *runner) reportInterrupt(end job.End) {
 	a := advice{means: "The run is not a success. A waiting machine takes over; otherwise, start the job again."}
-	if end.Interrupt == syscall.SIGTERM && end.Exit == 0 {
+	if end.Interrupt == syscall.SIGTERM && end.GoodExit {
 		a.todo = "If the command completes its work after TERM, add --finishes-on-term."
 	}
 	r.warn(fmt.Errorf("%q was interrupted by signal %d (%s) before the command exited with %d", r.key, end.Interrupt, end.Interrupt, end.Exit), a)
@@ -69,7 +69,7 @@ func reportOf(end job.End) client.ReleaseOptions {
 		return client.ReleaseOptions{Outcome: client.Interrupted, Code: uint32(end.Interrupt)}
 	case end.Signal != 0:
 		return client.ReleaseOptions{Outcome: client.Signalled, Code: uint32(end.Signal)}
-	case end.Exit != 0:
+	case !end.GoodExit:
 		return client.ReleaseOptions{Outcome: client.Failed, Code: uint32(end.Exit)}
 	case end.CutShort:
 		return client.ReleaseOptions{Outcome: client.CutShort}
@@ -78,8 +78,9 @@ func reportOf(end job.End) client.ReleaseOptions {
 }
 
 // recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a
-// renewal instead. It tries at least until the lease expires, unless a signal arrives.
-func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) error {
+// renewal instead. It tries at least until the lease expires, unless a signal arrives. exit is the
+// code of the command.
+func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, exit int) error {
 	ctx, stop := signals.CancelOn(context.Background(), r.signals)
 	defer stop()
 	limit := max(lock.Remaining(), time.Second)
@@ -97,16 +98,17 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions) 
 	}
 	switch {
 	case err == nil && renewal && wholeSeconds(r.flags.cooldown) < wholeSeconds(r.flags.lease):
-		return &exitCodeError{warning: &fault{0, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.cooldown, r.flags.lease),
+		return &exitCodeError{code: exit, warning: &fault{exit, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.cooldown, r.flags.lease),
 			advice{fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.lease), `Use a --lease that is no longer than the cooldown, or upgrade the servers and run "ticketing upgrade finalize".`}}}
 	case err == nil:
-		return nil
+		return &exitCodeError{code: exit}
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
 		return r.lostWhileRunning(err)
 	case r.flags.scheduled():
-		return &exitCodeError{warning: &fault{0, fmt.Errorf("no server confirmed the success: %w", err), outcomeOf(client.ErrNotRecorded).acquire}}
+		return &exitCodeError{code: exit, warning: &fault{exit, fmt.Errorf("no server confirmed the success: %w", err),
+			outcomeOf(client.ErrNotRecorded).acquire}}
 	}
-	return &exitCodeError{code: 0, warning: &fault{0, fmt.Errorf("cooldown: %w", err),
+	return &exitCodeError{code: exit, warning: &fault{exit, fmt.Errorf("cooldown: %w", err),
 		advice{"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A machine that starts this job more than %s later may run it again.", r.flags.lease)}}}
 }
 

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -39,6 +40,8 @@ type stream struct {
 	input *os.File // the command's end
 	from  int      // run's end, which doesn't block; -1 once it is closed
 	to    *os.File
+
+	standby *standby // nil unless the command is only watched
 }
 
 // startCapture returns a capture that keeps up to limit bytes. It leaves a terminal alone, because programs
@@ -89,6 +92,23 @@ func (c *capture) pipeTo(w io.Writer) (io.Writer, error) {
 	return s.input, unix.SetNonblock(s.from, true)
 }
 
+// protect keeps the capture from ending a watched command: the pipes stay open after a failed write, and after
+// the end of run. Call it before the command starts.
+func (c *capture) protect(env []string) (err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, s := range c.streams {
+		if s.from < 0 {
+			continue // its reader is gone
+		}
+		s.standby, err = startStandby(s.from, s.to, env)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // isAnyTerminal is isTerminal for all terminals, not only the controlling one.
 func isAnyTerminal(f *os.File) bool {
 	_, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
@@ -129,7 +149,7 @@ func (c *capture) copy(s *stream) {
 		n, err := c.read(s, buffer)
 		switch {
 		case n > 0:
-			err = writeAll(to, buffer[:n])
+			err = c.write(s, to, buffer[:n])
 		case err == unix.EAGAIN:
 			err = c.awaitOutput(s, to)
 		}
@@ -139,7 +159,8 @@ func (c *capture) copy(s *stream) {
 		}
 	}
 	// A daemon may never stop writing, so only what the pipe has now belongs to the job.
-	if err := writeAll(to, c.readPending(s)); err != nil {
+	err := c.write(s, to, c.readPending(s))
+	if err != nil {
 		c.abandon(s, err)
 	}
 }
@@ -210,6 +231,21 @@ func (c *capture) awaitOutput(s *stream, to int) error {
 	return err
 }
 
+// write passes data on. For a watched command, it drops data that it can't write, and only a lost reader is an error.
+func (c *capture) write(s *stream, to int, data []byte) error {
+	err := writeAll(to, data)
+	if err == nil || err == unix.EPIPE {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s.standby == nil {
+		return err
+	}
+	c.err = cmp.Or(c.err, err)
+	return nil
+}
+
 // writeAll writes data to a descriptor, which another process may have made non-blocking.
 func writeAll(to int, data []byte) error {
 	for len(data) > 0 {
@@ -234,6 +270,7 @@ func (c *capture) abandon(s *stream, err error) {
 	defer c.mu.Unlock()
 	if s.from >= 0 {
 		unix.Close(s.from)
+		s.standby.cancel()
 		s.from = -1
 	}
 	// Without the pipe, a reader that leaves would have dropped unread output too.
@@ -273,7 +310,12 @@ func (c *capture) close(env []string) (end []byte, err error) {
 			continue
 		}
 		from := os.NewFile(uintptr(s.from), "output")
-		if isInUse(s.from) {
+		switch {
+		case !isInUse(s.from):
+			s.standby.cancel()
+		case s.standby != nil:
+			s.standby.gate.Close()
+		default:
 			c.err = errors.Join(c.err, startCopier(from, s.to, env))
 		}
 		from.Close()

@@ -65,6 +65,9 @@ func Guard(stderr io.Writer, descriptor string) (int, error) {
 	case copierMode:
 		copyForDaemons()
 		return 0, nil
+	case standbyMode:
+		standBy()
+		return 0, nil
 	}
 	fd, err := strconv.Atoi(descriptor)
 	if err != nil || fd < 3 {
@@ -108,7 +111,11 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	}
 	changes := make(chan os.Signal, 1)
 	signal.Notify(changes, unix.SIGCHLD)
-	command, err := start(stringsOf(order.Argv), order.Foreground)
+	command, err := start(stringsOf(order.Argv), &syscall.ProcAttr{
+		Env:   os.Environ(),
+		Files: []uintptr{0, 1, 2},
+		Sys:   &syscall.SysProcAttr{Setpgid: true, Foreground: order.Foreground, Pdeathsig: syscall.SIGKILL},
+	})
 	signal.Ignore(unix.SIGTTOU) // the guard prints from the terminal's background
 	if err != nil {
 		return 0, notStarted(err)

@@ -16,11 +16,11 @@ const flushTime = time.Second
 //
 // A signal shortly after the command's end counts too. A service manager signals all processes, and the
 // command can exit before run receives its own copy.
-func (s *supervisor) noteInterrupt(sig syscall.Signal) {
-	stopsWork := sig == unix.SIGINT || sig == unix.SIGQUIT || sig == unix.SIGTERM && !s.FinishesOnTerm
-	inTime := s.exitedAt == 0 || bootTime() <= s.exitedAt+broadcastWindow
-	if stopsWork && inTime && s.end.Interrupt == 0 {
-		s.end.Interrupt = sig
+func (a *attempt) noteInterrupt(sig syscall.Signal) {
+	stopsWork := sig == unix.SIGINT || sig == unix.SIGQUIT || sig == unix.SIGTERM && !a.FinishesOnTerm
+	inTime := a.exitedAt == 0 || bootTime() <= a.exitedAt+broadcastWindow
+	if stopsWork && inTime && a.end.Interrupt == 0 {
+		a.end.Interrupt = sig
 	}
 }
 
@@ -29,14 +29,19 @@ func (s *supervisor) collectInterrupts() {
 	if s.witness != nil {
 		s.noteInterrupt(s.witness.dismiss())
 	}
+	s.readSignals(s.onSignal)
+}
+
+// readSignals calls handle for each signal that has been sent to this process and was not yet read.
+func (a *attempt) readSignals(handle func(syscall.Signal)) {
 	flushSignals()
-	for range len(s.Signals) {
-		sig := <-s.Signals
-		s.onSignal(sig.(syscall.Signal))
+	for range len(a.Signals) {
+		sig := <-a.Signals
+		handle(sig.(syscall.Signal))
 	}
 }
 
-// watchKeys starts the witness when the command has got the terminal.
+// watchKeys starts the witness when the command has got the terminal, which then sends Ctrl-C only to its group.
 func (s *supervisor) watchKeys() {
 	hasTerminal := s.tty.given && s.family.group != 0 && s.exitedAt == 0
 	if s.WatchKeys && hasTerminal && s.witness == nil {

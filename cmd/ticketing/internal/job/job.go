@@ -1,11 +1,12 @@
 // Package job runs a command while a lock is held, and ends all its processes before another client
-// can get the lock. Start reading at Job.Run. DESIGN.md gives the reasons.
+// can get the lock. Start reading at Job.Run. Job.Watch runs a command without a lock. DESIGN.md gives the reasons.
 package job
 
 import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"strings"
@@ -37,7 +38,21 @@ const GuardCommand = "guard"
 // ErrNotStarted means that the command could not be started.
 var ErrNotStarted = errors.New("cannot start the command")
 
-// Job is a command that runs under a lock.
+// The exit codes of a shell for a command that it can't start.
+const (
+	shellCannotExecute = 126
+	shellNotFound      = 127
+)
+
+// ShellCode returns the exit code of a shell for a command that could not be started because of err.
+func ShellCode(err error) int {
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+		return shellNotFound
+	}
+	return shellCannotExecute
+}
+
+// Job is a command that runs under a lock, or is only watched.
 type Job struct {
 	Key            string
 	Token          uint64 // fencing token
@@ -51,6 +66,7 @@ type Job struct {
 	KillAfter      time.Duration        // the longest time between TERM and KILL, and for children to finish
 	WaitChildren   bool                 // the children of a finished command have unlimited time
 	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
+	SuccessCodes   []int                // exit codes that mean success, besides 0
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
 	KeepOutput     int                  // how many of the last bytes of the output End gets; 0 leaves the streams alone
 	Stop           <-chan struct{}      // closed when an operator asks the job to stop
@@ -83,6 +99,9 @@ type End struct {
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
 
+	// GoodExit means that the command exited with 0 or one of Job.SuccessCodes, and that run has not replaced that code.
+	GoodExit bool
+
 	// Interrupt is the TERM, INT or QUIT that arrived before the command exited, or 0. The work is then
 	// incomplete, whatever Exit is.
 	Interrupt syscall.Signal
@@ -95,7 +114,7 @@ type End struct {
 
 	// With Job.KeepOutput.
 	Output    []byte // the end of stdout and stderr
-	OutputErr error  // why some output was not passed on; Exit is then never 0
+	OutputErr error  // why some output was not passed on; GoodExit is then false
 
 	ctrlC int // see PassOnCtrlC
 }

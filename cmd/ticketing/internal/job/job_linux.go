@@ -65,11 +65,11 @@ func (j *Job) Run() (End, error) {
 	order := guardOrder{KillAt: g.killAt, Foreground: tty.given, Argv: rawStrings(j.Argv)}
 	order.Outputs, order.Stderr = rawStrings(out.names), out.ownStderr
 	_ = g.send(order) // an error means that the guard has ended, which supervise notices
-	s := &supervisor{Job: j, guard: g, tty: tty}
+	s := &supervisor{attempt: j.begin(), guard: g, tty: tty}
 	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
 	s.supervise()
 	if out.capture != nil {
-		s.flushOutput(out.capture)
+		s.flushOutput(out.capture, func() bool { return s.term != nil || j.Remaining() == 0 })
 	}
 	return s.end, nil
 }

@@ -17,6 +17,12 @@ var errLinux = errors.New("run requires Linux")
 // Run fails: only Linux has subreapers and parent-death signals.
 func (j *Job) Run() (End, error) { return End{}, errLinux }
 
+// Watch fails like Run.
+func (j *Job) Watch() (End, error) { return End{}, errors.Join(ErrNotStarted, errLinux) }
+
+// Repeat does nothing, because no job can run here.
+func (End) Repeat() {}
+
 // Guard fails like Run.
 func Guard(io.Writer, string) (int, error) { return 0, errLinux }
 

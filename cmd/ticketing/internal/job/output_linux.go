@@ -40,7 +40,29 @@ func (j *Job) openOutput() (*output, error) {
 	return out, nil
 }
 
-// closeInputs closes the descriptors that only the guard needs.
+// openWatchedOutput is openOutput for a command that must run whatever happens to the capture.
+func (j *Job) openWatchedOutput() *output {
+	plain := &output{stdout: j.Stdout, stderr: j.Stderr}
+	if j.KeepOutput == 0 {
+		return plain
+	}
+	c, err := startCapture(j.Stdout, j.Stderr, j.KeepOutput)
+	if err == nil {
+		out := &output{stdout: c.stdout, stderr: c.stderr, capture: c}
+		err = c.protect(j.Env)
+		if err == nil {
+			return out
+		}
+		out.closeInputs()
+		out.discard()
+	}
+	if j.Notify != nil {
+		go j.Notify("cannot keep the output; the command runs anyway: " + err.Error()) // a write to stderr can block
+	}
+	return plain
+}
+
+// closeInputs closes the descriptors that only the guard and the command need.
 func (o *output) closeInputs() {
 	if o.capture != nil {
 		o.capture.closeInputs()
@@ -60,22 +82,23 @@ func (o *output) discard() {
 
 // flushOutput waits until the captured output has been passed on, and adds its end to the result.
 //
-// That happens under the lock: the output may be the job's work, and must precede the next holder's. A slow
-// reader gets as long as it needs, unless the job is told to end. Then it gets KillAfter.
-func (s *supervisor) flushOutput(c *capture) {
+// That happens under the lock: the output may be the job's work, and must precede the next holder'a. A slow
+// reader gets as long as it needs, unless the job is told to end. Then it gets KillAfter. isUrgent
+// reports further reasons to end.
+func (a *attempt) flushOutput(c *capture, isUrgent func() bool) {
 	flushed, giveUpAt := c.flush(), endless
-	interrupted := s.end.Cause != Exited || s.end.Interrupt != 0 || s.term != nil
+	interrupted := a.end.Cause != Exited || a.end.Interrupt != 0
 	for waiting := true; waiting; {
-		mustEnd := interrupted || s.Remaining() == 0 || bootTime() >= s.timeoutAt
+		mustEnd := interrupted || isUrgent() || bootTime() >= a.timeoutAt
 		if mustEnd {
-			giveUpAt = min(giveUpAt, after(max(s.KillAfter, minFlushTime)))
+			giveUpAt = min(giveUpAt, after(max(a.KillAfter, minFlushTime)))
 		}
 		select {
 		case <-flushed:
 			waiting = false
-		case <-s.Stop:
-			s.Stop, interrupted = nil, true
-		case sig := <-s.Signals:
+		case <-a.Stop:
+			a.Stop, interrupted = nil, true
+		case sig := <-a.Signals:
 			interrupted = interrupted || isInterrupt(sig)
 		case <-time.After(maxSleep):
 			if bootTime() >= giveUpAt {
@@ -84,10 +107,10 @@ func (s *supervisor) flushOutput(c *capture) {
 			}
 		}
 	}
-	s.end.Output, s.end.OutputErr = c.close(s.Env)
+	a.end.Output, a.end.OutputErr = c.close(a.Env)
 
 	// The command could not see that its write failed.
-	if s.end.OutputErr != nil && s.end.Exit == 0 {
-		s.end.Exit = exitWriteFailed
+	if a.end.OutputErr != nil {
+		a.overrule(exitWriteFailed, 0)
 	}
 }

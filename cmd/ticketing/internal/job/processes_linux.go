@@ -37,22 +37,59 @@ type family struct {
 	// sessions limits the family to the processes in these sessions and their descendants. The others are
 	// daemons. nil means no limit.
 	sessions  map[int]bool
-	inherited map[int]bool // groups of the descendants that are older than the job
-	outputs   []string     // the names in /proc of the job's stdout and stderr
-	alone     func() bool  // no other process reaps or adopts descendants of this one
+	inherited map[int]bool    // groups of the descendants that are older than the job
+	spared    map[int]process // the descendants that are older than a job which shares their group
+	outputs   []string        // the names in /proc of the job's stdout and stderr
+	alone     func() bool     // no other process reaps or adopts descendants of this one
 }
 
 // inheritedGroups returns the groups of the descendants that this process has now. A shell that executes
 // run leaves its children to it, such as the tee of "> >(tee log)".
 func inheritedGroups() map[int]bool {
-	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD {
-		return nil
-	}
 	groups := map[int]bool{}
-	for _, p := range (&family{}).scan().running {
+	for _, p := range descendants() {
 		groups[p.group] = true
 	}
 	return groups
+}
+
+// descendants returns the running descendants of this process by their PIDs.
+func descendants() map[int]process {
+	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD {
+		return nil
+	}
+	self := os.Getpid()
+	all, ok := readBelow("/proc", self)
+	if !ok {
+		all, _ = readProcesses()
+	}
+	below := map[int]process{}
+	for pid, p := range all {
+		if !p.ended && kin(all, p, self) == descendant {
+			below[pid] = p
+		}
+	}
+	return below
+}
+
+// isEmpty reports whether no member is left. No child may be reaped meanwhile.
+func (f *family) isEmpty() bool {
+	for range cleanScans {
+		if !f.scan().empty() {
+			return false
+		}
+	}
+	return true
+}
+
+// isSpared reports whether p is one of f.spared, or a descendant of one.
+func (f *family) isSpared(all map[int]process, p process) bool {
+	for pid := range f.spared {
+		if p.pid == pid || kin(all, p, pid) == descendant {
+			return true
+		}
+	}
+	return false
 }
 
 // spareDaemons limits the family to the session of this process.
@@ -109,7 +146,7 @@ func (f *family) end(giveUp func(left []int) bool) bool {
 		return true
 	}
 	// If every descendant is a member, only the lack of children is proof: /proc may hide other users.
-	sparing := f.sessions != nil || len(f.inherited) > 0
+	sparing := f.sessions != nil || len(f.inherited) > 0 || len(f.spared) > 0
 	for clean := 0; clean < cleanScans; {
 		f.signalGroup(unix.SIGKILL) // first, because a scan can take long
 		alone := f.alone()
@@ -235,7 +272,7 @@ func (f *family) pick(all map[int]process, whole bool, self int) scanResult {
 		case f.group > 1 && p.group == f.group: // 0 is also the group of a process that entered a PID namespace
 			s.running = append(s.running, p)
 		case relation == unknown: // don't spare its group: it probably belongs to a job that forks fast
-		case relation == stranger, f.inherited[p.group] && kin(all, p, f.guard) != descendant:
+		case relation == stranger, f.isSpared(all, p), f.inherited[p.group] && kin(all, p, f.guard) != descendant:
 			s.shared[p.group] = true
 		case !f.isDaemon(all, p, self):
 			s.running = append(s.running, p)

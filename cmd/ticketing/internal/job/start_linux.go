@@ -11,17 +11,17 @@ import (
 // maxFirstLine is how much of a script's first line the kernel reads.
 const maxFirstLine = 256
 
-// start starts the command as execvp(3) would, in its own process group, and returns its PID. foreground
-// gives the terminal of stdin to that group.
-func start(argv []string, foreground bool) (int, error) {
+// missingInterpreter is the error for a script whose first line names no program.
+type missingInterpreter struct{ error }
+
+// Is reports a match with the kernel's error.
+func (missingInterpreter) Is(target error) bool { return target == os.ErrNotExist }
+
+// start starts the command as execvp(3) would, and returns its PID.
+func start(argv []string, attr *syscall.ProcAttr) (int, error) {
 	path, err := LookPath(argv[0])
 	if err != nil {
 		return 0, err
-	}
-	attr := &syscall.ProcAttr{
-		Env:   os.Environ(),
-		Files: []uintptr{0, 1, 2},
-		Sys:   &syscall.SysProcAttr{Setpgid: true, Foreground: foreground, Pdeathsig: syscall.SIGKILL},
 	}
 	pid, err := syscall.ForkExec(path, argv, attr)
 	if err == nil {
@@ -33,9 +33,9 @@ func start(argv []string, foreground bool) (int, error) {
 		return syscall.ForkExec("/bin/sh", append([]string{"/bin/sh", path}, argv[1:]...), attr)
 	case errors.Is(err, syscall.ENOENT) && bytes.HasPrefix(line, []byte("#!")):
 		if bytes.HasSuffix(line, []byte("\r")) {
-			return 0, fmt.Errorf("%s: the script has Windows line endings (CRLF)", path)
+			return 0, missingInterpreter{fmt.Errorf("%s: the script has Windows line endings (CRLF)", path)}
 		}
-		return 0, fmt.Errorf("%s: interpreter not found: %s", path, bytes.TrimSpace(line[2:]))
+		return 0, missingInterpreter{fmt.Errorf("%s: interpreter not found: %s", path, bytes.TrimSpace(line[2:]))}
 	}
 	return 0, fmt.Errorf("%s: %w", path, err)
 }

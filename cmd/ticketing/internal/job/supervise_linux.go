@@ -28,7 +28,7 @@ const (
 // supervisor is run's side of a job: it forwards signals, and ends the processes in time. All times are
 // by bootTime.
 type supervisor struct {
-	*Job
+	attempt
 	guard   *guardProcess
 	tty     *terminal
 	family  family
@@ -37,28 +37,18 @@ type supervisor struct {
 	tasks   sync.WaitGroup // work that must not delay a KILL
 
 	phase     phase
-	end       End
-	exitedAt  time.Duration // end of the command; 0 while it runs
-	aborted   bool          // the command did not finish: a signal asked it to stop, or killed it
-	term      *delivery     // the TERM that the command received through run, if any
-	sawINT    bool          // run itself received INT
-	mayFinish bool          // an operator has stopped a command that completes its work after TERM
-	timeoutAt time.Duration
+	aborted   bool      // the command did not finish: a signal asked it to stop, or killed it
+	term      *delivery // the TERM that the command received through run, if any
+	sawINT    bool      // run itself received INT
 	explainAt time.Duration
 	termAt    time.Duration // end of the phase waiting
 	killAt    time.Duration // end of the phase stopping
 }
 
-// after returns the time that is d from now.
-func after(d time.Duration) time.Duration { return bootTime() + min(d, endless/2) }
-
 // supervise returns when the job has ended. The result is in s.end.
 func (s *supervisor) supervise() {
 	defer s.tasks.Wait()
-	s.timeoutAt, s.explainAt, s.termAt, s.killAt = endless, endless, endless, endless
-	if s.Timeout > 0 {
-		s.timeoutAt = after(s.Timeout)
-	}
+	s.explainAt, s.termAt, s.killAt = endless, endless, endless
 	for {
 		sleep, over := s.advance()
 		if over {
@@ -174,10 +164,7 @@ func (s *supervisor) onReport(r report) (finished bool) {
 // onExit starts the time that the children of the command get.
 func (s *supervisor) onExit(status syscall.WaitStatus) {
 	s.collectInterrupts()
-	s.end.Exit, s.exitedAt = shellStatus(status), bootTime()
-	if status.Signaled() {
-		s.end.Signal = int(status.Signal())
-	}
+	s.noteExit(status)
 	if status.Signal() == unix.SIGINT {
 		s.end.ctrlC = s.tty.ctrlCTarget(s.sawINT)
 	}
@@ -229,9 +216,7 @@ func (s *supervisor) onSignal(sig syscall.Signal) {
 
 // fail turns a success into the exit code for a signal, because the signal cut the children short.
 func (s *supervisor) fail(sig syscall.Signal) {
-	if s.end.Exit == 0 {
-		s.end.Exit, s.end.Signal = signals.ExitBase+int(sig), int(sig)
-	}
+	s.overrule(signals.ExitBase+int(sig), int(sig))
 }
 
 // deliver forwards an interrupt, unless the processes have received it from its sender.
@@ -261,13 +246,6 @@ func (s *supervisor) onStop() {
 	if s.end.Cause == Exited {
 		s.mayFinish = s.FinishesOnTerm && s.phase == running
 		s.stop(Stopped)
-	}
-}
-
-// acceptFinishedWork counts a stopped job as a success if it has completed its work. All its processes have ended.
-func (s *supervisor) acceptFinishedWork() {
-	if s.mayFinish && s.end.Exit == 0 {
-		s.end.Cause = Exited
 	}
 }
 
@@ -324,7 +302,7 @@ func (s *supervisor) checkLease() {
 // guardEnded handles a guard that ended before the job did.
 func (s *supervisor) guardEnded() {
 	<-s.guard.done
-	s.end.Exit, s.family.sessions = s.guard.exit, nil
+	s.end.Exit, s.end.GoodExit, s.family.sessions = s.guard.exit, false, nil
 	s.checkLease()
 	switch {
 	case s.end.Cause != Exited, s.end.Exit == ExitNotStarted: // the guard has printed the reason

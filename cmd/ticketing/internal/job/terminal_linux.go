@@ -100,9 +100,14 @@ func (t *terminal) ctrlCTarget(forwarded bool) int {
 func (e End) PassOnCtrlC() {
 	if e.ctrlC != 0 {
 		signal.Reset(unix.SIGINT)
-		unix.Kill(e.ctrlC, unix.SIGINT)
-		time.Sleep(time.Second) // another thread may handle the signal
+		dieOf(e.ctrlC, unix.SIGINT)
 	}
+}
+
+// dieOf sends a signal that ends this process to target, an argument of kill(2).
+func dieOf(target int, sig unix.Signal) {
+	unix.Kill(target, sig)
+	time.Sleep(time.Second) // another thread may handle the signal
 }
 
 func isPipe(w io.Writer) bool {
