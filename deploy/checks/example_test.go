@@ -27,6 +27,8 @@ func TestTheExampleFitsAGeneratedCluster(t *testing.T) {
 	}
 	settings := decode[core.ConfigMap](t, objects, "ConfigMap")[0]
 	job := decode[batch.Job](t, objects, "Job")[0].Spec.Template.Spec
+	cronJob := decode[batch.CronJob](t, objects, "CronJob")[0].Spec
+	cronPod := cronJob.JobTemplate.Spec.Template.Spec
 	deployment := decode[apps.Deployment](t, objects, "Deployment")[0].Spec.Template.Spec
 
 	b, err := deploy.Render(deploy.Spec{
@@ -39,7 +41,12 @@ func TestTheExampleFitsAGeneratedCluster(t *testing.T) {
 	if addr := settings.Data["TICKETING_ADDR"]; !strings.Contains(string(b.File("clients/app/acquire.sh")), `="`+addr+`"`) {
 		t.Errorf("the cluster has no nodes at %s", addr)
 	}
-	for pod, c := range map[*core.PodSpec]core.Container{&job: job.Containers[0], &deployment: deployment.InitContainers[0]} {
+	flags := "--schedule " + cronJob.Schedule + " --zone " + *cronJob.TimeZone + " "
+	if !strings.Contains(strings.Join(cronPod.Containers[0].Command, " "), flags) {
+		t.Errorf("the command of the CronJob lacks %s", flags)
+	}
+	clients := map[*core.PodSpec]core.Container{&job: job.Containers[0], &cronPod: cronPod.Containers[0], &deployment: deployment.InitContainers[0]}
+	for pod, c := range clients {
 		if c.EnvFrom[0].ConfigMapRef.Name != settings.Name || pod.Volumes[0].Name != c.VolumeMounts[0].Name {
 			t.Errorf("%s doesn't get the settings or the files of the client: %+v", c.Name, c)
 		}

@@ -1,4 +1,4 @@
-# A job that only one pod at a time runs, and a deployment whose pods migrate their database one after the other.
+# A job that only one pod at a time runs, a cron job, and a deployment whose pods migrate their database one after the other.
 #
 # 1. Add the program to your own images. In their Dockerfile:
 #
@@ -35,6 +35,28 @@ spec:
           envFrom: [{configMapRef: {name: ticketing}}]
           volumeMounts: [{name: ticketing, mountPath: /etc/ticketing, readOnly: true}]
       volumes: [{name: ticketing, secret: {secretName: ticketing}}]
+---
+# It succeeds once a night, even if Kubernetes starts it twice, and is late if it doesn't start.
+# --schedule and --zone repeat schedule and timeZone: change them together.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: cleanup
+spec:
+  schedule: "0 4 * * *"
+  timeZone: Europe/Berlin
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          restartPolicy: OnFailure
+          containers:
+            - name: cleanup
+              image: registry.example.com/cleanup:1.0
+              command: [ticketing, run, cleanup, --schedule, "0 4 * * *", --zone, Europe/Berlin, --, /opt/cleanup.sh]
+              envFrom: [{configMapRef: {name: ticketing}}]
+              volumeMounts: [{name: ticketing, mountPath: /etc/ticketing, readOnly: true}]
+          volumes: [{name: ticketing, secret: {secretName: ticketing}}]
 ---
 # All pods start at the same time. Each one waits for the lock, migrates the database, and starts its server.
 apiVersion: apps/v1

@@ -1,16 +1,21 @@
 package schedule
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
+
+// Kubernetes reads a schedule with ParseStandard of robfig/cron v3. This file spells its meaning for Debian's cron.
 
 // InKubernetes returns the schedule that Kubernetes reads from the same text, or nil if it has the same days.
 // Its String means those days in both Kubernetes and Debian's cron.
 func (s *Schedule) InKubernetes() *Schedule {
 	lines := slices.Clone(s.lines)
 	for i, l := range s.lines {
-		other, err := parseLine(kubernetesSpelling(l.columns))
+		other, err := lineOf(withKubernetesDays(l.columns))
 		if err == nil && other.sets() != l.sets() {
 			lines[i] = other
 		}
@@ -21,19 +26,77 @@ func (s *Schedule) InKubernetes() *Schedule {
 	return newSchedule(lines, s.zone)
 }
 
-// kubernetesSpelling returns a text in which Debian's cron finds the days that Kubernetes finds in columns.
-// Cron looks for a star at the start of a day field. Kubernetes looks for one without a step, anywhere in the list.
-func kubernetesSpelling(columns []string) string {
+// withKubernetesDays returns the fields in which Debian's cron finds the days that Kubernetes finds in columns.
+// Both need the two day fields to match if one has a star. Cron looks for it at the start of the field.
+// Kubernetes looks anywhere in the list, but only for a star without a step.
+func withKubernetesDays(columns []string) []string {
 	spelled := slices.Clone(columns)
-	for i, all := range map[int]string{2: "1-31", 4: "0-6"} {
-		isStar := func(part string) bool {
-			_, _, step, _ := fields[i].rangeOf(part)
-			return strings.HasPrefix(part, "*") && step == 1
+	for i, f := range map[int]field{2: dayOfMonth, 4: dayOfWeek} {
+		hasStar, valid := false, true
+		for part := range strings.SplitSeq(columns[i], ",") {
+			_, _, step, err := f.rangeOf(part)
+			hasStar = hasStar || strings.HasPrefix(part, "*") && step == 1
+			valid = valid && err == nil
 		}
-		spelled[i] = strings.ReplaceAll(columns[i], "*", all)
-		if slices.ContainsFunc(strings.Split(columns[i], ","), isStar) {
+		switch {
+		case !valid: // it stays, for the error
+		case hasStar:
 			spelled[i] = "*"
+		default:
+			spelled[i] = strings.ReplaceAll(columns[i], "*", fmt.Sprintf("%d-%d", f.min, f.lastInKubernetes()))
 		}
 	}
-	return strings.Join(spelled, " ")
+	return spelled
+}
+
+// lastInKubernetes is the end of a step without a range. There, Sunday is only 0, so 1/2 leaves it out.
+func (f field) lastInKubernetes() int {
+	if f.name == dayOfWeek.name {
+		return 6
+	}
+	return f.max
+}
+
+// plusSign matches the sign of a number in a part of a list.
+var plusSign = regexp.MustCompile(`(^|[-/])\+([0-9])`)
+
+// withoutKubernetesForms returns fields with the same values, in the grammar of Debian's cron. It leaves
+// the errors to lineOf.
+func withoutKubernetesForms(columns []string) []string {
+	spelled := make([]string, len(columns))
+	for i, f := range fields {
+		var list []string
+		for part := range strings.SplitSeq(columns[i], ",") {
+			if part != "" {
+				list = append(list, f.withoutKubernetesForm(part))
+			}
+		}
+		spelled[i] = strings.Join(list, ",")
+	}
+	return spelled
+}
+
+func (f field) withoutKubernetesForm(part string) string {
+	unsigned := plusSign.ReplaceAllString(part, "$1$2")
+	span, step, hasStep := strings.Cut(unsigned, "/")
+	first, _, isRange := strings.Cut(span, "-")
+	switch {
+	case first == "*" || first == "?": // Kubernetes ignores the end of a range that starts so
+		span = "*"
+	case hasStep && !isRange:
+		span += "-" + strconv.Itoa(f.lastInKubernetes())
+	}
+	if hasStep {
+		return span + "/" + step
+	}
+	return span
+}
+
+// adviseOnKubernetes adds a spelling to the error of fields that have usable days only in Kubernetes.
+func adviseOnKubernetes(problem error, columns []string) error {
+	other, err := lineOf(withKubernetesDays(columns))
+	if err != nil {
+		return problem
+	}
+	return fmt.Errorf("%w. Kubernetes reads other days from it: for those, write '%s'", problem, other.text)
 }

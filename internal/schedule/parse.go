@@ -50,8 +50,8 @@ func (f field) all() uint64 { return 1<<(f.max+1) - 1<<f.min }
 var parser = cron.MustNewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowOrDom | cron.StepWildcard | cron.LenientSteps).
 	WithMaxSearchYears(2)
 
-// Parse returns the schedule for the time fields of a crontab line, or a shortcut such as "@daily", in the named zone.
-// The text can have several such parts, with ";" between them.
+// Parse returns the schedule for the time fields of a crontab line, the schedule of a CronJob in Kubernetes, or a shortcut
+// such as "@daily", in the named zone. The text can have several such parts, with ";" between them.
 // It rejects a part that never fires, or that can leave more than a year between two ticks.
 func Parse(text, zone string) (*Schedule, error) {
 	err := checkLength(text)
@@ -74,6 +74,25 @@ func Parse(text, zone string) (*Schedule, error) {
 	err = checkLength(s.text) // records store this text, which has a space after each separator
 	if err != nil {
 		return nil, err
+	}
+	return s, nil
+}
+
+// ParseCrontab is Parse for the time fields of one line that Debian's cron starts. It rejects the forms that only
+// Kubernetes takes, such as "0/5" and "?", and its error has the spelling for cron.
+func ParseCrontab(text, zone string) (*Schedule, error) {
+	s, err := Parse(text, zone)
+	if err != nil {
+		return nil, err
+	}
+	if strings.Contains(text, separator) {
+		return nil, fmt.Errorf("invalid schedule %q: cron takes one schedule in a line", text)
+	}
+	written := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '\t' })
+	columns, _ := columnsOf(written)
+	forCron := s.lines[0].columns
+	if !slices.Equal(columns, forCron) {
+		return nil, fmt.Errorf("invalid schedule %q: this is a form of Kubernetes, which Debian's cron can't read: write '%s'", text, strings.Join(forCron, " "))
 	}
 	return s, nil
 }
@@ -119,14 +138,33 @@ func Join(texts ...string) string {
 }
 
 func parseLine(text string) (*line, error) {
-	written := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '\t' })
-	columns, err := columnsOf(written)
+	words := strings.Fields(text)
+	written, err := columnsOf(words)
 	if err != nil {
 		return nil, err
 	}
+	columns := withoutKubernetesForms(written)
+	onlyKubernetes := !slices.Equal(columns, written)
+	if onlyKubernetes {
+		columns = withKubernetesDays(columns)
+	}
+	l, err := lineOf(columns)
+	if err != nil {
+		return nil, adviseOnKubernetes(err, columns)
+	}
+	l.text = strings.Join(words, " ")
+
+	// Kubernetes always follows the clock. Its forms in the other fields don't count, so "0 2 * * ?" is "0 2 * * *".
+	kubernetesTime := !slices.Equal(columns[:2], written[:2])
+	l.fixedTime = l.fixedTime && !kubernetesTime
+	return l, nil
+}
+
+// lineOf reads five fields as Debian's cron does.
+func lineOf(columns []string) (l *line, err error) {
 	starred := func(i int) bool { return strings.HasPrefix(columns[i], "*") }
-	l := &line{
-		text:      strings.Join(written, " "),
+	l = &line{
+		text:      strings.Join(columns, " "),
 		columns:   columns,
 		fixedTime: !starred(0) && !starred(1),
 		eitherDay: !starred(2) && !starred(4),
@@ -166,8 +204,17 @@ func fieldCountError(found int) error {
 
 // columnsOf returns the five fields that the words of a schedule stand for.
 func columnsOf(words []string) ([]string, error) {
+	if len(words) == 0 {
+		return nil, fieldCountError(0)
+	}
+	variable, zone, _ := strings.Cut(words[0], "=")
 	isShortcut := len(words) == 1 && strings.HasPrefix(words[0], "@")
 	switch {
+	case variable == "TZ" || variable == "CRON_TZ":
+		return nil, fmt.Errorf("a schedule has no time zone: leave out %s=, and give %q to --zone, and to timeZone in Kubernetes", variable, zone)
+	case words[0] == "@every":
+		const advice = "give the scheduler and the job five fields, such as '0 * * * *' for each hour, or use --once-per"
+		return nil, errors.New("@every counts from a start that only the scheduler knows, so it has no ticks: " + advice)
 	case len(words) == len(fields):
 		return words, nil
 	case !isShortcut:
@@ -207,7 +254,7 @@ func (f field) translate(text string) (string, error) {
 	return strings.Join(list, ","), nil
 }
 
-// rangeOf reads one part of a list.
+// rangeOf reads one part of a list, in which a step follows only a star or a range.
 func (f field) rangeOf(part string) (low, high, step int, err error) {
 	match := element.FindStringSubmatch(part)
 	if match == nil {
@@ -230,8 +277,6 @@ func (f field) rangeOf(part string) (low, high, step int, err error) {
 	switch {
 	case err != nil:
 		return 0, 0, 0, err
-	case last == "" && stepText != "":
-		return 0, 0, 0, fmt.Errorf("invalid %s %q: a step needs a range, such as %d-%d/%d", f.name, part, low, f.max, step)
 	case last == "":
 		return low, low, step, nil
 	}

@@ -1,5 +1,5 @@
 // Package schedule finds the ticks of a crontab schedule in a time zone, as Debian's cron does. It reads no clock.
-// DESIGN.md has the rules.
+// Parse also takes the forms of Kubernetes, and ParseCrontab doesn't. DESIGN.md has the rules.
 package schedule
 
 import (
@@ -35,7 +35,7 @@ type Schedule struct {
 // line is a single cron expression: the time fields of one line of a crontab.
 type line struct {
 	text    string
-	columns []string // the five fields, also of a shortcut
+	columns []string // the five fields, as Debian's cron takes them
 	zone    *time.Location
 
 	// calendar matches readings of a clock. It works in UTC, and knows nothing of the zone.
@@ -44,8 +44,8 @@ type line struct {
 	// eitherDay is set if neither day field starts with a star. One of the two then suffices.
 	eitherDay bool
 
-	// fixedTime is set if neither the minute nor the hour starts with a star. Such a job runs once
-	// when a change of the local time skips or repeats its time. Other jobs follow the clock.
+	// fixedTime is set if neither the minute nor the hour starts with a star, or has a form of Kubernetes. Such a job runs
+	// once when a change of the local time skips or repeats its time. Other jobs follow the clock.
 	fixedTime bool
 }
 

@@ -80,33 +80,35 @@ func TestAnEarlyStartBelongsToTheComingTick(t *testing.T) {
 
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                         "expected 5 fields",
-		"0":                        "write it in quotes",
-		"0 0 2 * * 1":              "leave out seconds",
-		"0 2 1":                    "write all five",
-		"0 0 2 * * *":              "found 6",
-		"TZ=UTC 0 2 * *":           `invalid minute "TZ=UTC"`,
-		"0 2 * * *\n":              "invalid day of week",
-		"@reboot":                  "without a schedule",
-		"@DAILY":                   "use @hourly, @daily",
-		"@every 5m":                "expected 5 fields",
-		"60 * * * *":               `invalid minute "60": use 0 to 59`,
-		"0 24 * * *":               `invalid hour "24"`,
-		"0 0 0 * *":                "use 1 to 31",
-		"0 0 L * *":                "invalid day of month",
-		"0 0 ? * *":                "invalid day of month",
-		"0 0 * * 5#2":              "invalid day of week",
-		"0 0 * * monday":           "three letters such as mon",
-		"1,,2 * * * *":             `invalid minute ""`,
-		"*/0 * * * *":              "invalid step",
-		"*/99999999999999 * * * *": "invalid step",
-		"5/10 * * * *":             "such as 5-59/10",
-		"0 22-2 * * *":             `backward range in hour "22-2"`,
-		"0 0 * * mon-sun":          "write Sunday as 7",
-		"0 0 30 2 *":               "never fires",
-		"0 0 29 2 *":               "more than a year",
-		"0 0 13 * */7":             "more than a year",
-		strings.Repeat("1,", 200):  "the limit is 256",
+		"":                          "expected 5 fields",
+		"0":                         "write it in quotes",
+		"0 0 2 * * 1":               "leave out seconds",
+		"0 2 1":                     "write all five",
+		"0 0 2 * * *":               "found 6",
+		"TZ=UTC 0 2 * *":            `leave out TZ=, and give "UTC" to --zone`,
+		"CRON_TZ=Asia/Tokyo @daily": `give "Asia/Tokyo" to --zone`,
+		"@daily;":                   "expected 5 fields",
+		"@daily; 0 24 * * *":        `invalid schedule "0 24 * * *"`,
+		"@reboot":                   "without a schedule",
+		"@DAILY":                    "use @hourly, @daily",
+		"@every 5m":                 "such as '0 * * * *' for each hour, or use --once-per",
+		"60 * * * *":                `invalid minute "60": use 0 to 59`,
+		"0 24 * * *":                `invalid hour "24"`,
+		"0 0 0 * *":                 "use 1 to 31",
+		"0 0 L * *":                 "invalid day of month",
+		"0/5 0 *,32 * *":            `invalid day of month "32"`,
+		"0 0 * * 5#2":               "invalid day of week",
+		"0 0 * * monday":            "three letters such as mon",
+		", * * * *":                 `invalid minute ""`,
+		"*/0 * * * *":               "invalid step",
+		"*/99999999999999 * * * *":  "invalid step",
+		"60/10 * * * *":             `invalid minute "60"`,
+		"0 22-2 * * *":              `backward range in hour "22-2"`,
+		"0 0 * * mon-sun":           "write Sunday as 7",
+		"0 0 30 2 *":                "never fires",
+		"0 0 29 2 *":                "more than a year",
+		"0 0 13 * */7":              "that every year has. Kubernetes reads other days from it: for those, write '0 0 13 * 0-6/7'",
+		strings.Repeat("1,", 200):   "the limit is 256",
 	} {
 		_, err := Parse(text, "UTC")
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -196,6 +198,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("0 2 * * 1-5", "Europe/Berlin", int64(1806195600))
 	f.Add("*/7,3 1-4/2 */2 jan-MAR,12 fri-7", "Australia/Lord_Howe", int64(1822491000))
 	f.Add("0 0 9-1 * 1", "Pacific/Apia", int64(1325239200))
+	f.Add("0/5 +1,,? */2 ? 1/2; 0 0 */2 * 3;@daily", "Europe/Berlin", int64(1806195600))
 	f.Add("@yearly", "UTC", int64(1<<63-1))
 	f.Add("* 2 8-14 3 */7", "America/New_York", int64(-1<<63))
 	f.Fuzz(func(t *testing.T, text, zone string, unix int64) {
@@ -206,6 +209,10 @@ func FuzzParse(f *testing.F) {
 		again := mustParse(t, s.String(), s.Zone().String())
 		if again.Words() != s.Words() {
 			t.Fatalf("%q became %q", s.Words(), again.Words())
+		}
+		other := s.InKubernetes()
+		if other != nil && other.InKubernetes() != nil {
+			t.Fatalf("Kubernetes reads other days from %q", other)
 		}
 		at := time.Unix(unix, 0)
 		p, err := s.PeriodAt(at)

@@ -59,6 +59,14 @@ func TestTextAndWordsOfSeveralSchedules(t *testing.T) {
 	}
 }
 
+func TestTheLimitCountsTheTextThatRecordsStore(t *testing.T) {
+	text := strings.Repeat("0", MaxLength-len(" * * * *;@daily")) + " * * * *;@daily"
+	_, err := Parse(text, "UTC")
+	if err == nil || !strings.Contains(err.Error(), "257 bytes") {
+		t.Errorf("got %v, want an error that counts the space after the separator", err)
+	}
+}
+
 func TestJoin(t *testing.T) {
 	for texts, want := range map[string]string{
 		" 0  2 * * * ":                     " 0  2 * * * ",
