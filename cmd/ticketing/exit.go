@@ -72,7 +72,7 @@ var adminExitCodes = []exitCode{
 	{"2", "usage error: the command line is invalid; nothing was done"},
 	{"5", "indeterminate: the result is unknown; the change may have been made, or may still be made"},
 	{"7", "rejected: the server does not allow the change, for the reason printed; nothing was changed"},
-	{"8", "status: locks are granted, but something needs attention. locks stop: the work may continue"},
+	{"8", "status: locks are granted, but something needs attention. locks stop: the work may continue. jobs: partly done"},
 	{"128+n", "interrupted by signal n; nothing was changed"},
 }
 

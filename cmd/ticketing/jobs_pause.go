@@ -1,10 +1,8 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -25,22 +23,25 @@ job raises no alert. When the pause ends, a skipped period without a later succe
 
 A run that has started continues: see "locks stop --pause". A second pause replaces the first.
 
-If the job is unknown, the exit code is 7.`,
-		Example: `  ticketing jobs pause nightly-report --for 2h --reason "database migration"`,
-		Args:    exactArgs("KEY"),
+With --prefix instead of KEY, pause each job whose key starts so. Jobs that appear later are not paused.
+
+If the job is unknown, or the prefix has no job, the exit code is 7.`,
+		Example: `  ticketing jobs pause nightly-report --for 2h --reason "database migration"
+  ticketing jobs pause --prefix billing/ --for 2h --reason "database migration"`,
 	}
 	durationVar(cmd.Flags(), &length, "for", 0, "how long the pause lasts")
-	return changeCommand(p, cmd, change{
+	return jobChangeCommand(p, cmd, jobChange{
 		action: "pause-job",
-		fields: func(args []string) (fields, error) {
+		verb:   "paused",
+		fields: func() (fields, error) {
 			if !cmd.Flags().Changed("for") {
 				return nil, errors.New("missing --for: a pause always has an end, as in --for 2h")
 			}
 			ms, err := pauseMillis("--for", length)
-			return fields{"key": args[0], "for_ms": ms}, err
+			return fields{"for_ms": ms}, err
 		},
-		done:   `paused "{key}"`,
 		caveat: pauseCaveat,
+		undo:   func(resume string) string { return "To end the pause sooner: " + resume },
 	})
 }
 
@@ -53,13 +54,11 @@ func pauseMillis(flag string, length time.Duration) (string, error) {
 }
 
 // pauseCaveat says when a pause ends, and whether a run continues.
-func pauseCaveat(ctx context.Context, c *call) string {
-	var j jobs.Job
-	err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j)
-	if err != nil || j.Pause == nil {
+func pauseCaveat(j *jobs.Job) string {
+	if j.Pause == nil {
 		return ""
 	}
-	text := " until " + zonedTime(j.Pause.Until, time.Local) + "\nTo end the pause sooner: " + commandFor("jobs resume", j.Key)
+	text := " until " + zonedTime(j.Pause.Until, time.Local)
 	if j.LastRun != nil && j.LastRun.Outcome == jobs.OutcomeRunning {
 		text += "\nThe run on " + printable(j.LastRun.Host) + " continues. To stop it: " + commandFor("locks stop", j.Key)
 	}
@@ -67,30 +66,30 @@ func pauseCaveat(ctx context.Context, c *call) string {
 }
 
 func newJobsResume(p *program) *cobra.Command {
-	return changeCommand(p, &cobra.Command{
+	return jobChangeCommand(p, &cobra.Command{
 		Use:   "resume KEY",
 		Short: "End the pause of a job",
 		Long: `End the pause of a job. This starts no run: if a period was skipped, the command says how to run it.
+With --prefix instead of KEY, resume each paused job whose key starts so, whoever paused it.
 
-If the job is unknown or not paused, the exit code is 7.`,
-		Example: "  ticketing jobs resume nightly-report",
-		Args:    exactArgs("KEY"),
-	}, change{
-		action: "resume-job",
-		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
-		done:   `resumed "{key}"`,
-		caveat: resumeCaveat,
+If the job is unknown or not paused, or the prefix has no paused job, the exit code is 7.`,
+		Example: `  ticketing jobs resume nightly-report
+  ticketing jobs resume --prefix billing/`,
+	}, jobChange{
+		action:     "resume-job",
+		verb:       "resumed",
+		onlyPaused: true,
+		fields:     func() (fields, error) { return fields{}, nil },
+		caveat:     resumeCaveat,
 	})
 }
 
 // resumeCaveat names the problem that a pause has left, and how it ends.
-func resumeCaveat(ctx context.Context, c *call) string {
-	var j jobs.Job
-	err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j)
-	if err != nil || !j.State.Bad() {
+func resumeCaveat(j *jobs.Job) string {
+	if !j.State.Bad() {
 		return ""
 	}
-	return "\nIts state is " + jobStateWithReason(&j) + "\n" + adviceText(&j)
+	return "\nIts state is " + jobStateWithReason(j) + "\n" + adviceText(j)
 }
 
 // pauseText describes a pause without the word "paused".

@@ -27,6 +27,28 @@ func wantPrinted(t *testing.T, r result, code int, parts ...string) {
 	}
 }
 
+func TestAnOperatorPausesAndResumesAPrefix(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	operate := func(line string) result { return c.operate(c.Nodes[0], strings.Fields(line)...) }
+	ran := func() (keys string) {
+		for _, key := range []string{"db/a", "db/b", "old-db/a"} {
+			keys += programResult(t, c.env(), "run", key, "--overdue", "1h", "--", "echo", key).stdout
+		}
+		return keys
+	}
+	all := ran()
+
+	wantPrinted(t, operate("jobs pause --prefix db/ --for 1h --reason migration"), exitOK, `paused "db/a" until`, `paused "db/b" until`)
+	if got := ran(); got != "old-db/a\n" {
+		t.Errorf("during the pause, these jobs ran: %q", got)
+	}
+	wantPrinted(t, operate("jobs resume --prefix db/"), exitOK, `resumed "db/a"`, `resumed "db/b"`, "migration")
+	if got := ran(); got != all {
+		t.Errorf("after the pause, these jobs ran: %q", got)
+	}
+}
+
 func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)

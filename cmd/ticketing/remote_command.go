@@ -84,31 +84,36 @@ type change struct {
 func changeCommand(p *program, cmd *cobra.Command, change change) *cobra.Command {
 	reason := reasonFlag(cmd)
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
-		of, err := change.fields(c.args)
-		if err == nil && change.namedOnly {
-			err = c.KeepNamedServer()
-		}
-		if err != nil {
-			return usageFault(c.cmd, err)
-		}
-		if change.before != nil {
-			if err := change.before(ctx, c, reason()); err != nil {
-				return err
-			}
-		}
-		if err := c.Act(ctx, change.action, reason(), of); err != nil {
+		return change.request(ctx, c, reason())
+	})
+}
+
+// request asks the server for the action, and prints the result.
+func (change *change) request(ctx context.Context, c *call, reason string) error {
+	of, err := change.fields(c.args)
+	if err == nil && change.namedOnly {
+		err = c.KeepNamedServer()
+	}
+	if err != nil {
+		return usageFault(c.cmd, err)
+	}
+	if change.before != nil {
+		if err := change.before(ctx, c, reason); err != nil {
 			return err
 		}
-		result, text := map[string]any{"done": true}, change.done
-		for name, value := range of {
-			result[name] = value
-			text = strings.ReplaceAll(text, "{"+name+"}", printable(value))
-		}
-		if change.caveat != nil && !c.asJSON {
-			text += change.caveat(ctx, c)
-		}
-		return c.show(result, text)
-	})
+	}
+	if err := c.Act(ctx, change.action, reason, of); err != nil {
+		return err
+	}
+	result, text := map[string]any{"done": true}, change.done
+	for name, value := range of {
+		result[name] = value
+		text = strings.ReplaceAll(text, "{"+name+"}", printable(value))
+	}
+	if change.caveat != nil && !c.asJSON {
+		text += change.caveat(ctx, c)
+	}
+	return c.show(result, text)
 }
 
 // reasonFlag adds the flag --reason to a command and returns a function that reads it.
