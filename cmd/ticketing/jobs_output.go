@@ -41,7 +41,7 @@ func lastFailureOutput(ctx context.Context, r *remote, j *jobs.Job) (output *api
 	case output != nil:
 		text = outputText(output)
 	case j.State == jobs.Failing:
-		text = "No output of the last failure was kept. It needs run --keep-output, and a leader that dies just then can lose it.\n"
+		text = "No output of the last failure was kept: it printed nothing, ran without --keep-output, or a change of leader lost the output.\n"
 	}
 	if run.LogURL != "" {
 		text += "Log of the last failure: " + printable(run.LogURL) + "\n"

@@ -67,6 +67,43 @@ func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
 	}
 }
 
+// A buffered stdout, such as Python's, is written at the exit, and so after the error.
+func TestKeepOutputKeepsAnErrorThatMuchOutputFollows(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	for i, test := range []struct{ redirection, message string }{
+		{">/dev/null", "no such table"},
+		{">/dev/null 2>&1", "no such table"},
+		{"2>&1 | cat", "ERROR:root:no such table"},
+	} {
+		key := fmt.Sprint("k", i)
+		const line = `ticketing run %s --overdue 1h --keep-output -- sh -c 'echo %s >&2; seq 20000; exit 1' %s`
+		observe(t, c, "", fmt.Sprintf(line, key, test.message, test.redirection), nil)
+		kept := c.keptOutput(t, key)
+		if !strings.Contains(kept, test.message+"\n") || !strings.Contains(kept, "\n19999\n20000\n") || len(kept) != 4096 {
+			t.Errorf("%s: kept %d bytes: %q", test.redirection, len(kept), kept)
+		}
+	}
+}
+
+func TestKeepOutputLetsAnotherUserOpenItsStreams(t *testing.T) {
+	t.Parallel()
+	const line = `$LOCK ` + asNobody + ` 'echo a >/dev/stdout && echo b >/dev/stderr' >/dev/null 2>&1`
+	if seen := observe(t, startServer(t), underCapture, line, nil); seen != "exit=0" {
+		t.Errorf("got %q", seen)
+	}
+}
+
+func TestJobsDoesNotBlameTheFlagForASilentFailure(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	runResult(t, c, "k", "--overdue", "1h", "--keep-output", "--", "false")
+	c.wantOutcomes("k", "failed 1")
+	if text := c.operate(c.serving(), "jobs", "k").stdout; !strings.Contains(text, "was kept: it printed nothing") {
+		t.Errorf("got %s", text)
+	}
+}
+
 func TestKeepOutputLeavesTheNoticeOfAKilledRun(t *testing.T) {
 	t.Parallel()
 	r := startRun(t, startServer(t), "k", "--keep-output", "--", "sh", "-c", "echo pid=$$; exec sleep 600")

@@ -33,8 +33,13 @@ func (a *attempt) noteExit(status syscall.WaitStatus) {
 	if status.Signaled() {
 		a.end.Signal = int(status.Signal())
 	}
-	isListed := status.Exited() && slices.Contains(a.SuccessCodes, a.end.Exit)
-	a.end.GoodExit = a.end.Exit == 0 || isListed
+	a.end.GoodExit = a.isSuccess(status)
+}
+
+// isSuccess reports whether a process has exited with 0 or one of SuccessCodes. A death by a signal never counts.
+func (j *Job) isSuccess(status syscall.WaitStatus) bool {
+	code := status.ExitStatus()
+	return status.Exited() && (code == 0 || slices.Contains(j.SuccessCodes, code))
 }
 
 // acceptFinishedWork counts a stopped job as a success if it has completed its work. All its processes have ended.

@@ -17,6 +17,12 @@ const (
 	pipeSize = 256 << 10
 	// copySize is the most that one write passes on. With 256 KiB, writing to a file took half as long again.
 	copySize = 64 << 10
+	// mixedSize is how much of a pipe with both stdout and stderr is searched for errors. It is far more than a buffered
+	// stdout holds back.
+	mixedSize = 256 << 10
+	// pipeMode lets a job that changes its user open /dev/stdout and /dev/stderr. Only a process that may inspect
+	// one of the pipe's holders has a path to it.
+	pipeMode = 0o622
 )
 
 // errSlowReader means that run has dropped output, because it had to end.
@@ -26,6 +32,7 @@ var errSlowReader = errors.New("its reader did not take it in time")
 type capture struct {
 	stdout, stderr io.Writer // for the command: pipes, or run's own streams if they are not captured
 	streams        []*stream
+	limit          int // of the kept output
 	copiers        sync.WaitGroup
 	wake           int         // an eventfd that is readable after the job's end
 	jobEnded       atomic.Bool // set before wake
@@ -37,9 +44,10 @@ type capture struct {
 
 // stream is a pipe from the command to a stream of run.
 type stream struct {
-	input *os.File // the command's end
-	from  int      // run's end, which doesn't block; -1 once it is closed
-	to    *os.File
+	input    *os.File // the command's end
+	from     int      // run's end, which doesn't block; -1 once it is closed
+	to       *os.File
+	isStderr bool // and not stdout too
 
 	standby *standby // nil unless the command is only watched
 }
@@ -51,10 +59,10 @@ func startCapture(stdout, stderr io.Writer, limit int) (*capture, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &capture{wake: wake, tail: tail{limit: limit}}
-	c.stdout, err = c.pipeTo(stdout)
+	c := &capture{wake: wake, limit: limit, tail: tail{limit: limit}}
+	c.stdout, err = c.pipeTo(stdout, false)
 	if err == nil {
-		c.stderr, err = c.pipeTo(stderr)
+		c.stderr, err = c.pipeTo(stderr, true)
 	}
 	if err != nil {
 		c.closeInputs()
@@ -62,7 +70,7 @@ func startCapture(stdout, stderr io.Writer, limit int) (*capture, error) {
 		return nil, err
 	}
 	if len(c.streams) == 0 {
-		c.tail.add([]byte("ticketing run: the output went to a terminal, so it was not kept\n"))
+		c.tail.add([]byte("ticketing run: the output went to a terminal, so it was not kept\n"), true)
 	}
 	for _, s := range c.streams {
 		c.copiers.Go(func() { c.copy(s) })
@@ -71,14 +79,15 @@ func startCapture(stdout, stderr io.Writer, limit int) (*capture, error) {
 }
 
 // pipeTo returns what the command gets instead of w. Streams to the same file share a pipe, which keeps
-// their order.
-func (c *capture) pipeTo(w io.Writer) (io.Writer, error) {
+// their order. The null device has no order to keep.
+func (c *capture) pipeTo(w io.Writer, isStderr bool) (io.Writer, error) {
 	to, isFile := w.(*os.File)
 	if !isFile || isAnyTerminal(to) {
 		return w, nil
 	}
 	for _, s := range c.streams {
-		if isSameFile(s.to, to) {
+		if isSameFile(s.to, to) && !isNull(to) {
+			c.tail.limit = max(c.limit, mixedSize)
 			return s.input, nil
 		}
 	}
@@ -86,9 +95,10 @@ func (c *capture) pipeTo(w io.Writer) (io.Writer, error) {
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return nil, err
 	}
-	s := &stream{input: os.NewFile(uintptr(ends[1]), "output"), from: ends[0], to: to}
+	s := &stream{input: os.NewFile(uintptr(ends[1]), "output"), from: ends[0], to: to, isStderr: isStderr}
 	c.streams = append(c.streams, s)
 	_, _ = unix.FcntlInt(uintptr(s.from), unix.F_SETPIPE_SZ, pipeSize) // beyond the user's quota, the default will do
+	_ = unix.Fchmod(s.from, pipeMode)                                  // without it, only such a job is affected
 	return s.input, unix.SetNonblock(s.from, true)
 }
 
@@ -115,6 +125,8 @@ func isAnyTerminal(f *os.File) bool {
 	return err == nil
 }
 
+func isNull(f *os.File) bool { return descriptorName(os.Getpid(), int(f.Fd())) == os.DevNull }
+
 func isSameFile(a, b *os.File) bool {
 	infoA, errA := a.Stat()
 	infoB, errB := b.Stat()
@@ -124,7 +136,7 @@ func isSameFile(a, b *os.File) bool {
 // pipeNames returns the names in /proc of the pipes whose output is not discarded.
 func (c *capture) pipeNames() (names []string) {
 	for _, s := range c.streams {
-		if descriptorName(os.Getpid(), int(s.to.Fd())) != os.DevNull {
+		if !isNull(s.to) {
 			names = append(names, descriptorName(os.Getpid(), int(s.input.Fd())))
 		}
 	}
@@ -172,7 +184,7 @@ func canSplice(f *os.File) bool {
 	if err != nil {
 		return false
 	}
-	return info.Mode()&os.ModeNamedPipe != 0 || descriptorName(os.Getpid(), int(f.Fd())) == os.DevNull
+	return info.Mode()&os.ModeNamedPipe != 0 || isNull(f)
 }
 
 // splice passes on the start of a burst without a copy, and without waiting. It leaves enough in the pipe to fill
@@ -201,7 +213,7 @@ func (c *capture) read(s *stream, buffer []byte) (int, error) {
 	if n == 0 {
 		return 0, io.EOF
 	}
-	c.tail.add(buffer[:n])
+	c.tail.add(buffer[:n], s.isStderr)
 	return n, nil
 }
 
@@ -321,7 +333,11 @@ func (c *capture) close(env []string) (end []byte, err error) {
 		from.Close()
 		s.from = -1
 	}
-	return c.tail.data, c.err
+	end = c.tail.bytes()
+	if len(end) > c.limit {
+		end = tailOfMixed(end, c.limit)
+	}
+	return end, c.err
 }
 
 // isInUse reports whether a pipe has writers or data.

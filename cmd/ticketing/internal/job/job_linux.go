@@ -69,7 +69,7 @@ func (j *Job) Run() (End, error) {
 	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
 	s.supervise()
 	if out.capture != nil {
-		s.flushOutput(out.capture, func() bool { return s.term != nil || j.Remaining() == 0 })
+		s.flushOutput(out.capture, func() bool { return s.term != nil || s.script != nil || j.Remaining() == 0 })
 	}
 	return s.end, nil
 }

@@ -34,12 +34,14 @@ type supervisor struct {
 	family  family
 	relay   relay
 	witness *witness       // nil unless the command has had the terminal
+	script  *script        // nil unless a TERM has spared the shells
 	tasks   sync.WaitGroup // work that must not delay a KILL
 
 	phase     phase
 	aborted   bool      // the command did not finish: a signal asked it to stop, or killed it
 	term      *delivery // the TERM that the command received through run, if any
 	sawINT    bool      // run itself received INT
+	explained bool      // the user knows why FinishesOnTerm has not helped
 	explainAt time.Duration
 	termAt    time.Duration // end of the phase waiting
 	killAt    time.Duration // end of the phase stopping
@@ -105,6 +107,7 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	for _, d := range s.relay.due(now) {
 		s.deliver(d)
 	}
+	s.followScript()
 	if now >= s.explainAt {
 		s.explainAt = endless
 		if children := s.family.children(); len(children) > 0 {
@@ -116,6 +119,9 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 		s.terminate()
 	}
 	if now >= s.killAt {
+		if s.exitedAt == 0 {
+			s.explainUnfinished()
+		}
 		if s.end.Cause == Exited {
 			s.end.Killed = describe(s.family.scan().running)
 		}
@@ -131,6 +137,9 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	next := min(now+left-s.Plan.Kill, s.termAt, s.killAt, s.relay.next())
 	if s.end.Cause == Exited {
 		next = min(next, now+left-s.Plan.Term, s.timeoutAt)
+	}
+	if s.script.isWaiting() {
+		next = min(next, now+scriptPause)
 	}
 	return min(next-bootTime(), maxSleep), false
 }
@@ -169,6 +178,11 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 		s.end.ctrlC = s.tty.ctrlCTarget(s.sawINT)
 	}
 	s.tty.takeBack()
+	s.releaseScript()
+	s.explainUnfinished()
+	if s.phase == stopping && s.script != nil {
+		s.terminate() // the stop has spared the other processes of the script
+	}
 	if s.phase != running {
 		return
 	}
@@ -198,6 +212,9 @@ func isInterrupt(sig os.Signal) bool { return slices.Contains(signals.Interrupts
 
 // onSignal handles a signal to run.
 func (s *supervisor) onSignal(sig syscall.Signal) {
+	if sig == unix.SIGCONT && s.script.isWaiting() {
+		return // its shells must stay paused
+	}
 	if !isInterrupt(sig) {
 		s.family.signalGroup(sig)
 		return
@@ -221,6 +238,12 @@ func (s *supervisor) fail(sig syscall.Signal) {
 
 // deliver forwards an interrupt, unless the processes have received it from its sender.
 func (s *supervisor) deliver(d delivery) {
+	if d.signal == unix.SIGTERM && !d.broadcast && s.phase == running {
+		spared := s.spareScript()
+		if spared {
+			return
+		}
+	}
 	switch {
 	case d.repeated && s.phase != running:
 	case s.phase == waiting && d.broadcast:
@@ -234,6 +257,7 @@ func (s *supervisor) deliver(d delivery) {
 		s.relay.repeat(d.signal, after(s.KillAfter))
 	default:
 		s.family.signalGroup(d.signal)
+		s.releaseScript()
 	}
 	if d.signal == unix.SIGTERM {
 		s.term = &d
@@ -243,10 +267,17 @@ func (s *supervisor) deliver(d delivery) {
 // onStop handles an operator's request. The lock stays held, so the processes get all of KillAfter.
 func (s *supervisor) onStop() {
 	s.Stop = nil
-	if s.end.Cause == Exited {
-		s.mayFinish = s.FinishesOnTerm && s.phase == running
-		s.stop(Stopped)
+	if s.end.Cause != Exited {
+		return
 	}
+	s.mayFinish = s.FinishesOnTerm && s.phase == running
+	if s.mayFinish {
+		s.spareScript()
+	}
+	if s.mayFinish && s.script != nil {
+		s.beginStopping() // so stop sends no TERM to the shells
+	}
+	s.stop(Stopped)
 }
 
 // stop ends the job with all its descendants.
@@ -279,6 +310,7 @@ func (s *supervisor) terminate() {
 	now := bootTime()
 	s.family.signalGroup(unix.SIGTERM)
 	s.family.signalGroup(unix.SIGCONT) // a stopped process could not end
+	s.releaseScript()
 	s.terminateStrays(now)
 }
 

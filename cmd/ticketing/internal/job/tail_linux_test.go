@@ -3,6 +3,7 @@ package job
 import (
 	"bytes"
 	"math/rand/v2"
+	"strings"
 	"testing"
 )
 
@@ -16,9 +17,36 @@ func TestTailHasTheLastBytesOfAllWrites(t *testing.T) {
 		write := make([]byte, sizes.IntN(2*limit))
 		random.Read(write)
 		all = append(all, write...)
-		kept.add(write)
-		if want := all[max(len(all)-limit, 0):]; !bytes.Equal(kept.data, want) {
-			t.Fatalf("after %d bytes: got %x, want %x", len(all), kept.data, want)
+		kept.add(write, false)
+		if want := all[max(len(all)-limit, 0):]; !bytes.Equal(kept.bytes(), want) {
+			t.Fatalf("after %d bytes: got %x, want %x", len(all), kept.bytes(), want)
 		}
+	}
+}
+
+func TestTailReservesHalfForErrors(t *testing.T) {
+	// Upper case is stderr.
+	for writes, want := range map[string]string{
+		"a B c":                   "aBc",
+		"ab CD efghijklmn":        "CDijklmn",
+		"ABCDEF ghijklmn":         "CDEFklmn",
+		"abcdefgh IJKLMNOP":       "IJKLMNOP",
+		"AB cdef GH ijkl MN opqr": "GHMNopqr",
+	} {
+		kept := tail{limit: 8}
+		for write := range strings.FieldsSeq(writes) {
+			kept.add([]byte(write), write == strings.ToUpper(write))
+		}
+		if got := string(kept.bytes()); got != want {
+			t.Errorf("%s: got %q, want %q", writes, got, want)
+		}
+	}
+}
+
+func TestTailOfMixedOutputKeepsTheLinesWithErrors(t *testing.T) {
+	rows := strings.Repeat("row\n", 100)
+	got := string(tailOfMixed([]byte(rows+"ERROR: x y\n"+rows), 31))
+	if want := "ERROR: x y\n" + rows[:20]; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -30,6 +30,8 @@ type watcher struct {
 	relay   relay
 	witness *witness      // nil if it could not start
 	killAt  time.Duration // endless until a timeout or a stop
+
+	unfinished string // see whyUnfinished
 }
 
 // Watch runs the command as it would run alone: as a child in the process group of this process. Only Timeout and
@@ -61,6 +63,9 @@ func (j *Job) Watch() (End, error) {
 	w.follow(changes)
 	if out.capture != nil {
 		w.flushOutput(out.capture, func() bool { return false })
+	}
+	if w.unfinished != "" && j.Notify != nil {
+		j.Notify(w.unfinished)
 	}
 	return w.end, nil
 }
@@ -136,6 +141,7 @@ func (w *watcher) reap() {
 		if pid == w.command && w.exitedAt == 0 {
 			w.readSignals(w.onSignal)
 			w.noteExit(status)
+			w.unfinished = w.whyUnfinished()
 		}
 	}
 }
@@ -191,6 +197,7 @@ func (w *watcher) stop(cause Cause) {
 // killAll kills the command and all its descendants. No lock depends on it, so it soon gives up.
 func (w *watcher) killAll() {
 	if w.exitedAt == 0 {
+		w.unfinished = w.whyUnfinished()
 		unix.Kill(w.command, unix.SIGKILL) // also without /proc
 		w.noteExit(syscall.WaitStatus(unix.SIGKILL))
 	}
