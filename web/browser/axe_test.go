@@ -36,10 +36,12 @@ func (b *tab) accessible(t testing.TB, axe string, th theme) {
 	if axe == "" {
 		return
 	}
+	if !eval[bool](b, "'axe' in window") {
+		b.do(evaluate(axe + "\n;true"))
+	}
 	var faults []string
 	await := func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }
 	b.do(
-		chromedp.Evaluate(axe+"\n;true", nil),
 		chromedp.Evaluate(`axe.run(document, {resultTypes: ['violations']}).then((r) => r.violations
 			.filter((v) => v.impact === 'serious' || v.impact === 'critical')
 			.map((v) => v.id + ': ' + v.help + ': ' + v.nodes.slice(0, 3).map((n) => n.html.slice(0, 200) + ' ' + n.failureSummary).join(' | ')))`, &faults, await),

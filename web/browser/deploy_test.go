@@ -13,7 +13,6 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -45,7 +44,7 @@ func saved(t *testing.T, name string) string {
 // startPage starts "ticketing generate --web".
 func startPage(t *testing.T) (page *testcluster.Process, url string) {
 	t.Helper()
-	need.Tool(t, "chromium") // skip before the program is built
+	needBrowser(t) // skip before the program is built
 	page = testcluster.Run(t, exec.Command(testenv.Program(t), "generate", "--web", "--listen", "127.0.0.1:0"))
 	return page, awaitPrinted(t, page, `http://\S+/`)
 }

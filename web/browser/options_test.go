@@ -3,9 +3,12 @@ package browser
 import (
 	"flag"
 	"os"
+	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 var update = flag.Bool("update", false, "update the screenshots in docs")
@@ -13,9 +16,22 @@ var update = flag.Bool("update", false, "update the screenshots in docs")
 // timeout bounds each wait for the browser. It is long, so that a slow machine doesn't fail a test.
 const timeout = 40 * time.Second
 
+// headlessShell is Chromium without its user interface, which takes half of the processor time of a short test.
+// It is the program of Debian's package chromium-headless-shell. Killing the script in /usr/bin would leave it running.
+const headlessShell = "/usr/lib/chromium/chromium-headless-shell"
+
+// needBrowser returns the path of headlessShell, or else of Chromium.
+func needBrowser(t testing.TB) string {
+	t.Helper()
+	if _, err := os.Stat(headlessShell); err == nil {
+		return headlessShell
+	}
+	return need.Tool(t, "chromium")
+}
+
 // browserOptions returns the options of every browser.
-func browserOptions() []chromedp.ExecAllocatorOption {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.WindowSize(1440, 900),
+func browserOptions(program string) []chromedp.ExecAllocatorOption {
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.WindowSize(1440, 900),
 		chromedp.Flag("force-color-profile", "srgb"), chromedp.WSURLReadTimeout(timeout))
 	if os.Getuid() == 0 {
 		options = append(options, chromedp.NoSandbox)

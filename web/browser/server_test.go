@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -60,7 +59,7 @@ func startSingle(t testing.TB, flags ...string) (*testcluster.Node, credentials)
 // startAlone starts a single server without credentials.
 func startAlone(t testing.TB, flags ...string) *testcluster.Node {
 	t.Helper()
-	need.Tool(t, "chromium") // skip before the program is built
+	needBrowser(t) // skip before the program is built
 	return testcluster.Serve(t, flags...)
 }
 
@@ -76,7 +75,7 @@ var clientTokens = map[string]string{"billing": "of-billing-in-a-test", "reports
 // newCluster returns a cluster that is not started.
 func newCluster(t testing.TB, flags ...string) *cluster {
 	t.Helper()
-	need.Tool(t, "chromium") // skip before the program is built
+	needBrowser(t) // skip before the program is built
 	file, tokens := makeCredentials(t)
 	dir := t.TempDir()
 	var lines string

@@ -17,7 +17,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
@@ -35,8 +34,7 @@ type tab struct {
 // openTab opens a tab in a new browser, without the cookies of others.
 func openTab(t testing.TB) *tab {
 	t.Helper()
-	need.Tool(t, "chromium")
-	browser, end := chromedp.NewExecAllocator(context.Background(), browserOptions()...)
+	browser, end := chromedp.NewExecAllocator(context.Background(), browserOptions(needBrowser(t))...)
 	t.Cleanup(end)
 	ctx, cancel := chromedp.NewContext(browser)
 	t.Cleanup(cancel)
@@ -236,11 +234,11 @@ func (b *tab) setTheme(th theme) {
 	)
 }
 
-// screenshot returns the visible part of the page as PNG.
+// screenshot returns the visible part of the page as PNG. Only the pictures for the docs are worth the time of a good compression.
 func (b *tab) screenshot() (png []byte) {
 	b.t.Helper()
 	b.do(chromedp.ActionFunc(func(ctx context.Context) (err error) {
-		png, err = page.CaptureScreenshot().WithFormat(page.CaptureScreenshotFormatPng).Do(ctx)
+		png, err = page.CaptureScreenshot().WithFormat(page.CaptureScreenshotFormatPng).WithOptimizeForSpeed(!*update).Do(ctx)
 		return err
 	}))
 	return png

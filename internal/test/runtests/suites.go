@@ -53,7 +53,7 @@ var needs = map[string]string{
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
 	"web":                       "npm",
-	"web/browser":               "chromium, npm, nginx",
+	"web/browser":               "chromium-headless-shell or chromium, npm, nginx",
 }
 
 // goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child
