@@ -94,8 +94,16 @@ const (
 	KindLife Kind = 27
 	// KindClock raises the token counter to Token, but not above MaxClockToken.
 	KindClock Kind = 28
+	// KindNotice notes a start of a job that has got no grant. With Yields, it is also a KindAsk.
+	KindNotice Kind = 29
+	// KindWatch reports a watched run: that it is in progress, or with a Report, its end.
+	KindWatch Kind = 30
+	// KindDeclare adds or replaces a Declaration, and makes the Plan of the command the job's.
+	KindDeclare Kind = 31
+	// KindWithdraw removes a Declaration. The Plan of the command is that of the remaining ones.
+	KindWithdraw Kind = 32
 
-	lastKind = KindClock
+	lastKind = KindWithdraw
 )
 
 // Grants reports whether a command of this kind can take a token.
@@ -131,6 +139,10 @@ type Command struct {
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
 	Lineage  *Lineage  // KindLife
+
+	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
+	Notice      *Notice      // KindNotice, KindWatch
+	Declaration *Declaration // KindDeclare, KindWithdraw
 }
 
 // Options are what the levels above ClaimLevel add to an acquire.
@@ -138,7 +150,7 @@ type Options struct {
 	Job bool // the key gets a record
 	Schedule
 	Share
-	Alerts // only KindHold has them
+	Alerts // only KindHold and KindWatch have them
 }
 
 func (c *Command) share() Share {
@@ -150,7 +162,7 @@ func (c *Command) share() Share {
 }
 
 func (c *Command) alerts() Alerts {
-	if c.Kind != KindHold {
+	if c.Kind != KindHold && c.Kind != KindWatch {
 		return Alerts{}
 	}
 	return c.Options.Alerts
@@ -200,7 +212,7 @@ const (
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
 	// Releases still work.
 	InGracePeriod
-	// Done: the command for a member, the level, a restore, a recovery, a life or the clock was applied.
+	// Done: the command for a member, the level, a restore, a recovery, a life, the clock or a job's record was applied.
 	Done
 	// Refused: the member is invalid, its ID was removed before, or there are already
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
@@ -229,9 +241,9 @@ const (
 // Result is the outcome of one command with its details.
 type Result struct {
 	Status Status
-	Job    bool   // Granted, Released: the grant is the run of a job
+	Job    bool   // Granted, Released: the grant is the run of a job; KindWatch: the run has ended with this command
 	Slots  uint32 // of the grant that was released or renewed
-	Token  uint64 // Granted, Reclaimed, and what KindRevoke has ended
+	Token  uint64 // Granted, Reclaimed, what KindRevoke has ended, and the number of a watched run
 
 	// The grant that was released or renewed.
 	Owner    uint64

@@ -66,6 +66,13 @@ import (
 //
 //	life   origin (8), life (8), generation (8), the number of continued IDs (1), those IDs (8 each)
 //	clock  token (8)
+//
+// Format 9 adds:
+//
+//	notice    key, holder, wall (8), the schedule, its ticks, drift (1), yields (1)
+//	watch     as notice, then ID (8), ran (8), lease (8), ending (1), code (4), warn after (8), alert after (4)
+//	declare   key, wall (8), plan, and the declaration: host, file, schedule, zone, late after (8), watched (1), version (8)
+//	withdraw  as declare
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -133,6 +140,13 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendPause(appendKey(dst, c.Key), c)
 	case KindResume:
 		return appendWall(appendKey(dst, c.Key), c.Wall)
+	case KindNotice:
+		return appendNotice(appendKey(dst, c.Key), c)
+	case KindWatch:
+		return appendWatch(appendNotice(appendKey(dst, c.Key), c), c)
+	case KindDeclare, KindWithdraw:
+		dst = appendPlan(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Plan)
+		return appendDeclaration(dst, c.Declaration)
 	case KindReset, KindForget:
 		return appendKey(dst, c.Key)
 	case KindRevoke:
@@ -242,6 +256,16 @@ func (d *decoder) command(c *Command) error {
 		d.pause(c)
 	case KindResume:
 		c.Key, c.Wall = d.key(), d.time(maxTime)
+	case KindNotice:
+		c.Key = d.key()
+		d.notice(c)
+	case KindWatch:
+		c.Key = d.key()
+		d.notice(c)
+		d.watch(c)
+	case KindDeclare, KindWithdraw:
+		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Schedule: Schedule{Plan: d.plan()}}
+		c.Declaration = new(d.declaration())
 	case KindReset, KindForget:
 		c.Key = d.key()
 	case KindRevoke:

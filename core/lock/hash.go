@@ -35,7 +35,7 @@ func (h *hasher) ofJob(j *Job) uint64 {
 
 	// A record that a level has not changed keeps its hash, so raising the level needs no new sum.
 	used := len(h.buf)
-	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause} {
+	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause, appendJobWatch} {
 		start := len(h.buf)
 		h.buf = appendLevel(h.buf, j)
 		if len(bytes.TrimLeft(h.buf[start:], "\x00")) > 0 {

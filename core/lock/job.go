@@ -95,13 +95,16 @@ func (e Ending) String() string { return endingNames[e] }
 // Success reports whether the ending completes its period.
 func (e Ending) Success() bool { return e == Succeeded || e == CutShort }
 
+// failure reports whether the ending is a job's LastFailure.
+func (e Ending) failure() bool { return e != 0 && !e.Success() && e != Finished && e != Missed }
+
 // Report is an ending with its detail.
 type Report struct {
 	Ending Ending
 	Code   uint32 // Failed: the exit code, if there is one; Signalled, Interrupted: the signal
 }
 
-// Run is one grant of a job's key, or a missed period. The zero Run means none.
+// Run is one grant of a job's key, a watched run, or a missed period. The zero Run means none.
 type Run struct {
 	Report
 	Token      uint64        // 0 if Missed
@@ -119,6 +122,10 @@ type Run struct {
 	// These are zero below PauseLevel.
 	Paused  bool // only if Missed: a pause has held the period back, so it is skipped on purpose
 	Stopped Stop // an operator has asked it to stop, whatever its ending is
+
+	// These are zero below WatchLevel.
+	Watch   uint64 // the ID of a watched run; 0 for one with the lock
+	Yielded bool   // only if Missed: its client didn't wait for the job's current run, so it is skipped on purpose
 }
 
 // samePeriod reports whether two runs belong to the same period. Two schedules can share a tick, but not its end.
@@ -130,7 +137,7 @@ func (r *Run) samePeriod(other *Run) bool {
 }
 
 // earliest estimates the first start that belongs to a run's tick. Only a request knows the gap before that tick.
-func (r *Run) earliest() time.Duration { return r.For - min(maxEarly, (r.PeriodEnd-r.For)/10) }
+func (r *Run) earliest() time.Duration { return r.For - earlyBy(r.PeriodEnd-r.For) }
 
 // Job is the record of a key's runs. Readers and snapshots share it with the machine, so it never
 // changes, and is replaced instead. Its times are Unix times.
@@ -177,6 +184,21 @@ type Job struct {
 	// Periods without a run neither count nor end the series. It is 0 after a failure at a lower level.
 	FailedPeriods uint32
 	lastFailed    failedPeriod
+
+	// These are zero below WatchLevel.
+
+	// Watched are the watched runs in progress, oldest first.
+	Watched []WatchedRun
+	// OnlyWatched means that the last run was watched, or that a later declaration says so.
+	OnlyWatched bool
+	// Askers are the machines that have asked for the job, and Declarations the files that start it. The latest are first.
+	Askers       []Asker
+	Declarations []Declaration
+	// Retired means that its last declaration was withdrawn, and that nothing has started it since.
+	Retired bool
+	Drifted Drifted
+	// Longest is the duration of its longest success since the last reset.
+	Longest time.Duration
 }
 
 // Prevents returns Skipped or OtherZone if the record prevents a run, and otherwise 0. j may be nil.
@@ -226,7 +248,8 @@ func (j *Job) Knows(periodEnd time.Duration) bool {
 
 func (j *Job) knows(period *Run) bool {
 	same := func(r Run) bool { return r.samePeriod(period) }
-	return j != nil && (same(j.Running) || slices.ContainsFunc(j.Runs, same))
+	sameWatched := func(w WatchedRun) bool { return same(w.Run) }
+	return j != nil && (same(j.Running) || slices.ContainsFunc(j.Runs, same) || slices.ContainsFunc(j.Watched, sameWatched))
 }
 
 // WouldMiss reports whether KindAwait enters the period of a run that waits as missed. j may be nil.
@@ -256,17 +279,22 @@ func (j *Job) Adopted(s *Schedule) *Job {
 	if j != nil {
 		*next = *j
 	}
-	next.adopt(s)
+	next.adopt(s, Level)
 	return next
 }
 
 // EndedRun returns the run with this token, if it has ended. j may be nil.
 func (j *Job) EndedRun(token uint64) (Run, bool) {
-	if j != nil {
-		for _, r := range append([]Run{j.LastSuccess, j.LastFailure}, j.Runs...) {
-			if r.Token == token {
-				return r, true
-			}
+	if j == nil {
+		return Run{}, false
+	}
+	return j.endedRun(func(r *Run) bool { return r.Token == token })
+}
+
+func (j *Job) endedRun(matches func(*Run) bool) (Run, bool) {
+	for _, r := range append([]Run{j.LastSuccess, j.LastFailure}, j.Runs...) {
+		if matches(&r) {
+			return r, true
 		}
 	}
 	return Run{}, false
@@ -282,24 +310,37 @@ func sameZone(a, b string) bool {
 
 // adopt takes over the settings of a request. A repeat is typed by hand, often in another zone, so it replaces
 // no period and no schedule.
-func (j *Job) adopt(s *Schedule) {
+func (j *Job) adopt(s *Schedule, level uint32) {
 	mayReplace := !s.Again || j.Period == 0 && j.Plan.ID == 0
 	if s.Period != 0 && mayReplace {
 		j.Period, j.Zone = s.Period, s.Zone
 	}
 	if s.Plan.ID != 0 && (mayReplace || s.Plan.Same(&j.Plan)) {
-		j.adoptPlan(s.Plan)
+		j.adoptPlan(s.Plan, level)
 	}
 	if s.Overdue != 0 || s.NoOverdue {
 		j.Overdue = s.Overdue
 	}
 }
 
-func (j *Job) addRun(r Run) {
-	i := len(j.Runs)
-	for r.Ending != Missed && i > 0 && j.Runs[i-1].Ending == Missed && j.Runs[i-1].Start >= r.Start {
+// PlaceOf returns the index at which a run belongs into a list like Runs.
+func PlaceOf(r *Run, list []Run) int {
+	startedLater := func(other *Run) bool {
+		return other.Ending == Missed && other.Start >= r.Start || other.Token > r.Token
+	}
+	i := len(list)
+	for r.Ending != Missed && i > 0 && startedLater(&list[i-1]) {
 		i--
 	}
-	j.Runs = slices.Concat(j.Runs[:i], []Run{r}, j.Runs[i:])
+	return i
+}
+
+func (j *Job) addRun(r Run) {
+	others := j.Runs
+	if r.Watch != 0 { // it may have outlasted all of them
+		others = others[max(0, len(others)-MaxRuns+1):]
+	}
+	i := PlaceOf(&r, others)
+	j.Runs = slices.Concat(others[:i], []Run{r}, others[i:])
 	j.Runs = j.Runs[max(0, len(j.Runs)-MaxRuns):]
 }

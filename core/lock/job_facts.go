@@ -85,7 +85,7 @@ func (j *Job) Impossible(now time.Duration) time.Duration {
 		return latest
 	}
 	longest := maxNominalPeriod
-	if j.Plan.ID != 0 {
+	if j.Plan.ID != 0 || done.PlanID != 0 { // a retired job has no Plan
 		longest = MaxTickPeriod
 	}
 	if j.PeriodEnd > now+maxAhead+longest {

@@ -2,6 +2,7 @@ package lock
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -16,12 +17,27 @@ func (j *Job) countFailures(run *Run) {
 	makesUp := (run.Again || run.Chosen) && run.PeriodEnd != 0 && run.PeriodEnd <= latest
 	cures := run.Ending.Success() || run.Ending == Finished && !j.NeedsSuccess()
 	isCounted := run.PeriodEnd != 0 && run.PeriodEnd == j.lastFailed.end
+	overtaken := run.Token < j.LastSuccess.Token || cures && run.Token < j.LastFailure.Token
 	switch {
-	case run.Ending == 0, makesUp:
+	case run.Ending == 0, makesUp, overtaken:
 	case cures:
 		j.FailedPeriods, j.lastFailed = 0, failedPeriod{}
 	case run.Ending != Finished && !isCounted:
 		j.FailedPeriods = min(j.FailedPeriods, math.MaxUint32-1) + 1
 		j.lastFailed = failedPeriod{run.For, run.PeriodEnd}
+	}
+}
+
+// uncountFailure undoes countFailures for a watched run that was given up too early, and is no longer in the record.
+func (j *Job) uncountFailure(run *Run) {
+	sharesPeriod := func(r Run) bool { return r.Ending.failure() && r.PeriodEnd != 0 && r.PeriodEnd == run.PeriodEnd }
+	wasCounted := j.FailedPeriods > 0 && run.Token > j.LastSuccess.Token && !slices.ContainsFunc(j.Runs, sharesPeriod)
+	if !wasCounted {
+		return
+	}
+	j.FailedPeriods--
+	j.lastFailed = failedPeriod{}
+	if j.FailedPeriods > 0 {
+		j.lastFailed = failedPeriod{j.LastFailure.For, j.LastFailure.PeriodEnd}
 	}
 }

@@ -35,15 +35,24 @@ func (m *Machine) startRun(c *Command, token uint64) bool {
 	if !c.isJob() || !m.hasRoomForJob(c) {
 		return false
 	}
-	j, run := m.useJob(c), m.periodOf(c)
+	j := m.useJob(c)
+	j.Running, j.OnlyWatched = m.beginRun(j, c, token), false
+	m.putJob(j)
+	return true
+}
+
+// beginRun returns the new run of a command, and enters into j what follows from its start.
+func (m *Machine) beginRun(j *Job, c *Command, token uint64) Run {
+	run := m.periodOf(c)
 	run.Token, run.Holder, run.Start = token, cmp.Or(c.Holder.Name, c.Holder.Addr), c.Wall
-	j.Running = run
 	if !c.Options.Again {
 		j.Alerts = c.alerts()
 	}
+	if m.level >= WatchLevel {
+		j.noteAsker(c.Holder.Host(), c.Wall)
+	}
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
-	m.putJob(j)
-	return true
+	return run
 }
 
 // missed returns the entry that says that no run of a period has started.
@@ -63,6 +72,16 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) bool {
 	j, run := new(*old), old.Running
 	j.Running = Run{}
 	run.Report, run.End = report, max(wall, run.Start+min(m.clock.now-g.since, maxTime-run.Start))
+	m.recordEnd(j, run)
+	m.putJob(j)
+	return true
+}
+
+// recordEnd enters a run that has ended into j.
+//
+// Watched runs overlap, so they can end in another order than they began. The one that began last decides whether the
+// job is failing.
+func (m *Machine) recordEnd(j *Job, run Run) {
 	if m.level >= ScheduleLevel {
 		j.noteEnd(run)
 	}
@@ -70,20 +89,33 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) bool {
 		j.countFailures(&run)
 	}
 	switch {
-	case report.Ending == 0:
+	case run.Ending == 0:
 		run = missed(run, run.Start)
 		run.Paused = j.Paused()
-	case report.Ending.Success():
-		j.LastSuccess = run
-		m.complete(j, run)
-	case report.Ending != Finished:
-		j.LastFailure = run
+	case run.Ending.Success():
+		m.recordSuccess(j, run)
+	case run.Ending.failure():
+		laterFailureCounts := j.LastFailure.Token > max(run.Token, j.LastSuccess.Token)
+		if !laterFailureCounts {
+			j.LastFailure = run
+		}
 	}
 	if run.Ending != Missed || !run.Again && !j.knows(&run) {
 		j.addRun(run)
 	}
-	m.putJob(j)
-	return true
+}
+
+func (m *Machine) recordSuccess(j *Job, run Run) {
+	if run.Token > j.LastSuccess.Token {
+		j.LastSuccess = run
+	}
+	if m.level >= WatchLevel {
+		j.Longest = max(j.Longest, run.End-run.Start)
+	}
+	repeats := run.Watch != 0 && j.isDone(&run, run.earliest()) // with the lock, it would have been skipped
+	if !repeats {
+		m.complete(j, run)
+	}
 }
 
 // noteEnd keeps the facts that later runs would displace from Runs.
@@ -131,6 +163,7 @@ func (m *Machine) await(c *Command) Status {
 	if misses {
 		run := missed(m.periodOf(c), c.Wall)
 		run.Paused = j.heldBack(c.Wall)
+		run.Yielded = c.Kind == KindNotice && !run.Paused
 		if !run.Paused {
 			run.Holder = m.inTheWay(c.Key)
 		}
@@ -154,7 +187,7 @@ func (m *Machine) reset(c *Command) Status {
 	switch old := m.Job(c.Key); {
 	case old == nil:
 		return NotCurrent
-	case old.Running.Token != 0:
+	case old.InProgress():
 		return Held
 	case c.Kind == KindForget && old.Paused(): // the job would run at once
 		return Refused
@@ -163,6 +196,7 @@ func (m *Machine) reset(c *Command) Status {
 	default:
 		j := new(*old)
 		j.PeriodEnd, j.Zone, j.done, j.Replaced = 0, "", Run{}, nil
+		j.Drifted, j.Longest = Drifted{}, 0
 		if c.Kind == KindClear {
 			j.eraseFuture(c.Wall, &c.Options.Plan)
 		}
@@ -180,11 +214,12 @@ func (j *Job) eraseFuture(now time.Duration, current *Plan) {
 		j.LastSuccess = j.lastRun(Ending.Success)
 	}
 	if inFuture(j.LastFailure) {
-		j.LastFailure = j.lastRun(func(e Ending) bool { return !e.Success() && e != Finished && e != Missed })
+		j.LastFailure = j.lastRun(Ending.failure)
 	}
 	if max(j.Plan.Tick, j.Plan.Since) > limit {
 		j.Plan, j.Unasked = *current, 0
 	}
+	j.Askers = slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.At > limit })
 	j.dropFalseOutages(now)
 	j.dropFalsePause(now)
 	if j.lastFailed.start > limit {

@@ -18,6 +18,7 @@ type jobs struct {
 	minor   due.Queue[*keyRow]
 	planned int // records with a Plan
 	pauses  pauses
+	watched due.Queue[*keyRow] // the records with watched runs, due with their next report
 
 	wallOffset time.Duration // the leader's Unix time minus the machine's time; 0 below ScheduleLevel
 }
@@ -27,6 +28,7 @@ type jobRow struct {
 	job   *Job
 	minor *keyRow    // may be nil
 	pause *pauseRows // nil unless the job is paused
+	watch *keyRow    // nil without watched runs
 }
 
 // keyRow is the place of a record in a further queue.
@@ -57,7 +59,7 @@ func (m *Machine) putJob(j *Job) {
 		m.jobs.byKey = make(map[string]*jobRow)
 	}
 	spareAt := max(j.Used, j.PeriodEnd+MaxSkew)
-	inUse := j.Overdue != 0 || j.Plan.ID != 0 || j.Running.Token != 0 || j.Paused()
+	inUse := j.Overdue != 0 || j.Plan.ID != 0 || j.InProgress() || j.Paused()
 	if inUse {
 		spareAt = math.MaxInt64
 	}
@@ -77,6 +79,10 @@ func (m *Machine) putJob(j *Job) {
 	if j.Paused() {
 		row.pause = m.jobs.pauses.add(j, m.jobs.changes)
 	}
+	if len(j.Watched) > 0 {
+		row.watch = &keyRow{key: j.Key}
+		m.jobs.watched.Add(row.watch, j.nextReportDue(), m.jobs.changes)
+	}
 	m.hasher.sum += m.hasher.ofJob(j)
 }
 
@@ -95,6 +101,9 @@ func (m *Machine) removeJob(key string) {
 	}
 	if row.pause != nil {
 		m.jobs.pauses.remove(row.pause)
+	}
+	if row.watch != nil {
+		m.jobs.watched.Remove(row.watch)
 	}
 	m.hasher.sum -= m.hasher.ofJob(row.job)
 }
@@ -123,8 +132,15 @@ func (m *Machine) hasRoomForJob(c *Command) bool {
 	return ok
 }
 
-// useJob returns a copy of the record for putJob, or a new one. There must be room.
+// useJob is recordFor with the settings of a request.
 func (m *Machine) useJob(c *Command) *Job {
+	j := m.recordFor(c)
+	j.adopt(&c.Options.Schedule, m.level)
+	return j
+}
+
+// recordFor returns a copy of the record for putJob, or a new one. There must be room.
+func (m *Machine) recordFor(c *Command) *Job {
 	j := &Job{Key: c.Key, Created: c.Wall}
 	if old := m.Job(c.Key); old != nil {
 		*j = *old
@@ -138,7 +154,6 @@ func (m *Machine) useJob(c *Command) *Job {
 	j.dropFalseOutages(c.Wall)
 	j.dropFalsePause(c.Wall)
 	m.noteWall(c.Wall)
-	j.Used = c.Wall
-	j.adopt(&c.Options.Schedule)
+	j.Used, j.Retired = c.Wall, false
 	return j
 }

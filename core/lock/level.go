@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 8
+const Level = 9
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -23,6 +23,8 @@ const (
 	PauseLevel = 7
 	// IdentityLevel adds KindLife and KindClock.
 	IdentityLevel = 8
+	// WatchLevel adds KindNotice, KindWatch, KindDeclare and KindWithdraw. From it on, job records list their machines.
+	WatchLevel = 9
 )
 
 // features says for operators what each level adds.
@@ -34,6 +36,7 @@ var features = [Level + 1]string{
 	ScheduleLevel: "jobs with a schedule, repeated and interrupted runs",
 	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
 	IdentityLevel: "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
+	WatchLevel:    "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -62,6 +65,8 @@ func (k Kind) Level() uint32 {
 		return ScheduleLevel
 	case k < KindLife:
 		return PauseLevel
+	case k < KindNotice:
+		return IdentityLevel
 	}
-	return IdentityLevel
+	return WatchLevel
 }

@@ -102,6 +102,7 @@ func (m *Machine) endExpired(out *Outcome) {
 	if m.jobs.pauses.any() {
 		m.endPauses(&m.jobs.pauses.deadlines, m.clock.now, out)
 	}
+	m.endSilentRuns()
 }
 
 // sweep removes expired grants from the table, in the order of their deadlines and then of
@@ -177,6 +178,14 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.pause(c, out)}
 	case KindResume:
 		return Result{Status: m.resume(c, out)}
+	case KindNotice:
+		return Result{Status: m.notice(c)}
+	case KindWatch:
+		return m.watch(c)
+	case KindDeclare:
+		return Result{Status: m.declare(c)}
+	case KindWithdraw:
+		return Result{Status: m.withdraw(c)}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:

@@ -85,7 +85,7 @@ func (m *Machine) pause(c *Command, out *Outcome) Status {
 	// The periods for which clients already wait are held back too.
 	j.Runs = slices.Clone(j.Runs)
 	for i := range j.Runs {
-		if r := &j.Runs[i]; r.Ending == Missed && r.End > c.Wall {
+		if r := &j.Runs[i]; r.Ending == Missed && r.End > c.Wall && !r.Yielded {
 			r.Paused, r.Holder = true, ""
 		}
 	}

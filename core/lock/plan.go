@@ -40,13 +40,20 @@ func (p *Plan) Same(other *Plan) bool {
 	return p.ID == other.ID || p.Text == other.Text && p.Zone == other.Zone
 }
 
+// earlyBy returns how long before a tick a start can be, from the gap before that tick.
+func earlyBy(gap time.Duration) time.Duration { return min(maxEarly, gap/10) }
+
 // adoptPlan notes that a client has asked with p.
-func (j *Job) adoptPlan(p Plan) {
+func (j *Job) adoptPlan(p Plan, level uint32) {
 	switch {
 	case j.Plan.ID == 0:
 		j.Plan = p
 	case p.Same(&j.Plan):
-		doneWithoutPlan := j.Done().For >= j.Plan.Next-maxEarly
+		early := maxEarly
+		if level >= WatchLevel { // below it, the success of the minute before counts for a tick
+			early = earlyBy(j.Plan.Next - j.Plan.Tick)
+		}
+		doneWithoutPlan := j.Done().For >= j.Plan.Next-early
 		if p.Tick > j.Plan.Next && !doneWithoutPlan {
 			j.Unasked = j.Plan.Next
 		}

@@ -15,6 +15,9 @@ import (
 // maxRecord is the size of the largest record of a snapshot in bytes, which is a member or a job.
 const maxRecord = max(1+3*(2+MaxMemberText), maxJobRecord)
 
+// readAhead is the size of the reader's buffer. Each record needs maxRecord bytes of it, which move to its start when it runs low.
+const readAhead = 4 * maxRecord
+
 // Read reads a snapshot that Snapshot.WriteTo wrote, up to the end of r. It checks the
 // checksum, and that a machine can actually be in this state. Errors match ErrCorrupt or
 // ErrTooNew, or come from r. Memory is allocated only for data that was read, not for the
@@ -29,7 +32,7 @@ func Read(r io.Reader) (*Machine, error) {
 
 // ReadLineage returns the lineage at the start of a snapshot. It doesn't verify the checksum.
 func ReadLineage(from io.Reader) (Lineage, error) {
-	r := snapshotReader{from: bufio.NewReaderSize(from, snapshotChunk), sum: sha256.New()}
+	r := snapshotReader{from: bufio.NewReaderSize(from, readAhead), sum: sha256.New()}
 	head, err := r.head()
 	if err != nil {
 		return Lineage{}, fmt.Errorf("read snapshot: %w", err)
@@ -38,7 +41,7 @@ func ReadLineage(from io.Reader) (Lineage, error) {
 }
 
 func read(from io.Reader) (*Machine, error) {
-	r := snapshotReader{from: bufio.NewReaderSize(from, snapshotChunk), sum: sha256.New()}
+	r := snapshotReader{from: bufio.NewReaderSize(from, readAhead), sum: sha256.New()}
 	head, err := r.head()
 	if err != nil {
 		return nil, err

@@ -19,6 +19,10 @@ type Stop struct {
 	At         time.Duration // the leader's Unix time; never 0
 }
 
+func (c *Command) stop() Stop {
+	return Stop{By: c.Cause.By, Reason: c.Cause.Reason, At: max(c.Wall, 1)}
+}
+
 func (g *grant) stop() *Stop {
 	if g.terms == nil {
 		return nil
@@ -29,24 +33,28 @@ func (g *grant) stop() *Stop {
 // stop applies KindStop. It does all that the command asks for, or nothing. The first request for a grant stays.
 func (m *Machine) stop(c *Command, out *Outcome) Status {
 	g, j := m.current(c.Key, c.Token), m.Job(c.Key)
-	pauses := c.Cooldown > 0
 	switch {
 	case g == nil:
-		return NotCurrent
+		return m.stopWatched(c, out)
 	case !g.allTerms().stoppable:
 		return Refused
-	case pauses && j == nil:
+	case c.Cooldown > 0 && j == nil:
 		return NoRecord
 	}
 
 	if g.terms.stop == nil {
-		m.askToStop(g, &Stop{By: c.Cause.By, Reason: c.Cause.Reason, At: max(c.Wall, 1)})
+		m.askToStop(g, new(c.stop()))
 		out.Intervened = append(out.Intervened, c.Key)
 	}
-	if pauses && !j.pausedBeyond(m.clock.now+c.Cooldown) {
+	m.pauseWithStop(c, out)
+	return Done
+}
+
+// pauseWithStop pauses the job if KindStop asks for that. It never shortens a pause.
+func (m *Machine) pauseWithStop(c *Command, out *Outcome) {
+	if c.Cooldown > 0 && !m.Job(c.Key).pausedBeyond(m.clock.now+c.Cooldown) {
 		m.pause(c, out)
 	}
-	return Done
 }
 
 // askToStop stores the request in a grant, and in its run if it is one.

@@ -52,6 +52,12 @@ func (t *tokens) take() (uint64, bool) {
 	return token, true
 }
 
+// number uses up a token without granting it, to number a watched run. There must be one.
+func (t *tokens) number() uint64 {
+	t.last++
+	return t.last
+}
+
 // skip skips n tokens, because some of them may have been granted and lost.
 func (t *tokens) skip(n uint64) {
 	t.reseed = true

@@ -87,7 +87,8 @@ func (m *Machine) Epoch() uint64 { return m.clock.epoch }
 // Elapsed returns the elapsed time of the latest epoch at its latest entry.
 func (m *Machine) Elapsed() time.Duration { return m.clock.elapsed }
 
-// NextDeadline returns the machine time at which the next lease, cooldown or pause or the grace period ends.
+// NextDeadline returns the machine time at which the next lease, cooldown or pause or the grace period ends, or a
+// watched run is given up.
 func (m *Machine) NextDeadline() (time.Duration, bool) {
 	next, running := m.leases.Next()
 	if grace, inGrace := m.GraceUntil(); inGrace {
@@ -95,6 +96,9 @@ func (m *Machine) NextDeadline() (time.Duration, bool) {
 	}
 	if pause, paused := m.jobs.pauses.deadlines.Next(); paused {
 		next, running = earlier(next, running, pause), true
+	}
+	if report, watched := m.jobs.watched.Next(); watched {
+		next, running = earlier(next, running, report), true
 	}
 	return next, running
 }

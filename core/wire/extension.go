@@ -22,13 +22,17 @@ const (
 	OpDone Op = 'D'
 	// OpObserve asks who holds a key. As a reply, it lists the holders. With a token, it watches that grant for a stop.
 	OpObserve Op = 'O'
+	// OpWatch reports a run of a job that holds no lock. As a reply, it confirms the report.
+	OpWatch Op = 'W'
+	// OpDeclare says that a file starts a job. Without a key, it withdraws one that the file no longer has. As a reply, it confirms that.
+	OpDeclare Op = 'J'
 )
 
 // Limits of the extension.
 const (
 	// MaxBody is the longest body of an extended request in bytes.
 	MaxBody = 2048
-	// MaxReleaseBody is that of OpLong. Only a release with an Output needs it.
+	// MaxReleaseBody is that of OpLong. Only a request with an Output needs it.
 	MaxReleaseBody = MaxBody + MaxOutput
 	// MaxReplyBody is that of a reply. Only OpObserve exceeds MaxBody.
 	MaxReplyBody = 32 << 10
@@ -53,6 +57,8 @@ const (
 	ScheduleLevel = 6
 	// PauseLevel is the feature level that stops, pauses, WarnAfter, AlertAfter, Output and an OpObserve with a token need.
 	PauseLevel = 7
+	// WatchLevel is the feature level that OpWatch and OpDeclare need.
+	WatchLevel = 9
 )
 
 // Codes of OpFailed.
@@ -122,6 +128,7 @@ type Fields struct {
 	Options
 	JobInfo
 	Intervention
+	Declaration
 
 	// Code and Message are the reason of OpFailed and OpBusy; see also CodeLost. In a decoded request, a Code
 	// means that the request is invalid, and must be answered with OpFailed.

@@ -36,41 +36,43 @@ type field struct {
 
 // fields is sorted by tag.
 var fields = [...]field{
-	{1, "key", "ARKCO", MaxKey},
+	{1, "key", "ARKCOWJ", MaxKey},
 	{2, "token", "RKO", math.MaxUint64},
-	{3, "lease", "AK", uint64(MaxLease * time.Second)},
+	{3, "lease", "AKW", uint64(MaxLease * time.Second)},
 	{4, "wait", "AO", uint64(MaxLongWait)},
 	{5, "claim", "AC", 0},
 	{6, "attempt", "A", math.MaxUint32},
 	{7, "stamp", "A", 0},
 	{8, "minimum", "A", uint64(MaxCooldown)},
 	{9, "cooldown", "R", uint64(MaxCooldown)},
-	{10, "period", "A", uint64(MaxPeriod)},
-	{11, "start", "A", maxUnixMilli},
-	{12, "period_end", "A", maxUnixMilli},
-	{13, "zone", "A", MaxZone},
-	{14, "clock", "A", maxUnixMilli},
-	{15, "overdue", "A", uint64(MaxOverdue)},
+	{10, "period", "AW", uint64(MaxPeriod)},
+	{11, "start", "AW", maxUnixMilli},
+	{12, "period_end", "AW", maxUnixMilli},
+	{13, "zone", "AWJ", MaxZone},
+	{14, "clock", "AW", maxUnixMilli},
+	{15, "overdue", "AW", uint64(MaxOverdue)},
 	{16, "slots", "A", Unlimited},
 	{17, "note", "A", MaxNote},
-	{18, "version", "O", math.MaxUint64},
-	{19, "schedule", "A", MaxSchedule},
-	{20, "late_after", "A", uint64(MaxLateAfter)},
-	{21, "again", "A", 1},
-	{128, "waited", "A", uint64(MaxLongWait)},
+	{18, "version", "OJ", math.MaxUint64},
+	{19, "schedule", "AWJ", MaxSchedule},
+	{20, "late_after", "AWJ", uint64(MaxLateAfter)},
+	{21, "again", "AW", 1},
+	{22, "run", "W", math.MaxUint64},
+	{23, "file", "J", MaxFile},
+	{128, "waited", "AW", uint64(MaxLongWait)},
 	{129, "trace", "AR", 0},
 	{130, "level", "", math.MaxUint32},
 	{131, "serving", "", 1},
 	{132, "code", "", MaxMessage},
 	{133, "message", "", MaxMessage},
 	{134, "job", "A", 1},
-	{135, "outcome", "R", OutcomeInterrupted},
-	{136, "exit", "R", math.MaxUint32},
+	{135, "outcome", "RW", OutcomeInterrupted},
+	{136, "exit", "RW", math.MaxUint32},
 	{137, "holding", "A", 8 * MaxHolding},
 	{138, "count", "", math.MaxUint32},
 	{139, "holders", "", MaxReplyBody},
-	{140, "scheduled", "A", 1},
-	{141, "no_overdue", "A", 1},
+	{140, "scheduled", "AW", 1},
+	{141, "no_overdue", "AW", 1},
 	{142, "tick", "", math.MaxInt64},
 	{143, "succeeded_at", "", math.MaxInt64},
 	{144, "succeeded_by", "", MaxKey},
@@ -83,18 +85,23 @@ var fields = [...]field{
 	{151, "conflict", "", 1},
 	{152, "succeeded_again", "", 1},
 	{153, "stoppable", "A", 1},
-	{154, "warn_after", "A", uint64(MaxWarnAfter)},
-	{155, "alert_after", "A", MaxAlertAfter},
+	{154, "warn_after", "AW", uint64(MaxWarnAfter)},
+	{155, "alert_after", "AW", MaxAlertAfter},
 	{156, "stop", "", 1},
 	{157, "by", "", MaxBy},
 	{158, "reason", "", MaxReason},
 	{159, "paused_until", "", math.MaxInt64},
 	{160, "skip_paused", "A", 1},
-	{161, "output", "R", MaxOutput},
+	{161, "output", "RW", MaxOutput},
 	{162, "trace_state", "AR", MaxTraceState},
 	{163, "origin", "", math.MaxUint64},
 	{164, "life", "", math.MaxUint64},
 	{165, "generation", "", math.MaxUint64},
+	{166, "unattended", "AW", 1},
+	{167, "needless", "", 1},
+	{168, "behind_run", "", 1},
+	{169, "watched", "J", 1},
+	{170, "withdrawn", "", MaxKey},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -142,6 +149,10 @@ func (b *body) value(tag byte) any {
 		return &b.LateAfter
 	case 21:
 		return &b.Again
+	case 22:
+		return &b.Run
+	case 23:
+		return &b.File
 	case 128:
 		return &b.Waited
 	case 129:
@@ -218,6 +229,16 @@ func (b *body) value(tag byte) any {
 		return &b.Life
 	case 165:
 		return &b.Generation
+	case 166:
+		return &b.Unattended
+	case 167:
+		return &b.Needless
+	case 168:
+		return &b.BehindRun
+	case 169:
+		return &b.Watched
+	case 170:
+		return &b.Withdrawn
 	}
 	panic("wire: a field has no value")
 }
@@ -293,9 +314,11 @@ func (f *field) decode(value []byte, into any) bool {
 func (b *body) missing() string {
 	claimed := b.Claim != Claim{}
 	switch {
-	case !ValidKey(b.key):
+	case !b.hasValidKey():
 		return "a key of 1 to 128 bytes without spaces or newlines"
-	case b.Lease == 0 && (b.op == OpAcquire || b.op == OpRenew):
+	case b.op == OpDeclare:
+		return b.missingForDeclare()
+	case b.Lease == 0 && (b.op == OpAcquire || b.op == OpRenew || b.op == OpWatch):
 		return "a lease"
 	case b.token == 0 && (b.op == OpRelease || b.op == OpRenew):
 		return "a token"
@@ -305,11 +328,35 @@ func (b *body) missing() string {
 		return "an attempt"
 	case b.op == OpObserve && b.Wait > MaxObserveWait:
 		return "a wait of at most 60 s"
+	case b.op == OpWatch && b.Run == 0:
+		return "the number of its run"
+	case b.op == OpWatch:
+		return b.missingForJob()
 	case b.op != OpAcquire:
+		return ""
 	case !claimed && (b.needsRecord() || b.Slots > 1 || b.Note != "" || b.Stoppable):
 		return "a claim"
 	case b.Slots > 1 && (b.Minimum != 0 || b.needsRecord()):
 		return "an exclusive lock, because it has a minimum, a period, a schedule or overdue"
+	}
+	return b.missingForJob()
+}
+
+// hasValidKey allows for the one kind of frame that may lack its key.
+func (b *body) hasValidKey() bool { return ValidKey(b.key) || b.op == OpDeclare && b.key == "" }
+
+func (b *body) missingForDeclare() string {
+	switch {
+	case b.File == "" || b.Version == 0:
+		return "a file and a version"
+	case b.key != "" && (b.Schedule == "" || b.Zone == ""):
+		return "a schedule and a zone"
+	}
+	return ""
+}
+
+func (b *body) missingForJob() string {
+	switch {
 	case b.Overdue != 0 && b.NoOverdue:
 		return "either overdue or no_overdue"
 	case b.Schedule != "":
@@ -338,7 +385,7 @@ func (b *body) missingForSchedule() string {
 
 // maxRequestBody returns the longest body of a kind of request.
 func maxRequestBody(kind Op) int {
-	if kind == OpRelease {
+	if kind == OpRelease || kind == OpWatch {
 		return MaxReleaseBody
 	}
 	return MaxBody
@@ -373,9 +420,9 @@ func (b *body) reply(frame []byte) (Reply, error) {
 	switch code, _ := b.parse(frame, false); {
 	case code != "":
 		return Reply{}, BadText
-	case strings.IndexByte("ATBRKNQFSDO", byte(b.op)) < 0:
+	case strings.IndexByte("ATBRKNQFSDOWJ", byte(b.op)) < 0:
 		return Reply{}, BadOp
-	case b.op != OpState && b.op != OpFailed && !ValidKey(b.key):
+	case b.op != OpState && b.op != OpFailed && !b.hasValidKey():
 		return Reply{}, BadKey
 	case b.token == 0 && (b.op == OpAcquire || b.op == OpRelease || b.op == OpRenew):
 		return Reply{}, BadToken

@@ -24,6 +24,8 @@ const (
 	Unlimited = math.MaxUint32
 	// MaxNote is the longest Note in bytes.
 	MaxNote = 256
+	// MaxFile is the longest Declaration.File in bytes.
+	MaxFile = 128
 	// MaxHolding is the largest number of tokens in Holding.
 	MaxHolding = 16
 	// MaxListed is the largest number of Holders in a reply.
@@ -74,10 +76,13 @@ type Options struct {
 	AlertAfter uint64        // run of a job: failures alert once this many periods in a row have one; 0 means 1
 	Output     string        // release: the last output of the work, any bytes; don't send it below PauseLevel
 
+	Run        uint64 // watch: a random number that is the same in all reports of a run
+	Unattended bool   // with Schedule: a scheduler has started it, and should do so only once for each tick
+
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
 	Note  string // acquire: for observers
 
-	Version uint64  // observe: the state that the client knows; its reply: the current one
+	Version uint64  // observe: the state that the client knows; its reply: the current one; declare: see Declaration
 	Count   uint64  // reply to observe: the number of holders
 	Holders Holders // reply to observe: the oldest of them
 }
@@ -106,6 +111,19 @@ type JobInfo struct {
 	OtherHolder   string // the last client that asked with OtherSchedule
 	// Conflict means that machines disagree: a replaced schedule or zone has come back.
 	Conflict bool
+
+	// Needless means that the start was Unattended, and that its machine has already succeeded for its tick.
+	Needless bool
+	// BehindRun means in OpTimeout that another run of the job has the key.
+	BehindRun bool
+}
+
+// Declaration has the fields of OpDeclare, beside Schedule, Zone and LateAfter. Version is a random number that is the same
+// for all requests about one state of a file.
+type Declaration struct {
+	File      string // names the file among those of the client's machine
+	Watched   bool   // the job's runs hold no lock
+	Withdrawn string // reply to a request without a key: the key that was withdrawn, or "" if none is left
 }
 
 // Tokens is an encoded list of tokens.
