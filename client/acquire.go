@@ -143,7 +143,7 @@ func (b *Broker) cancel(c *call, cause error) {
 	cancelled := &fault{kind: ErrCancelled, cause: cause}
 	switch {
 	case c.state == callDone:
-	case c.op == wire.OpObserve:
+	case c.isQuery():
 		b.abandon(c, cancelled, now)
 	case c.op == wire.OpAcquire && c.state == callSent:
 		b.cancelOnServer(c, cancelled, now)

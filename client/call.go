@@ -67,7 +67,7 @@ type call struct {
 	done chan struct{} // capacity 1: signals the outcome
 
 	// The request.
-	op      wire.Op // OpAcquire, OpRelease, OpRenew, OpObserve, or OpCancel for a claim
+	op      wire.Op // OpAcquire, OpRelease, OpRenew, a query, or OpCancel for a claim
 	purpose purpose
 	key     string
 	wait    uint32 // acquire: requested seconds; the frame contains the remaining time
@@ -79,13 +79,13 @@ type call struct {
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
 	// These need the extension.
-	claim    *claim         // acquire of Hold, cancel
-	claimed  bool           // acquire: it was sent with its claim
-	inQueue  bool           // acquire: its Q has arrived
-	level    uint8          // the feature level that it needs, or 0
-	with     ReleaseOptions // release
-	observed *wire.Fields   // observe: the known version, and then the answer
-	trace    *traceParent   // acquire, release; nil outside a trace
+	claim   *claim         // acquire of Hold, cancel
+	claimed bool           // acquire: it was sent with its claim
+	inQueue bool           // acquire: its Q has arrived
+	level   uint8          // the feature level that it needs, or 0
+	with    ReleaseOptions // release
+	fields  *wire.Fields   // query: those of the request, and then those of the answer
+	trace   *traceParent   // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration
@@ -122,8 +122,10 @@ func (c *call) nodeAddr() string {
 	return c.sess.node.addr
 }
 
+func (c *call) isQuery() bool { return isQuery(c.op) }
+
 // byOwner reports whether a session keeps c with its acquires, whose answers come in any order.
-func (c *call) byOwner() bool { return c.op == wire.OpAcquire || c.op == wire.OpObserve }
+func (c *call) byOwner() bool { return c.op == wire.OpAcquire || c.isQuery() }
 
 // blocking reports whether c is an acquire that may wait in the server's queue.
 func (c *call) blocking() bool { return c.op == wire.OpAcquire && c.wait > 0 }
@@ -156,6 +158,10 @@ func (c *call) opName() string {
 		return "cancel"
 	case wire.OpObserve:
 		return "observe"
+	case wire.OpWatch:
+		return "report"
+	case wire.OpDeclare:
+		return "declare"
 	}
 	return "acquire"
 }
@@ -165,7 +171,7 @@ func (c *call) params() string {
 	switch {
 	case c.with.Cooldown > 0:
 		return "cooldown " + c.with.Cooldown.String()
-	case c.op == wire.OpRelease, c.op == wire.OpCancel, c.op == wire.OpObserve:
+	case c.op == wire.OpRelease, c.op == wire.OpCancel, c.isQuery():
 		return ""
 	case c.op == wire.OpRenew, c.endless():
 		return fmt.Sprintf("lease %ds", c.lease)

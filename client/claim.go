@@ -63,7 +63,7 @@ func (b *Broker) discardGrant(c *call, token uint64, now time.Duration) {
 // ends the requests of observers, unless the node still leads.
 func (s *session) returnClaims(why error, now time.Duration) {
 	s.sentAcquires.each(func(c *call) {
-		if (c.claimed || c.op == wire.OpObserve && why != errReplaced) && c.purpose == forCaller && c.cancelled == nil {
+		if (c.claimed || c.isQuery() && why != errReplaced) && c.purpose == forCaller && c.cancelled == nil {
 			s.b.abandon(c, &fault{kind: ErrIndeterminate, cause: why}, now)
 		}
 	})

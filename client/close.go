@@ -74,7 +74,7 @@ func (b *Broker) closeAcquires() {
 		s.sentAcquires.each(func(c *call) {
 			switch {
 			case c.purpose == forAbandoned:
-			case c.op == wire.OpObserve:
+			case c.isQuery():
 				b.abandon(c, closed, now)
 			default:
 				b.cancelOnServer(c, closed, now)

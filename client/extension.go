@@ -38,7 +38,7 @@ func (s *session) endNegotiation() {
 // wantsExtension reports whether c must be extended if the server allows that.
 func (c *call) wantsExtension() bool {
 	expectsStop := c.op == wire.OpRenew && c.ticket != nil && c.ticket.stoppable // only an extended K can have it
-	return c.trace != nil || c.with != ReleaseOptions{} || c.op == wire.OpObserve || expectsStop
+	return c.trace != nil || c.with != ReleaseOptions{} || c.isQuery() || expectsStop
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
@@ -60,6 +60,7 @@ var features = [...]string{
 	wire.ShareLevel:    "shared locks, slots and notes",
 	wire.ScheduleLevel: "schedules and repeated runs",
 	wire.PauseLevel:    "watches",
+	wire.WatchLevel:    "watched runs and declarations",
 }
 
 // unsupported returns why the server can't do what c asks for, or nil.

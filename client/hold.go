@@ -168,6 +168,7 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	if err != nil {
 		return err
 	}
+	h.linkToCommand(ctx)
 	if h.holding, err = b.enclosing(ctx, keys); err != nil {
 		return err
 	}

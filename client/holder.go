@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
 const (
@@ -43,8 +44,9 @@ type holder struct {
 	calledAt  time.Time      // with a period
 	periodEnd time.Duration  // 0 if no period ends the wait
 	answer    jobAnswer
-	granted   bool        // a server has granted one of the keys
-	holding   wire.Tokens // of the caller's other locks
+	start     *clienthook.Start // nil unless the caller is "ticketing run"
+	granted   bool              // a server has granted one of the keys
+	holding   wire.Tokens       // of the caller's other locks
 
 	mu     sync.Mutex
 	key    string // of the latest attempt

@@ -13,7 +13,7 @@ func (b *Broker) limiter(c *call) *limiter {
 		return &b.releases
 	case wire.OpRenew:
 		return &b.renewals
-	case wire.OpObserve:
+	case wire.OpObserve, wire.OpWatch, wire.OpDeclare:
 		return &b.observers
 	}
 	return &b.acquires

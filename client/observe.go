@@ -98,52 +98,6 @@ type observeRequest struct {
 
 // observeOnce returns the server's answer when it has news, or after the wait.
 func (b *Broker) observeOnce(ctx context.Context, key string, o observeRequest) (*wire.Fields, error) {
-	c := b.calls.Get().(*call)
-	defer b.recycle(c)
-	c.op, c.key, c.token, c.wait = wire.OpObserve, key, o.token, uint32(seconds(o.wait))
-	c.observed = &wire.Fields{Options: wire.Options{Version: o.version}}
-	if o.token != 0 {
-		c.level = wire.PauseLevel
-	}
-	c.began = b.clock.mono()
-	c.deadline = c.began + max(o.wait+observeGrace, immediateTimeout)
-	bad := checkKey(key)
-	if ctx.Err() != nil {
-		bad = &fault{kind: ErrCancelled, cause: ctx.Err()}
-	}
-	if bad == nil {
-		bad = b.submit(c)
-	}
-	if bad == nil {
-		b.awaitOutcome(ctx, c)
-	} else {
-		c.fault = bad
-	}
-	return c.observed, c.error(b.clock.mono())
-}
-
-// appendObserve appends a request for the holders. Callers hold b.mu, as for handleObserveReply.
-func (s *session) appendObserve(buf []byte, c *call, now instant) []byte {
-	x := *c.observed
-	x.Wait = max(0, min(time.Duration(c.wait)*time.Second, c.deadline-observeGrace-now.mono))
-	s.acquires.remove(c)
-	s.markSent(c, now)
-	c.answerDueAt += x.Wait
-	return wire.Request{Op: c.op, Owner: c.owner, Token: c.token, Key: c.key, Ext: &x}.Append(buf)
-}
-
-// handleObserveReply handles the O or B for c.
-func (s *session) handleObserveReply(c *call, r wire.Reply, now time.Duration) {
-	switch {
-	case r.Op == wire.OpBusy:
-		s.b.finish(c, refusal(r), now)
-	case r.Op == c.op && (r.Ext.Version != 0 || c.token != 0):
-		c.observed = new(*r.Ext)
-		if s.saysLost(r.Ext) {
-			c.observed.Code = wire.CodeLost
-		}
-		s.b.finish(c, nil, now)
-	default:
-		s.unexpectedReply(r, now)
-	}
+	x := &wire.Fields{Wait: o.wait, Options: wire.Options{Version: o.version}}
+	return b.query(ctx, wire.Request{Op: wire.OpObserve, Key: key, Token: o.token, Ext: x})
 }

@@ -90,6 +90,9 @@ func (h *holder) learn(k *claim) {
 	h.b.mu.Lock()
 	h.answer = k.answer
 	h.b.unlock()
+	if h.start != nil {
+		h.start.Answer = h.answer.JobInfo
+	}
 	if h.options.Schedule == "" || h.options.Again || h.answer.periodEnd == 0 {
 		return
 	}

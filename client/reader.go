@@ -93,7 +93,7 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 		s.durable = r.Op == wire.OpEmpty // a second empty frame means that the server has a data directory
 	}
 	switch r.Op {
-	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy, wire.OpQueued, wire.OpDone, wire.OpObserve:
+	case wire.OpAcquire, wire.OpTimeout, wire.OpBusy, wire.OpQueued, wire.OpDone, wire.OpObserve, wire.OpWatch, wire.OpDeclare:
 		s.handleAcquireReply(r, now)
 	case wire.OpState:
 		s.handleState(r.Ext, now.mono)
@@ -111,15 +111,15 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 	}
 }
 
-// handleAcquireReply handles A, T, B, Q, D and O.
+// handleAcquireReply handles A, T, B, Q, D and the answers to queries.
 func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	c := s.sentOwners.get(r.Owner)
 	if c == nil || c.key != r.Text {
 		s.unexpectedReply(r, now.mono)
 		return
 	}
-	if c.op == wire.OpObserve || r.Op == wire.OpObserve {
-		s.handleObserveReply(c, r, now.mono)
+	if c.isQuery() || isQuery(r.Op) {
+		s.handleQueryReply(c, r, now.mono)
 		return
 	}
 	c.timeline.answer(now.mono)

@@ -205,9 +205,9 @@ func (b *Broker) sweepSent(s *session, now time.Duration) (owed time.Duration) {
 func (b *Broker) expireAcquire(c *call, now time.Duration) {
 	switch {
 	case c.purpose == forAbandoned:
-	case c.op == wire.OpObserve && now < c.deadline:
+	case c.isQuery() && now < c.deadline:
 		b.sweepBy(c.deadline)
-	case c.op == wire.OpObserve:
+	case c.isQuery():
 		b.abandon(c, &fault{kind: ErrTimeout, cause: errSilent}, now)
 	case c.cancelled == nil && (now >= c.cancelAt || b.mustYieldPermit(c, now)):
 		b.cancelOnServer(c, replyFaults[wire.OpTimeout], now)

@@ -137,8 +137,8 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 		s.b.finish(c, f, now.mono)
 		return buf
 	}
-	if c.op == wire.OpObserve {
-		return s.appendObserve(buf, c, now)
+	if c.isQuery() {
+		return s.appendQuery(buf, c, now)
 	}
 	c.claimed = c.claim != nil && s.level >= wire.ClaimLevel
 	var wait time.Duration

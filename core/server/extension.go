@@ -14,6 +14,8 @@ type extendedService interface {
 	CancelClaim(c *service.Session, id uint64, key string, secret wire.Claim)
 	Observe(c *service.Session, id uint64, key string, x *wire.Fields, crowded bool)
 	WatchGrant(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
+	ReportRun(c *service.Session, id uint64, key string, x *wire.Fields)
+	Declare(c *service.Session, id uint64, key string, x *wire.Fields)
 	AbandonAttempt(key string, token uint64, attempt uint32)
 }
 
@@ -44,6 +46,10 @@ func (c *conn) handleExtended(req *wire.Request) {
 		} else {
 			s.Observe(c.session, req.Owner, req.Key, x, c.server.crowded.Load())
 		}
+	case wire.OpWatch:
+		s.ReportRun(c.session, req.Owner, req.Key, x)
+	case wire.OpDeclare:
+		s.Declare(c.session, req.Owner, req.Key, x)
 	default: // the decoder has found a mistake
 		c.Deliver(service.Answer{Outcome: service.Failed, Owner: req.Owner, Ext: new(*x)})
 	}

@@ -36,6 +36,8 @@ var ops = [...]wire.Op{
 	service.State:      wire.OpState,
 	service.Skipped:    wire.OpDone,
 	service.Observed:   wire.OpObserve,
+	service.Watched:    wire.OpWatch,
+	service.Declared:   wire.OpDeclare,
 }
 
 func reply(a *service.Answer) wire.Reply {

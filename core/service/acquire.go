@@ -28,7 +28,8 @@ type Acquire struct {
 // If the node does not serve, Acquire ends the session instead. It blocks while the node is
 // elected and does not serve yet, and while an earlier attempt of its claim is in flight.
 func (s *Service) Acquire(c *Session, request Acquire) {
-	t := termsOf(&request) // without the lock, because parsing a schedule is slow
+	job := s.viewJob(c, request.Key, request.Ext)
+	t := termsOf(&request, job) // without the lock, because parsing a schedule is slow
 	s.lock(c)
 	defer s.unlock()
 	w := s.records.take()
@@ -97,7 +98,7 @@ func (s *Service) needsOutcome(w *waiter) bool {
 // prepare completes an acquire with what only the serving node knows.
 func (s *Service) prepare(w *waiter) {
 	w.space = s.usage.spaces.of(w.key)
-	if w.options != nil && w.options.Job {
+	if w.isJob() {
 		s.table.prepareRun(w)
 	}
 	if w.claimed() && w.stateless() {
@@ -141,6 +142,9 @@ func (s *Service) place(w *waiter) {
 	var p prospect
 	s.lookAtKey(&p, w)
 	v := s.admit(w, &p)
+	if w.isJob() && p.taken && v != skipped { // finish notes a skip, and the table a grant
+		s.noteAsker(w)
+	}
 	if !v.ends() && p.free() && !p.paused && s.canApplyAtOnce() {
 		v = s.grantAtOnce(w)
 	}

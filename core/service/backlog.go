@@ -14,13 +14,16 @@ import (
 type backlog struct {
 	tokenRequests []tokenRequest
 	orders        []order
-	notes         []lock.Command // about runs that found their key taken; nobody waits for their results
+	jobRequests   []*jobRequest
+	notes         []lock.Command // about starts of jobs that got no grant; nobody waits for their results
 
 	handovers int          // queued releases that will also grant the key to a waiter; only counted in a cluster
 	size      atomic.Int64 // for QueuedCommands; only maintained in a cluster
 }
 
-func (b *backlog) empty() bool { return len(b.tokenRequests)+len(b.orders)+len(b.notes) == 0 }
+func (b *backlog) empty() bool {
+	return len(b.tokenRequests)+len(b.orders)+len(b.jobRequests)+len(b.notes) == 0
+}
 
 func (b *backlog) addTokenRequest(r *tokenRequest) { b.tokenRequests = append(b.tokenRequests, *r) }
 
@@ -37,16 +40,23 @@ func (b *backlog) addNote(cmd lock.Command) {
 	}
 }
 
-// moveOrders moves all orders, and up to maxRound notes, to the entry that is being sealed.
+// moveOrders moves all orders, and up to maxRound job requests and as many notes, to the entry that is being sealed.
 func (b *backlog) moveOrders(f *flight) {
-	if len(b.orders)+len(b.notes) == 0 {
+	if len(b.orders)+len(b.jobRequests)+len(b.notes) == 0 {
 		return
 	}
 	for _, o := range b.orders {
 		f.addOrder(o.command, o.done)
 	}
 	b.orders = drop(b.orders, len(b.orders))
-	n := min(len(b.notes), maxRound)
+
+	n := min(len(b.jobRequests), maxRound)
+	for _, r := range b.jobRequests[:n] {
+		f.addJobRequest(r)
+	}
+	b.jobRequests = drop(b.jobRequests, n)
+
+	n = min(len(b.notes), maxRound)
 	for _, cmd := range b.notes[:n] {
 		f.addOrder(cmd, nil)
 	}
@@ -54,14 +64,14 @@ func (b *backlog) moveOrders(f *flight) {
 }
 
 // takeAll empties the backlog, and returns the commands that somebody waits for.
-func (b *backlog) takeAll() ([]tokenRequest, []order) {
-	requests, orders := b.tokenRequests, b.orders
-	b.tokenRequests, b.orders, b.notes, b.handovers = nil, nil, nil, 0
-	return requests, orders
+func (b *backlog) takeAll() ([]tokenRequest, []order, []*jobRequest) {
+	requests, orders, ofJobs := b.tokenRequests, b.orders, b.jobRequests
+	b.tokenRequests, b.orders, b.jobRequests, b.notes, b.handovers = nil, nil, nil, nil, 0
+	return requests, orders, ofJobs
 }
 
 func (b *backlog) publishSize(readyQueues int) {
-	b.size.Store(int64(len(b.orders) + len(b.tokenRequests) + b.handovers + readyQueues))
+	b.size.Store(int64(len(b.orders) + len(b.jobRequests) + len(b.tokenRequests) + b.handovers + readyQueues))
 }
 
 // QueuedCommands returns the approximate number of commands in the next entry. A release that will grant

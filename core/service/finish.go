@@ -47,6 +47,9 @@ func (s *Service) finish(w *waiter, v verdict) {
 	if q != nil {
 		s.detach(w)
 	}
+	if v.result == AcquireSkipped && w.hasPeriod() {
+		s.noteSkip(w)
+	}
 	s.profile.finished(w, v)
 	sent := s.events.acquire(w, v)
 	s.answer(w, v, sent)
@@ -163,6 +166,9 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 			a.Ext = &wire.Fields{Cooldown: s.table.cooldownLeft(&g)}
 		}
 		a.Ext = withPause(a.Ext, s.table.pause(w.key))
+		if w.hasPeriod() {
+			w.options.run.info.BehindRun = w.options.run.triesOnce && s.isBehindRun(w.key)
+		}
 	}
 	s.table.addJobInfo(a, w)
 }

@@ -39,6 +39,7 @@ type flight struct {
 type proposal struct {
 	waiter  *waiter
 	done    func(lock.Result, error) // of an order
+	ofJob   *jobRequest
 	request tokenRequest
 }
 
@@ -89,6 +90,12 @@ func (f *flight) addAcquire(w *waiter) *lock.Command {
 func (f *flight) addTokenRequest(r *tokenRequest) *lock.Command {
 	appendZero(&f.proposals).request = *r
 	return appendZero(&f.entry.Commands)
+}
+
+// addJobRequest adds the command of a report or a declaration.
+func (f *flight) addJobRequest(r *jobRequest) {
+	appendZero(&f.proposals).ofJob = r
+	f.entry.Commands = append(f.entry.Commands, r.command)
 }
 
 // addOrder adds a command of the node itself. done is nil if nobody needs its result.

@@ -12,7 +12,7 @@ import (
 var (
 	// ErrNoJob means that the key has no job record.
 	ErrNoJob = errors.New("no such job")
-	// ErrJobRunning means that the job holds its key.
+	// ErrJobRunning means that the job holds its key, or has a watched run in progress.
 	ErrJobRunning = errors.New("the job is running")
 	// ErrJobPaused means that the job to forget is paused. Without its record, it would run at once.
 	ErrJobPaused = errors.New("the job is paused: resume it first")
@@ -77,24 +77,34 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 // Whether it may run is decided only with its grant.
 func (s *Service) admitRun(w *waiter, taken bool) verdict {
 	o, j := w.options, s.table.job(w.key)
-	status := j.Prevents(&o.Schedule)
-	switch {
-	case s.immediate && !s.durable:
+	if s.immediate && !s.durable {
 		return busy(RefusedInMemory)
-	case s.table.clockIsOff(o), s.table.impossibleTime(j) != 0:
-		return busy(RefusedClock)
-	case status == lock.OtherZone:
-		return busy(RefusedZone)
+	}
+	if why := s.table.periodRefusal(j, o); why != 0 {
+		return busy(why)
 	}
 	if taken && s.table.isNews(j, o) {
-		s.backlog.addNote(s.table.noteOf(w))
+		s.noteTaken(w, j)
 	}
 	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
 	// So it gets an entry only if it changes how the job is watched.
-	if status == lock.Skipped && (taken || !j.WouldAdopt(&o.Schedule)) {
+	if j.Prevents(&o.Schedule) == lock.Skipped && (taken || !j.WouldAdopt(&o.Schedule)) {
 		return skipped
 	}
 	return undecided
+}
+
+// periodRefusal returns why the period of a request can't be trusted, or 0. j may be nil.
+func (t *table) periodRefusal(j *lock.Job, o *options) Refusal {
+	switch {
+	case o.run.invalid != nil:
+		return RefusedSchedule
+	case t.clockIsOff(o), t.impossibleTime(j) != 0:
+		return RefusedClock
+	case j.Prevents(&o.Schedule) == lock.OtherZone:
+		return RefusedZone
+	}
+	return 0
 }
 
 func (t *table) clockIsOff(o *options) bool {
@@ -114,15 +124,6 @@ func (t *table) impossibleTime(j *lock.Job) time.Duration {
 func (t *table) isNews(j *lock.Job, o *options) bool {
 	adopts := t.summary.Level >= lock.ScheduleLevel && j.WouldAdopt(&o.Schedule)
 	return adopts || j.WouldMiss(&o.Schedule)
-}
-
-// noteOf returns the command that tells the record about such a run.
-func (t *table) noteOf(w *waiter) lock.Command {
-	cmd := lock.Command{Kind: lock.KindAwait, Key: w.key, Wall: t.clock.wall(), Options: &w.options.Options}
-	if w.options.NeedsScheduleLevel() {
-		cmd.Kind = lock.KindAsk
-	}
-	return cmd
 }
 
 func reportOf(x *wire.Fields) lock.Report {

@@ -210,10 +210,11 @@ type ReleaseEvent struct {
 }
 
 // RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first
-// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents.
+// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents. Neither is the end of
+// a watched run, whose output arrives in the same way.
 type RepeatObserver interface{ ReleaseRepeated(*RepeatEvent) }
 
-// RepeatEvent is a release with output that was sent again.
+// RepeatEvent is a release with output that was sent again, or the end of a watched run with output.
 type RepeatEvent struct {
 	Key    string
 	Run    lock.Run // from the job's record; if that doesn't have it, only Token and Report are set

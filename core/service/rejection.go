@@ -22,6 +22,9 @@ var sharedCooldownFields = &wire.Fields{
 	Message: "only an exclusive lock can cool down: release this one without a cooldown",
 }
 
+var jobsFullFields = failure(wire.CodeJobsFull, "all %d job records are in use: "+
+	`remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
+
 func failure(code, format string, args ...any) *wire.Fields {
 	return &wire.Fields{Code: code, Message: input.Truncate(fmt.Sprintf(format, args...), wire.MaxMessage)}
 }
@@ -48,21 +51,10 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 	case RefusedWaiterQuota:
 		return failure(wire.CodeOverQuota, "namespace %q has reached max_waiters = %d: "+
 			"try later, or ask an operator to raise it", rules.Prefix, rules.MaxWaiters)
-	case RefusedZone:
-		stored := "another one"
-		if j := t.job(w.key); j != nil {
-			stored = j.Zone
-		}
-		return failure(wire.CodeZone, "this machine's time zone is %s, but the job's is %s: "+
-			`set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`,
-			strings.TrimSpace(w.options.Zone), strings.TrimSpace(stored))
-	case RefusedClock:
-		return t.wrongClock(w.key, w.options)
-	case RefusedSchedule:
-		return failure(wire.CodeSchedule, "%v", w.options.run.invalid)
+	case RefusedZone, RefusedClock, RefusedSchedule:
+		return t.explainPeriodRefusal(w.key, w.options, why)
 	case RefusedJobs:
-		return failure(wire.CodeJobsFull, "all %d job records are in use: "+
-			`remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
+		return jobsFullFields
 	case RefusedInMemory:
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
 			"start it with --data-dir")
@@ -70,6 +62,23 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return t.levelTooLow(t.claimKind(&w.terms))
 	}
 	return &wire.Fields{Code: why.String()}
+}
+
+// explainPeriodRefusal explains a result of periodRefusal.
+func (t *table) explainPeriodRefusal(key string, o *options, why Refusal) *wire.Fields {
+	switch why {
+	case RefusedClock:
+		return t.wrongClock(key, o)
+	case RefusedSchedule:
+		return failure(wire.CodeSchedule, "%v", o.run.invalid)
+	}
+	stored := "another one"
+	if j := t.job(key); j != nil {
+		stored = j.Zone
+	}
+	return failure(wire.CodeZone, "this machine's time zone is %s, but the job's is %s: "+
+		`set TZ or the zone option to that, or run "ticketing jobs reset" to change the job's`,
+		strings.TrimSpace(o.Zone), strings.TrimSpace(stored))
 }
 
 // wrongClock says which clock is wrong, or was.

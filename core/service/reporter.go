@@ -143,7 +143,14 @@ func (r *reporter) repeat(request *tokenRequest) {
 	if !recorded {
 		run = lock.Run{Token: request.token, Report: request.ext.report}
 	}
-	r.repeats.ReleaseRepeated(&RepeatEvent{Key: request.key, Run: run, Output: request.ext.output})
+	r.output(request.key, run, request.ext.output)
+}
+
+// output reports the output of a run whose end is no ReleaseEvent.
+func (r *reporter) output(key string, run lock.Run, output string) {
+	if r.repeats != nil && output != "" {
+		r.repeats.ReleaseRepeated(&RepeatEvent{Key: key, Run: run, Output: output})
+	}
 }
 
 // renewal reports the end of a renewal.

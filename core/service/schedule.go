@@ -24,35 +24,36 @@ type jobRun struct {
 	ticks  *schedule.Schedule // nil without a schedule
 	period schedule.Period
 
+	unattended bool // see wire.Options
+	onOtherDay bool // Kubernetes has a tick at its start, but cron has none
+	triesOnce  bool // it has a schedule, and doesn't wait although its period leaves time for that
+
 	info wire.JobInfo // how it differs from the record, as that was when it arrived
 }
 
 // setSchedule translates what a request says about its job. It needs no lock, because parsing is slow.
-func (o *options) setSchedule(x *wire.Options) {
+func (o *options) setSchedule(x *wire.Options, job jobView) {
 	o.Schedule = lock.Schedule{Overdue: x.Overdue, NoOverdue: x.NoOverdue}
 	if x.Period == 0 && x.Schedule == "" {
 		return
 	}
-	o.run = new(jobRun)
+	o.run = &jobRun{unattended: x.Unattended}
 	o.Start, o.Chosen, o.Again = unix(x.Start), x.Scheduled, x.Again
 	if x.Schedule == "" {
 		o.Period, o.End, o.Zone = x.Period, unix(x.PeriodEnd), x.Zone
 		return
 	}
-	o.run.invalid = o.setTick(x)
+	o.run.invalid = o.setTick(x, job)
 }
 
-func (o *options) setTick(x *wire.Options) error {
-	zone, _, _ := strings.Cut(x.Zone, " ")
-	ticks, err := schedule.Parse(x.Schedule, zone)
+func (o *options) setTick(x *wire.Options, job jobView) error {
+	ticks, err := schedule.Parse(x.Schedule, zoneName(x.Zone))
 	if err != nil {
 		return err
 	}
-	periodOf := ticks.PeriodOfStart
-	if x.Scheduled || x.Again {
-		periodOf = ticks.PeriodAt
-	}
-	period, err := periodOf(time.UnixMilli(int64(x.Start)))
+	start := time.UnixMilli(int64(x.Start))
+	ticks = job.widened(ticks, start)
+	period, err := job.periodOfStart(ticks, start, x)
 	if err != nil {
 		return err
 	}
@@ -65,11 +66,48 @@ func (o *options) setTick(x *wire.Options) error {
 		}
 	}
 
-	plan := lock.Plan{ID: ticks.ID(), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: cmp.Or(x.LateAfter, wire.DefaultLateAfter)}
+	plan := planOf(ticks, cmp.Or(x.LateAfter, wire.DefaultLateAfter))
 	o.Plan, o.run.fromNow = askedFor(plan, ticks, period), askedFor(plan, ticks, latest)
 	o.run.ticks, o.run.period = ticks, period
 	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))
+	o.run.onOtherDay = isOnOtherDay(ticks, period, start, plan.LateAfter)
 	return nil
+}
+
+// zoneName returns the zone of a request without the offsets that may follow it.
+func zoneName(zone string) string {
+	name, _, _ := strings.Cut(zone, " ")
+	return name
+}
+
+func planOf(ticks *schedule.Schedule, lateAfter time.Duration) lock.Plan {
+	return lock.Plan{ID: ticks.ID(), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: lateAfter}
+}
+
+// periodOfStart returns the period to which the start of a request belongs.
+//
+// A start in the last moments of a period is usually early for the next tick. But a timer with a random delay can be that late,
+// and its author then allows for it in LateAfter. If the earlier tick still lacks the start, it must not use up the next one.
+func (v jobView) periodOfStart(ticks *schedule.Schedule, start time.Time, x *wire.Options) (schedule.Period, error) {
+	current, err := ticks.PeriodAt(start)
+	if err != nil || x.Scheduled || x.Again {
+		return current, err
+	}
+	mayBeDelayed := start.Sub(current.Tick) <= x.LateAfter
+	if mayBeDelayed && v.record.AwaitsStart(v.host, unixOf(current.Tick), unixOf(ticks.Earliest(current.Tick))) {
+		return current, nil
+	}
+	return ticks.PeriodOfStart(start)
+}
+
+// isOnOtherDay reports whether a start is in time for a later tick than that of its period, as Kubernetes reads the schedule.
+func isOnOtherDay(ticks *schedule.Schedule, period schedule.Period, start time.Time, lateAfter time.Duration) bool {
+	other := ticks.InKubernetes()
+	if other == nil {
+		return false
+	}
+	there, err := other.PeriodOfStart(start)
+	return err == nil && there.Tick.After(period.Tick) && there.Tick.Before(period.Next) && start.Sub(there.Tick) <= lateAfter
 }
 
 // askedFor returns a plan with the instants that follow from a request for a period.
@@ -111,13 +149,19 @@ func (t *table) prepareRun(w *waiter) {
 	if o.run == nil {
 		return
 	}
-	j := t.job(w.key)
+	t.completeRun(w.key, o, w.session.holder, w.waited)
+	if o.Plan.ID != 0 && !o.Again {
+		o.run.triesOnce = w.wait == 0 && (!o.Chosen || o.clock < o.End)
+		w.limitWait(o.End - o.clock)
+	}
+}
+
+// completeRun compares a run with a period with its job's record. age is the time since its first request.
+func (t *table) completeRun(key string, o *options, client lock.Holder, age time.Duration) {
+	j := t.job(key)
 	if o.Plan.ID != 0 {
-		o.Plan = o.planFor(j, w.session.holder)
-		o.Plan.Since = t.clock.wall() - w.waited
-		if !o.Again {
-			w.limitWait(o.End - o.clock)
-		}
+		o.Plan = o.planFor(j, client)
+		o.Plan.Since = t.clock.wall() - age
 	}
 	if j != nil {
 		o.run.info = differences(j, &o.Schedule, t.clock.wall())
@@ -190,7 +234,7 @@ func (t *table) explainSkip(x *wire.Fields, key string, request *lock.Schedule) 
 	}
 	done := j.Done()
 	x.SucceededAt, x.SucceededBy, x.SucceededFor = milliseconds(done.End), done.Holder, milliseconds(done.For)
-	x.Expected, x.SucceededAgain = j.Expects(request), done.Again
+	x.Expected, x.SucceededAgain = j.Expects(request) && !x.Needless, done.Again
 	if request.Period == 0 {
 		return
 	}

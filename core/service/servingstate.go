@@ -120,12 +120,15 @@ func (s *Service) stepDown() {
 	}
 	s.flight.phase, s.flight.lost = idle, false
 	s.watches.refuseAll()
-	requests, orders := s.backlog.takeAll()
+	requests, orders, ofJobs := s.backlog.takeAll()
 	for i := range requests {
 		s.abandonTokenRequest(&requests[i], ErrNotServing)
 	}
 	for _, o := range orders {
 		s.out.answerOrder(o.done, lock.Result{}, ErrNotServing)
+	}
+	for _, r := range ofJobs {
+		r.refuse(RefusedDraining, &s.out)
 	}
 }
 

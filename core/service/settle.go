@@ -31,6 +31,8 @@ func (s *Service) settle(out *lock.Outcome) {
 			s.settleAcquire(p.waiter, r)
 		case p.done != nil:
 			s.out.answerOrder(p.done, *r, nil)
+		case p.ofJob != nil:
+			s.settleJobRequest(p.ofJob, r)
 		case p.request.renews():
 			s.settleRenewal(&p.request, r)
 		case p.isTokenRequest():

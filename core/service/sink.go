@@ -30,6 +30,10 @@ const (
 	Skipped
 	// Observed has the holders of a key, or the state of a watched grant.
 	Observed
+	// Watched means that the job's record has the report of a watched run.
+	Watched
+	// Declared means that the job's record has the declaration, or no longer has a withdrawn one.
+	Declared
 )
 
 // Answer is the answer to one request.
@@ -37,7 +41,7 @@ type Answer struct {
 	Outcome Outcome
 	Attempt uint32 // only for Granted with a claim, for AbandonAttempt
 	Key     string
-	Token   uint64       // only for Granted, Released, Renewed, NotCurrent, and Observed for WatchGrant
+	Token   uint64       // only for Granted, Released, Renewed, NotCurrent, Watched, and Observed for WatchGrant
 	Owner   uint64       // the owner of an acquire, or the ID of an extended request
 	Ext     *wire.Fields // set for an extended request; it must not be changed
 	// Sent must be called once the answer has been written, or when it never will be. It may be

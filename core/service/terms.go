@@ -32,10 +32,9 @@ type options struct {
 	run        *jobRun       // nil without a period or a schedule
 }
 
-func optionsOf(a *Acquire) *options {
-	x := &a.Ext.Options
-	o := &options{clock: unix(x.Clock), holding: x.Holding, stateless: a.Stateless, skipPaused: x.SkipPaused}
-	o.setSchedule(x)
+func optionsOf(x *wire.Options, job jobView) *options {
+	o := &options{clock: unix(x.Clock), holding: x.Holding, skipPaused: x.SkipPaused}
+	o.setSchedule(x, job)
 	o.Note = x.Note
 	if x.Slots > 1 {
 		o.Slots = uint32(x.Slots)
@@ -48,7 +47,7 @@ func optionsOf(a *Acquire) *options {
 
 func unix(milliseconds uint64) time.Duration { return time.Duration(milliseconds) * time.Millisecond }
 
-func termsOf(a *Acquire) (t terms) {
+func termsOf(a *Acquire, job jobView) (t terms) {
 	if x := a.Ext; x != nil {
 		t.extended, t.trace, t.traceState, t.crowded = true, x.Trace, x.TraceState, a.Crowded
 		if x.Claim != (wire.Claim{}) {
@@ -57,13 +56,16 @@ func termsOf(a *Acquire) (t terms) {
 		}
 		hasRareTerms := x.Options != wire.Options{Stoppable: x.Stoppable}
 		if a.Stateless || hasRareTerms {
-			t.options = optionsOf(a)
+			t.options = optionsOf(&x.Options, job)
+			t.options.stateless = a.Stateless
 		}
 	}
 	return t
 }
 
 func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
+
+func (t *terms) isJob() bool { return t.options != nil && t.options.Job }
 
 func (t *terms) hasPeriod() bool { return t.options != nil && t.options.run != nil }
 

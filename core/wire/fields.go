@@ -342,8 +342,8 @@ func (b *body) missing() string {
 	return b.missingForJob()
 }
 
-// hasValidKey allows for the one kind of frame that may lack its key.
-func (b *body) hasValidKey() bool { return ValidKey(b.key) || b.op == OpDeclare && b.key == "" }
+// hasValidKey allows for a withdrawal and its answers, which have no key.
+func (b *body) hasValidKey() bool { return ValidKey(b.key) || b.key == "" && (b.op == OpDeclare || b.op == OpBusy) }
 
 func (b *body) missingForDeclare() string {
 	switch {

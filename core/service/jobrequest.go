@@ -1,0 +1,81 @@
+package service
+
+import (
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// maxJobRequests bounds the queued reports and declarations.
+const maxJobRequests = 4096
+
+// jobRequest is a client's request that changes only a job's record: the report of a watched run, or a declaration.
+//
+// Invariant: it is in the backlog or in the entry in flight, until settleJobRequest or refuse answers it. It is safe
+// to repeat, so Busy is the answer also if its outcome is unknown, and its session goes on.
+type jobRequest struct {
+	session *Session
+	id      uint64
+	key     string // of the answer
+	command lock.Command
+	fields  wire.Fields // of the answer, as far as they are known before the entry
+	output  string      // of a watched run; only observers get it
+}
+
+func (r *jobRequest) refuse(why Refusal, out *outbox) {
+	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: why.String()}})
+}
+
+// admitJobRequest blocks like a probe. It answers the request and returns false if the node or the rules don't allow it.
+func (s *Service) admitJobRequest(r *jobRequest) bool {
+	c := r.session
+	served := s.await(c, kindProbe)
+	switch {
+	case !served:
+		s.turnAway(c)
+	case !s.table.allows(r.command.Kind):
+		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.id, Ext: s.table.levelTooLow(r.command.Kind)})
+	case r.key != "" && !s.usage.spaces.of(r.key).mayLock(c):
+		s.deny(c, r.id, r.key, "acquire")
+	case len(s.backlog.jobRequests) >= maxJobRequests:
+		r.refuse(RefusedAcquires, &s.out)
+	default:
+		return true
+	}
+	return false
+}
+
+func (s *Service) proposeJobRequest(r *jobRequest) {
+	s.backlog.jobRequests = append(s.backlog.jobRequests, r)
+	s.proposeNext()
+}
+
+func (s *Service) settleJobRequest(r *jobRequest, result *lock.Result) {
+	a := Answer{Outcome: Declared, Key: r.key, Owner: r.id, Ext: &r.fields}
+	switch {
+	case result.Status == lock.JobsFull:
+		a.Outcome, a.Ext = Failed, jobsFullFields
+	case result.Status == lock.Exhausted:
+		s.end(r.session, EndNotActive, "")
+		return
+	case r.command.Kind == lock.KindWatch:
+		a.Outcome, a.Token, a.Ext = Watched, result.Token, s.settleWatch(r, result)
+	}
+	s.out.deliver(r.session, &a)
+}
+
+// jobView is what a request needs to know before its schedule is parsed. That is slow, so the service is not locked
+// meanwhile, and the view can be outdated. It only chooses among ticks that are all valid.
+type jobView struct {
+	record *lock.Job // may be nil
+	host   string    // of the client
+}
+
+// viewJob returns a zero view for a request without a schedule. x may be nil.
+func (s *Service) viewJob(c *Session, key string, x *wire.Fields) jobView {
+	if x == nil || x.Schedule == "" {
+		return jobView{}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return jobView{record: s.table.job(key), host: c.holder.Host()}
+}
