@@ -19,7 +19,8 @@ type Declaration struct {
 	Schedule, Zone string // as in a Plan
 	LateAfter      time.Duration
 	Watched        bool
-	Version        uint64 // the same for all jobs that the file had at one time
+	Version        uint64        // the same for all jobs that the file had at one time
+	Since          time.Duration // Unix time at which the file first declared the job; the machine sets it
 }
 
 // SameSource reports whether a later declaration replaces an earlier one.
@@ -44,11 +45,14 @@ func (m *Machine) declare(c *Command) Status {
 	if !m.hasRoomForJob(c) {
 		return JobsFull
 	}
-	j, d := m.recordFor(c), c.Declaration
-	isUnchanged := slices.ContainsFunc(j.Declarations, func(old Declaration) bool {
-		old.Version = d.Version
-		return old == *d
-	})
+	j, d := m.recordFor(c), new(*c.Declaration)
+	d.Since = c.Wall
+	isUnchanged := false
+	if i := slices.IndexFunc(j.Declarations, func(old Declaration) bool { return old.SameSource(d) }); i >= 0 {
+		old := j.Declarations[i]
+		d.Since, old.Version = min(old.Since, c.Wall), d.Version
+		isUnchanged = old == *d
+	}
 	others := j.DeclarationsWithout(d)
 	isShared := slices.ContainsFunc(others, func(other Declaration) bool { return other.Host != d.Host })
 

@@ -41,13 +41,15 @@ func advice(j *lock.Job, state State, now time.Time) []Step {
 }
 
 func slowAdvice(j *lock.Job) []Step {
-	if j.Running.Stopped.At != 0 {
-		return []Step{{Text: "The run was asked to stop. If it doesn't, end its process on " + hostOf(j.Running.Holder) + "."}}
+	run := OldestRun(j)
+	if run.Stopped.At != 0 {
+		return []Step{{Text: "The run was asked to stop. If it doesn't, end its process on " + hostOf(run.Holder) + "."}}
 	}
-	return []Step{
-		{"If the run hangs, stop it and keep other machines from taking over:", "ticketing locks stop KEY --pause 2h"},
-		{Text: "If runs may take this long, give the run command a longer --warn-after."},
+	stop := Step{"If the run hangs, stop it and keep other machines from taking over:", "ticketing locks stop KEY --pause 2h"}
+	if run.Watch != 0 {
+		stop = Step{"If the run hangs, stop it:", fmt.Sprintf("ticketing locks stop KEY --token %d", run.Token)}
 	}
+	return []Step{stop, {Text: "If runs may take this long, give the run command a longer --warn-after."}}
 }
 
 func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
@@ -63,7 +65,7 @@ func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
 	case Late:
 		return lateAdvice(j, now)
 	case Failing:
-		canMakeUp := missed.Ending != 0 && j.Running.Token == 0 // that period is later than the failure
+		canMakeUp := missed.Ending != 0 && !j.InProgress() // that period is later than the failure
 		if missed.Paused || canMakeUp {
 			return missedAdvice(j, missed, now)
 		}
@@ -71,7 +73,7 @@ func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
 	case Missed:
 		return missedAdvice(j, missed, now)
 	case Conflict:
-		return conflictAdvice(j.Rival(unix(now)))
+		return conflictAdvice(j, now)
 	}
 	return nil
 }
@@ -96,11 +98,17 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 	if p.ticks != nil {
 		due.PeriodEnd = unix(p.ticks.Next(tick))
 	}
-	return []Step{
-		{Text: "Cron's mail or log may say why no request arrived."},
-		howToRun("To make up for the latest tick", j, due, now),
-		ifRetired,
+	steps := []Step{{Text: "Cron's mail or log may say why no request arrived."}}
+	if j.OnlyWatched {
+		steps[0].Text += " The job is only watched, so it may have run all the same."
 	}
+	retire := ifRetired
+	if len(j.Declarations) > 0 {
+		d := &j.Declarations[0]
+		steps = append(steps, Step{Text: fmt.Sprintf(`It is declared in %s on %s. "ticketing crontab check" there finds mistakes in its line.`, d.File, d.Host)})
+		retire = Step{Text: "If its line was changed or removed, declare that file again."}
+	}
+	return append(steps, howToRun("To make up for the latest tick", j, due, now), retire)
 }
 
 func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
@@ -114,7 +122,7 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 			{Text: "Runs that report no outcome don't end this state."},
 			{"Check that the work was done, then remove the record between two runs:", "ticketing jobs forget KEY"},
 		}
-	case failure.PeriodEnd == 0 || j.Running.Token != 0:
+	case failure.PeriodEnd == 0 || j.InProgress():
 		return []Step{endsWithSuccess}
 	}
 
@@ -123,15 +131,6 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 		first.Text = "A repeat has failed, but its period stays done. " + first.Text
 	}
 	return []Step{first, howToRun("To try again now", j, failure, now)}
-}
-
-func conflictAdvice(rival *lock.Plan) []Step {
-	end := parsePlan(rival).format(Time(rival.LateAt))
-	return []Step{
-		{Text: "Give every start the same schedule and zone, or give two different jobs their own keys."},
-		{Text: fmt.Sprintf("If nothing starts it with '%s' in %s any more, the conflict ends by itself at %s.", rival.Text, rival.Zone, end)},
-		{"To end it now, which also lets the job run again in a period that is done:", "ticketing jobs reset KEY"},
-	}
 }
 
 // howToRun names the flags that run the period of an entry.

@@ -28,7 +28,7 @@ func problems(j *lock.Job, state State, now time.Time) (State, bool) {
 	canBeTolerated := state == Late || state == Failing || state == Missed
 	tolerated := canBeTolerated && isTolerated(j, now)
 	switch {
-	case tolerated && j.Rival(unix(now)) != nil:
+	case tolerated && inConflict(j, now):
 		state = Conflict
 	case tolerated, state == Slow:
 		state = ""

@@ -35,7 +35,10 @@ type Job struct {
 	WarnAfter  int64     `json:"warn_after_ms,omitempty"` // the limit in effect; 0 for none
 	SlowAt     time.Time `json:"slow_at,omitzero"`        // while it runs
 	Pause      *Pause    `json:"pause,omitempty"`         // while it lasts
-	Stop       *Stop     `json:"stop,omitempty"`          // of the current run
+	Stop       *Stop     `json:"stop,omitempty"`          // of a current run
+
+	Watched  bool      `json:"watched,omitempty"` // its runs hold no lock, so a pause doesn't skip them
+	Machines []Machine `json:"machines,omitempty"`
 
 	// These are not in the record, so Describe doesn't set them.
 	Stoppable     bool      `json:"stoppable,omitempty"` // the current run can be asked to stop
@@ -49,6 +52,7 @@ func Describe(j *lock.Job, now time.Time) Job {
 		Key: j.Key, State: StateOf(j, now), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
 		LastRun: RunOf(lastRun(j), now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
 	}
+	f.Watched, f.Machines = j.OnlyWatched, machinesOf(j)
 	if j.Overdue != 0 {
 		f.OverdueAt = OverdueAt(j)
 	}
@@ -59,6 +63,7 @@ func Describe(j *lock.Job, now time.Time) Job {
 		p := parsePlan(&j.Plan)
 		f.Schedule, f.Zone, f.DoneUntil = p.describe(now), j.Plan.Zone, p.doneUntil(j.Done())
 		f.Runs = runsOf(j, p.unasked(j, now), now)
+		p.markSilent(f.Machines, j, now)
 	}
 	if f.State == Impossible { // its runs are rejected, not skipped
 		f.DoneUntil = time.Time{}
@@ -70,7 +75,7 @@ func Describe(j *lock.Job, now time.Time) Job {
 	if isPaused(j, now) {
 		f.Pause = PauseOf(&j.Pause)
 	}
-	f.Stop = StopOf(&j.Running.Stopped)
+	f.Stop = StopOf(new(stoppedRun(j).Stopped))
 	if j.AlertAfter > 1 {
 		f.AlertAfter = int(j.AlertAfter)
 	}
@@ -81,10 +86,28 @@ func Describe(j *lock.Job, now time.Time) Job {
 	return f
 }
 
-// lastRun returns the run that has started last. It may be zero.
+// OldestRun returns the run in progress that has started first. It is zero without one.
+func OldestRun(j *lock.Job) lock.Run {
+	if !j.InProgress() {
+		return lock.Run{}
+	}
+	return j.Current()[0]
+}
+
+// stoppedRun returns a run in progress that was asked to stop, or zero.
+func stoppedRun(j *lock.Job) lock.Run {
+	for _, r := range j.Current() {
+		if r.Stopped.At != 0 {
+			return r
+		}
+	}
+	return lock.Run{}
+}
+
+// lastRun returns the run that has started last, or the latest one in progress. It may be zero.
 func lastRun(j *lock.Job) lock.Run {
-	if j.Running.Token != 0 {
-		return j.Running
+	if current := j.Current(); len(current) > 0 {
+		return current[len(current)-1]
 	}
 	for _, r := range slices.Backward(j.Runs) {
 		if r.Ending != lock.Missed {

@@ -64,7 +64,7 @@ func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
 	all, from := entries(j), p.Tick
 	for _, r := range all {
 		onTime := r.PlanID == p.ID && r.Start >= p.Since && r.Start < r.PeriodEnd
-		if onTime {
+		if onTime && !mayHaveOutlasted(&r, j) {
 			from = min(from, r.For)
 		}
 	}
@@ -82,6 +82,18 @@ func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
 	}
 	slices.SortFunc(periods, func(a, b schedule.Period) int { return a.Tick.Compare(b.Tick) })
 	return periods
+}
+
+// mayHaveOutlasted reports whether entries that followed a run may have left the full record before that run ended.
+func mayHaveOutlasted(r *lock.Run, j *lock.Job) bool {
+	if len(j.Runs) < lock.MaxRuns || r.Token == 0 {
+		return false
+	}
+	oldestOther := j.Runs[0]
+	if oldestOther.Token == r.Token {
+		oldestOther = j.Runs[1]
+	}
+	return r.Start < oldestOther.Start && (r.Ending == 0 || r.End > oldestOther.Start)
 }
 
 // unasked returns an entry for each series of ticks without a request, oldest first.

@@ -41,8 +41,12 @@ func StopOf(s *lock.Stop) *Stop {
 // isPaused reports whether a pause lasts. The record shows its end only with the next log entry.
 func isPaused(j *lock.Job, now time.Time) bool { return j.Paused() && unix(now) < j.Pause.Until }
 
-func pauseReason(p *lock.Pause) string {
-	return fmt.Sprintf("by %s until %s (%s)", p.By, Time(p.Until).Format(timeLayout), p.Reason)
+func pauseReason(j *lock.Job) string {
+	text := fmt.Sprintf("by %s until %s (%s)", j.Pause.By, Time(j.Pause.Until).Format(timeLayout), j.Pause.Reason)
+	if j.OnlyWatched {
+		text += ", but it is only watched, so it still runs"
+	}
+	return text
 }
 
 // describeEntry is RunOf with the cause of a skipped period. The record has only that of its last pause.

@@ -15,10 +15,10 @@ func (f *Job) summary(j *lock.Job, now time.Time) (text, detail string) {
 	current := f.currentProblem(j, now)
 	switch {
 	case f.State == Paused && current != "":
-		detail = pauseReason(&j.Pause) + "; " + current
+		detail = pauseReason(j) + "; " + current
 		return "paused " + detail, detail
 	case f.State == Paused:
-		detail = pauseReason(&j.Pause)
+		detail = pauseReason(j)
 		return "paused " + detail, detail
 	case f.State == Slow:
 		return current, ""
@@ -39,13 +39,14 @@ func (f *Job) summary(j *lock.Job, now time.Time) (text, detail string) {
 // currentProblem describes a current run that is slow or was asked to stop. It is "" for others.
 func (f *Job) currentProblem(j *lock.Job, now time.Time) string {
 	slow := f.State != Impossible && IsSlow(j, now)
+	oldest := OldestRun(j)
 	switch {
-	case slow && f.Stop != nil:
-		return SlowReason(j, now) + askedToStop(&j.Running)
+	case slow && oldest.Stopped.At != 0:
+		return SlowReason(j, now) + askedToStop(&oldest)
 	case slow:
 		return SlowReason(j, now)
 	case f.Stop != nil && f.State != Running:
-		return f.LastRun.Text
+		return RunOf(stoppedRun(j), now).Text
 	}
 	return ""
 }
@@ -62,7 +63,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Late:
 		return f.lateReason()
 	case f.State == Conflict:
-		return conflictReason(f.Schedule, f.Conflict)
+		return f.conflictReason(j)
 	case f.State == Failing && missed.Ending != 0:
 		return missedReason(j, missed, now).Text + "; before that: " + RunOf(ran, now).Text
 	case f.State == Failing && (f.Stop != nil || IsSlow(j, now)): // the summary begins with the current run
@@ -79,6 +80,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 		return f.LastRun.Text
 	case f.State != Idle:
 		return RunOf(ran, now).Text
+	case j.Retired:
+		return "no longer expected: the file that had declared it no longer has it"
 	case len(f.Runs) > 0:
 		return f.Runs[len(f.Runs)-1].Text
 	}
@@ -92,7 +95,7 @@ func missedReason(j *lock.Job, last lock.Run, now time.Time) *Run {
 		if pending(&r, now) || r.Start > last.Start {
 			continue
 		}
-		if r.Ending != lock.Missed || r.Paused != last.Paused {
+		if !isMissed(&r) || r.Paused != last.Paused {
 			break
 		}
 		periods++
@@ -118,14 +121,6 @@ func successReason(j *lock.Job, success lock.Run, now time.Time) string {
 		return "started " + duration.Flag(delay.Round(time.Second)) + " after its tick"
 	}
 	return RunOf(success, now).Text
-}
-
-// conflictReason names the two machines. One machine may have two jobs with one key, or a corrected crontab.
-func conflictReason(a, b *Schedule) string {
-	if a.Host == b.Host {
-		return fmt.Sprintf("%s has started it with '%s' in %s, then with '%s' in %s, then with the first again", a.Host, a.Text, a.Zone, b.Text, b.Zone)
-	}
-	return fmt.Sprintf("%s has '%s' in %s, but %s has '%s' in %s: both run until the machines agree", a.Host, a.Text, a.Zone, b.Host, b.Text, b.Zone)
 }
 
 func (f *Job) lateReason() string {

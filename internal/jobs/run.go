@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -16,6 +15,8 @@ const (
 	OutcomeWaiting  = "waiting"   // a client has asked, and a run can still start in its period
 	OutcomeNotAsked = "not_asked" // one or more periods without a request
 	OutcomePaused   = "paused"    // a period that a pause has skipped
+	// OutcomeOverlapped is a tick whose start didn't wait for an earlier run, as its author wants.
+	OutcomeOverlapped = "overlapped"
 )
 
 // exitNotStarted is what "ticketing run" reports if it can't start the command. A command can exit with it too.
@@ -40,6 +41,7 @@ type Run struct {
 	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked: how many; PeriodEnd is that of the last
 	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
 	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
+	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
 }
 
 var endingTexts = map[lock.Ending]string{
@@ -59,6 +61,12 @@ var endingDetails = map[lock.Ending]string{
 	lock.Finished:    "it finished without reporting an outcome",
 	lock.Interrupted: "it was told to stop before it had finished",
 	lock.Lost:        "its lease expired without a report",
+}
+
+// watchedDetails replace them for a watched run.
+var watchedDetails = map[lock.Ending]string{
+	lock.Finished: "its reports ended while the server was unavailable",
+	lock.Lost:     "its machine stopped reporting, so its result is unknown",
 }
 
 // explain sets the text to a heading that names the outcome, with a detail.
@@ -87,6 +95,10 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Outcome, f.Text, f.End = OutcomePaused, "skipped: the job was paused", time.Time{}
 		return f
 	}
+	if r.Yielded {
+		f.Outcome, f.Text, f.Behind, f.End = OutcomeOverlapped, "skipped: an earlier run was still working", r.Holder, time.Time{}
+		return f
+	}
 	if r.Ending == lock.Missed {
 		why := "a client asked, but didn't get the lock"
 		if f.Behind = r.Holder; f.Behind != "" {
@@ -100,7 +112,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return f
 	}
 	f.Token, f.Client, f.Duration = strconv.FormatUint(r.Token, 10), r.Holder, (r.End - r.Start).Milliseconds()
-	f.Host, f.Again = hostOf(r.Holder), r.Again
+	f.Host, f.Again, f.Watched = hostOf(r.Holder), r.Again, r.Watch != 0
 	switch {
 	case r.Ending == 0:
 		f.Outcome, f.Text, f.Duration = OutcomeRunning, "running", max(0, now.Sub(f.Start).Milliseconds())
@@ -112,6 +124,8 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
 	case r.Ending == lock.Interrupted && r.Code != 0:
 		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", r.Code)
+	case f.Watched && watchedDetails[r.Ending] != "":
+		f.explain(f.Text, watchedDetails[r.Ending])
 	case endingDetails[r.Ending] != "":
 		f.explain(f.Text, endingDetails[r.Ending])
 	}
@@ -123,21 +137,16 @@ func RunOf(r lock.Run, now time.Time) *Run {
 }
 
 // hostOf returns the first word of a client's name.
-func hostOf(client string) string {
-	host, _, _ := strings.Cut(client, " ")
-	return host
-}
+func hostOf(client string) string { return lock.Holder{Name: client}.Host() }
 
-// entries returns the runs of a record with the current one, by their start.
+// entries returns the runs of a record with those in progress, by their start.
 func entries(j *lock.Job) []lock.Run {
-	if j.Running.Token == 0 {
-		return j.Runs
+	all := j.Runs
+	for _, r := range j.Current() {
+		i := lock.PlaceOf(&r, all)
+		all = slices.Concat(all[:i], []lock.Run{r}, all[i:])
 	}
-	i := len(j.Runs)
-	for i > 0 && j.Runs[i-1].Ending == lock.Missed && j.Runs[i-1].Start >= j.Running.Start {
-		i--
-	}
-	return slices.Concat(j.Runs[:i], []lock.Run{j.Running}, j.Runs[i:])
+	return all
 }
 
 // runsOf returns the recent runs of a job, oldest first, with the periods in which no client asked.

@@ -14,6 +14,8 @@ const (
 	slowMargin = 5 * time.Minute // but at least this much more than that success
 	// firstRunLimit is the limit of a job that has periods, but no success to compare with.
 	firstRunLimit = 24 * time.Hour
+	// The limit exceeds every success by this part of it, however short the period is.
+	successMarginPart = 4
 )
 
 // WarnAfter returns how long a run may last before its job is slow. It is 0 without a limit: a job with
@@ -23,6 +25,12 @@ func WarnAfter(j *lock.Job) time.Duration {
 		return j.WarnAfter
 	}
 	longest, known := longestSuccess(j)
+	longestEver := max(longest, j.Longest)
+	return max(usualLimit(j, longest, known), longestEver+longestEver/successMarginPart)
+}
+
+// usualLimit returns the limit that follows from a job's period, and from its longest recent success.
+func usualLimit(j *lock.Job, longest time.Duration, known bool) time.Duration {
 	limit := max(slowFactor*longest, longest+slowMargin)
 	period := periodLength(j)
 	switch {
@@ -36,16 +44,16 @@ func WarnAfter(j *lock.Job) time.Duration {
 	return min(period, limit)
 }
 
-// SlowAt returns when the current run is too long. It is zero without a run, or without a limit.
+// SlowAt returns when the oldest run in progress is too long. It is zero without a run, or without a limit.
 func SlowAt(j *lock.Job) time.Time {
-	if j.Running.Token == 0 {
+	if !j.InProgress() {
 		return time.Time{}
 	}
 	limit := WarnAfter(j)
 	if limit == 0 {
 		return time.Time{}
 	}
-	return Time(j.Running.Start + limit)
+	return Time(OldestRun(j).Start + limit)
 }
 
 // IsSlow reports whether the current run is too long. The job's state may be a more urgent one than Slow.
@@ -73,15 +81,16 @@ func longestSuccess(j *lock.Job) (longest time.Duration, known bool) {
 
 // periodLength returns the length of the current run's period, or else of the job's latest one. It is 0 without periods.
 func periodLength(j *lock.Job) time.Duration {
-	if j.Running.PlanID != 0 {
-		return j.Running.PeriodEnd - j.Running.For
+	run := OldestRun(j)
+	if run.PlanID != 0 {
+		return run.PeriodEnd - run.For
 	}
-	return cmp.Or(j.Running.Period, j.Plan.Next-j.Plan.Tick, j.Period)
+	return cmp.Or(run.Period, j.Plan.Next-j.Plan.Tick, j.Period)
 }
 
 // SlowReason describes a current run that is too long.
 func SlowReason(j *lock.Job, now time.Time) string {
-	text := "still running for " + duration.Measured(unix(now)-j.Running.Start)
+	text := "still running for " + duration.Measured(unix(now)-OldestRun(j).Start)
 	longest, known := longestSuccess(j)
 	if !known {
 		return text + ", with no earlier success to compare"

@@ -22,11 +22,11 @@ const (
 	Late       State = "late"       // no client asked in time for a tick of its schedule
 	Failing    State = "failing"    // the last run failed, was interrupted, or lost its lock
 	Missed     State = "missed"     // a client asked, but no run started in time
-	Conflict   State = "conflict"   // its clients disagree about the schedule
+	Conflict   State = "conflict"   // its clients disagree about the schedule, or start it more often
 	Slow       State = "slow"       // the current run lasts longer than its limit
 	CutShort   State = "cut_short"  // the last run succeeded, but its children had to be stopped
 	Running    State = "running"
-	Idle       State = "idle" // it has not run yet, or no client asked in its last period
+	Idle       State = "idle" // it has not run yet, no client asked in its last period, or it is retired
 	Succeeded  State = "succeeded"
 	Finished   State = "finished" // the last run reported no outcome
 )
@@ -66,6 +66,8 @@ func StateOf(j *lock.Job, now time.Time) State {
 		return Impossible
 	case isPaused(j, now):
 		return Paused
+	case j.Retired && !j.InProgress():
+		return Idle
 	case j.Overdue != 0 && now.After(OverdueAt(j)):
 		return Overdue
 	case isLate(j, now):
@@ -74,13 +76,13 @@ func StateOf(j *lock.Job, now time.Time) State {
 		return Failing
 	case missed.Ending != 0:
 		return Missed
-	case j.Rival(unix(now)) != nil:
+	case inConflict(j, now):
 		return Conflict
 	case IsSlow(j, now):
 		return Slow
 	case ran.Ending == lock.CutShort:
 		return CutShort
-	case j.Running.Token != 0:
+	case j.InProgress():
 		return Running
 	case ran.Ending == 0 || unaskedSince(j, now).Periods > 0:
 		return Idle
@@ -132,23 +134,27 @@ func failed(e lock.Ending) bool {
 	return e != 0 && !e.Success() && e != lock.Finished && e != lock.Missed
 }
 
+// isMissed reports whether the entry is a period whose run was wanted, and has not started.
+func isMissed(r *lock.Run) bool { return r.Ending == lock.Missed && !r.Yielded }
+
 // pending reports whether the entry is a period in which a run can still start.
 func pending(r *lock.Run, now time.Time) bool {
-	return r.Ending == lock.Missed && now.Before(Time(r.End))
+	return isMissed(r) && now.Before(Time(r.End))
 }
 
 // lastRuns returns the run that decides the job's state, and the last period that was missed after its start.
 // Both may be zero.
 //
 // That is the last run that has ended, with two exceptions. A run that makes up for an earlier period says
-// nothing about the latest one. And a run without an outcome hides no failure that still counts.
+// nothing about the latest one, and neither does a start that has yielded.
+// And a run without an outcome hides no failure that still counts.
 func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	latest, passedOver := latestPeriod(j, now), false
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
 		r := &j.Runs[i]
 		switch {
 		case pending(r, now):
-		case makesUp(r, latest):
+		case makesUp(r, latest), r.Yielded:
 			passedOver = true
 		case r.Ending != lock.Missed:
 			ran = *r
@@ -173,7 +179,7 @@ func latestPeriod(j *lock.Job, now time.Time) time.Duration {
 	latest := j.Done().For
 	consider := func(r *lock.Run) {
 		plausible := r.For <= unix(now)+lock.MaxSkew
-		if plausible && !pending(r, now) {
+		if plausible && !pending(r, now) && !r.Yielded {
 			latest = max(latest, r.For)
 		}
 	}
@@ -194,7 +200,7 @@ func LastSetback(j *lock.Job, now time.Time) lock.Run {
 	j = withStalledTicks(j, now)
 	last := j.LastFailure
 	for i := range j.Runs {
-		if r := &j.Runs[i]; r.Ending == lock.Missed && !pending(r, now) && r.End > last.End {
+		if r := &j.Runs[i]; isMissed(r) && !pending(r, now) && r.End > last.End {
 			last = *r
 		}
 	}

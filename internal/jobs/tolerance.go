@@ -26,8 +26,8 @@ func isTolerated(j *lock.Job, now time.Time) bool {
 	mayBeDisplaced := len(j.Runs) == lock.MaxRuns && j.Runs[0].Start > since
 	for i := range j.Runs {
 		r := &j.Runs[i]
-		isMissed := r.Ending == lock.Missed && r.Start > since && !pending(r, now)
-		if !isMissed {
+		counts := isMissed(r) && r.Start > since && !pending(r, now)
+		if !counts {
 			continue
 		}
 		if r.Paused || mayBeDisplaced {
@@ -72,7 +72,7 @@ func Tolerates(j *lock.Job, setback lock.Run) bool {
 		if r.Ending.Success() {
 			break
 		}
-		if r.Ending == lock.Missed || failed(r.Ending) {
+		if isMissed(&r) || failed(r.Ending) {
 			periods[cmp.Or(r.PeriodEnd, r.Start)] = true
 		}
 	}

@@ -1,0 +1,67 @@
+package jobs
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// inConflict reports whether a job's machines disagree about its schedule, or its scheduler does.
+func inConflict(j *lock.Job, now time.Time) bool { return j.Rival(unix(now)) != nil || j.Drifts() }
+
+// conflictReason names the two machines. One machine may have two jobs with one key, or a corrected crontab.
+func (f *Job) conflictReason(j *lock.Job) string {
+	a, b := f.Schedule, f.Conflict
+	switch {
+	case b == nil:
+		return driftReason(j)
+	case a.Host == b.Host:
+		return fmt.Sprintf("%s has started it with '%s' in %s, then with '%s' in %s, then with the first again", a.Host, a.Text, a.Zone, b.Text, b.Zone)
+	}
+	return fmt.Sprintf("%s has '%s' in %s, but %s has '%s' in %s: both run until the machines agree", a.Host, a.Text, a.Zone, b.Host, b.Text, b.Zone)
+}
+
+func driftReason(j *lock.Job) string {
+	p, d := parsePlan(&j.Plan), &j.Drifted
+	fate := "are skipped"
+	if j.OnlyWatched {
+		fate = "would be skipped without --watch-only"
+	}
+	if d.Drift == lock.OtherDay {
+		const text = "%s started it at %s, when '%s' has a tick in Kubernetes, but none in cron: such starts %s"
+		return fmt.Sprintf(text, d.Host, p.format(Time(d.At)), p.Text, fate)
+	}
+	const text = "%s starts it more often than '%s' says, last at %s: the further starts %s"
+	return fmt.Sprintf(text, d.Host, p.Text, p.format(Time(d.At)), fate)
+}
+
+var endConflictNow = Step{"To end it now, which also lets the job run again in a period that is done:", "ticketing jobs reset KEY"}
+
+func conflictAdvice(j *lock.Job, now time.Time) []Step {
+	rival := j.Rival(unix(now))
+	if rival == nil {
+		return driftAdvice(j)
+	}
+	end := parsePlan(rival).format(Time(rival.LateAt))
+	return []Step{
+		{Text: "Give every start the same schedule and zone, or give two different jobs their own keys."},
+		{Text: "If two lines start one job at different times, give each line both schedules: repeat --schedule."},
+		{Text: fmt.Sprintf("If nothing starts it with '%s' in %s any more, the conflict ends by itself at %s.", rival.Text, rival.Zone, end)},
+		endConflictNow,
+	}
+}
+
+func driftAdvice(j *lock.Job) []Step {
+	ends := Step{Text: "The conflict ends with another schedule, or after a whole period without such a start."}
+	p := parsePlan(&j.Plan)
+	if j.Drifted.Drift == lock.OtherDay && p.ticks != nil && p.ticks.InKubernetes() != nil {
+		return []Step{{"Give it a schedule that means the same days in both:", "--schedule '" + p.ticks.InKubernetes().String() + "'"}, ends}
+	}
+	return []Step{
+		{"The crontab on " + j.Drifted.Host + " starts it at other times than its --schedule has. Compare them there:", "crontab -l | ticketing crontab check"},
+		{Text: "If a second line starts it with a delay, such as \"sleep 30\", give that line its own key."},
+		{Text: "If the further starts are retries, give the run command a --late-after that covers them."},
+		ends, endConflictNow,
+	}
+}

@@ -1,0 +1,55 @@
+package jobs
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Machine is a machine that asks for a job, or has declared it. It has no type name, because Job is part of the
+// released Go API, and nothing internal may be added to that.
+type Machine = struct {
+	Host       string    `json:"host"`
+	LastAsked  time.Time `json:"last_asked,omitzero"`
+	DeclaredIn []string  `json:"declared_in,omitempty"` // its files
+	Silent     bool      `json:"silent,omitempty"`      // it should have asked for the latest tick that is due, and has not
+}
+
+// machinesOf lists the machines of a job. Those that have asked last come first.
+func machinesOf(j *lock.Job) []Machine {
+	var list []Machine
+	for _, a := range j.Askers {
+		list = append(list, Machine{Host: a.Host, LastAsked: Time(a.At)})
+	}
+	for _, d := range j.Declarations {
+		i := slices.IndexFunc(list, func(m Machine) bool { return m.Host == d.Host })
+		if i < 0 {
+			i, list = len(list), append(list, Machine{Host: d.Host})
+		}
+		list[i].DeclaredIn = append(list[i].DeclaredIn, d.File)
+	}
+	return list
+}
+
+// markSilent marks the machines that have missed the latest tick that is due. A pod asks once, so nobody expects it again.
+func (p plan) markSilent(list []Machine, j *lock.Job, now time.Time) {
+	if p.ticks == nil {
+		return
+	}
+	due := p.ticks.Latest(now)
+	if now.Sub(due) <= p.LateAfter {
+		due = p.before(due)
+	}
+	if unix(due) <= p.Since { // the machines may have had another schedule
+		return
+	}
+	earliest := due.Add(-min(lock.MaxSkew, due.Sub(p.before(due))/2)) // allows for a clock that is ahead
+
+	for i := range list {
+		m := &list[i]
+		declaredBefore := func(d lock.Declaration) bool { return d.Host == m.Host && d.Since < unix(due) }
+		isExpected := j.Asker(m.Host).Returns || slices.ContainsFunc(j.Declarations, declaredBefore)
+		m.Silent = isExpected && m.LastAsked.Before(earliest)
+	}
+}
