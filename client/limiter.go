@@ -52,7 +52,8 @@ func (b *Broker) dispatch(c *call, now time.Duration) {
 	if c.byOwner() {
 		b.failParked(now)
 	}
-	if c.op == wire.OpRenew && b.serving == nil {
+	isUrgent := c.op == wire.OpRenew || c.op == wire.OpWatch
+	if isUrgent && b.serving == nil {
 		b.endBackoffs()
 	}
 }

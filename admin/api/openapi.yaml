@@ -1623,6 +1623,19 @@ components:
         pause: {$ref: "#/components/schemas/Pause", description: "while it lasts"}
         stop: {$ref: "#/components/schemas/Stop", description: "the request to the current run"}
         stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
+        watched: {type: boolean, description: "its runs hold no lock, so a pause doesn't skip them"}
+        machines:
+          description: "the machines that ask for it or have declared it; those that asked last come first"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [host]
+            properties:
+              host: {type: string}
+              last_asked: {type: string, format: date-time, description: "absent if it never has"}
+              declared_in: {type: array, items: {type: string}, description: "its files that declare the job"}
+              silent: {type: boolean, description: "it should have asked for the latest tick that is due, and has not"}
     Pause:
       description: "an operator's order to skip the runs of a job"
       type: object
@@ -1660,14 +1673,14 @@ components:
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
-        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused], description: "the first two are successes. With the last four, nothing ran"}
+        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused, overlapped], description: "the first two are successes. With the last five, nothing ran"}
         text: {type: string, description: "for people"}
         detail: {type: string, description: "text without the outcome, if that is its heading"}
         code: {type: integer, description: "the exit code or the signal"}
         token: {type: string}
         client: {type: string}
         host: {type: string, description: "the first word of client"}
-        behind: {type: string, description: "with waiting and missed: the client that had the key"}
+        behind: {type: string, description: "with waiting, missed and overlapped: the client that had the key"}
         start: {type: string, format: date-time}
         end: {type: string, format: date-time}
         duration_ms: {type: integer}
@@ -1677,6 +1690,7 @@ components:
         periods: {type: integer, description: "with not_asked: how many periods, or up to 100 ticks; period_end is that of the last"}
         outage: {type: boolean, description: "with not_asked: the server was unavailable"}
         stopped: {$ref: "#/components/schemas/Stop"}
+        watched: {type: boolean, description: "it held no lock, and token is only its number"}
     Cluster:
       type: object
       additionalProperties: false

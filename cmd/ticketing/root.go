@@ -54,6 +54,9 @@ func (p *program) execute(ctx context.Context, args []string) int {
 		}
 		return e.code
 	}
+	if argv := watchedCommand(cmd, args); argv != nil { // its own errors are exit codes, so it has not started
+		return runDespite(p, err, argv)
+	}
 	var f *fault
 	if !errors.As(err, &f) {
 		// Only cobra returns other errors: an unknown command or a bad argument.

@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
@@ -67,8 +68,14 @@ The time zone must be the one in which cron starts the job. Debian's cron always
 machine's, even if the crontab sets CRON_TZ or TZ. Without a cron schedule, use --once-per: a
 start then belongs to the hour, day or week in which it happens.
 
+With --watch-only, run takes no lock. COMMAND always runs, at once and as it would alone, and
+the server only records it. Any trouble with the server or the flags costs one line on stderr.
+"ticketing crontab wrap" puts a whole crontab under run in this way.
+
 A skipped run is silent only if the same job has succeeded for the same period, the start is
 within --late-after of its tick, and no terminal is attached. --again runs the job anyway.
+If a machine keeps starting the job for ticks in which it has succeeded, the job is in conflict.
+With --try, a start that finds the last run still working exits with 120 and prints nothing.
 
 If run receives TERM, INT or QUIT before COMMAND exits, the run is interrupted, whatever its
 exit code: it ends no period, starts no cooldown, and another machine takes over. If COMMAND
@@ -126,6 +133,7 @@ COMMAND. run requires Linux.
 Exit codes:
 ` + exitCodeLines(runExitCodes),
 		Example: `  ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh
+  ticketing run backup/db-1 --watch-only --schedule '0 2 * * *' -- ./backup.sh
   ticketing run cleanup --once-per day --overdue 26h -- ./cleanup.sh
   ticketing run encoders --slots 5 -- ./encode.sh
   ticketing run migrate-orders --timeout 2h -- ./migrate.sh
@@ -148,6 +156,9 @@ Exit codes:
 			}
 			warnOfKey(p, args[0])
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
+			if flags.watchOnly {
+				return r.watch(cmd.Context())
+			}
 			if err := r.findTick(); err != nil {
 				return err
 			}
@@ -172,20 +183,22 @@ Exit codes:
 
 // runner runs a command while it holds a lock.
 type runner struct {
-	p         *program
-	flags     runFlags
-	key       string
-	argv      []string
-	startedAt time.Time       // before anything that can be slow
-	period    schedule.Period // zero without --schedule
-	broker    *client.Broker
-	signals   chan os.Signal
-	dials     dialErrors
-	denial    atomic.Pointer[error] // of the last answered renewal, or nil
-	holding   []string              // tokens of the enclosing runs
-	nested    bool                  // an enclosing run holds the same key
-	domain    client.Domain         // of the lock
-	end       job.End
+	p           *program
+	flags       runFlags
+	key         string
+	argv        []string
+	startedAt   time.Time       // before anything that can be slow
+	period      schedule.Period // zero without --schedule
+	start       clienthook.Start
+	cronDiffers *schedule.Schedule // the schedule as Kubernetes reads it, if that has other days
+	broker      *client.Broker
+	signals     chan os.Signal
+	dials       dialErrors
+	denial      atomic.Pointer[error] // of the last answered renewal, or nil
+	holding     []string              // tokens of the enclosing runs
+	nested      bool                  // an enclosing run holds the same key
+	domain      client.Domain         // of the lock
+	end         job.End
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
@@ -198,7 +211,7 @@ func (r *runner) run(ctx context.Context) error {
 		}
 	}
 	broker, err := r.flags.client.connect(r.p, func(c *client.Config) {
-		c.Name = client.ProcessName(filepath.Base(r.argv[0]))
+		c.Name = r.processName()
 		c.Events, c.Holding = r.record, strings.Join(r.holding, ",")
 	})
 	if err != nil {
@@ -230,6 +243,7 @@ func (r *runner) run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		begun, r.domain = true, lock.Domain()
+		r.adoptTick()
 		r.reportTick()
 		stopReaping()
 		result = r.runUnder(work, lock)
@@ -240,6 +254,9 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	return err
 }
+
+// processName returns the name under which operators see this run.
+func (r *runner) processName() string { return client.ProcessName(filepath.Base(r.argv[0])) }
 
 func (r *runner) holdOptions() client.HoldOptions {
 	o := r.jobOptions()
@@ -272,31 +289,13 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	}
 	stopRequested, endWatch := r.watchForStop(work)
 	defer endWatch() // after the release, because a write can block
-	j := &job.Job{
-		Key:            r.key,
-		Token:          lock.Token(),
-		Argv:           r.argv,
-		Env:            slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)),
-		Stdin:          r.p.stdin,
-		Stdout:         r.p.stdout,
-		Stderr:         r.p.stderr,
-		Remaining:      lock.Remaining,
-		Plan:           plan,
-		Timeout:        r.flags.timeout,
-		KillAfter:      r.flags.killAfter,
-		WaitChildren:   r.flags.waitChildren,
-		FinishesOnTerm: r.flags.finishesOnTerm,
-		WatchKeys:      r.flags.isJob(),
-		Stop:           stopRequested,
-		Lost:           lock.Expired(),
-		Notify:         func(message string) { r.warn(errors.New(message), advice{}) },
-		Signals:        r.signals,
-		Stuck: func(left []int) {
-			unkillableFault(left, advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}).print(r.p.stderr, "ticketing run")
-		},
-	}
-	if r.flags.keepOutput {
-		j.KeepOutput = wire.MaxOutput
+	j := r.newJob(slices.Concat(withoutClientToken(r.p.env), r.jobEnviron(lock)))
+	j.Token, j.Remaining, j.Lost, j.Plan = lock.Token(), lock.Remaining, lock.Expired(), plan
+	j.WaitChildren, j.WatchKeys = r.flags.waitChildren, r.flags.isJob()
+	j.Stop, j.Signals = stopRequested, r.signals
+	j.Stuck = func(left []int) {
+		a := advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}
+		unkillableFault(left, a).print(r.p.stderr, "ticketing run")
 	}
 	end, err := j.Run()
 	r.end = end
@@ -305,6 +304,27 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	defer r.reportChildren(end)
 	defer r.reportLostOutput(end)
 	return r.finish(lock, end, plan, err)
+}
+
+// newJob returns the command with the settings that don't depend on a lock.
+func (r *runner) newJob(env []string) *job.Job {
+	j := &job.Job{
+		Key:            r.key,
+		Argv:           r.argv,
+		Env:            env,
+		Stdin:          r.p.stdin,
+		Stdout:         r.p.stdout,
+		Stderr:         r.p.stderr,
+		Timeout:        r.flags.timeout,
+		KillAfter:      r.flags.killAfter,
+		FinishesOnTerm: r.flags.finishesOnTerm,
+		SuccessCodes:   r.flags.successCodes,
+		Notify:         func(message string) { r.warn(errors.New(message), advice{}) },
+	}
+	if r.flags.keepOutput {
+		j.KeepOutput = wire.MaxOutput
+	}
+	return j
 }
 
 // withoutClientToken removes the client token from an environment, because the command would pass it
@@ -321,6 +341,11 @@ func (r *runner) jobEnviron(lock *client.Ticket) []string {
 		"TICKETING_FENCE=" + token,
 		holdingEnv + "=" + strings.Join(append(slices.Clip(r.holding), token), ","),
 	}
+	return append(env, r.timesEnviron()...)
+}
+
+// timesEnviron returns the values of jobEnv that need no lock.
+func (r *runner) timesEnviron() (env []string) {
 	if r.flags.schedule != "" {
 		env = append(env, "TICKETING_TICK="+r.tick())
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
 const (
@@ -31,6 +32,8 @@ const (
 // runFlags are the flags of run.
 type runFlags struct {
 	client         clientFlags
+	watchOnly      bool
+	successCodes   []int
 	lease          time.Duration
 	wait           time.Duration // 0 means one attempt
 	waitGiven      bool
@@ -60,6 +63,7 @@ type runFlags struct {
 func (f *runFlags) add(cmd *cobra.Command) {
 	f.wait = waitForever
 	fs := cmd.Flags()
+	fs.BoolVar(&f.watchOnly, watchOnlyFlag, false, "take no lock: always run the command at once, and only record it")
 	durationVar(fs, &f.lease, "lease", client.DefaultHoldLease, "time until another client can take over if this machine fails, 1s to 250s")
 	fs.Var(waitFlag{&f.wait}, "wait", "longest wait for the lock, or \"forever\"")
 	fs.BoolVar(&f.try, "try", false, "don't wait if the lock is held")
@@ -69,7 +73,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
 	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
 	fs.BoolVar(&f.finishesOnTerm, "finishes-on-term", false, "the command completes its work after TERM, so exit code 0 is still a success")
-	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily", f.setSchedule)
+	fs.Func("success-codes", "exit `CODES` that count as a success besides 0, such as 1,24", f.addSuccessCodes)
+	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily; can be repeated", f.addSchedule)
 	durationVar(fs, &f.lateAfter, "late-after", 0, "with --schedule: mark the job as late if no machine starts it within this time of a tick (default 5m)")
 	fs.Func("zone", "`NAME` of the time zone, such as Europe/Berlin (default CRON_TZ with --schedule, then TZ, then the machine's)", f.setZone)
 	fs.BoolVar(&f.again, "again", false, "run although the period has a success")
@@ -88,14 +93,35 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	f.client.add(cmd)
 }
 
-// setSchedule leaves the syntax to findTick. An empty text, as from an unset variable, must not turn the
+// addSchedule leaves the syntax to findTick. An empty text, as from an unset variable, must not turn the
 // job into a plain lock.
-func (f *runFlags) setSchedule(text string) error {
-	f.schedule = input.Trim(text)
-	if f.schedule == "" {
+func (f *runFlags) addSchedule(text string) error {
+	text = input.Trim(text)
+	if strings.Trim(text, "; \t") == "" {
 		return errors.New(`use the five fields of the crontab line in quotes, such as '0 2 * * 1-5', or a name such as @daily`)
 	}
+	if f.schedule != "" {
+		text = schedule.Join(f.schedule, text)
+	}
+	f.schedule = text
 	return nil
+}
+
+func (f *runFlags) addSuccessCodes(text string) error {
+	for part := range strings.SplitSeq(text, ",") {
+		code, err := strconv.ParseUint(input.Trim(part), 10, 8)
+		if err != nil {
+			return errors.New("use exit codes up to 255, separated by commas, such as 1,24")
+		}
+		f.successCodes = append(f.successCodes, int(code))
+	}
+	return nil
+}
+
+// dropPeriod removes the schedule or the period, and the flags that need one.
+func (f *runFlags) dropPeriod() {
+	f.schedule, f.lateAfter, f.oncePer = "", 0, 0
+	f.zone, f.again, f.scheduledAt = nil, false, time.Time{}
 }
 
 func (f *runFlags) setZone(name string) (err error) {

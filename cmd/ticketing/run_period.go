@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"path/filepath"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -31,7 +30,7 @@ func (r *runner) recordNotStarted(ctx context.Context, why error) {
 	if !r.flags.scheduled() || r.flags.wait == 0 {
 		return
 	}
-	broker, err := r.flags.client.connect(r.p, func(c *client.Config) { c.Name = client.ProcessName(filepath.Base(r.argv[0])) })
+	broker, err := r.flags.client.connect(r.p, func(c *client.Config) { c.Name = r.processName() })
 	if err != nil {
 		return
 	}

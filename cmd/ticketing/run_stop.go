@@ -19,8 +19,7 @@ func (r *runner) watchForStop(work context.Context) (requested <-chan struct{}, 
 			return
 		}
 		close(stop) // first, because the job may hang for the very reason that stderr blocks
-		r.warn(fmt.Errorf("%q asked %q to stop: %q", request.By, r.key, request.Reason),
-			advice{means: fmt.Sprintf("The command gets TERM now, and KILL after %s. The lock stays held until it has ended.", r.flags.killAfter)})
+		r.warnOfStop(request.By, request.Reason)
 	})
 	return stop, func() {
 		prevented := cancel()
@@ -28,4 +27,12 @@ func (r *runner) watchForStop(work context.Context) (requested <-chan struct{}, 
 			<-printed
 		}
 	}
+}
+
+func (r *runner) warnOfStop(by, reason string) {
+	means := fmt.Sprintf("The command gets TERM now, and KILL after %s.", r.flags.killAfter)
+	if !r.flags.watchOnly {
+		means += " The lock stays held until it has ended."
+	}
+	r.warn(fmt.Errorf("%q asked %q to stop: %q", by, r.key, reason), advice{means: means})
 }

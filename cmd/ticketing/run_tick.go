@@ -35,6 +35,8 @@ func (r *runner) findTick() error {
 		return &fault{runError, err, advice{means: notStarted}}
 	}
 
+	r.cronDiffers = ticks.InKubernetes()
+
 	canBeEarly := f.scheduledAt.IsZero() && !f.again
 	if canBeEarly {
 		r.period, err = ticks.PeriodOfStart(start)
@@ -45,6 +47,32 @@ func (r *runner) findTick() error {
 		return &fault{runError, err, advice{means: notStarted}}
 	}
 	return nil
+}
+
+// adoptTick takes the server's tick, which can depend on the job's record.
+func (r *runner) adoptTick() {
+	if tick := r.start.Answer.Tick; tick != 0 {
+		r.period.Tick = time.UnixMilli(int64(tick)).In(r.period.Tick.Location())
+	}
+}
+
+// isUnattended reports whether a further start for a tick can only be a mistake: no person has made it, and the
+// author has not allowed for retries.
+func (r *runner) isUnattended() bool {
+	return r.flags.schedule != "" && r.flags.lateAfter == 0 && !r.flags.again && !r.onTerminal()
+}
+
+// offScheduleCure returns the advice for a start that is far from its tick.
+func (r *runner) offScheduleCure() string {
+	if r.cronDiffers != nil {
+		return fmt.Sprintf("Kubernetes reads this schedule differently than cron. If it started the job, use --schedule '%s'.", r.cronDiffers)
+	}
+	return cures[client.WarnOffSchedule]
+}
+
+// wireTime returns a time of an answer in RFC 3339.
+func (r *runner) wireTime(unixMilli uint64) string {
+	return time.UnixMilli(int64(unixMilli)).In(cmp.Or(r.flags.zone, time.Local)).Format(time.RFC3339)
 }
 
 // waitEndsAtTick reports whether the next tick ends the wait.
@@ -89,7 +117,7 @@ func (r *runner) tickLine() string {
 		return line + "."
 	}
 	started := r.startedAt.In(r.period.Tick.Location()).Format(time.RFC3339)
-	return fmt.Sprintf("%s, but started at %s. %s", line, started, cures[client.WarnOffSchedule])
+	return fmt.Sprintf("%s, but started at %s. %s", line, started, r.offScheduleCure())
 }
 
 // reportTick prints the tickLine, if there is one.

@@ -10,6 +10,7 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
 // outageLimit is how long a job with a period and without --wait tries while no server takes its acquire.
@@ -46,6 +47,8 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 			fmt.Fprintf(r.p.stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), printable(status.Reason))
 		}
 	}
+	r.start.Unattended = r.isUnattended()
+	waiting = clienthook.WithStart(waiting, &r.start)
 	err := r.broker.Hold(waiting, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) })
 	if err == nil {
 		return nil
@@ -58,10 +61,13 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 	periodOver := r.waitEndsAtTick() && !time.Now().Before(r.period.Next)
 	switch {
 	case errors.Is(err, client.ErrDone):
+		r.adoptTick()
 		r.reportSkip(err)
 		return nil
 	case f.exit == runHeld && r.flags.skipsIfHeld():
 		return nil // another machine runs the job, or has just finished it
+	case f.exit == runHeld && r.start.Answer.BehindRun && !r.onTerminal():
+		return &exitCodeError{code: runHeld} // as quiet as flock -n: the server alerts if that run is slow
 	case r.nested && f.exit == runHeld:
 		return r.notSharedAtOnce(ctx)
 	case outage != nil:

@@ -24,6 +24,9 @@ var cures = map[client.WarningKind]string{
 	client.WarnIgnoredOption: `The command runs anyway. Upgrade all nodes, then run "ticketing upgrade finalize".`,
 }
 
+// needlessCure is the advice for a start whose machine has succeeded for its tick. A longer --late-after would hide the loss.
+const needlessCure = "If cron started it, its line has other times than --schedule: \"ticketing crontab check\" compares them."
+
 func (r *runner) warnOfJob(w client.Warning) {
 	cure := r.withKey(cures[w.Kind])
 	repeatsTick := r.flags.again && r.flags.schedule != ""
@@ -67,6 +70,9 @@ func (r *runner) skipLine(done client.DoneError) string {
 	if done.SucceededAt.IsZero() { // an older server
 		line = fmt.Sprintf("skipped: %q has a success that counts until %s", r.key, done.Until.Format(time.RFC3339))
 	}
+	if r.start.Answer.Needless {
+		return fmt.Sprintf("%s, and this machine has started it again for the tick of %s. %s To run it anyway, add --again.", line, r.tick(), needlessCure)
+	}
 	startedByHand := done.Doubt.Kind == client.WarnOffSchedule && r.onTerminal()
 	if startedByHand {
 		line += ". This run counts for the tick of " + r.tick()
@@ -80,8 +86,9 @@ func (r *runner) skipLine(done client.DoneError) string {
 	} else {
 		line += r.withKey(`. To run it anyway, first run "ticketing jobs reset KEY".`)
 	}
-	if cure := cures[done.Doubt.Kind]; cure != "" {
-		line += " " + cure
+	cure := cures[done.Doubt.Kind]
+	if done.Doubt.Kind == client.WarnOffSchedule {
+		cure = r.offScheduleCure()
 	}
-	return line
+	return strings.TrimSpace(line + " " + cure)
 }

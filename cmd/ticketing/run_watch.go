@@ -1,0 +1,133 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+)
+
+// With --watch-only, nothing that concerns Ticketing may keep the command from running, delay it, or change its result.
+// So all that can fail or block happens beside the command, in a reporter, and at worst costs one line after its end.
+
+const watchOnlyFlag = "watch-only"
+
+// watch runs the command without the lock, and reports it. It returns the exit code.
+func (r *runner) watch(ctx context.Context) *exitCodeError {
+	badSchedule := r.findTick()
+	if badSchedule != nil {
+		r.flags.dropPeriod()
+	}
+
+	reports := r.startReporter(ctx)
+	j := r.newJob(r.watchedEnviron())
+	j.Stop = reports.stopRequested
+	end, err := r.runAlone(j)
+
+	trouble := reports.finish(r.watchedReport(end, err))
+	if trouble == "" && badSchedule != nil {
+		trouble = fmt.Sprintf("%q is recorded without its schedule: %v", r.key, badSchedule)
+	}
+	if trouble == "" {
+		trouble = r.tickLine()
+	}
+	if trouble != "" {
+		printLine(r.p, trouble)
+	}
+	return r.exitAsAlone(end, err)
+}
+
+// watchedEnviron returns the command's whole environment. The key stays that of an enclosing run, whose token the command inherits.
+func (r *runner) watchedEnviron() []string {
+	env := r.timesEnviron()
+	if r.p.getenv("TICKETING_FENCE") == "" {
+		env = append(env, "TICKETING_KEY="+r.key)
+	}
+	isReplaced := func(old string) bool {
+		name, _, _ := strings.Cut(old, "=")
+		return slices.ContainsFunc(env, func(e string) bool { return strings.HasPrefix(e, name+"=") })
+	}
+	return slices.Concat(slices.DeleteFunc(slices.Clone(r.p.env), isReplaced), env)
+}
+
+// runAlone returns when the command has exited.
+func (r *runner) runAlone(j *job.Job) (job.End, error) {
+	caught := make(chan os.Signal, signalQueue)
+	signals.Catch(caught, job.PassedOn) // until the exit, so that no signal replaces the command's result
+	j.Signals = caught
+	return j.Watch()
+}
+
+// watchedReport returns the outcome of a watched command. A non-nil err means that it was not started.
+func (r *runner) watchedReport(end job.End, err error) client.ReleaseOptions {
+	if err != nil {
+		return client.ReleaseOptions{Outcome: client.Failed, Code: runNotStarted, Output: r.keptOutput(nil, err)}
+	}
+	report := reportOf(end)
+	if report.Outcome != client.Succeeded {
+		report.Output = r.keptOutput(end.Output, lostOutput(end))
+	}
+	return report
+}
+
+// exitAsAlone ends run in the way that the command has ended, unless run has ended it.
+func (r *runner) exitAsAlone(end job.End, err error) *exitCodeError {
+	if err != nil {
+		printLine(r.p, err.Error())
+		return &exitCodeError{code: job.ShellCode(err)}
+	}
+	r.reportLostOutput(end)
+	if end.Cause != job.Exited {
+		f := r.endedByRun(end, nil)
+		return &exitCodeError{code: f.exit, warning: f}
+	}
+	end.Repeat()
+	return &exitCodeError{code: end.Exit}
+}
+
+// watchedCommand returns the command of a line of run that has --watch-only, or nil. It reads the line as the flags do, but
+// goes on after a mistake. A line that locks must never get a result: its command would run without the lock.
+func watchedCommand(cmd *cobra.Command, args []string) []string {
+	if cmd.Flags().Lookup(watchOnlyFlag) == nil {
+		return nil
+	}
+	watched := false
+	for i := 0; i < len(args); i++ {
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(args[i], "--"), "=")
+		flag := cmd.Flags().Lookup(name)
+		switch {
+		case args[i] == "--" && watched && i+1 < len(args):
+			return args[i+1:]
+		case args[i] == "--":
+			return nil
+		case flag == nil || !strings.HasPrefix(args[i], "--"):
+		case name == watchOnlyFlag:
+			on, _ := strconv.ParseBool(value)
+			watched = on || !hasValue
+		case flag.NoOptDefVal == "" && !hasValue:
+			i++ // its value
+		}
+	}
+	return nil
+}
+
+// runDespite runs a watched command although the line has a mistake, and returns its exit code. No flag can be trusted then.
+func runDespite(p *program, mistake error, argv []string) int {
+	r := &runner{p: p, argv: argv}
+	end, err := r.runAlone(r.newJob(p.env))
+	printLine(p, fmt.Sprintf("the command ran without its flags, and is not recorded: %v", mistake))
+	return r.exitAsAlone(end, err).code
+}
+
+// printLine prints a message of run as one line.
+func printLine(p *program, message string) {
+	fmt.Fprintf(p.stderr, "ticketing run: %s\n", printable(strings.ReplaceAll(strings.TrimSpace(message), "\n", "; ")))
+}
