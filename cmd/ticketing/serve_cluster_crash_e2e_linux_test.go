@@ -85,13 +85,6 @@ func (w *workload) end() {
 	w.running.Wait()
 }
 
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 func workloadKey(k int) string { return fmt.Sprintf("order-%d", k) }
 
 // pair acquires a random key, holds it for a moment, sometimes renews it, and releases it.
