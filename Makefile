@@ -34,7 +34,7 @@ dist-test: dist build/debian.tar ## install the release on test machines, as roo
 # The root file system of the test machines, from the package source of this machine.
 build/debian.tar:
 	mkdir -p build
-	mmdebstrap --variant=essential --include=systemd,procps,rpm,cron '' $@ - < /etc/apt/sources.list.d/debian.sources
+	mmdebstrap --variant=essential --include=systemd,procps,rpm,cron,tzdata,apt,sudo '' $@ - < /etc/apt/sources.list.d/debian.sources
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
