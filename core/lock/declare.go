@@ -94,7 +94,7 @@ func (m *Machine) withdraw(c *Command) Status {
 	if !j.isDeclaredBy(host) {
 		j.Askers = slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.Host == host })
 	}
-	othersStartIt := len(j.Askers) > 0 && j.Askers[0].At >= j.Plan.Tick-maxEarly-MaxSkew
+	othersStartIt := slices.ContainsFunc(j.Askers, func(a Asker) bool { return a.Tick >= j.Plan.Tick })
 	hasPast := len(j.Runs) > 0 || j.InProgress() || j.Paused()
 	switch {
 	case len(rest) > 0:

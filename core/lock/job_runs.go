@@ -49,7 +49,7 @@ func (m *Machine) beginRun(j *Job, c *Command, token uint64) Run {
 		j.Alerts = c.alerts()
 	}
 	if m.level >= WatchLevel {
-		j.noteAsker(c.Holder.Host(), c.Wall)
+		j.noteAsker(c)
 	}
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
 	return run
@@ -219,7 +219,7 @@ func (j *Job) eraseFuture(now time.Duration, current *Plan) {
 	if max(j.Plan.Tick, j.Plan.Since) > limit {
 		j.Plan, j.Unasked = *current, 0
 	}
-	j.Askers = slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.At > limit })
+	j.Askers = slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return max(a.At, a.Tick) > limit })
 	j.dropFalseOutages(now)
 	j.dropFalsePause(now)
 	if j.lastFailed.start > limit {

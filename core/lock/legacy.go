@@ -1,9 +1,7 @@
 package lock
 
 import (
-	"bufio"
 	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"math"
@@ -98,7 +96,7 @@ func ReadBackup(r io.Reader) (*Machine, error) {
 }
 
 func readLegacy(data []byte) (*Machine, bool) {
-	r := snapshotReader{from: bufio.NewReaderSize(bytes.NewReader(data), snapshotChunk), sum: sha256.New()}
+	r := newSnapshotReader(bytes.NewReader(data))
 	head, err := r.head()
 	if err != nil || head.version != legacyFormat || head.level != legacyLevel {
 		return nil, false

@@ -37,6 +37,7 @@ func (h Holder) Host() string {
 type Asker struct {
 	Host    string
 	At      time.Duration // the leader's Unix time of its last request
+	Tick    time.Duration // the latest for which it has asked; 0 without a schedule
 	Returns bool          // it has asked before, unlike a pod
 }
 
@@ -54,21 +55,24 @@ func (j *Job) Asker(host string) Asker {
 }
 
 // WouldNoteAsker reports whether a request of a machine at a Unix time changes the record's Askers. j may be nil.
-func (j *Job) WouldNoteAsker(host string, at time.Duration) bool {
-	return host != "" && (at-j.Asker(host).At).Abs() >= askerGrain
+func (j *Job) WouldNoteAsker(host string, at time.Duration, s *Schedule) bool {
+	known := j.Asker(host)
+	return host != "" && ((at-known.At).Abs() >= askerGrain || s.Tick > known.Tick)
 }
 
-func (j *Job) noteAsker(host string, at time.Duration) {
-	if !j.WouldNoteAsker(host, at) {
+func (j *Job) noteAsker(c *Command) {
+	host, s := c.Holder.Host(), &c.Options.Schedule
+	if !j.WouldNoteAsker(host, c.Wall, s) {
 		return
 	}
+	asker := Asker{Host: host, At: c.Wall, Tick: max(s.Tick, j.Asker(host).Tick)}
 	others := slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.Host == host })
-	returns := len(others) < len(j.Askers)
+	asker.Returns = len(others) < len(j.Askers)
 	if len(others) == MaxAskers {
 		drop := j.dispensableAsker()
 		others = slices.Delete(others, drop, drop+1)
 	}
-	j.Askers = slices.Insert(others, 0, Asker{Host: host, At: at, Returns: returns})
+	j.Askers = slices.Insert(others, 0, asker)
 }
 
 // dispensableAsker returns the index of the machine that makes room in a full list: the oldest one without a declaration.
@@ -133,15 +137,15 @@ func (j *Job) noteDrift(c *Command) {
 }
 
 // AwaitsStart reports whether a tick still lacks a start of this machine: it has no run at all, or the machine has asked
-// for earlier ticks only. earliest is the first start that belongs to the tick. j may be nil.
-func (j *Job) AwaitsStart(host string, tick, earliest time.Duration) bool {
+// for earlier ticks only. j may be nil.
+func (j *Job) AwaitsStart(host string, tick time.Duration) bool {
 	if j == nil {
 		return true
 	}
 	isItsRun := func(r Run) bool { return r.Token != 0 && r.For >= tick }
 	hasRun := isItsRun(j.Done()) || slices.ContainsFunc(j.Current(), isItsRun) || slices.ContainsFunc(j.Runs, isItsRun)
-	asked := j.Asker(host).At
-	return !hasRun || asked != 0 && asked < earliest
+	asked := j.Asker(host).Tick
+	return !hasRun || asked != 0 && asked < tick
 }
 
 // notice applies KindNotice.
@@ -154,7 +158,7 @@ func (m *Machine) notice(c *Command) Status {
 		return NoRecord
 	}
 	j := new(*old)
-	j.noteAsker(c.Holder.Host(), c.Wall)
+	j.noteAsker(c)
 	j.noteDrift(c)
 	m.putJob(j)
 	return Done

@@ -16,7 +16,7 @@ import (
 const maxRecord = max(1+3*(2+MaxMemberText), maxJobRecord)
 
 // readAhead is the size of the reader's buffer. Each record needs maxRecord bytes of it, which move to its start when it runs low.
-const readAhead = 4 * maxRecord
+const readAhead = 3 * maxRecord
 
 // Read reads a snapshot that Snapshot.WriteTo wrote, up to the end of r. It checks the
 // checksum, and that a machine can actually be in this state. Errors match ErrCorrupt or
@@ -32,7 +32,7 @@ func Read(r io.Reader) (*Machine, error) {
 
 // ReadLineage returns the lineage at the start of a snapshot. It doesn't verify the checksum.
 func ReadLineage(from io.Reader) (Lineage, error) {
-	r := snapshotReader{from: bufio.NewReaderSize(from, readAhead), sum: sha256.New()}
+	r := newSnapshotReader(from)
 	head, err := r.head()
 	if err != nil {
 		return Lineage{}, fmt.Errorf("read snapshot: %w", err)
@@ -41,7 +41,7 @@ func ReadLineage(from io.Reader) (Lineage, error) {
 }
 
 func read(from io.Reader) (*Machine, error) {
-	r := snapshotReader{from: bufio.NewReaderSize(from, readAhead), sum: sha256.New()}
+	r := newSnapshotReader(from)
 	head, err := r.head()
 	if err != nil {
 		return nil, err
@@ -91,6 +91,10 @@ func (h *head) valid() bool {
 type snapshotReader struct {
 	from *bufio.Reader
 	sum  hash.Hash
+}
+
+func newSnapshotReader(from io.Reader) snapshotReader {
+	return snapshotReader{from: bufio.NewReaderSize(from, readAhead), sum: sha256.New()}
 }
 
 // record decodes one record of at most maxRecord bytes.

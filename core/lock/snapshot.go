@@ -46,7 +46,7 @@ import (
 //
 // From format 9 on, each job continues, for the same runs as above: watch (8), yielded (1); the number of watched runs (1),
 // and for each: the run, its tick and its stop as above, watch (8), ran (8), deadline (8), epoch (8); the number of
-// askers (1), and for each: host, at (8), returns (1); the number of declarations (1), those as in entries; the last drift (1),
+// askers (1), and for each: host, at (8), tick (8), returns (1); the number of declarations (1), those as in entries; the last drift (1),
 // its host, at (8), plan ID (8), tick (8), next (8), repeated (1); longest (8), only watched (1), retired (1).
 const snapshotMagic = "ticketing snapshot"
 

@@ -8,7 +8,7 @@ const (
 	maxRunWatchRecord    = 8 + 1
 	maxWatchedRecord     = maxRunRecord + maxRunStopRecord + maxRunWatchRecord + 3*8
 	maxDeclarationRecord = maxHostRecord + 2 + MaxFile + 2 + MaxPlanText + 2 + MaxZone + 8 + 1 + 2*8
-	maxJobWatchRecord    = (4+MaxRuns)*maxRunWatchRecord + 1 + MaxWatched*maxWatchedRecord + 1 + MaxAskers*(maxHostRecord+8+1) +
+	maxJobWatchRecord    = (4+MaxRuns)*maxRunWatchRecord + 1 + MaxWatched*maxWatchedRecord + 1 + MaxAskers*(maxHostRecord+2*8+1) +
 		1 + MaxDeclarations*maxDeclarationRecord + 1 + maxHostRecord + 4*8 + 1 + 8 + 2
 )
 
@@ -84,7 +84,7 @@ func appendJobWatch(b []byte, j *Job) []byte {
 	}
 	b = append(b, byte(len(j.Askers)))
 	for _, a := range j.Askers {
-		b = appendBool(appendWall(appendBounded(b, a.Host, MaxHolderName), a.At), a.Returns)
+		b = appendBool(appendWall(appendWall(appendBounded(b, a.Host, MaxHolderName), a.At), a.Tick), a.Returns)
 	}
 	b = append(b, byte(len(j.Declarations)))
 	for i := range j.Declarations {
@@ -109,7 +109,7 @@ func (d *decoder) jobWatch(j *Job) {
 		j.Watched = append(j.Watched, w)
 	}
 	for range d.byte() {
-		j.Askers = append(j.Askers, Asker{Host: d.bounded(MaxHolderName), At: d.time(maxTime), Returns: d.bool()})
+		j.Askers = append(j.Askers, Asker{Host: d.bounded(MaxHolderName), At: d.time(maxTime), Tick: d.time(maxTime), Returns: d.bool()})
 	}
 	for range d.byte() {
 		j.Declarations = append(j.Declarations, d.declaration())

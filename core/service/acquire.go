@@ -142,7 +142,8 @@ func (s *Service) place(w *waiter) {
 	var p prospect
 	s.lookAtKey(&p, w)
 	v := s.admit(w, &p)
-	if w.isJob() && p.taken && v != skipped { // finish notes a skip, and the table a grant
+	findsJobTaken := w.isJob() && p.taken && !v.why.Final()
+	if findsJobTaken && v != skipped { // finish notes a skip, and the table a grant
 		s.noteAsker(w)
 	}
 	if !v.ends() && p.free() && !p.paused && s.canApplyAtOnce() {

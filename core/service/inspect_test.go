@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // mirror is a copy of all keys that is updated only from marks, as the console does.
@@ -20,6 +22,7 @@ type mirror struct {
 
 // mirroredKey is a key with absolute times, which don't depend on the time of the snapshot.
 type mirroredKey struct {
+	pause lock.Pause
 	Key
 	granted, deadline, oldest time.Duration
 }
@@ -47,6 +50,9 @@ func steady(k Key, now time.Duration) mirroredKey {
 	}
 	if k.Waiters > 0 {
 		c.oldest = now - k.Oldest
+	}
+	if k.Pause != nil { // it points into the job's record, which each note replaces
+		c.pause, c.Pause = *k.Pause, nil
 	}
 	c.HeldFor, c.Left, c.Oldest = 0, 0, 0
 	return c

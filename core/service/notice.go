@@ -27,7 +27,7 @@ func (s *Service) noteAsker(w *waiter) {
 	if !s.takesNotices() {
 		return
 	}
-	if s.table.job(w.key).WouldNoteAsker(w.session.holder.Host(), s.table.arrival(w)) {
+	if s.table.job(w.key).WouldNoteAsker(w.session.holder.Host(), s.table.arrival(w), &w.options.Schedule) {
 		s.backlog.addNote(s.table.noticeOf(w, lock.Notice{}))
 	}
 }

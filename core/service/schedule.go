@@ -94,7 +94,7 @@ func (v jobView) periodOfStart(ticks *schedule.Schedule, start time.Time, x *wir
 		return current, err
 	}
 	mayBeDelayed := start.Sub(current.Tick) <= x.LateAfter
-	if mayBeDelayed && v.record.AwaitsStart(v.host, unixOf(current.Tick), unixOf(ticks.Earliest(current.Tick))) {
+	if mayBeDelayed && v.record.AwaitsStart(v.host, unixOf(current.Tick)) {
 		return current, nil
 	}
 	return ticks.PeriodOfStart(start)

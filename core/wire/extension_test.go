@@ -47,11 +47,15 @@ type extensionVector struct {
 		PausedUntil        uint64        `json:"paused_until"`
 
 		Origin, Life, Generation uint64
+
+		File, Withdrawn                    string
+		Run, Unattended, Needless, Watched uint64
+		BehindRun                          uint64 `json:"behind_run"`
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -91,6 +95,8 @@ func (v *extensionVector) body() body {
 		OtherPeriod: f.OtherPeriod * ms, OtherSchedule: f.OtherSchedule, OtherZone: f.OtherZone, OtherHolder: f.OtherHolder, Conflict: f.Conflict == 1,
 		SucceededAgain: f.SucceededAgain == 1,
 	}
+	b.Run, b.Unattended, b.Needless, b.BehindRun = f.Run, f.Unattended == 1, f.Needless == 1, f.BehindRun == 1
+	b.Declaration = Declaration{File: f.File, Watched: f.Watched == 1, Withdrawn: f.Withdrawn}
 	for _, token := range Tokens(holding).List() {
 		b.Holding = b.Holding.With(token)
 	}

@@ -44,12 +44,12 @@ func (p plan) markSilent(list []Machine, j *lock.Job, now time.Time) {
 	if unix(due) <= p.Since { // the machines may have had another schedule
 		return
 	}
-	earliest := due.Add(-min(lock.MaxSkew, due.Sub(p.before(due))/2)) // allows for a clock that is ahead
 
 	for i := range list {
 		m := &list[i]
 		declaredBefore := func(d lock.Declaration) bool { return d.Host == m.Host && d.Since < unix(due) }
-		isExpected := j.Asker(m.Host).Returns || slices.ContainsFunc(j.Declarations, declaredBefore)
-		m.Silent = isExpected && m.LastAsked.Before(earliest)
+		asker := j.Asker(m.Host)
+		isExpected := asker.Returns || slices.ContainsFunc(j.Declarations, declaredBefore)
+		m.Silent = isExpected && max(asker.Tick, asker.At) < unix(due)
 	}
 }

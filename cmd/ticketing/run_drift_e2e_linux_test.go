@@ -1,0 +1,57 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// The rules have their tests in core/service. These show that run tells the server what they need, and what it prints.
+
+func TestEachNeedlessStartPrintsALineAndTwoPeriodsAreAConflict(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	m, two := c.cronMachine(), daysAgo(2, 2*time.Hour)
+	const job, retry = "--schedule=0 2 * * *", "--schedule=0 2 * * *, --late-after=24h"
+	for day := range 2 {
+		tick := two.AddDate(0, 0, day)
+		m.runs("k", job, tick)
+		m.runs("retry", retry, tick)
+		time.Sleep(lock.NeedlessAfter)
+		m.skips("k", job, tick.Add(time.Minute), "this machine has started it again", "crontab check")
+		m.skips("retry", retry, tick.Add(10*time.Minute))
+	}
+	c.awaitJob("k", "a conflict", func(j jobs.Job) bool { return strings.Contains(j.Text, "starts it more often") || j.State == jobs.Late })
+}
+
+func TestARepeatedScheduleHasTheTicksOfBoth(t *testing.T) {
+	t.Parallel()
+	m, two := startCluster(t, 1, 0).cronMachine(), daysAgo(3, 2*time.Hour)
+	const job = "--schedule=0 2 * * *, --schedule=30 14 * * *"
+	for _, at := range []time.Duration{0, 12*time.Hour + 30*time.Minute, 24 * time.Hour} {
+		m.runs("k", job, two.Add(at))
+		m.skips("k", job, two.Add(at))
+	}
+}
+
+func TestATryBehindTheLastRunIsAsQuietAsFlock(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	m := c.cronMachine()
+	first := startRun(t, c, "k", "--schedule=* * * * *", "--zone=UTC", "--again", "--scheduled-at=@1700000040", "--", "sh", "-c", "echo began; exec sleep 600")
+	first.AwaitStdout("began")
+	if r := m.start("k", "--try, --schedule=* * * * *", startsNow); r != (result{code: runHeld}) {
+		t.Errorf("got %v", r)
+	}
+	c.awaitJob("k", "an overlap", func(j jobs.Job) bool { return j.Runs[len(j.Runs)-1].Outcome == jobs.OutcomeOverlapped })
+
+	c.acquire("other", time.Minute)
+	if r := m.start("other", "--try, --schedule=* * * * *", startsNow); r.code != runHeld || r.stderr == "" {
+		t.Errorf("behind a holder that is no run: got %v", r)
+	}
+}

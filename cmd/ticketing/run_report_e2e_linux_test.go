@@ -1,0 +1,154 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// awaitJob waits until "ticketing jobs" shows a job in a certain way.
+func (c *testCluster) awaitJob(key, what string, right func(jobs.Job) bool) (job jobs.Job) {
+	c.t.Helper()
+	testenv.AwaitNoError(c.t, testenv.Patience, func() error {
+		job = jobs.Job{}
+		shown := c.operate(c.serving(), "jobs", key, "--json")
+		if json.Unmarshal([]byte(shown.stdout), &job) != nil || !right(job) {
+			return fmt.Errorf("want %s, got %v", what, shown)
+		}
+		return nil
+	})
+	return job
+}
+
+func (c *testCluster) awaitOutcome(key, outcome string) jobs.Job {
+	c.t.Helper()
+	return c.awaitJob(key, outcome, func(j jobs.Job) bool { return len(j.Runs) == 1 && j.Runs[0].Outcome == outcome })
+}
+
+// watchedJob is a watched run that exits with 3 when the test says so.
+type watchedJob struct {
+	*startedRun
+	gate string
+}
+
+func startWatchedJob(t *testing.T, s lockService, key string, flags ...string) watchedJob {
+	gate := filepath.Join(t.TempDir(), "gate")
+	noErrors(t, syscall.Mkfifo(gate, 0o600))
+	args := append([]string{key, "--watch-only"}, flags...)
+	r := startRun(t, s, append(args, "--", "sh", "-c", `echo began; read line <"$0"; exit 3`, gate)...)
+	r.AwaitStdout("began")
+	return watchedJob{r, gate}
+}
+
+// end returns what run has printed.
+func (j watchedJob) end() string {
+	j.t.Helper()
+	noErrors(j.t, os.WriteFile(j.gate, []byte("\n"), 0o600))
+	if code := j.Wait(); code != 3 {
+		j.t.Fatalf("got exit code %d: %s", code, j.Log())
+	}
+	return j.Log()
+}
+
+func wantOneLine(t *testing.T, stderr, text string) {
+	t.Helper()
+	if strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, text) {
+		t.Errorf("got %q, want one line with %q", stderr, text)
+	}
+}
+
+func TestAWatchedJobSurvivesAServerThatIsDownBeforeDuringAndAfterIt(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	node := c.serving()
+	during, after := startWatchedJob(t, c, "during", "--lease=2s"), startWatchedJob(t, c, "after", "--lease=4s")
+	c.awaitOutcome("during", jobs.OutcomeRunning)
+	c.awaitOutcome("after", jobs.OutcomeRunning)
+
+	node.Kill()
+	before := startWatchedJob(t, c, "before")
+	wantOneLine(t, after.end(), "is not recorded")
+	wantOneLine(t, startWatchedJob(t, c, "throughout").end(), "connection refused")
+	node.Start()
+
+	for key, run := range map[string]watchedJob{"before": before, "during": during} {
+		c.awaitOutcome(key, jobs.OutcomeRunning)
+		run.end()
+		if got := c.awaitOutcome(key, "failed").Runs[0]; got.Code != 3 || !got.Watched || got.Duration < lastReportTime.Milliseconds() {
+			t.Errorf("%s: got %+v", key, got)
+		}
+	}
+	if j := c.awaitOutcome("after", "finished"); j.State != jobs.Finished {
+		t.Errorf("got %+v", j)
+	}
+}
+
+func TestAFrozenServerDoesNotHoldAWatchedJobUp(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	node := c.serving()
+	connected := startWatchedJob(t, c, "k")
+	c.awaitOutcome("k", jobs.OutcomeRunning)
+	node.Freeze()
+	defer node.Thaw()
+	wantOneLine(t, connected.end(), "no server answered")
+	wantOneLine(t, startWatchedJob(t, c, "k").end(), "no server answered")
+}
+
+func TestTroubleCostsAWatchedJobOneLine(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	m := c.cronMachine()
+	m.runs("paused", "--once-per=week", daysAgo(30, 0))
+	c.mustOperate(c.serving(), "jobs", "pause", "paused", "--for=1h", "--reason=migration")
+	m.runs("done", "--schedule=@daily", daysAgo(1, 0))
+	hanging := filepath.Join(t.TempDir(), "client.json")
+	noErrors(t, syscall.Mkfifo(hanging, 0o600))
+
+	yesterday := "--scheduled-at=" + daysAgo(1, 0).Format(time.RFC3339)
+	for _, trouble := range []struct{ key, flags, line string }{
+		{"paused", "--once-per=week", `"migration". It ran all the same`},
+		{"done", "--schedule=@daily, " + yesterday, "succeeded for this period"},
+		{"typo", "--schedule=61 * * * *", "recorded without its schedule"},
+		{"future", "--schedule=@daily, --scheduled-at=@4000000000", "completes no period"},
+		{"zone", "--schedule=@daily, --zone=Mars/Olympus", "ran without its flags"},
+		{"flag", "--schedul=@daily", "ran without its flags"},
+		{"a key", "--try", "is not recorded"},
+		{"file", "--client-file=/dev/null/client.json", "is not recorded"},
+		{"hanging", "--client-file=" + hanging, "is not recorded"},
+		{"token", "--token=wrong", "is not recorded"},
+	} {
+		// A busy machine may not reach its own server in time.
+		testenv.AwaitNoError(t, testenv.Patience, func() error {
+			r := m.start(trouble.key, "--watch-only, "+trouble.flags, startsNow)
+			if r.code != 0 || r.stdout != "ran\n" || strings.Count(r.stderr, "\n") != 1 {
+				t.Fatalf("%s: got %v", trouble.key, r)
+			}
+			if !strings.Contains(r.stderr, trouble.line) {
+				return fmt.Errorf("%s: got %v, want %q", trouble.key, r, trouble.line)
+			}
+			return nil
+		})
+	}
+	c.awaitJob("typo", "a success", func(j jobs.Job) bool { return j.State == jobs.Succeeded && j.Schedule == nil })
+}
+
+func TestRemovingWatchOnlyTurnsTheLockOnAndKeepsTheRecord(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	m, day := c.cronMachine(), daysAgo(2, 0)
+	testenv.Await(t, "a recorded run", func() bool { return m.start("k", "--watch-only, --try, --schedule=@daily", day).stderr == "" })
+	m.skips("k", "--try, --schedule=@daily", day)
+	m.runs("k", "--try, --schedule=@daily", day.AddDate(0, 0, 1))
+	c.awaitJob("k", "both runs", func(j jobs.Job) bool { return j.Runs[0].Watched && !j.LastRun.Watched && !j.Watched })
+}
