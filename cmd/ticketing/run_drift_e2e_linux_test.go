@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -16,17 +17,18 @@ import (
 func TestEachNeedlessStartPrintsALineAndTwoPeriodsAreAConflict(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
-	m, two := c.cronMachine(), daysAgo(2, 2*time.Hour)
-	const job, retry = "--schedule=0 2 * * *", "--schedule=0 2 * * *, --late-after=24h"
-	for day := range 2 {
-		tick := two.AddDate(0, 0, day)
+	m, first := c.cronMachine(), time.Now().UTC().Add(-90*time.Minute).Truncate(time.Minute)
+	job := fmt.Sprintf("--schedule=%d * * * *", first.Minute())
+	retry := job + ", --late-after=1h"
+	for _, tick := range []time.Time{first, first.Add(time.Hour)} {
 		m.runs("k", job, tick)
 		m.runs("retry", retry, tick)
 		time.Sleep(lock.NeedlessAfter)
 		m.skips("k", job, tick.Add(time.Minute), "this machine has started it again", "crontab check")
 		m.skips("retry", retry, tick.Add(10*time.Minute))
 	}
-	c.awaitJob("k", "a conflict", func(j jobs.Job) bool { return strings.Contains(j.Text, "starts it more often") || j.State == jobs.Late })
+	c.awaitJob("k", "a conflict", func(j jobs.Job) bool { return j.State == jobs.Conflict && strings.Contains(j.Text, "more often") })
+	c.awaitJob("retry", "no alert", func(j jobs.Job) bool { return j.State == jobs.Succeeded })
 }
 
 func TestARepeatedScheduleHasTheTicksOfBoth(t *testing.T) {
