@@ -22,6 +22,7 @@ func newJobsPause(p *program) *cobra.Command {
 job raises no alert. When the pause ends, a skipped period without a later success is reported.
 
 A run that has started continues: see "locks stop --pause". A second pause replaces the first.
+A job with "run --watch-only" still runs: the pause only holds back its alerts.
 
 With --prefix instead of KEY, pause each job whose key starts so. Jobs that appear later are not paused.
 
@@ -53,12 +54,15 @@ func pauseMillis(flag string, length time.Duration) (string, error) {
 	return strconv.FormatInt(length.Milliseconds(), 10), nil
 }
 
-// pauseCaveat says when a pause ends, and whether a run continues.
+// pauseCaveat says when a pause ends, and what runs in spite of it.
 func pauseCaveat(j *jobs.Job) string {
 	if j.Pause == nil {
 		return ""
 	}
 	text := " until " + zonedTime(j.Pause.Until, time.Local)
+	if j.Watched {
+		text += "\nThe job is only watched, so it still runs. The pause only holds back its alerts."
+	}
 	if j.LastRun != nil && j.LastRun.Outcome == jobs.OutcomeRunning {
 		text += "\nThe run on " + printable(j.LastRun.Host) + " continues. To stop it: " + commandFor("locks stop", j.Key)
 	}

@@ -42,6 +42,7 @@ type prefixResult struct {
 type jobResult struct {
 	Key        string      `json:"key"`
 	Done       bool        `json:"done"`
+	Watched    bool        `json:"watched,omitempty"` // it runs in spite of a pause
 	Error      string      `json:"error,omitempty"`
 	EndedPause *jobs.Pause `json:"ended_pause,omitempty"` // the one that it had before
 
@@ -160,7 +161,7 @@ func (j *jobChange) selected(ctx context.Context, r *remote, prefix string) ([]j
 func resultOf(before *jobs.Job, err error) jobResult {
 	problem, failed := errors.AsType[*fault](err)
 	if !failed {
-		return jobResult{Key: before.Key, Done: true, EndedPause: before.Pause}
+		return jobResult{Key: before.Key, Done: true, Watched: before.Watched, EndedPause: before.Pause}
 	}
 	r := jobResult{Key: before.Key, Error: problem.Error(), problem: problem}
 	if problem.exit == exitIndeterminate {

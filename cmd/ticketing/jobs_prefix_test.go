@@ -102,3 +102,17 @@ func TestAPrefixNamesEachJobThatItLeavesOut(t *testing.T) {
 		})
 	}
 }
+
+func TestAPauseSaysThatAWatchedJobStillRuns(t *testing.T) {
+	for _, selection := range []string{"db/a", "--prefix db/"} {
+		withCluster(t, func(t *testing.T, f *fakeCluster) {
+			a := nodeWithJobs(f)
+			a.answers["/job?key=db%2Fa"] = jobs.Job{Key: "db/a", Watched: true, Pause: &jobs.Pause{}}
+			a.answers["/job?key=db%2Fb"] = jobs.Job{Key: "db/b", Pause: &jobs.Pause{}}
+			r := f.run(strings.Fields("jobs pause --for 2h --node a.example:5226 " + selection)...)
+			if r.code != exitOK || strings.Count(r.stdout, "only watched, so it still runs") != 1 {
+				t.Errorf("%q: got %v", selection, r)
+			}
+		})
+	}
+}
