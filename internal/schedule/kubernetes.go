@@ -15,7 +15,11 @@ import (
 func (s *Schedule) InKubernetes() *Schedule {
 	lines := slices.Clone(s.lines)
 	for i, l := range s.lines {
-		other, err := lineOf(withKubernetesDays(l.columns))
+		columns := withKubernetesDays(l.columns)
+		if slices.Equal(columns, l.columns) { // the server asks for each start, and parsing is slow
+			continue
+		}
+		other, err := lineOf(columns)
 		if err == nil && other.sets() != l.sets() {
 			lines[i] = other
 		}
