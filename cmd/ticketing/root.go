@@ -43,6 +43,7 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	if err == nil {
 		return exitOK
 	}
+	defer p.keepCrontab(cmd, args, err)
 	name := cmd.CommandPath()
 	if cmd.Name() == job.GuardCommand {
 		name = "ticketing run" // the guard is an internal part of run
@@ -153,7 +154,7 @@ token that is greater than all earlier ones.`,
 	root.AddCommand(
 		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newProfile(p), newJobs(p), newLocks(p),
 		newConnections(p), newDrain(p), newReload(p), newWebhook(p), newSupport(p),
-		newRun(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
+		newRun(p), newCrontab(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
 		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newWaive(p), newUpgrade(p), newAdmin(p), newAudit(p),
 	)
 	root.AddCommand(exitCodesTopic(root), environmentTopic(root))

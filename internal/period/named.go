@@ -47,8 +47,25 @@ func OfSchedule(chosen *time.Location, t time.Time) (*time.Location, error) {
 	if err != nil {
 		return nil, err
 	}
+	return withName(local, t, recordedName())
+}
+
+// OfMachine returns the zone of a process that has neither TZ nor CRON_TZ, such as cron, under a name that a server can load.
+func OfMachine(t time.Time) (*time.Location, error) {
+	rules, err := os.ReadFile(systemZone)
+	if err != nil {
+		return time.UTC, nil // as in the C library
+	}
+	local, err := time.LoadLocationFromTZData(systemZone, rules)
+	if err != nil {
+		return time.UTC, nil
+	}
+	return withName(local, t, recordedName())
+}
+
+func recordedName() string {
 	recorded, _ := os.ReadFile(systemZoneName) // most systems don't have it
-	return withName(local, t, strings.TrimSpace(string(recorded)))
+	return strings.TrimSpace(string(recorded))
 }
 
 // nameOf returns the name that Zone sends, or "".

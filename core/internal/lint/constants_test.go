@@ -17,7 +17,7 @@ var constantPackages = []string{
 	"client", "cmd/ticketing", "cmd/ticketing/internal/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
 	"core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/clientfile",
-	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision",
+	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontab",
 }
 
 var timeUnits = map[string]time.Duration{

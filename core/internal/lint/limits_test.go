@@ -96,6 +96,8 @@ var limitRows = map[string]string{
 	"the configuration of an appliance, appliance.iso":     "volume.MaxSize",
 	"the request with which apply sends a node its files":  "api.MaxBundleRequest",
 
+	"a crontab; a command in it; wrap --prefix": "crontab.MaxSize, crontab.MaxLines, crontab.MaxCommand, crontab.MaxPrefix",
+
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
 
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",

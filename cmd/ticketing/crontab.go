@@ -1,0 +1,216 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+func newCrontab(p *program) *cobra.Command {
+	cmd := group("crontab", "Watch or lock the jobs of a crontab, and check it",
+		`Read a user's crontab, /etc/crontab or a file of cron.d, from FILE or stdin. These commands never
+change the file. They require Linux, and belong on the machine whose cron reads it.`,
+		newCrontabWrap(p), newCrontabCheck(p))
+	cmd.GroupID = groupLocks
+	keepCrontabOnHelp(p, cmd)
+	return cmd
+}
+
+// crontabFlags are the flags that wrap and check share.
+type crontabFlags struct {
+	client  clientFlags
+	user    string
+	system  bool
+	declare bool
+}
+
+func (f *crontabFlags) add(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.BoolVar(&f.declare, "declare", false, "make the server expect the jobs from their next tick on, so that one that never starts is late")
+	textVar(fs, &f.user, "user", "NAME", "the input is this user's crontab (default from the path, or else your own)")
+	fs.BoolVar(&f.system, "system", false, "each line names its user, as in /etc/crontab (default from the path, or else from the lines)")
+	notBoth(cmd, "user", "system")
+	f.client.add(cmd)
+}
+
+// parse reads a crontab as this machine's cron would.
+func (f *crontabFlags) parse(p *program, cmd *cobra.Command, in *crontabInput) (*crontab.File, error) {
+	machine, err := crontab.Local(parseRunArguments)
+	if err != nil {
+		return nil, &fault{exitError, err, advice{}}
+	}
+	file, err := crontab.Parse(string(in.text), crontab.Source{Path: in.path, System: f.system, User: input.Trim(f.user)}, machine)
+	if errors.Is(err, crontab.ErrFormat) {
+		return nil, &fault{exitUsage, err, advice{todo: "If they do, as in /etc/crontab, add --system. For a user's crontab, add --user NAME."}}
+	}
+	if err != nil {
+		return nil, &fault{exitError, err, advice{}}
+	}
+	if file.Guessed && file.Source.System {
+		fmt.Fprintf(p.stderr, "%s: the lines name their users, as in /etc/crontab. If they don't, add --user NAME.\n", cmd.CommandPath())
+	}
+	return file, nil
+}
+
+// wrapFlags are the flags of crontab wrap.
+type wrapFlags struct {
+	crontabFlags
+	lock   []string
+	prefix string
+}
+
+func newCrontabWrap(p *program) *cobra.Command {
+	var flags wrapFlags
+	cmd := &cobra.Command{
+		Use:   "wrap [FILE]",
+		Short: "Print a crontab with each job under run",
+		Long: `Print the crontab with each job under "ticketing run --watch-only", and its schedule copied. The
+jobs run as before, whatever happens to the server. A line that can't be wrapped, such as @reboot,
+stays as it is, with a note on stderr. Wrapping again changes nothing.
+
+A key has the program's name, a hash of the user and the command, and the machine's name. --lock
+makes the named lines run once among all machines: it removes --watch-only and the machine's
+name, also from lines that are wrapped already. Lock the same lines on each machine.
+
+The new lines get the client flags that wrap has, also from its environment, but never a token.
+Without any, they use the server on this machine.
+
+After any error, wrap prints its whole input, so "crontab -" installs what was there. If it can't
+read the input, it prints a line that crontab rejects.`,
+		Example: `  crontab -l | ticketing crontab wrap --declare | crontab -
+  crontab -l | ticketing crontab wrap --lock report.sh --declare | crontab -
+  ticketing crontab wrap /etc/cron.d/backup --client-file /etc/ticketing-client/app.json > backup.new`,
+		Args: optionalArg("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			in, err := p.readCrontab(cmd, args)
+			if err != nil {
+				return err
+			}
+			defer in.close()
+			return p.printOrKeep(in, func() (string, error) { return flags.wrap(p, cmd, in) })
+		},
+	}
+	cmd.Flags().Var(listFlag{&flags.lock, "LINE"}, "lock", "run this line once among all machines: its number, its program or its key; can be repeated")
+	textVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "start new keys with this text, such as the namespace billing/")
+	flags.add(cmd)
+	return cmd
+}
+
+// wrap returns the wrapped crontab, and prints the notes about it.
+func (f *wrapFlags) wrap(p *program, cmd *cobra.Command, in *crontabInput) (string, error) {
+	file, err := f.parse(p, cmd, in)
+	if err != nil {
+		return "", err
+	}
+	options, err := f.client.wrapOptions(p)
+	if err != nil {
+		return "", &fault{exitUsage, err, advice{todo: "Check the client flags, and the files that they name."}}
+	}
+	options.Prefix, options.Lock = input.Trim(f.prefix), splitList(strings.Join(f.lock, ","))
+	if len(f.lock) > 0 && len(options.Lock) == 0 {
+		return "", usageFault(cmd, errors.New("--lock is empty: give the number of a line, its program or its key"))
+	}
+	wrapped, notes, err := file.Wrap(options)
+	if err != nil {
+		return "", &fault{exitError, err, advice{}}
+	}
+
+	if f.declare {
+		err = f.declareFile(cmd.Context(), p, in, wrapped, p.stderr)
+		if err != nil {
+			return "", err
+		}
+	}
+	for _, note := range notes {
+		printFinding(p.stderr, cmd.CommandPath()+": ", note)
+	}
+	if in.isEmpty() {
+		fmt.Fprintf(p.stderr, "%s: the input is empty\n", cmd.CommandPath())
+	}
+	return wrapped.String(), nil
+}
+
+func newCrontabCheck(p *program) *cobra.Command {
+	var flags crontabFlags
+	cmd := &cobra.Command{
+		Use:   "check [FILE]",
+		Short: "Find what keeps the jobs of a crontab from running",
+		Long: `Find what keeps a job from running or makes it skip, such as a --schedule or zone that differs from
+its line, an unescaped %, a file that cron ignores, or a missing program or client file. Each
+finding names the line and the cure. The exit code is 1 if there is a problem.
+
+With --declare, the server expects the jobs that run with a schedule, at the times of their lines.
+That includes those with a problem, so they become late. A declaration replaces the last one of
+this machine and file. It needs only the client's token. Without client flags or their
+variables, it goes to the server that the lines name.`,
+		Example: `  crontab -l | ticketing crontab check
+  ticketing crontab check /etc/cron.d/backup --declare`,
+		Args: optionalArg("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			in, err := p.readCrontab(cmd, args)
+			if err != nil {
+				return err
+			}
+			defer in.close()
+			return flags.check(cmd.Context(), p, cmd, in)
+		},
+	}
+	flags.add(cmd)
+	return cmd
+}
+
+func (f *crontabFlags) check(ctx context.Context, p *program, cmd *cobra.Command, in *crontabInput) error {
+	if in.isFailedPipe() {
+		return in.emptyFault()
+	}
+	file, err := f.parse(p, cmd, in)
+	if err != nil {
+		return err
+	}
+
+	var report strings.Builder
+	problems := 0
+	for _, finding := range file.Check(crontab.CheckOptions{Declared: f.declare, HasServer: f.client.namesServer(p)}) {
+		printFinding(&report, "", finding)
+		if !finding.IsNote {
+			problems++
+		}
+	}
+	jobs, wrapped := file.Count()
+	name := printable(file.Source.Name())
+	err = printText(p.stdout, "%s%s: %s, %d under run, %s", &report, name, amount(jobs, "job"), wrapped, amount(problems, "problem"))
+	if err == nil && f.declare {
+		err = f.declareFile(ctx, p, in, file, p.stdout)
+	}
+	if err == nil && problems > 0 {
+		return &exitCodeError{code: exitError}
+	}
+	return err
+}
+
+func amount(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+func printFinding(w io.Writer, prefix string, f crontab.Finding) {
+	if f.Line > 0 {
+		prefix += fmt.Sprintf("line %d: ", f.Line)
+	}
+	if f.IsNote {
+		prefix += "note: "
+	}
+	fmt.Fprintf(w, "%s%s\n", prefix, indented(printable(f.Problem)))
+	if f.Cure != "" {
+		fmt.Fprintf(w, "  %s\n", printable(f.Cure))
+	}
+}

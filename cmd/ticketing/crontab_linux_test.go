@@ -1,0 +1,515 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
+)
+
+// piped runs a command line in this process, with an input.
+func piped(t *testing.T, stdin string, env []string, args ...string) result {
+	t.Helper()
+	var stdout, stderr bytes.Buffer
+	code := run(t.Context(), args, strings.NewReader(stdin), &stdout, &stderr, env)
+	return result{code, stdout.String(), stderr.String()}
+}
+
+// crontabMachine is a machine whose ticketing is /bin/sh, which exists and which each user can execute.
+func crontabMachine() *crontab.Machine {
+	return &crontab.Machine{
+		Name: "web1", Zone: "Europe/Berlin", User: "root", Program: "/bin/sh", ParseRun: parseRunArguments,
+		Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Variables: map[string]string{"PATH": "/usr/bin:/bin"},
+	}
+}
+
+// parsedCrontab reads root's crontab. In its text, RUN stands for the program and "run".
+func parsedCrontab(t *testing.T, m *crontab.Machine, text string) *crontab.File {
+	t.Helper()
+	f, err := crontab.Parse(strings.ReplaceAll(text, "RUN ", "/bin/sh run "), crontab.Source{User: "root"}, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+var keyHash = regexp.MustCompile(`-[0-9a-f]{8}\b`)
+
+// wrappedText returns the result with RUN for the program and H for each hash. It also checks that wrapping again changes nothing.
+func wrappedText(t *testing.T, m *crontab.Machine, text string, o crontab.Options) (wrapped, notes string, err error) {
+	t.Helper()
+	once, findings, err := parsedCrontab(t, m, text).Wrap(o)
+	if err != nil {
+		return "", "", err
+	}
+	for _, again := range []crontab.Options{o, {}} {
+		twice, _, err := once.Wrap(again)
+		if err != nil || twice.String() != once.String() {
+			t.Errorf("wrapping again: %v\nonce:  %stwice: %s", err, once, twice)
+		}
+	}
+	return keyHash.ReplaceAllString(strings.ReplaceAll(once.String(), "/bin/sh run ", "RUN "), "-H"), findingsText(findings), nil
+}
+
+func findingsText(findings []crontab.Finding) string {
+	var b strings.Builder
+	for _, f := range findings {
+		printFinding(&b, "", f)
+	}
+	return b.String()
+}
+
+func TestWrapPutsEachJobUnderRun(t *testing.T) {
+	const daily = " --watch-only --schedule @daily "
+	for text, want := range map[string]string{
+		"# a\n\nA = b\n  0  2\t* * 1-5\t/opt/a 'b c' ~/d # e": "# a\n\nA = b\n  0  2\t* * 1-5\tRUN a-H@web1 --watch-only --schedule '0 2 * * 1-5' -- /opt/a 'b c' ~/d # e",
+
+		"@daily a \xff\xfe":             "@daily RUN a-H@web1" + daily + "-- a \xff\xfe",
+		"@daily a >log 2>&1 # b":        "@daily RUN a-H@web1" + daily + `-- "$SHELL" -c 'a >log 2>&1' # b`,
+		"@daily a 'b' | c":              "@daily RUN a-H@web1" + daily + `-- "$SHELL" -c 'a '\''b'\'' | c'`,
+		`@daily a $(date +\%F)`:         "@daily RUN a-H@web1" + daily + `-- "$SHELL" -c 'a $(date +\%F)'`,
+		"@daily cat >a%it's%b":          "@daily RUN cat-H@web1" + daily + `-- "$SHELL" -c 'cat >a'%it's%b`,
+		"@daily echo a":                 "@daily RUN echo-H@web1" + daily + `-- "$SHELL" -c 'echo a'`,
+		"@daily flock -n /a b":          "@daily RUN b-H@web1" + daily + "-- flock -n /a b",
+		"SHELL=/bin/zsh\n@daily a":      "SHELL=/bin/zsh\n@daily RUN a-H@web1" + daily + `-- "$SHELL" -c 'a'`,
+		"TZ=Asia/Tokyo\n@daily a":       "TZ=Asia/Tokyo\n@daily RUN a-H@web1" + daily + "--zone Europe/Berlin -- a",
+		"CRON_TZ=UTC\n@daily a":         "CRON_TZ=UTC\n@daily RUN a-H@web1" + daily + "--zone Europe/Berlin -- a",
+		"@daily nice RUN k --try -- a":  "@daily nice RUN k --try -- a",
+		"T=ticketing\n@daily $T run -x": "T=ticketing\n@daily $T run -x",
+
+		"@daily npm --prefix /srv/ticketing run a": "@daily RUN npm-H@web1" + daily + "-- npm --prefix /srv/ticketing run a",
+		"@daily ticketing-sync run a":              "@daily RUN ticketing-sync-H@web1" + daily + "-- ticketing-sync run a",
+
+		"@daily a\n@hourly a": "@daily RUN a-H@web1" + daily + "--schedule @hourly -- a\n@hourly RUN a-H@web1" + daily + "--schedule @hourly -- a",
+		"@daily a\n@daily a":  "@daily RUN a-H@web1" + daily + "-- a\n@daily RUN a-H@web1" + daily + "-- a",
+	} {
+		got, notes, err := wrappedText(t, crontabMachine(), text+"\n", crontab.Options{})
+		if got != want+"\n" || notes != "" || err != nil {
+			t.Errorf("%s\ngot:  %swant: %s\n%s%v", text, got, want, notes, err)
+		}
+	}
+}
+
+func TestWrapGivesAWrappedLineTheScheduleOfANewTwin(t *testing.T) {
+	first, _, _ := parsedCrontab(t, crontabMachine(), "0 2 * * * a\n").Wrap(crontab.Options{})
+	got, _, err := wrappedText(t, crontabMachine(), first.String()+"0 14 * * * a\n", crontab.Options{})
+	if strings.Count(got, "RUN a-H@web1 --watch-only --schedule '0 2 * * *' --schedule '0 14 * * *' -- a\n") != 2 {
+		t.Errorf("got %s%v", got, err)
+	}
+}
+
+func TestWrapFollowsCronTZWhereCronDoes(t *testing.T) {
+	m := crontabMachine()
+	m.Cronie = true
+	got, _, _ := wrappedText(t, m, "TZ=UTC\n@daily a\nCRON_TZ=Asia/Tokyo\n@daily b\n", crontab.Options{})
+	if !strings.Contains(got, "--zone Europe/Berlin -- a") || !strings.Contains(got, "@daily -- b") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestWrapLeavesWhatItCannotWrapWithANote(t *testing.T) {
+	for text, want := range map[string]string{
+		"@reboot a":                             "@reboot has no schedule",
+		"0 0 29 2 * a":                          "more than a year",
+		"0/5 * * * * a":                         "write '0-59/5 * * * *'",
+		"0 2 * * a":                             "invalid day of week",
+		"@daily a\r":                            "CRLF",
+		"\ufeff@daily a":                        "byte order mark",
+		"@daily tar cf $(date +%F) a":           "unescaped %",
+		"@daily date +%F >a":                    "unescaped %",
+		"@daily pgrep -f '[a]' || b":            "command lines of all processes",
+		"@daily sh -c 'ticketing run k -- a'":   "inside quotes",
+		"@daily a " + strings.Repeat("b", 950):  "limit of 998 bytes",
+		"@daily a " + strings.Repeat("b", 3000): "more than 998 bytes",
+		"SHELL=/usr/bin/fish\n@daily a":         "SHELL is /usr/bin/fish",
+		"TICKETING_CA=/missing\n@daily a":       "/missing doesn't exist",
+	} {
+		got, notes, err := wrappedText(t, crontabMachine(), text+"\n", crontab.Options{})
+		number := fmt.Sprintf("line %d: left as it is", strings.Count(text, "\n")+1)
+		if got != text+"\n" || !strings.HasPrefix(notes, number) || !strings.Contains(notes, want) {
+			t.Errorf("%.40q: got %q, want the note %q in\n%s%v", text, got, want, notes, err)
+		}
+	}
+
+	m := crontabMachine()
+	m.Program = "/missing/ticketing"
+	got, notes, _ := wrappedText(t, m, "@daily a\n", crontab.Options{})
+	if got != "@daily a\n" || !strings.Contains(notes, "Install ticketing") {
+		t.Errorf("without the program: got %s%s", got, notes)
+	}
+	got, notes, _ = wrappedText(t, crontabMachine(), "@daily a", crontab.Options{})
+	if !strings.HasSuffix(got, "-- a") || !strings.Contains(notes, "no newline") {
+		t.Errorf("without the last newline: got %s\n%s", got, notes)
+	}
+}
+
+func TestLockChangesOnlyTheNamedLines(t *testing.T) {
+	const text = "0 2 * * * /opt/report.sh\n0 3 * * * logrotate\n0 14 * * * /opt/report.sh\n"
+	const flags = " * * * RUN t/report.sh-H --schedule '0 2 * * *' --schedule '0 14 * * *' -- /opt/report.sh\n"
+	const want = "0 2" + flags + "0 3 * * * RUN t/logrotate-H@web1 --watch-only --schedule '0 3 * * *' -- logrotate\n0 14" + flags
+	other := crontabMachine()
+	other.Name = "web2"
+	watched, _, _ := parsedCrontab(t, crontabMachine(), text).Wrap(crontab.Options{Prefix: "t/"})
+	elsewhere, _, _ := parsedCrontab(t, other, "# moved\n"+text).Wrap(crontab.Options{Prefix: "t/", Lock: []string{"2"}})
+	key := strings.Fields(elsewhere.String())[9]
+
+	for _, before := range []string{text, watched.String()} {
+		for _, name := range []string{"1", "3", "report.sh", key} {
+			got, notes, err := wrappedText(t, crontabMachine(), before, crontab.Options{Prefix: "t/", Lock: []string{name}})
+			if got != want || notes != "" {
+				t.Errorf("--lock %s of\n%sgot:\n%s%s%v", name, before, got, notes, err)
+			}
+		}
+	}
+}
+
+func TestLockEditsOrRefusesALine(t *testing.T) {
+	for text, want := range map[string]string{
+		"@daily RUN backup/web1 --schedule @daily --watch-only -- a \\% b": "@daily RUN backup --schedule @daily -- a \\% b\n",
+		"@daily cd / && RUN --watch-only=true $(hostname)-a -- a":          "@daily cd / && RUN a --schedule @daily -- a\n",
+		"@daily RUN k --watch-only --schedule @daily --zone UTC -- a":      "cannot lock line 1: cron reads the times in Europe/Berlin",
+		"@daily RUN k --watch-only --once-per day -- a":                    "@daily RUN k --once-per day -- a\n",
+
+		"@daily a &":                            `@daily RUN a-H --schedule @daily --wait-children -- "$SHELL" -c 'a &'` + "\n",
+		"@daily a\n@daily a":                    "cannot lock line 2: line 1 has the same key, and both start on Mon 2 Mar at 00:00",
+		"@daily a\n*/5 * * * * a":               "only one of them runs",
+		"@reboot a":                             "cannot lock line 1: @reboot",
+		"# a":                                   "that line has no job",
+		"@daily RUN web1 --watch-only -- a":     "no valid key is left",
+		"@daily RUN $(id -u) --watch-only -- a": "only known when it runs",
+		"@daily RUN k --watch-only --x -- a":    "unknown flag: --x",
+		"@daily RUN k --client-file /no -- a":   "/no doesn't exist",
+	} {
+		got, _, err := wrappedText(t, crontabMachine(), text+"\n", crontab.Options{Lock: []string{"1"}})
+		if got != want && !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s\ngot %q, %v\nwant %q", text, got, err, want)
+		}
+	}
+	_, _, err := wrappedText(t, crontabMachine(), "@daily php a\n@daily php b\n", crontab.Options{Lock: []string{"php"}})
+	if !strings.Contains(fmt.Sprint(err), "in the lines 1, 2") {
+		t.Errorf("a program of two jobs: got %v", err)
+	}
+}
+
+func TestCheckNamesTheLineAndTheCure(t *testing.T) {
+	broken := writeFile(t, "client.json", "{")
+	const run = "@daily RUN k --schedule @daily "
+	for text, want := range map[string][2]string{
+		"* * * * * RUN k --schedule '*/5 * * * *' -- true":                     {"line 1: cron starts the line at '* * * * *'", "--schedule '* * * * *'"},
+		"0 1 * * * RUN k --schedule '0 2 * * *' --late-after 1h -- true":       {"line 1: cron starts", "--schedule '0 1 * * *'"},
+		run + "-- true\n0 5 * * * RUN k --schedule '0 5 * * *' -- true":        {"line 2: another line", "--schedule @daily --schedule '0 5 * * *', or use --declare"},
+		run + "-- true\n@daily sleep 30; RUN k --schedule @daily -- true":      {"line 2: line 1 has the same key", "a key of its own"},
+		"@daily cd /$(date +%F) && RUN k --schedule @daily -- true":            {"line 1: cron ends the command", `\%`},
+		"@daily RUN a-0123abcd@web2 --schedule @daily -- true":                 {"line 1: the line is locked", "--lock 1"},
+		"@daily RUN a/$(hostname) --schedule @daily -- true":                   {"line 1: the line is locked", "--watch-only"},
+		"@daily RUN a-0123abcd@web2 --watch-only --schedule @daily -- true":    {"line 1: note: the key", "a-0123abcd@web1"},
+		"TICKETING_CLIENT_FILE=/missing.json\n" + run + "--watch-only -- true": {"line 2: run can't reach its server: /missing.json", "--user root"},
+
+		run + "--schedule @hourly -- true":         {"line 1: its --schedule is", "Write --schedule @daily."},
+		run + "--zone UTC -- true":                 {"line 1: cron reads the times in Europe/Berlin", "--zone Europe/Berlin"},
+		"CRON_TZ=Asia/Tokyo\n" + run + "-- true":   {"line 2: cron reads", "--zone Europe/Berlin"},
+		run + "--client-file " + broken + " -- ls": {"line 1: run can't reach its server", "again"},
+		run + "--lese 5s -- true":                  {"line 1: invalid arguments of run: unknown flag: --lese", "--help"},
+		run + "--try --wait 1s -- true":            {"line 1: invalid arguments of run: --try and --wait", "--help"},
+		run + "true":                               {"line 1: invalid arguments of run: expected KEY", "--help"},
+		run + "-- /missing":                        {"line 1: the program can't start: /missing doesn't exist", "Install it"},
+		run + `-- "$SHELL" -c 'cd / && ./missing'`: {"line 1: the program can't start: /missing", "Install it"},
+		run + `-- "$SHELL" -c 'ls &'`:              {"line 1: the command puts a program into the background", "--wait-children"},
+		run + `-- "$SHELL" -c 'ls 50'% >a`:         {"line 1: cron ends the command", "move the quote"},
+		"@daily RUN k --schedule '0 25' -- true":   {"line 1: invalid schedule", "--schedule @daily"},
+		"@daily /missing/ticketing run k -- true":  {"line 1: the program can't start: /missing/ticketing", "Install it"},
+		"@daily nice no-such-program":              {"line 1: the program can't start: no-such-program is not in the job's PATH", "PATH"},
+		"@daily ls >>/missing/log":                 {"line 1: the shell can't redirect the output: /missing", "Create"},
+		"@daily cd /missing && ls":                 {"line 1: cd fails", "Correct"},
+		"@daily ls 'a":                             {"line 1: the command is incomplete", "Complete"},
+		"@daily echo 50% done":                     {"line 1: cron ends the command", `\%`},
+		"@daily ls\r":                              {"line 1: the line has a Windows line ending", "sed"},
+		"SHELL=/missing\n@daily ls":                {"line 2: cron can't start SHELL", "full path"},
+		"#\nMAILTO=":                               {"line 2: invalid variable, so cron ignores the whole file", `NAME=""`},
+	} {
+		got := findingsText(parsedCrontab(t, crontabMachine(), text+"\n").Check(crontab.CheckOptions{}))
+		_, cure, _ := strings.Cut(got[max(0, strings.Index(got, want[0])):], "\n")
+		if !strings.Contains(got, want[0]) || !strings.Contains(cure, want[1]) {
+			t.Errorf("%s\ngot:\n%swant %q", text, got, want)
+		}
+	}
+}
+
+func TestCheckIsSilentAboutLinesThatWork(t *testing.T) {
+	const both = " * * * RUN both --schedule '0 2 * * *' --schedule '0 14 * * *' -- true\n"
+	file := parsedCrontab(t, crontabMachine(), `HOME=/
+@reboot RUN boot -- ls
+@daily RUN a --schedule '0 0 * * *' --zone Europe/Berlin -- ls
+@daily RUN b/web1 --watch-only --schedule @daily -- ls
+*/10 * * * * RUN retry --schedule '0 2 * * *' --late-after 6h -- ls
+@daily test -x /missing && /missing
+@daily command -v missing >/dev/null && missing
+@daily . /profile; missing
+@daily cd /bin && ./ls "$(date +\%F)" >/dev/null 2>&1 # 100% sure
+@daily mkdir /missing && cd /missing && ls >log
+@daily PATH=/missing /bin/ls
+@daily cat%Hello,%you%
+TZ=Asia/Tokyo
+@daily TZ=Europe/Berlin RUN c --schedule @daily -- ls
+TZ=""
+0 2`+both+"0 14"+both+"# the end")
+	wrapped, _, err := file.Wrap(crontab.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := findingsText(slices.Concat(file.Check(crontab.CheckOptions{}), wrapped.Check(crontab.CheckOptions{})))
+	if got != "" {
+		t.Errorf("got:\n%s", got)
+	}
+
+	own := parsedCrontab(t, crontabMachine(), "@daily RUN k --schedule @daily -- ls\n0 5 * * * RUN k --schedule '0 5 * * *' -- ls\n")
+	got = findingsText(own.Check(crontab.CheckOptions{Declared: true}))
+	if got != "" {
+		t.Errorf("two declared lines: got:\n%s", got)
+	}
+	got = findingsText(own.Check(crontab.CheckOptions{Declared: true, HasServer: true}))
+	if !strings.Contains(got, "line 1: the line has no client flags") {
+		t.Errorf("with another server: got:\n%s", got)
+	}
+}
+
+func TestTheDeclaredJobsHaveTheTimesOfTheirLines(t *testing.T) {
+	got, err := parsedCrontab(t, crontabMachine(), `CRON_TZ=UTC
+@daily not-wrapped
+@daily RUN no-schedule -- a
+@reboot RUN boot --schedule @daily -- a
+0 1 * * * RUN drifted --schedule @hourly --late-after 1m -- a
+0 2 * * * RUN twice/$(hostname) --watch-only --schedule '0 2 * * *' -- a
+0 3 * * * RUN twice/web1 --watch-only --schedule '0 3 * * *' -- a
+0 4 * * * cd $(date +%F) && RUN cut --schedule '0 4 * * *' -- a
+0 5 * * * RUN bad-flag --x --watch-only --schedule '0 5 * * *' -- a
+0 6 * * RUN bad-times --schedule '0 6 * * *' -- a
+*/10 * * * * RUN retry --schedule '0 7 * * *' --late-after 6h -- a`).Declared()
+	want := []crontab.Declared{
+		{Key: "drifted", Schedule: "0 1 * * *", Zone: "Europe/Berlin", LateAfter: time.Minute},
+		{Key: "twice/web1", Schedule: "0 2 * * *; 0 3 * * *", Zone: "Europe/Berlin", Watched: true},
+		{Key: "cut", Schedule: "0 4 * * *", Zone: "Europe/Berlin"},
+		{Key: "bad-flag", Schedule: "0 5 * * *", Zone: "Europe/Berlin", Watched: true},
+		{Key: "bad-times", Schedule: "0 6 * * *", Zone: "UTC"},
+		{Key: "retry", Schedule: "0 7 * * *", Zone: "UTC", LateAfter: 6 * time.Hour},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %v, %v\nwant %v", got, err, want)
+	}
+
+	for _, text := range []string{"no crontab for root\n", "@daily RUN --x k -- a\n", "0 25 * * * RUN k --schedule '0 25 * * *' -- a\n"} {
+		got, err = parsedCrontab(t, crontabMachine(), text).Declared()
+		if err == nil {
+			t.Errorf("%q declares %v, and withdraws the rest", text, got)
+		}
+	}
+}
+
+// crontabAt writes a crontab at a path below a temporary directory.
+func crontabAt(t *testing.T, name, text string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), name)
+	err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
+	m, err := crontab.Local(parseRunArguments)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const asUser, asSystem = "@daily PROGRAM run ", "@daily root PROGRAM run "
+	for _, c := range []struct{ text, path, flag, stdout, stderr string }{
+		{text: "@daily /bin/ls a\n", stdout: asUser},
+		{text: "@daily unknown-word a\n@daily ls -l\n", stdout: asUser},
+		{text: "@daily root ls\n", stdout: asSystem, stderr: "the lines name their users"},
+		{text: "@daily root ls\n", flag: "--system", stdout: asSystem},
+		{text: "@daily root ls\n", flag: "--user=root", stdout: asUser + "root-"},
+		{text: "@daily root ls\n", path: "etc/crontab", stdout: asSystem},
+		{text: "@daily root ls\n", path: "cron.d/a", stdout: asSystem},
+		{text: "@daily root ls\n", path: "cron.d/a.cron", stdout: asSystem, stderr: "Rename it, for example to a-cron"},
+		{text: "@daily root ls\n", path: "spool/cron/crontabs/root", stdout: asUser + "root-"},
+		{text: "@daily /bin/ls -l\n", path: "cron.d/a", stdout: "@daily /bin/ls -l\n", stderr: "lacks its user"},
+		{text: "@daily unknown-word ls\n", stdout: "@daily unknown-word ls\n", stderr: "can be a user or a program"},
+		{text: "@daily root ls\n@daily /bin/ls\n", stdout: "@daily root ls\n", stderr: "line 1 seems to, and line 2 doesn't"},
+	} {
+		if m.Cronie && strings.Contains(c.path, ".cron") {
+			continue
+		}
+		args := strings.Fields("crontab wrap " + c.flag)
+		if c.path != "" {
+			args = append(args, crontabAt(t, c.path, c.text))
+		}
+		r := piped(t, c.text, nil, args...)
+		stdout := strings.ReplaceAll(r.stdout, m.Program, "PROGRAM")
+		if !strings.HasPrefix(stdout, c.stdout) || !strings.Contains(r.stderr, c.stderr) || c.stderr == "" && r.stderr != "" {
+			t.Errorf("%+v: %v", c, r)
+		}
+		if c.path != "" && document(t, args[len(args)-1]) != c.text {
+			t.Errorf("%+v: the file has changed", c)
+		}
+	}
+
+	const text = "@daily ls\n"
+	spooled := crontabAt(t, "spool/cron/crontabs/"+m.User, text)
+	for _, command := range []string{"wrap", "check"} {
+		fromPipe, fromFile := piped(t, text, nil, "crontab", command), piped(t, "", nil, "crontab", command, spooled)
+		if fromPipe.stdout != strings.ReplaceAll(fromFile.stdout, spooled, "crontab of "+m.User) {
+			t.Errorf("%s from a pipe: %v\nfrom the spool: %v", command, fromPipe, fromFile)
+		}
+	}
+}
+
+func TestWrappedLinesFindTheServerWithoutAToken(t *testing.T) {
+	token := writeFile(t, "50% token", "secret-of-mine")
+	t.Chdir(filepath.Dir(token))
+	asWritten := "'" + strings.ReplaceAll(token, "%", `\%`) + "'"
+	for _, c := range []struct {
+		text string
+		env  []string
+		args []string
+		want string
+	}{
+		{want: "@daily -- ls"},
+		{args: []string{"--addr=127.0.0.1:1", "--token-file=50% token"}, want: "--addr 127.0.0.1:1 --token-file " + asWritten + " -- ls"},
+		{env: []string{"TICKETING_ADDR=127.0.0.1:1,127.0.0.1:2"}, want: "--addr 127.0.0.1:1,127.0.0.1:2 -- ls"},
+		{text: "TICKETING_ADDR=127.0.0.1:2\n", env: []string{"TICKETING_ADDR=127.0.0.1:1", "TICKETING_TOKEN=secret-of-mine"}, want: "@daily -- ls"},
+		{env: []string{"TICKETING_TOKEN=secret-of-mine"}, want: "put it into a file"},
+		{args: []string{"--token=secret-of-mine"}, want: "put it into a file"},
+	} {
+		r := piped(t, c.text+"@daily ls\n", c.env, append([]string{"crontab", "wrap"}, c.args...)...)
+		if !strings.Contains(r.String(), c.want) || strings.Contains(r.String(), "secret-of-mine") {
+			t.Errorf("%+v: %v", c, r)
+		}
+	}
+}
+
+func TestWrapPrintsItsWholeInputAfterAnyError(t *testing.T) {
+	const text = "# \xff\r\n@daily ls\n@daily cat"
+	file, token := writeFile(t, "crontab", text), writeFile(t, "token", "secret-of-mine")
+	for _, line := range []string{
+		"crontab wrap --lok 2", "crontab wrap --lock", "crontab wrap --lock 9", "crontab wrap --lock=", "crontab wrap --lock nothing",
+		"crontab wrap --user a --system", "crontab wrap --prefix=-", "crontab wrap --client-file " + token, "crontab wrap --client-file /missing",
+		"crontab wrap --tokenfile " + token, "crontab warp --lock 2", "crontab warp", "crontab", "crontb wrap",
+	} {
+		fromPipe := piped(t, text, nil, strings.Fields(line)...)
+		if fromPipe.code == exitOK || fromPipe.stdout != text || fromPipe.stderr == "" {
+			t.Errorf("%s: %v", line, fromPipe)
+		}
+		fromFile := piped(t, "", nil, append(strings.Fields(line), file)...)
+		if line != "crontab" && !strings.HasSuffix(line, "--lock") && (fromFile.code == exitOK || fromFile.stdout != text) {
+			t.Errorf("%s FILE: %v", line, fromFile)
+		}
+	}
+	for _, line := range []string{"crontab wrap --lock 2 3", "crontab wrap a b", "crontab wrap --help", "crontab -h"} {
+		r := piped(t, text, nil, strings.Fields(line)...)
+		if r.stdout != text || r.stderr == "" {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+	for _, input := range []string{strings.Repeat("#", 2*crontab.MaxSize), strings.Repeat("\n", crontab.MaxLines+1), "\xff\xfe#\x00\n\x00"} {
+		r := piped(t, input, nil, "crontab", "wrap")
+		if r.code != exitError || r.stdout != input || !strings.Contains(r.stderr, "unchanged") {
+			t.Errorf("%.10q: exit code %d, %d bytes, %s", input, r.code, len(r.stdout), r.stderr)
+		}
+	}
+
+	var stdout bytes.Buffer
+	in := &crontabInput{text: []byte(text), rest: strings.NewReader("")}
+	err := (&program{stdout: &stdout}).printOrKeep(in, func() (string, error) { panic("a bug") })
+	if stdout.String() != text || !strings.Contains(fmt.Sprint(err), "a bug") {
+		t.Errorf("after a panic: got %q, %v", &stdout, err)
+	}
+
+	r := piped(t, "", nil, "crontab", "wrap")
+	if r.code != exitOK || r.stdout != "" || !strings.Contains(r.stderr, "empty") {
+		t.Errorf("an empty input: %v", r)
+	}
+}
+
+// An empty or a partial output would make "crontab -" delete jobs.
+func TestWrapWithoutItsInputPrintsALineThatCronRejects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		silent, writer := io.Pipe()
+		defer writer.Close()
+		failing := io.MultiReader(strings.NewReader("@daily ls"), iotest.ErrReader(io.ErrUnexpectedEOF))
+		for file, stdin := range map[string]io.Reader{"/missing": silent, "/": strings.NewReader(""), "-": failing} {
+			var stdout bytes.Buffer
+			code := run(t.Context(), []string{"crontab", "wrap", file}, stdin, &stdout, io.Discard, nil)
+			findings := findingsText(parsedCrontab(t, crontabMachine(), stdout.String()).Check(crontab.CheckOptions{}))
+			if code != exitError || !strings.Contains(findings, "cron ignores the whole file") {
+				t.Errorf("%s: exit code %d, %q", file, code, &stdout)
+			}
+		}
+	})
+}
+
+func TestCheckExitsWithOneForAProblem(t *testing.T) {
+	for text, want := range map[string]result{
+		"@daily ls\n0 0 30 2 * ls\n": {exitOK, "crontab of root: 2 jobs, 0 under run, 0 problems\n", ""},
+		"@daily ls":                  {exitError, "line 1: the last line has no newline at its end, so cron ignores the whole file\n  Add one.\n", ""},
+		"\n":                         {exitError, "", "the input is empty"},
+	} {
+		r := piped(t, text, nil, "crontab", "check", "--user", "root")
+		if r.code != want.code || !strings.Contains(r.stdout, want.stdout) || !strings.Contains(r.stderr, want.stderr) {
+			t.Errorf("%q: %v", text, r)
+		}
+	}
+}
+
+func TestTheGuideShowsWhatWrapPrints(t *testing.T) {
+	guide := document(t, "../../docs/crontab.md")
+	var before, after string
+	for _, line := range regexp.MustCompile(`(?m)^    ((0 2|@hourly) .*\n)`).FindAllStringSubmatch(guide, -1) {
+		if strings.Contains(line[1], " run ") {
+			after += strings.ReplaceAll(line[1], "/usr/bin/ticketing", "/bin/sh")
+		} else {
+			before += line[1]
+		}
+	}
+	got, _, err := parsedCrontab(t, crontabMachine(), before).Wrap(crontab.Options{})
+	if err != nil || after == "" || got.String() != after {
+		t.Errorf("got %v, %v, but the guide has\n%s", got, err, after)
+	}
+}
+
+// Wrap keeps the lines, makes cron reject none, and changes nothing the second time. Check and Declared take any input.
+func FuzzWrap(f *testing.F) {
+	f.Add("A=b\n0 2 * * * cd /a && b 'c' \\% # d%e\n@daily a &\n@hourly a &\n", "2")
+	f.Add("@daily ticketing run k/web1 --watch-only --schedule @daily -- sh -c 'a'%b\n* * *\n", "k")
+	f.Fuzz(func(t *testing.T, text, lock string) {
+		file, err := crontab.Parse(text, crontab.Source{User: "root"}, crontabMachine())
+		if err != nil {
+			return
+		}
+		rejections := func(f *crontab.File) int {
+			_, _ = f.Declared()
+			return strings.Count(findingsText(f.Check(crontab.CheckOptions{})), "cron ignores the whole file")
+		}
+		once, _, err := file.Wrap(crontab.Options{Lock: splitList(lock)})
+		if err != nil {
+			return
+		}
+		twice, _, err := once.Wrap(crontab.Options{})
+		if err != nil || twice.String() != once.String() {
+			t.Fatalf("once:\n%s\ntwice:\n%s\n%v", once, twice, err)
+		}
+		if strings.Count(once.String(), "\n") != strings.Count(text, "\n") || rejections(once) != rejections(file) {
+			t.Fatalf("got:\n%s", once)
+		}
+	})
+}

@@ -1,0 +1,111 @@
+package crontab
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// lockError is the error for a line that was named, but can't be locked.
+func lockError(f Finding) error {
+	return fmt.Errorf("cannot lock line %d: %s", f.Line, strings.TrimSpace(f.Problem+"\n"+f.Cure))
+}
+
+// lock marks the lines that the names stand for, and drops the machine from their keys. Lines that share a key go together.
+func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error {
+	keys := map[string]bool{}
+	for _, name := range names {
+		key, err := f.keyNamed(name, plans, left)
+		if err != nil {
+			return err
+		}
+		keys[key] = true
+	}
+
+	var locked []*plan
+	for _, p := range plans {
+		shared := f.machine.withoutMachine(p.key)
+		if !keys[shared] {
+			continue
+		}
+		switch {
+		case !p.isNew && p.job.call.err != nil:
+			return lockError(*p.finding(p.job.call.err.Error(), ""))
+		case !p.isNew && !p.job.call.hasKey():
+			return lockError(*p.finding("its key is only known when it runs", "Write a key that is the same on all machines."))
+		case shared == "" || !Writable(shared):
+			return lockError(*p.finding("no valid key is left without the machine's name", "Write a key that is the same on all machines."))
+		}
+		p.key, p.locks = shared, true
+		locked = append(locked, p)
+	}
+
+	for _, group := range groupBy(locked, func(p *plan) string { return p.key }) {
+		lines := make([]*line, len(group))
+		for i, p := range group {
+			lines[i] = p.line
+		}
+		overlaps := f.overlaps(lines)
+		if len(overlaps) > 0 {
+			return lockError(overlaps[0])
+		}
+	}
+	return nil
+}
+
+// keyNamed returns the key, without its machine, of the job that a value of --lock stands for.
+func (f *File) keyNamed(name string, plans []*plan, left map[*line]Finding) (string, error) {
+	number, err := strconv.Atoi(name)
+	isNumber := err == nil
+	for _, l := range f.lines {
+		finding, isLeft := left[l]
+		isNamed := l.number == number || !isNumber && l.job != nil && l.job.program() == name
+		if isLeft && isNamed {
+			return "", lockError(finding)
+		}
+	}
+
+	var keys, numbers []string
+	for _, p := range plans {
+		shared := f.machine.withoutMachine(p.key)
+		hasName := name == p.key || name == shared || name == p.job.program()
+		isNamed := p.number == number || !isNumber && hasName
+		if isNamed && !slices.Contains(keys, shared) {
+			keys, numbers = append(keys, shared), append(numbers, strconv.Itoa(p.number))
+		}
+	}
+	switch {
+	case len(keys) == 1:
+		return keys[0], nil
+	case len(keys) > 1:
+		return "", fmt.Errorf("--lock %s fits different jobs, in the lines %s: give the numbers of those that you mean", name, strings.Join(numbers, ", "))
+	case isNumber:
+		return "", fmt.Errorf("--lock %d: that line has no job: count all lines of the input, as cat -n does", number)
+	}
+	return "", fmt.Errorf("--lock %q: no job has that program or key: give the number of its line, as cat -n shows it", name)
+}
+
+// program returns the name of the job's program, also if run starts it.
+func (j *job) program() string { return j.innerScript().program() }
+
+// maxCompared limits the lines of one key that are compared in pairs. The schedules of more don't fit into one job.
+const maxCompared = 32
+
+// overlaps returns a finding for each locked line that cron starts together with an earlier line of the same key.
+func (f *File) overlaps(lines []*line) (findings []Finding) {
+	lines = lines[:min(len(lines), maxCompared)]
+	for i, l := range lines {
+		for _, earlier := range lines[:i] {
+			tick := commonTick(earlier.job.ticks, l.job.ticks, f.machine.Now)
+			if tick.IsZero() {
+				continue
+			}
+			problem := fmt.Sprintf("line %d has the same key, and both start on %s: with a lock, only one of them runs",
+				earlier.number, tick.Format("Mon 2 Jan at 15:04"))
+			findings = append(findings, *l.finding(problem, "Give them times that don't meet, remove one, or give each a key of its own."))
+			break
+		}
+	}
+	return findings
+}

@@ -1,0 +1,303 @@
+package crontab
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/schedule"
+)
+
+// Options say how Wrap changes a crontab.
+type Options struct {
+	Prefix string   // of new keys
+	Lock   []string // the lines that run once among all machines: each a line's number, a program's name or a key
+	Server []string // flags of run that lead to the server
+	// ServerIsDefault is set if Server yields to a line's own variables.
+	ServerIsDefault bool
+	// NoServer says why there are no such flags. Wrap fails with it if a line needs them.
+	NoServer error
+}
+
+// plan is what becomes of a line.
+type plan struct {
+	*line
+	key    string
+	isNew  bool // it isn't wrapped yet
+	locks  bool // it was named in Options.Lock, or shares its key with such a line
+	result string
+}
+
+// Wrap returns the crontab with each job under run, and notes about what it has left alone. It fails if it can't lock a line.
+func (f *File) Wrap(o Options) (*File, []Finding, error) {
+	err := checkPrefix(o.Prefix)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !Writable(f.machine.Program + strings.Join(o.Server, "")) {
+		return nil, nil, errors.New("a crontab can't name a path with a backslash or a line break: move the program or the client's files")
+	}
+
+	var plans []*plan
+	left := map[*line]Finding{} // why a line stays as it is
+	for _, l := range f.lines {
+		obstacle := l.obstacle()
+		switch {
+		case obstacle != nil:
+			left[l] = *obstacle
+		case l.job == nil:
+		case l.job.call != nil:
+			plans = append(plans, &plan{line: l, key: l.job.call.Key})
+		default:
+			plans = append(plans, &plan{line: l, key: l.job.newKey(o.Prefix), isNew: true})
+		}
+	}
+	if o.NoServer != nil && slices.ContainsFunc(plans, o.givesServer) {
+		return nil, nil, o.NoServer
+	}
+	err = f.lock(plans, o.Lock, left)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, group := range groupBy(plans, func(p *plan) string { return p.key }) {
+		err = f.rewrite(group, o, left)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+
+	texts := make([]string, len(f.lines))
+	for i, l := range f.lines {
+		texts[i] = l.text
+	}
+	for _, p := range plans {
+		texts[p.number-1] = cmp.Or(p.result, p.text)
+	}
+	wrapped, err := Parse(strings.Join(texts, ""), f.Source, f.machine)
+	if err != nil {
+		return nil, nil, fmt.Errorf("the wrapped crontab is invalid: %w", err)
+	}
+	return wrapped, f.notes(plans, left), nil
+}
+
+// groupBy returns the items with the same key, in the order of their first ones.
+func groupBy[T any](items []T, keyOf func(T) string) (groups [][]T) {
+	places := map[string]int{}
+	for _, item := range items {
+		place := remembered(&places, keyOf(item), func() int { return len(groups) })
+		if place == len(groups) {
+			groups = append(groups, nil)
+		}
+		groups[place] = append(groups[place], item)
+	}
+	return groups
+}
+
+// obstacle returns why a line can be neither wrapped nor locked, or nil.
+func (l *line) obstacle() *Finding {
+	j := l.job
+	switch {
+	case l.rejected != nil:
+		return l.rejected
+	case j == nil:
+		return nil
+	case j.hidesRun:
+		return l.finding(hiddenRun, hiddenRunCure)
+	case j.times == "@reboot":
+		return l.finding("@reboot has no schedule", "")
+	case j.noTicks != nil:
+		return l.finding(j.noTicks.Error(), "")
+	case j.hasCarriageReturn():
+		return l.finding(carriageReturn, crlfCure)
+	case j.isBrokenByPercent():
+		return l.percentFinding()
+	case j.call != nil:
+		return nil
+	case len(j.script.commands) == 0:
+		return l.finding("the line has no command", "")
+	case strings.HasPrefix(j.command, "-"):
+		return l.finding("the command starts with an option, which only some crons know", "")
+	case !j.env.hasPOSIXShell():
+		return l.finding(fmt.Sprintf("SHELL is %s, which may read quotes differently than sh", j.env.get("SHELL")), "Wrap the line by hand.")
+	case j.script.searchesProcesses():
+		return l.finding("the command searches the command lines of all processes, and would find that of run", "Move it into a script.")
+	}
+	return nil
+}
+
+// rewrite sets the results of the lines that share a key. Each gets the schedules of all. A line whose result would
+// not work stays as it is, and the others are rewritten without it.
+func (f *File) rewrite(group []*plan, o Options, left map[*line]Finding) error {
+	for slices.ContainsFunc(group, func(p *plan) bool { return p.isNew || p.locks }) {
+		schedules := schedulesOf(group)
+		var good []*plan
+		for _, p := range group {
+			command := p.command(schedules, o)
+			flaw := f.flawOf(p, command)
+			switch {
+			case flaw == nil:
+				p.result = p.text[:p.job.start] + command + p.text[p.job.start+len(p.job.command):]
+				good = append(good, p)
+			case p.locks:
+				return lockError(*flaw)
+			default:
+				p.result, left[p.line] = "", *flaw
+			}
+		}
+		if len(good) == len(group) {
+			break
+		}
+		group = good
+	}
+	return nil
+}
+
+// schedulesOf returns the different schedules of the lines. A line that has a --schedule keeps to it.
+func schedulesOf(group []*plan) (schedules []*schedule.Schedule) {
+	now := group[0].job.env.machine.Now
+	length := 0
+	for _, p := range group {
+		ticks := p.job.expected()
+		isKnown := slices.ContainsFunc(schedules, func(s *schedule.Schedule) bool { return s.Includes(ticks, now) })
+		if !isKnown && length <= schedule.MaxLength { // beyond it, run rejects them anyway
+			schedules = append(schedules, ticks)
+			length += len(ticks.String())
+		}
+	}
+	return schedules
+}
+
+// command returns the line's new command.
+func (p *plan) command(schedules []*schedule.Schedule, o Options) string {
+	if p.isNew {
+		return p.wrapped(schedules, o)
+	}
+	return p.edited(schedules)
+}
+
+// wrapped returns the command of a line that run starts from now on.
+//
+// Unless the script is simple, the same shell gets the same text, so its meaning doesn't depend on how lex has read it.
+// The input stays at the end, where cron gives it to run, and run to the shell.
+func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
+	j := p.job
+	words := []string{written(j.env.machine.Program), "run", written(p.key)}
+	if !p.locks {
+		words = append(words, "--watch-only")
+	}
+	words = append(words, p.addedFlags(schedules, Run{}, j.script)...)
+	if o.givesServer(p) {
+		for _, flag := range o.Server {
+			words = append(words, written(flag))
+		}
+	}
+	words = append(words, "--")
+
+	if j.script.isSimple(j.env) {
+		return strings.Join(append(words, j.command), " ")
+	}
+	code, comment := j.codeAndComment()
+	return strings.Join(append(words, `"$SHELL"`, "-c", singleQuoted(code)), " ") + comment + j.input
+}
+
+// givesServer reports whether a line gets the flags of Server.
+func (o Options) givesServer(p *plan) bool {
+	env := p.job.env
+	byVariables, _ := env.machine.ParseRun([]string{"key", "--", "true"}, env.get)
+	return p.isNew && (!o.ServerIsDefault || len(byVariables.Server) == 0)
+}
+
+// addedFlags returns the flags that the line needs besides those that it has.
+func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run, s script) (words []string) {
+	j, m := p.job, p.job.env.machine
+	present, _ := m.ticks(has.Schedule, j.expected().Zone().String())
+	for _, ticks := range schedules {
+		isPresent := present != nil && present.Includes(ticks, m.Now)
+		if !isPresent && !has.HasOtherPeriod {
+			words = append(words, "--schedule", written(ticks.String()))
+		}
+	}
+
+	// Debian's cron ignores CRON_TZ and TZ, but passes them on, and run follows them.
+	inherited := j.env.inheritedZone()
+	getsFirstSchedule := has.Schedule == "" && len(words) > 0
+	if getsFirstSchedule && has.Zone == "" && inherited != "" && inherited != j.env.cronZone() {
+		words = append(words, "--zone", written(j.env.cronZone()))
+	}
+	if p.locks && s.leavesChildren() && !has.WaitsForChildren {
+		words = append(words, "--wait-children")
+	}
+	return words
+}
+
+// edited returns the command of a line that starts run already. It changes only the key and the flags.
+func (p *plan) edited(schedules []*schedule.Schedule) string {
+	text, c := p.job.command, p.job.call
+	if c.err != nil {
+		return text
+	}
+	added := p.addedFlags(schedules, c.Run, c.script())
+	if len(added) > 0 {
+		text = text[:c.dashes] + strings.Join(added, " ") + " " + text[c.dashes:]
+	}
+	for _, w := range slices.Backward(c.flags) {
+		flag, _, _ := strings.Cut(w.text, "=")
+		switch {
+		case p.locks && flag == "--watch-only":
+			text = text[:w.start] + strings.TrimLeft(text[w.end:], blanks)
+		case w == c.key && p.key != c.Key:
+			text = text[:w.start] + written(p.key) + text[w.end:]
+		}
+	}
+	return text
+}
+
+// flawOf reads a new command as cron and run will, and returns what would keep it from working, or nil.
+func (f *File) flawOf(p *plan, command string) *Finding {
+	if command == p.job.command && !p.locks {
+		return nil
+	}
+	if p.job.padding+len(command) > MaxCommand {
+		return p.finding(fmt.Sprintf("with run, the command would exceed cron's limit of %d bytes", MaxCommand), "Move it into a script.")
+	}
+	j := *p.job
+	j.command = command
+	j.readCommand()
+	l := &line{number: p.number, job: &j}
+	if j.call == nil || j.call.Key != p.key || p.locks && j.call.Watched {
+		return l.finding("the flags of run are in an unusual form", "Change the line by hand.")
+	}
+	if p.isNew {
+		problem := j.place().program(f.machine.Program)
+		if problem != "" {
+			return l.finding(problem, "Install ticketing where all users can run it, such as in /usr/local/bin.")
+		}
+	}
+	if p.locks && l.hasComparableSchedule() {
+		return cmp.Or(l.callProblem(), l.zoneProblem())
+	}
+	return l.callProblem()
+}
+
+// notes returns what a user should know about the result.
+func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
+	for _, finding := range left {
+		finding.Problem = "left as it is: " + finding.Problem
+		notes = append(notes, finding)
+	}
+	notes = append(notes, f.ignoredFile()...)
+	for _, p := range plans {
+		if !p.isNew || p.result == "" {
+			continue
+		}
+		if p.job.hasStrayPercent() {
+			notes = append(notes, *p.percentFinding())
+		}
+		if p.job.env.readsBashEnv() {
+			notes = append(notes, *p.finding("bash now reads BASH_ENV twice: before run, and before the command", "Check that this does no harm."))
+		}
+	}
+	return sorted(notes)
+}
