@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -15,6 +16,8 @@ const (
 	reminderPause = 6 * time.Hour
 	// oldestSetback limits what a receiver gets about the past when a job is new to it, as after a change of namespaces.
 	oldestSetback = 24 * time.Hour
+	// startDelay is how long after a tick its request may take. Cron starts a job a second or so after the full minute.
+	startDelay = 15 * time.Second
 )
 
 // reported says how much of a job's past a receiver knows. All fields are Unix times.
@@ -61,14 +64,28 @@ func (f *finder) ofJob(j *jobView) {
 	}
 	r := before
 	f.ofSlowRun(j, &r)
-	f.ofProblem(j, &r)
-	if !f.pages {
+	undecided := awaitsNextStart(j, f.view.now)
+	if !undecided {
+		f.ofProblem(j, &r)
+	}
+	if !undecided && !f.pages {
 		f.ofPassedSetback(j, &r)
 		f.ofUnaskedTick(j, &r)
 	}
 	if r != before {
 		f.Jobs[j.label], f.changed = r, true
 	}
+}
+
+// awaitsNextStart reports whether a job has just become late because its next tick has come. If the request for that
+// tick arrives, one tick was lost and nobody needs to act. So the job's problem is neither opened nor closed yet.
+func awaitsNextStart(j *jobView, now time.Time) bool {
+	lateAt := jobs.Time(j.Plan.LateAt)
+	if j.state != jobs.Late || now.Sub(lateAt) > startDelay {
+		return false
+	}
+	nextTick := jobs.Describe(j.Job, lateAt.Add(-time.Millisecond)).Schedule.NextTick
+	return nextTick.Equal(lateAt)
 }
 
 // assumedReported returns the entry of a job that has had no event. Nobody has reported the ticks of an outage
@@ -93,7 +110,7 @@ func (f *finder) openProblem(t topic, j *jobView) *problem {
 func (f *finder) ofProblem(j *jobView, r *reported) {
 	s, open, now := subject{topicJob, j.label}, f.openProblem(topicJob, j), f.view.now
 	if j.problem == "" {
-		if open == nil {
+		if open == nil || awaitsResult(j, open) {
 			return
 		}
 		closed := f.reportJob(s, closes, func() event { return jobEvent(kindRecovered, j, now) })
@@ -110,7 +127,7 @@ func (f *finder) ofProblem(j *jobView, r *reported) {
 	}
 	pause := jobPause
 	switch {
-	case open != nil && open.Stale:
+	case open != nil && open.Stale, wasLate(open) && j.problem == jobs.Failing: // the result of a late run is news
 		pause = 0
 	case known && j.problem != jobs.Conflict: // a conflict doesn't explain a failure
 		pause = reminderPause
@@ -130,6 +147,16 @@ func (f *finder) ofProblem(j *jobView, r *reported) {
 	}
 }
 
+// wasLate reports whether a problem is open, and the receiver last heard that its job is late.
+func wasLate(open *problem) bool { return open != nil && open.Last.State == string(jobs.Late) }
+
+// awaitsResult reports whether a late job has started, and no run has ended since. It has not recovered yet.
+func awaitsResult(j *jobView, open *problem) bool {
+	runs := j.state == jobs.Running || j.state == jobs.Slow
+	endedSince := func(r lock.Run) bool { return r.Token != 0 && r.End >= unix(open.Last.Time) }
+	return wasLate(open) && runs && !slices.ContainsFunc(j.Runs, endedSince)
+}
+
 // ofSlowRun opens or closes the problem of a run that takes too long. It is independent of the job's state, because
 // the retry of a failing job can hang.
 func (f *finder) ofSlowRun(j *jobView, r *reported) {
@@ -141,7 +168,7 @@ func (f *finder) ofSlowRun(j *jobView, r *reported) {
 		return
 	}
 
-	isNew := open == nil || open.Last.Page != runPage(j.Key, fmt.Sprint(j.Running.Token))
+	isNew := open == nil || open.Last.Page != runPage(j.Key, fmt.Sprint(jobs.OldestRun(j.Job).Token))
 	due := isNew && unix(now)-r.SlowAt >= jobPause || open != nil && open.Stale
 	if !due {
 		return

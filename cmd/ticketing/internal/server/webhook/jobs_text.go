@@ -57,7 +57,8 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 		}
 	}
 	mayNeedARun := kind == kindMissed || kind == kindOverdue // the advice has the command for it
-	if mayNeedARun && record.problem != "" {
+	needsAdvice := mayNeedARun || kind == kindConflict       // the advice names the cause
+	if needsAdvice && record.problem != "" && j.Advice != "" {
 		text += "\n" + j.Advice
 	}
 	e.Text = fmt.Sprintf("job %q%s", j.Key, text)
@@ -76,7 +77,7 @@ func closingText(j *jobs.Job) string {
 }
 
 func slowEvent(record *jobView, now time.Time) event {
-	run := jobs.RunOf(record.Running, now)
+	run := jobs.RunOf(jobs.OldestRun(record.Job), now)
 	text := fmt.Sprintf("job %q is slow: %s%s", record.Key, jobs.SlowReason(record.Job, now), whereAndWhen(run))
 	return event{Kind: kindSlow, State: string(jobs.Slow), Text: text, Prefix: record.prefix, Page: pageOf(record.Key, run)}
 }
