@@ -376,8 +376,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has two schedules{{ else }}Machines disagree about the schedules of jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }}{{ end }}"
-          description: "{{ if $labels.key }}It runs with two schedules or time zones. The command ticketing jobs, with its key, names the machines.{{ else }}Jobs on {{ $labels.job }} that run with two schedules or time zones: {{ $value }}. To see the machines, run: ticketing jobs{{ end }}"
+          summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has a schedule in conflict{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} have schedules in conflict{{ end }}"
+          description: "{{ if $labels.key }}It has two schedules or time zones, or cron starts it more often than its schedule says. The command ticketing jobs, with its key, names the cause.{{ else }}Jobs on {{ $labels.job }} that have two schedules or time zones, or that cron starts more often than their schedule says: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
 
       - alert: TicketingJobRecordImpossible

@@ -54,8 +54,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: ticketing, severity: warning}
             exp_annotations:
-              summary: "Machines disagree about the schedules of jobs on ticketing"
-              description: "Jobs on ticketing that run with two schedules or time zones: 1. To see the machines, run: ticketing jobs"
+              summary: "Jobs on ticketing have schedules in conflict"
+              description: "Jobs on ticketing that have two schedules or time zones, or that cron starts more often than their schedule says: 1. To see which, run: ticketing jobs"
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
 
   - name: a record from the future, until it is reset

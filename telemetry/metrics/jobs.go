@@ -56,7 +56,7 @@ func newJobState(m *Metrics) *jobState {
 		"End of a job's last success as a Unix time. Missing if it has none.", "prefix", "key")
 	s.duration = s.gauge("ticketing_job_last_success_duration_seconds",
 		"Duration of a job's last success in seconds. Missing if it has none.", "prefix", "key")
-	s.running = s.gauge("ticketing_job_running_seconds", "Age of a job's current run in seconds. 0 if it doesn't run.", "prefix", "key")
+	s.running = s.gauge("ticketing_job_running_seconds", "Age of a job's oldest current run in seconds. 0 if it doesn't run.", "prefix", "key")
 	s.without = s.gauge("ticketing_jobs_without_series", "Number of jobs beyond metrics.max_job_keys, which have no series of their own.")
 
 	s.messages = s.counter("ticketing_webhook_messages_total", "Total number of messages for the webhook by outcome.", "outcome")
@@ -170,8 +170,8 @@ func (s *jobState) collectEachJob(ch chan<- prometheus.Metric, st *Jobs, now tim
 			s.duration(ch, (last.End - last.Start).Seconds(), prefix, key)
 		}
 		var age time.Duration
-		if j.Running.Token != 0 {
-			age = max(0, now.Sub(jobs.Time(j.Running.Start)))
+		for _, run := range j.Current() {
+			age = max(age, now.Sub(jobs.Time(run.Start)))
 		}
 		s.running(ch, age.Seconds(), prefix, key)
 	}

@@ -95,3 +95,17 @@ func TestJobsAreNamedUpToTheCapAndCountedBeyondIt(t *testing.T) {
 		t.Error("a follower claims to know the jobs")
 	}
 }
+
+func TestTheOldestOfSeveralWatchedRunsHasTheAge(t *testing.T) {
+	j := endedJob("a", 1, lock.Succeeded)
+	for i, age := range []time.Duration{time.Hour, time.Minute} {
+		token := uint64(2 + i)
+		j.Watched = append(j.Watched, lock.WatchedRun{Run: lock.Run{Token: token, Watch: token, Start: j.LastSuccess.End - age}})
+	}
+	m := New(Config{})
+	m.Watch(Sources{Jobs: func() Jobs { return Jobs{Known: true, MaxKeys: 1, Records: []*lock.Job{j}} }})
+	age := read(families(t, m)["ticketing_job_running_seconds"].GetMetric()[0])
+	if age < time.Hour.Seconds() || age > 2*time.Hour.Seconds() {
+		t.Errorf("got an age of %v s, want an hour", age)
+	}
+}
