@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -77,14 +76,17 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		j.CooldownUntil = j.Now.Add(k.Cooldown).Truncate(time.Millisecond)
 	}
 	j.Stoppable = k.Stoppable && k.Token == record.Running.Token
-	a.adviseOfUncountedRun(&j)
+	if j.LastRun != nil && j.LastRun.Watched {
+		j.Stoppable = j.LastRun.Outcome == jobs.OutcomeRunning
+	}
+	a.adviseOfUncountedRun(&j, record)
 	answer.JSON(w, j)
 	return nil
 }
 
 // adviseOfUncountedRun adds advice if a job lacks a success although the last holder of its key had one. Somebody has
 // then run it by hand, without the flags that make it a job.
-func (a *API) adviseOfUncountedRun(j *jobs.Job) {
+func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 	lacksSuccess := slices.Contains([]jobs.State{jobs.Overdue, jobs.Late, jobs.Failing, jobs.Missed}, j.State)
 	if !lacksSuccess {
 		return
@@ -96,8 +98,8 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job) {
 	last := &past[0]
 	succeeded := last.Details.For(last.End).Outcome == lock.Succeeded.String()
 	lastCounted := uint64(0)
-	if j.LastRun != nil {
-		lastCounted, _ = strconv.ParseUint(j.LastRun.Token, 10, 64)
+	for _, run := range recordedRuns(record) {
+		lastCounted = max(lastCounted, run.Token)
 	}
 	if succeeded && last.Token > lastCounted {
 		j.Advise(jobs.UncountedAdvice(last.Client, time.UnixMicro(last.Ended)))
@@ -115,8 +117,7 @@ func (a *API) jobOf(key string) *lock.Job {
 func noJob(key string) error {
 	return &answer.Problem{
 		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
-		Hint: "A key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after. " +
-			"To list all jobs: ticketing jobs",
+		Hint: jobs.HowToAdd + " To list all jobs: ticketing jobs",
 	}
 }
 

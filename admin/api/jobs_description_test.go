@@ -50,6 +50,13 @@ func eventfulJobs(now time.Duration) []*lock.Job {
 		&late, &conflict,
 		{Key: "slow", Period: time.Hour, Running: lock.Run{Token: 1, Start: tick, Stopped: lock.Stop{At: now}}},
 		{Key: "paused", Alerts: lock.Alerts{AlertAfter: 2}, Pause: lock.Pause{Since: tick, Until: now + day}, Runs: []lock.Run{skipped}},
+		{
+			Key: "running", Plan: conflict.Plan, OnlyWatched: true,
+			Watched:      []lock.WatchedRun{{Run: lock.Run{Token: 2, Watch: 1, Start: now}}},
+			Runs:         []lock.Run{{Report: lock.Report{Ending: lock.Missed}, Start: tick, Yielded: true}},
+			Askers:       []lock.Asker{{Host: "db-1", At: now}},
+			Declarations: []lock.Declaration{{Host: "db-2", File: "/etc/crontab"}},
+		},
 		{Key: "impossible", Created: now + day},
 		{Key: "overdue", Created: tick, Period: day, PeriodEnd: now + day, Overdue: time.Hour},
 	}

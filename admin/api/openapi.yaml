@@ -135,7 +135,7 @@ paths:
       x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the token of the run"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -150,7 +150,7 @@ paths:
       x-teams: true
       parameters:
         - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the fencing token of the run"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the token of the run"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -605,8 +605,8 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/stop:
     post:
-      summary: "Ask the holder of a grant to stop its work"
-      description: "The lock stays held until the work has ended. The holder sees the user and the reason. The error is 409 stale_token if the grant has ended, and 409 rejected if its client can't be asked, or below feature level 7. Nothing is paused then."
+      summary: "Ask the holder of a grant, or a watched run, to stop its work"
+      description: "A lock stays held until the work has ended. The holder sees the user and the reason. The error is 409 stale_token if the grant or the run has ended, and 409 rejected if its client can't be asked, or below feature level 7. Nothing is paused then."
       x-role: admin
       x-node: leader
       x-teams: true
@@ -617,7 +617,7 @@ paths:
   /actions/pause-job:
     post:
       summary: "Skip the runs of a job for a time"
-      description: "It replaces a current pause, and ends no run. Skipped clients see the user and the reason. The error is 404 for an unknown job, and 409 below feature level 7."
+      description: "It replaces a current pause, and ends no run. A job that is only watched still runs. Skipped clients see the user and the reason. The error is 404 for an unknown job, and 409 below feature level 7."
       x-role: admin
       x-node: leader
       x-teams: true

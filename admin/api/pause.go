@@ -26,7 +26,7 @@ type interventions interface {
 
 var _ interventions = (*service.Service)(nil)
 
-// stopGrant asks the holder of a grant to end its work. The same commit can pause its job.
+// stopGrant asks the holder of a grant, or a watched run, to end its work. The same commit can pause its job.
 func (a *API) stopGrant(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "token", "pause_ms")
 	if err != nil {
@@ -112,12 +112,23 @@ func (a *API) interventionProblem(body *action, err error) error {
 		return rejected(err.Error()+causes, a.manualStopHint(body))
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
 		return rejected("only a job can be paused, and this key is not a job", "Stop it without a pause.")
+	case errors.Is(err, service.ErrNotCurrent) && a.namesWatchedRun(body):
+		return answer.Problem{
+			Status: http.StatusConflict, Code: answer.StaleToken, Message: "the run has ended, or its reports have stopped",
+		}.WithHint(answer.NothingChanged, "To see how it ended: ticketing jobs KEY")
 	case errors.Is(err, service.ErrNotCurrent):
 		return answer.Problem{
 			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(),
 		}.WithHint(answer.NothingChanged, "Check the key again.")
 	}
 	return jobProblem(body.Key, err)
+}
+
+// namesWatchedRun reports whether the token of an action is that of a watched run.
+func (a *API) namesWatchedRun(body *action) bool {
+	token, _ := parseToken(body.Token)
+	run, _ := recordedRun(a.jobOf(body.Key), token)
+	return run.Watch != 0
 }
 
 // manualStopHint says how to end the work of a holder that can't be asked.

@@ -69,12 +69,20 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 		Key: key, Run: *jobs.RunOf(run, now), Job: record != nil,
 		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
 	}
+	if !recorded { // the store doesn't say how a run was started, but it has the wait of a grant
+		f.Run.Watched = kept.Waited == nil && record != nil && record.OnlyWatched
+	}
 	f.LogURL = a.logURL(&f, now)
-	if run.Ending == lock.Lost {
+	if run.Ending == lock.Lost && !f.Run.Watched {
 		f.Outage = a.causeOfLoss(token)
 	}
 	answer.JSON(w, f)
 	return nil
+}
+
+// recordedRuns returns all runs of a job's record, also those in progress. Some may be zero, or appear twice.
+func recordedRuns(j *lock.Job) []lock.Run {
+	return slices.Concat(j.Runs, j.Current(), []lock.Run{j.LastFailure, j.LastSuccess})
 }
 
 // recordedRun finds a run in a job's record, which may be nil.
@@ -82,7 +90,7 @@ func recordedRun(j *lock.Job, token uint64) (run lock.Run, found bool) {
 	if j == nil {
 		return run, false
 	}
-	for _, run := range slices.Concat(j.Runs, []lock.Run{j.Running, j.LastFailure, j.LastSuccess}) {
+	for _, run := range recordedRuns(j) {
 		if run.Token == token {
 			return run, true
 		}
