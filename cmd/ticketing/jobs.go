@@ -21,11 +21,11 @@ func newJobs(p *program) *cobra.Command {
 		Use:     "jobs [KEY]",
 		Short:   "Show whether jobs ran, where, and whether they succeeded",
 		GroupID: groupServer,
-		Long: `List the jobs, those in a bad state first. A job is a key that runs with --schedule, --once-per,
---cooldown, --overdue, --warn-after or --alert-after. HOST and DURATION are those of its last run.
+		Long: `List the jobs, those in a bad state first. HOST and DURATION are those of a job's last run.
+To add jobs, see "ticketing crontab wrap", or --watch-only and --schedule of "ticketing run".
 
-With KEY, show the job's schedule, its recent runs, why a period had no success, and how a bad
-state ends. With the role operator, or in a namespace that you manage, also show what
+With KEY, show the job's schedule, its machines, its recent runs, why a period had no success, and
+how a bad state ends. With the role operator, or in a namespace that you manage, also show what
 "run --keep-output" has kept of its last failure.
 For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
 		Example: `  ticketing jobs
@@ -144,7 +144,8 @@ func newJobsForget(p *program) *cobra.Command {
 		Use:   "forget KEY",
 		Short: "Remove the record of a job that no longer runs",
 		Long: `Remove a job's record, with its past runs, its schedule and its --overdue limit. If a machine still
-starts the job, it runs, even in a period in which it has succeeded.
+starts the job, it runs, even in a period in which it has succeeded. If a crontab still has the job,
+its next declaration brings the record back.
 
 This also ends the state "failing" of a job whose runs no longer report an outcome.
 

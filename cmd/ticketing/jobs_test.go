@@ -150,3 +150,39 @@ func TestAReasonDoesNotRepeatTheState(t *testing.T) {
 		}
 	}
 }
+
+func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
+	const day = 24 * time.Hour
+	tick := 4*day + 2*time.Hour
+	plan := lock.Plan{
+		ID: 1, Text: "0 2 * * *; 0 14 * * *", Zone: "UTC", LateAfter: 5 * time.Minute,
+		Tick: tick, Next: tick + day/2, LateAt: tick + day/2 + 5*time.Minute,
+	}
+	on := func(token uint64, tick time.Duration) lock.Run {
+		return lock.Run{Token: token, Watch: token, Holder: "db-1 report[7]", Start: tick, For: tick, PeriodEnd: tick + day/2, PlanID: 1}
+	}
+	declared := func(host string) lock.Declaration { return lock.Declaration{Host: host, File: "/etc/cron.d/a\x1b"} }
+	overlapped := lock.Run{
+		Report: lock.Report{Ending: lock.Missed}, Yielded: true, Start: tick, End: plan.Next, For: tick, PeriodEnd: plan.Next, PlanID: 1,
+	}
+	locked := on(3, tick-day/2)
+	locked.Watch = 0
+	records := []*lock.Job{
+		{
+			Key: "report", Plan: plan, OnlyWatched: true, Watched: []lock.WatchedRun{{Run: on(1, tick-day/2)}, {Run: on(2, tick)}},
+			Pause:        lock.Pause{Since: tick, Until: tick + day, By: "ann", Reason: "repairs"},
+			Askers:       []lock.Asker{{Host: "db-1", At: tick}, {Host: "db\x1b-2", At: tick - day}},
+			Declarations: []lock.Declaration{declared("db-1"), declared("db\x1b-2"), declared("db-3")},
+		},
+		{Key: "new", Plan: plan, OnlyWatched: true, Declarations: []lock.Declaration{{Host: "db-1", File: "/etc/crontab", Since: tick}}},
+		{Key: "sync", Plan: plan, Running: locked, Runs: []lock.Run{overlapped}, Alerts: lock.Alerts{WarnAfter: day}},
+		{Key: "retired", Retired: true},
+	}
+	now := jobs.Time(tick + time.Hour)
+	list := jobs.List{Total: len(records), States: jobs.Count(records, now)}
+	for _, record := range records {
+		list.Rows = append(list.Rows, jobs.Describe(record, now))
+	}
+	texts := []string{jobListText(&list) + "\n", jobDetailsText(&list.Rows[0], "", time.UTC), jobDetailsText(&list.Rows[1], "", time.UTC)}
+	golden(t, "console/jobs-watched", strings.Join(texts, "\n"))
+}

@@ -15,15 +15,23 @@ import (
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
 
+const (
+	// maxNamedMachines is how many machines a row of the list names.
+	maxNamedMachines = 3
+	// maxListedMachines is after how many rows the table of a job's machines has only silent and declared ones. Each pod is a machine.
+	maxListedMachines = 12
+)
+
 // runMarks are the characters of a strip of runs. All other outcomes are failures.
 var runMarks = map[string]string{
 	lock.Succeeded.String(): "+", lock.CutShort.String(): "!", lock.Finished.String(): "o", lock.Missed.String(): "m",
 	lock.Interrupted.String(): "i",
 	jobs.OutcomeRunning:       ">", jobs.OutcomeWaiting: "w", jobs.OutcomeNotAsked: ".", jobs.OutcomePaused: "p",
+	jobs.OutcomeOverlapped: "~",
 }
 
 const runLegend = "runs, oldest first:  + succeeded  X failed  i interrupted  ! cut short  o result unknown\n" +
-	"                     m missed  p paused  L late  . not asked  > running  w waiting"
+	"                     m missed  p paused  L late  . not asked  > running  w waiting  ~ overlapped"
 
 // runMark returns the character of a run. A tick without a request is a problem, unlike a period.
 func runMark(r *jobs.Run) string {
@@ -49,6 +57,74 @@ func jobReasonText(j *jobs.Job) string {
 	return printable(cmp.Or(j.Detail, legacy.JobDetail(j.State.Words(), j.Text)))
 }
 
+// jobSummaryText returns the details of a job in the list.
+func jobSummaryText(j *jobs.Job) string {
+	parts := []string{jobReasonText(j), silenceText(j), overlapText(j)}
+	if j.Watched && j.State != jobs.Paused { // the reason of a pause says it already
+		parts = append(parts, "only watched")
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
+}
+
+// overlapText counts the runs in progress, if there are several.
+func overlapText(j *jobs.Job) string {
+	running := 0
+	for _, r := range j.Runs {
+		if r.Outcome == jobs.OutcomeRunning {
+			running++
+		}
+	}
+	if running < 2 {
+		return ""
+	}
+	return fmt.Sprintf("%d runs at once", running)
+}
+
+// silenceText names the silent machines of a job, or returns "". The state late already says that all are.
+func silenceText(j *jobs.Job) string {
+	var hosts []string
+	for _, m := range j.Machines {
+		if m.Silent {
+			hosts = append(hosts, printable(m.Host))
+		}
+	}
+	switch {
+	case len(hosts) == 0 || j.State == jobs.Late:
+		return ""
+	case len(hosts) > maxNamedMachines:
+		return fmt.Sprintf("%d machines did not ask for the latest tick", len(hosts))
+	}
+	return strings.Join(hosts, ", ") + " did not ask for the latest tick"
+}
+
+// printMachines prints the table of the machines that ask for a job or declare it.
+func printMachines(t io.Writer, j *jobs.Job, zone *time.Location) {
+	if len(j.Machines) == 0 {
+		return
+	}
+	fmt.Fprintln(t, "\nMACHINE\tLAST ASKED\tDECLARED IN")
+	omitted := 0
+	for i, m := range j.Machines {
+		matters := m.Silent || len(m.DeclaredIn) > 0
+		if i >= maxListedMachines && !matters {
+			omitted++
+			continue
+		}
+		asked := "never"
+		if !m.LastAsked.IsZero() {
+			asked = m.LastAsked.In(zone).Format(time.DateTime)
+		}
+		if m.Silent {
+			asked += " (SILENT: not for the latest tick)"
+		}
+		files := cmp.Or(strings.Join(m.DeclaredIn, ", "), "-")
+		fmt.Fprintf(t, "%s\t%s\t%s\n", printable(m.Host), asked, printable(files))
+	}
+	if omitted > 0 {
+		fmt.Fprintf(t, "and %d more: see --json\n", omitted)
+	}
+}
+
 // scheduleText returns a text such as "every day at 02:00, in Europe/Berlin (0 2 * * *)".
 func scheduleText(s *jobs.Schedule) string {
 	return printable(fmt.Sprintf("%s, in %s (%s)", s.Words, s.Zone, s.Text))
@@ -68,7 +144,7 @@ func jobCountsText(counts jobs.Counts) string {
 // jobListText returns the output of jobs without KEY.
 func jobListText(list *jobs.List) string {
 	if list.Total == 0 {
-		return "no jobs: a key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after"
+		return "no jobs\n" + jobs.HowToAdd
 	}
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -84,12 +160,12 @@ func jobListText(list *jobs.List) string {
 		if r := j.LastRun; r != nil {
 			host, took = shortened(printable(r.Host), maxClient), measured(r.Duration)
 		}
-		details = cmp.Or(jobReasonText(&j), details)
+		details = cmp.Or(jobSummaryText(&j), details)
 		var strip strings.Builder
 		for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
 			strip.WriteString(runMark(&r))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(j.Key), jobStateText(j.State), success, host, took, strip.String(), details)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(j.Key), jobStateText(j.State), success, host, took, cmp.Or(strip.String(), "-"), details)
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d jobs; in total: %s\n%s", len(list.Rows), list.Total, jobCountsText(list.States), runLegend)
@@ -181,6 +257,12 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	state := jobStateWithReason(j)
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
+	if j.Watched {
+		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to turn the lock on, remove --watch-only")
+	}
+	if overlap := overlapText(j); overlap != "" {
+		fmt.Fprintf(t, "in progress\t%s\n", overlap)
+	}
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
 		fmt.Fprintf(t, "next tick\t%s, late after %s\n", withZone(s.NextTick), duration.Flag(millis(s.LateAfter)))
@@ -193,10 +275,10 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 		fmt.Fprintf(t, "once per\t%s, in %s\n", duration.Flag(millis(j.Period)), printable(zoneText(j.Zone)))
 	}
 	onlyUntilNextTick := j.Schedule != nil && j.DoneUntil.Equal(j.Schedule.NextTick)
-	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick {
+	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick && !j.Watched {
 		fmt.Fprintf(t, "skipped until\t%s\n", at(j.DoneUntil))
 	}
-	if !j.CooldownUntil.IsZero() {
+	if !j.CooldownUntil.IsZero() && !j.Watched {
 		fmt.Fprintf(t, "cooldown until\t%s\n", at(j.CooldownUntil))
 	}
 	if j.Overdue > 0 {
@@ -209,6 +291,19 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	}
 	if j.Advice != "" {
 		b.WriteString("\n" + adviceText(j))
+	}
+	printMachines(t, j, zone)
+	t.Flush()
+	printRuns(t, j, at)
+	t.Flush()
+	fmt.Fprintf(&b, "\nTimes without a zone are in this machine's time zone, now %s.\n", j.Now.In(zone).Format("MST"))
+	return b.String()
+}
+
+// printRuns prints the table of a job's recent runs, the newest first. at formats a time.
+func printRuns(t io.Writer, j *jobs.Job, at func(time.Time) string) {
+	if len(j.Runs) == 0 {
+		return
 	}
 	periodTitle := "PERIOD ENDS"
 	if j.Schedule != nil {
@@ -227,9 +322,9 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 		if r.Again {
 			outcome += " (--again)"
 		}
+		if r.Watched && !j.Watched {
+			outcome += " (--watch-only)"
+		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", started, at(period), printable(cmp.Or(r.Client, "-")), took, outcome)
 	}
-	t.Flush()
-	fmt.Fprintf(&b, "\nTimes without a zone are in this machine's time zone, now %s.\n", j.Now.In(zone).Format("MST"))
-	return b.String()
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -36,23 +37,26 @@ type stopFlags struct {
 
 // stopResult is the output of locks stop --json.
 type stopResult struct {
-	Done   bool        `json:"done"` // the request is stored
-	Key    string      `json:"key"`
-	Token  string      `json:"token"`
-	Client string      `json:"client"`
-	Ended  bool        `json:"ended"`         // the grant has ended
-	End    string      `json:"end,omitempty"` // how, if the history knows it
-	Pause  *jobs.Pause `json:"pause,omitempty"`
+	Done    bool        `json:"done"` // the request is stored
+	Key     string      `json:"key"`
+	Token   string      `json:"token"`
+	Client  string      `json:"client"`
+	Watched bool        `json:"watched,omitempty"` // it is a watched run, which has no grant
+	Ended   bool        `json:"ended"`             // the grant or the watched run has ended
+	End     string      `json:"end,omitempty"`     // how, if the history knows it; of a watched run, its outcome
+	Pause   *jobs.Pause `json:"pause,omitempty"`
 
 	successor string // who holds the key now, if it is held exclusively
 	isJob     bool
+	stillRuns bool         // the job is only watched, so a pause skips none of its runs
+	others    []table.Form // the job's other watched runs in progress
 }
 
 func newLocksStop(p *program) *cobra.Command {
 	var f stopFlags
 	cmd := &cobra.Command{
 		Use:   "stop KEY",
-		Short: "Ask the holder of a lock to stop its work",
+		Short: "Ask the holder of a lock, or a watched run, to stop its work",
 		Long: `Ask the holder of a lock to stop its work, and wait until it has. "ticketing run" sends TERM to its
 command, and KILL after its --kill-after. The libraries cancel the work. The lock stays held until
 the work has ended, so two copies never overlap.
@@ -60,15 +64,18 @@ the work has ended, so two copies never overlap.
 The next waiter then gets the lock, and may start the same job again. --pause prevents that.
 If the key has several holders, choose one with --token or --client.
 
-If the key is not held, or its holder's client can't be asked, nothing changes and the exit code is 7.
+A run with --watch-only is stopped in the same way, although it holds no lock. No other machine
+takes over. --pause then only pauses the job's alerts: the job still runs.
+
+If nothing runs, or the holder's client can't be asked, nothing changes and the exit code is 7.
 If the work has not ended within --wait, the request stays and the exit code is 8. It is also 8
-if the lock ended without a release, because the work may then continue.`,
+if the lock or the watched run ended without a report, because the work may then continue.`,
 		Example: `  ticketing locks stop nightly-report --pause 2h --reason "hangs on the new database"
   ticketing locks stop encoders --client gpu-3`,
 		Args: exactArgs("KEY"),
 	}
 	fs := cmd.Flags()
-	textVar(fs, &f.token, "token", "N", "fencing token of the grant to stop (default the only one)")
+	textVar(fs, &f.token, "token", "N", "token of the grant or the watched run to stop (default the only one)")
 	textVar(fs, &f.client, "client", "TEXT", "stop the only holder whose name or address contains TEXT")
 	durationVar(fs, &f.pause, "pause", 0, "also pause the job for this time")
 	durationVar(fs, &f.wait, "wait", stopWait, "how long to wait for the end of the work; 0s only asks")
@@ -86,7 +93,11 @@ func (f *stopFlags) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	holder, err := f.choose(&k)
+	j, err := jobOfKey(ctx, c.remote, &k)
+	if err != nil {
+		return err
+	}
+	holder, err := f.choose(&k, &j)
 	if err != nil {
 		return err
 	}
@@ -96,13 +107,15 @@ func (f *stopFlags) run(ctx context.Context, c *call) error {
 	}
 
 	result := stopResult{Done: true, Key: holder.Key, Token: holder.Token, Client: cmp.Or(holder.Client, holder.Address)}
+	result.Watched = slices.ContainsFunc(watchedRuns(&j), func(run table.Form) bool { return run.Token == holder.Token })
+	result.stillRuns = j.Watched
 	if !c.asJSON {
 		if err := printText(c.stdout, "asked %s to stop, token %s", printable(result.Client), printable(result.Token)); err != nil {
 			return err
 		}
 	}
 	if err := result.await(ctx, c.remote, f.wait); err != nil {
-		todo := "To see whether the work has ended: " + commandFor("locks show", result.Key)
+		todo := "To see whether the work has ended: " + result.checkCommand()
 		return &fault{exitDegraded, err, advice{"The request to stop is stored.", todo}}
 	}
 	if err := c.show(result, result.text()); err != nil {
@@ -128,10 +141,12 @@ func (f *stopFlags) fields(cmd *cobra.Command, key string) (request fields, err 
 	return request, err
 }
 
-// choose returns the one holder that the flags select.
-func (f *stopFlags) choose(k *api.KeyDetails) (table.Form, error) {
+// choose returns the one holder or watched run that the flags select.
+func (f *stopFlags) choose(k *api.KeyDetails, j *jobs.Job) (table.Form, error) {
+	watched := watchedRuns(j)
+	all := slices.Concat(k.Holders, watched)
 	var chosen []table.Form
-	for _, h := range k.Holders {
+	for _, h := range all {
 		hasToken := f.token == "" || h.Token == f.token
 		isClient := strings.Contains(h.Client, f.client) || strings.Contains(h.Address, f.client)
 		if hasToken && isClient {
@@ -144,12 +159,21 @@ func (f *stopFlags) choose(k *api.KeyDetails) (table.Form, error) {
 	switch {
 	case len(chosen) == 1:
 		return chosen[0], nil
+	case len(chosen) > 1 && len(watched) > 0:
+		problem.err = fmt.Errorf("%d runs of %q match", len(chosen), key)
+		problem.todo = "Choose one with --token or --client:" + choicesText(chosen)
 	case len(chosen) > 1:
 		problem.err = fmt.Errorf("%d holders of %q match", len(chosen), key)
 		problem.todo = "Choose one with --token or --client:" + choicesText(chosen)
+	case len(watched) > 0:
+		problem.err = fmt.Errorf("no run of %q matches", key)
+		problem.todo = "These are in progress:" + choicesText(all)
 	case len(k.Holders) > 0:
 		problem.err = fmt.Errorf("no holder of %q matches", key)
 		problem.todo = "It is held by:" + choicesText(k.Holders)
+	case j.Watched:
+		problem.err = fmt.Errorf("no run of %q is in progress", key)
+		problem.todo = "The job is only watched. To keep it from running, disable its line in the crontab."
 	default:
 		problem.err = fmt.Errorf("%q is not held", key)
 		if k.Job {
@@ -165,20 +189,18 @@ func choicesText(holders []table.Form) string {
 		fmt.Fprintf(&b, "\n  --token %s  %s, for %s", printable(h.Token), printable(cmp.Or(h.Client, h.Address)), measured(h.HeldFor))
 	}
 	if len(holders) > maxChoices {
-		fmt.Fprintf(&b, "\n  and %d more: see \"ticketing locks show\"", len(holders)-maxChoices)
+		fmt.Fprintf(&b, "\n  and %d more: see \"ticketing locks show\", or narrow them with --client", len(holders)-maxChoices)
 	}
 	return b.String()
 }
 
-// await looks at the key until the grant has ended, or the time is over.
+// await looks at the key until the grant or the watched run has ended, or the time is over.
 func (s *stopResult) await(ctx context.Context, r *remote, wait time.Duration) error {
 	deadline, pollsSinceEnd := time.Now().Add(wait), 0
 	for {
-		k, err := keyWithAllHolders(ctx, r, s.Key)
-		if err != nil {
+		if err := s.look(ctx, r); err != nil {
 			return err
 		}
-		s.update(&k)
 		if s.Ended {
 			pollsSinceEnd++
 		}
@@ -194,6 +216,31 @@ func (s *stopResult) await(ctx context.Context, r *remote, wait time.Duration) e
 	}
 }
 
+// look updates the result. Only the job's record knows a watched run.
+func (s *stopResult) look(ctx context.Context, r *remote) error {
+	if s.Watched {
+		var j jobs.Job
+		err := r.Get(ctx, "/job", url.Values{"key": {s.Key}}, &j)
+		if err == nil {
+			s.updateWatched(&j)
+		}
+		return err
+	}
+	k, err := keyWithAllHolders(ctx, r, s.Key)
+	if err == nil {
+		s.update(&k)
+	}
+	return err
+}
+
+// checkCommand returns the command that shows whether the work has ended.
+func (s *stopResult) checkCommand() string {
+	if s.Watched {
+		return commandFor("jobs", s.Key)
+	}
+	return commandFor("locks show", s.Key)
+}
+
 func (s *stopResult) update(k *api.KeyDetails) {
 	s.Pause, s.isJob = k.Pause, k.Job
 	s.Ended = !slices.ContainsFunc(k.Holders, func(h table.Form) bool { return h.Token == s.Token })
@@ -207,15 +254,23 @@ func (s *stopResult) update(k *api.KeyDetails) {
 	}
 }
 
-// workHasEnded reports whether the holder has released its lock. After any other end, its work may continue.
-func (s *stopResult) workHasEnded() bool { return s.Ended && s.End == string(events.Released) }
+// workHasEnded reports whether the holder has released its lock, or the watched run has reported its end. After any
+// other end, the work may continue.
+func (s *stopResult) workHasEnded() bool {
+	if s.Watched {
+		return s.reportedItsEnd()
+	}
+	return s.Ended && s.End == string(events.Released)
+}
 
 func (s *stopResult) text() string {
 	var lines []string
 	switch {
+	case s.Watched:
+		lines = append(lines, s.watchedEndText())
 	case !s.Ended:
 		lines = append(lines, "the work has not ended yet: the lock is still held, and the request stays",
-			"A library learns of it at its next renewal. To check again: "+commandFor("locks show", s.Key))
+			"A library learns of it at its next renewal. To check again: "+s.checkCommand())
 	case s.End == "":
 		lines = append(lines, "it no longer holds the lock; the history doesn't say whether it has released it: check on its machine")
 	case s.workHasEnded():
@@ -225,6 +280,12 @@ func (s *stopResult) text() string {
 	}
 	if s.Pause != nil {
 		lines = append(lines, "the job is paused "+pauseText(s.Pause, time.Local))
+	}
+	if s.Pause != nil && s.stillRuns {
+		lines = append(lines, "it raises no alert, but it still runs, because it is only watched")
+	}
+	if len(s.others) > 0 {
+		lines = append(lines, "other runs are in progress:"+choicesText(s.others))
 	}
 	if s.successor != "" {
 		lines = append(lines, printable(s.successor)+" has taken over")

@@ -99,3 +99,36 @@ func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	c.acquire("plain", longestLease)
 	wantPrinted(t, operate("locks", "stop", "plain"), exitRefused, "can't be asked", "locks release --token")
 }
+
+func TestAnOperatorStopsWatchedRunsThatOverlap(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	operate := func(args ...string) result { return c.operate(c.Nodes[0], args...) }
+	awaitJob := func(text string) {
+		t.Helper()
+		testenv.Await(t, text, func() bool { return strings.Contains(operate("jobs", "report").stdout, text) })
+	}
+	dir := t.TempDir()
+	start := func(name string) *testcluster.Process {
+		script := "trap 'sleep 0.3; touch " + filepath.Join(dir, name) + "; echo cleaned up; exit 1' TERM; echo ready; while :; do sleep 0.1; done"
+		p := testcluster.Run(t, programCommand(c.env(), "run", "report", "--watch-only", "--keep-output", "--", "sh", "-c", script))
+		p.AwaitStdout("ready")
+		return p
+	}
+	first, second := start("first"), start("second")
+	awaitJob("2 runs at once")
+
+	wantPrinted(t, operate("locks", "stop", "report"), exitRefused, "2 runs of", "--token")
+	stop := operate("locks", "stop", "report", "--client", fmt.Sprintf("[%d]", first.PID()), "--pause", "2h", "--reason", "it hangs", "--wait", "1m")
+	wantPrinted(t, stop, exitOK, "the work has ended", "held no lock", "the job is paused until", "it still runs", "other runs are in progress")
+	if _, err := os.Stat(filepath.Join(dir, "first")); err != nil {
+		t.Errorf("the command returned before the work had ended: %v", err)
+	}
+	first.Wait()
+	wantPrinted(t, operate("jobs", "report"), exitOK, "only watched", "so it still runs", "stopped by", "| cleaned up", "running")
+
+	wantPrinted(t, operate("locks", "stop", "report", "--json", "--wait", "1m"), exitOK, `"watched":true`, `"end":"interrupted"`)
+	second.Wait()
+	wantPrinted(t, operate("locks", "stop", "report"), exitRefused, "no run of", "only watched")
+	wantPrinted(t, operate("history"), exitOK, "it hangs")
+}

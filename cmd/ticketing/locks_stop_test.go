@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 func TestStopChoosesOneHolder(t *testing.T) {
@@ -68,5 +69,18 @@ func TestKeptOutputLosesOnlyItsColours(t *testing.T) {
 	want := "Output of the last failure:\n  | error [0m \\x1b[2J \\x1b[2J\n"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyItsReportProvesThatAWatchedRunHasEnded(t *testing.T) {
+	for outcome, want := range map[string]string{
+		"interrupted": "the work has ended;", "succeeded": "the work has ended;", "running": "has not ended yet",
+		"lost": "check on its machine", "finished": "check on its machine",
+	} {
+		s := stopResult{Key: "report", Token: "7", Watched: true}
+		s.updateWatched(&jobs.Job{Runs: []jobs.Run{{Token: "7", Outcome: outcome, Watched: true}, {Token: "8", Outcome: "succeeded", Watched: true}}})
+		if !strings.Contains(s.text(), want) || s.workHasEnded() != (want == "the work has ended;") {
+			t.Errorf("%s: got %q", outcome, s.text())
+		}
 	}
 }
