@@ -112,6 +112,12 @@ func restoreJobsOf(t testing.TB, s *testcluster.Node, admin string, list []pastJ
 			apply(lock.Command{Kind: lock.KindFinish, Key: j.key, Token: token, Report: pastEndings[mark], Wall: start + j.duration(i)})
 		}
 	}
+	restoreTable(t, s, admin, m)
+}
+
+// restoreTable gives a server the content of a lock table.
+func restoreTable(t testing.TB, s *testcluster.Node, admin string, m *lock.Machine) {
+	t.Helper()
 	var backup bytes.Buffer
 	if _, err := m.Snapshot().WriteTo(&backup); err != nil {
 		t.Fatal(err)

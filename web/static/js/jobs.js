@@ -55,7 +55,7 @@ export function until(job, time) {
 /** Formats a setting, such as 26 h. @param {number} ms */
 export function setting(ms) {
   if (ms % 3600000 === 0) return `${ms / 3600000} h`;
-  if (ms % 60000 === 0) return `${ms / 60000} min`;
+  if (ms % 60000 === 0 && ms < 2 * 3600000) return `${ms / 60000} min`;
   return ms % 1000 === 0 && ms < 120000 ? `${ms / 1000} s` : duration(ms);
 }
 
@@ -79,12 +79,18 @@ export function reason(job) {
 /** Is like reason, for pages that have a note about the pause. @param {Api.Job} job */
 export function headline(job) {
   if (job.state !== 'paused') return reason(job);
-  return currentRun(job) ? 'its current run goes on, and new ones are skipped' : 'its runs are skipped';
+  if (job.watched) return 'it raises no alert, but still runs, because it is only watched';
+  return currentRuns(job).length > 0 ? 'its current run goes on, and new ones are skipped' : 'its runs are skipped';
 }
 
-/** Returns the run that has not ended, if there is one. @param {Api.Job} job */
-export function currentRun(job) {
-  return job.last_run?.outcome === 'running' ? job.last_run : undefined;
+/** Returns the runs that have not ended, oldest first. Watched runs can overlap. @param {Api.Job} job */
+export function currentRuns(job) {
+  return job.runs.filter((run) => run.outcome === 'running');
+}
+
+/** Marks a job or a run with --watch-only. */
+export function OnlyWatched() {
+  return html`<${Badge} title="It holds no lock, and always runs">only watched</${Badge}>`;
 }
 
 /** @param {{of: string}} props */

@@ -1,5 +1,5 @@
 // The runs of a job as marks and bars. The height of a bar is the duration of its run.
-import { html } from './ui.js';
+import { html, Name, Who } from './ui.js';
 import { duration, keyText } from './format.js';
 import { at, setting, words } from './jobs.js';
 import { Scrub } from './parts/scrub.js';
@@ -17,6 +17,7 @@ const tones = {
   paused: 'warn',
   waiting: 'accent',
   not_asked: '',
+  overlapped: '',
 };
 
 /** The number of runs in a strip. */
@@ -41,6 +42,22 @@ export function runText(run) {
   return keyText(run.again ? `${run.text} (--again)` : run.text);
 }
 
+/**
+ * The client of a run. A client's page shows only locks, so a watched run doesn't link to it.
+ * @param {{of: Api.JobRun, address?: string}} props
+ */
+export function RunClient({ of: { client, watched }, address }) {
+  return watched && client ? html`<${Name} of=${client} />` : html`<${Who} of=${{ client, address }} brief />`;
+}
+
+/**
+ * Returns the filter of History for a job or a run. History has no watched runs, so those get all keys.
+ * @param {string} key @param {boolean} [watched]
+ */
+export function historyFilter(key, watched) {
+  return { key: watched ? '' : key };
+}
+
 /** @param {string} key @param {string} token */
 export function runLink(key, token) {
   return href('/run', { key, token });
@@ -59,7 +76,7 @@ function longest(runs) {
 
 /** Returns the classes of a mark. One without a run is a dot, so that it has no height to read. @param {string} mark */
 function classesOf(mark) {
-  const nothingRan = ['missed', 'late', 'paused', 'waiting', 'not_asked'].includes(mark);
+  const nothingRan = ['missed', 'late', 'paused', 'waiting', 'not_asked', 'overlapped'].includes(mark);
   return `run ${toneOf(mark)} ${mark} ${nothingRan ? 'dot' : ''}`;
 }
 
@@ -77,6 +94,7 @@ export function Mark({ of }) {
 /** The recent runs in a row of a list. @param {{of: Api.Job}} props */
 export function RunStrip({ of: job }) {
   const runs = job.runs.slice(-stripRuns);
+  if (runs.length === 0) return null;
   const scale = longest(runs);
   // Formatting thousands of dates would delay the page, so a mark gets its title when it is needed.
   const addTitles = (/** @type {Event & {currentTarget: Element}} */ event) => {
@@ -122,7 +140,8 @@ export function Durations({ of: job }) {
   const limit = html`<div class="slow-line" style=${{ bottom: `${(100 * slowAfter) / scale}%` }}>
     <span>slow after ${setting(slowAfter)}</span>
   </div>`;
-  return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places} query=${{ key: job.key }}>
+  return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places}
+    query=${historyFilter(job.key, job.watched)}>
     <div class="scale" aria-hidden="true"><span>${setting(scale)}</span><span>${setting(scale / 2)}</span><span>0</span></div>
     <div class="bars" aria-hidden="true">${bars}${showsLimit && limit}</div>
     <div class="ends">${runs.length > 1 && `${at(job, runs[0].start)} to `}${at(job, runs[runs.length - 1].start)}</div>

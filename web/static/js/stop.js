@@ -2,13 +2,13 @@
 import { useState } from '../vendor/hooks.mjs';
 import { html, Key, Name } from './ui.js';
 import { ActionDialog, Dialog } from './dialog.js';
-import { keyText, moment } from './format.js';
-import { currentRun } from './jobs.js';
+import { duration, keyText, moment } from './format.js';
+import { currentRuns } from './jobs.js';
 import { Time } from './parts/time.js';
 import { mayOperate } from './team.js';
 
 /**
- * A grant that an operator may want to stop.
+ * A grant or a watched run that an operator may want to stop.
  * @typedef {object} Target
  * @property {string} key
  * @property {string} token
@@ -16,6 +16,8 @@ import { mayOperate } from './team.js';
  * @property {boolean} [stoppable]
  * @property {boolean} [job] the key has a job record, so it can be paused
  * @property {Api.Pause} [pause]
+ * @property {boolean} [watched] it holds no lock
+ * @property {number} [age] how long a run has lasted, in ms
  */
 
 const hour = 3600000;
@@ -31,33 +33,68 @@ const pauseLengths = [
 ];
 
 /**
- * Opens the dialog for the grant that the page shows at the click. The dialog keeps this grant, so that it
+ * Opens the dialog for the grants that the page shows at the click. The dialog keeps these grants, so that it
  * can't stop the next one.
- * @param {{of?: Target, small?: boolean, onDone: () => void}} props of: missing while the key is not held
+ * @param {object} props
+ * @param {Target} [props.of] missing while nothing runs
+ * @param {Target[]} [props.others] further runs that the dialog offers
+ * @param {boolean} [props.small]
+ * @param {() => void} props.onDone
  */
-export function StopButton({ of, small = false, onDone }) {
-  const [target, setTarget] = useState(/** @type {Target | undefined} */ (undefined));
+export function StopButton({ of, others = [], small = false, onDone }) {
+  const [targets, setTargets] = useState(/** @type {Target[]} */ ([]));
   const offered = of && mayOperate(of.key);
-  const button = html`<button type="button" class=${small ? 'small' : 'danger'} onClick=${() => setTarget(of)}>Stop…</button>`;
-  const dialog = target?.stoppable ? StopDialog : CannotStop;
-  const close = () => setTarget(undefined);
-  return html`${offered && button}${target && html`<${dialog} of=${target} onClose=${close} onDone=${onDone} />`}`;
+  const open = () => setTargets(of ? [of, ...others] : []);
+  const button = html`<button type="button" class=${small ? 'small' : 'danger'} onClick=${open}>Stop…</button>`;
+  const stoppable = targets.filter((target) => target.stoppable);
+  const close = () => setTargets([]);
+  const dialog =
+    stoppable.length > 0
+      ? html`<${StopDialog} choices=${stoppable} onClose=${close} onDone=${onDone} />`
+      : html`<${CannotStop} of=${targets[0]} onClose=${close} />`;
+  return html`${offered && button}${targets.length > 0 && dialog}`;
 }
 
-/** @param {{of: Target, onClose: () => void, onDone: () => void}} props */
-function StopDialog({ of: { key, token, client, job, pause }, onClose, onDone }) {
-  const [pauseMs, setPauseMs] = useState(job && !pause ? hour : 0);
-  const says = html`<p>This asks <b><${Name} of=${client} whole /></b> to end its work on ${keyName(key)}.</p>
-    <p>The lock stays held until the work has ended, so no second copy overlaps with it.</p>`;
-  const without = pause
-    ? { label: 'Keep the current pause', means: 'No new run starts until it ends.' }
-    : { label: 'No pause', means: 'A machine that waits for the job starts it again at once.' };
+/** @param {{choices: Target[], onClose: () => void, onDone: () => void}} props */
+function StopDialog({ choices, onClose, onDone }) {
+  const [target, setTarget] = useState(choices[0]);
+  const { key, token, client, job, pause, watched } = target;
+  const [pauseMs, setPauseMs] = useState(job && !pause && !watched ? hour : 0);
+  const effect = watched
+    ? 'The run is only watched. It holds no lock, so no other machine takes over.'
+    : 'The lock stays held until the work has ended, so no second copy overlaps with it.';
+  const says = html`<p>This asks <b><${Name} of=${client} whole /></b> to end its work on ${keyName(key)}.</p><p>${effect}</p>`;
   const body = pauseMs ? { key, token, pause_ms: pauseMs } : { key, token };
   return html`<${ActionDialog} title=${job ? 'Stop this run' : 'Stop the holder'} path="/actions/stop" body=${body} says=${says}
     button=${pauseMs ? 'Stop and pause' : 'Stop'} done=${pauseMs ? 'Stop requested. The job is paused.' : 'Stop requested.'}
     onClose=${onClose} onDone=${onDone}>
-    ${job && html`<${PauseField} label="Then pause the job for" ms=${pauseMs} without=${without} onChange=${setPauseMs} />`}
+    ${choices.length > 1 && html`<${RunField} choices=${choices} chosen=${target} onChange=${setTarget} />`}
+    ${
+      job &&
+      html`<${PauseField} label="Then pause the job for" ms=${pauseMs} watched=${watched}
+      without=${withoutPause(target)} onChange=${setPauseMs} />`
+    }
   </${ActionDialog}>`;
+}
+
+/** Describes the choice to stop without a new pause. @param {Target} target */
+function withoutPause({ pause, watched }) {
+  const label = pause ? 'Keep the current pause' : 'No pause';
+  if (watched) return { label, means: 'The job runs again at its next start.' };
+  if (pause) return { label, means: 'No new run starts until it ends.' };
+  return { label, means: 'A machine that waits for the job starts it again at once.' };
+}
+
+/** @param {{choices: Target[], chosen: Target, onChange: (target: Target) => void}} props */
+function RunField({ choices, chosen, onChange }) {
+  const choose = (/** @type {Typed} */ event) => onChange(choices[Number(event.currentTarget.value)]);
+  return html`<label class="field">
+    Run to stop
+    <select name="run" value=${choices.indexOf(chosen)} onChange=${choose}>
+      ${choices.map(({ client, age = 0 }, i) => html`<option value=${i}>${keyText(client)}, for ${duration(age)}</option>`)}
+    </select>
+    <small>The others go on.</small>
+  </label>`;
 }
 
 /** @param {{of: Target, onClose: () => void}} props */
@@ -82,11 +119,15 @@ function CannotStop({ of: { key, client, job }, onClose }) {
  * @param {object} props
  * @param {string} props.label
  * @param {number} props.ms
+ * @param {boolean} [props.watched] a pause skips no run of the job
  * @param {{label: string, means: string}} [props.without] offers 0
  * @param {(ms: number) => void} props.onChange
  */
-function PauseField({ label, ms, without, onChange }) {
+function PauseField({ label, ms, watched, without, onChange }) {
   const end = moment(new Date(Date.now() + ms), new Date());
+  const effect = watched
+    ? 'the job raises no alert. It still runs.'
+    : 'all machines skip the job, and it raises no alert.';
   const choose = (/** @type {Typed} */ event) => onChange(Number(event.currentTarget.value));
   return html`<label class="field">
     ${label}
@@ -94,33 +135,41 @@ function PauseField({ label, ms, without, onChange }) {
       ${without && html`<option value="0">${without.label}</option>`}
       ${pauseLengths.map(([length, text]) => html`<option value=${length}>${text}</option>`)}
     </select>
-    <small>${ms ? `Until ${end}, all machines skip the job, and it raises no alert.` : without?.means}</small>
+    <small>${ms ? `Until ${end}, ${effect}` : without?.means}</small>
   </label>`;
 }
 
 /** Pause, or Resume while the job is paused. @param {{of: Api.Job, onDone: () => void}} props */
-export function PauseButton({ of: { key, pause }, onDone }) {
+export function PauseButton({ of: { key, pause, watched }, onDone }) {
   const [open, setOpen] = useState(/** @type {'' | 'pause' | 'resume'} */ (''));
   if (!mayOperate(key)) return null;
-  const common = { jobKey: key, onClose: () => setOpen(''), onDone };
+  const common = { jobKey: key, watched, onClose: () => setOpen(''), onDone };
   return html`<button type="button" onClick=${() => setOpen(pause ? 'resume' : 'pause')}>${pause ? 'Resume…' : 'Pause…'}</button>
     ${open && html`<${open === 'pause' ? PauseDialog : ResumeDialog} ...${common} />`}`;
 }
 
-/** @param {{jobKey: string, onClose: () => void, onDone: () => void}} props */
-function PauseDialog({ jobKey: key, onClose, onDone }) {
+/** @typedef {{jobKey: string, watched?: boolean, onClose: () => void, onDone: () => void}} PauseProps */
+
+/** @param {PauseProps} props */
+function PauseDialog({ jobKey: key, watched, onClose, onDone }) {
   const [ms, setMs] = useState(hour);
-  const says = html`<p>No new run of ${keyName(key)} starts during the pause. A run that has started goes on.</p>
+  const skips = html`<p>No new run of ${keyName(key)} starts during the pause. A run that has started goes on.</p>
     <p>After the pause, the job reports a period that it has skipped.</p>`;
+  const stillRuns = html`<p>${keyName(key)} is only watched, so <b>it still runs during the pause</b>. Only its alerts stop.</p>
+    <p>To keep it from running, disable its line in the crontab, or remove <code>--watch-only</code> from it.</p>`;
+  const says = watched ? stillRuns : skips;
   return html`<${ActionDialog} title="Pause job" path="/actions/pause-job" body=${{ key, for_ms: ms }} says=${says}
-    button="Pause job" done="Job paused." onClose=${onClose} onDone=${onDone}>
-    <${PauseField} label="Pause for" ms=${ms} onChange=${setMs} />
+    button="Pause job" done=${watched ? 'Alerts paused. The job still runs.' : 'Job paused.'} onClose=${onClose} onDone=${onDone}>
+    <${PauseField} label="Pause for" ms=${ms} watched=${watched} onChange=${setMs} />
   </${ActionDialog}>`;
 }
 
-/** @param {{jobKey: string, onClose: () => void, onDone: () => void}} props */
-function ResumeDialog({ jobKey: key, onClose, onDone }) {
-  const says = html`<p>${keyName(key)} runs again when a machine asks for it. Skipped runs are not repeated.</p>`;
+/** @param {PauseProps} props */
+function ResumeDialog({ jobKey: key, watched, onClose, onDone }) {
+  const effect = watched
+    ? 'can raise alerts again. It is only watched, so the pause has not kept it from running.'
+    : 'runs again when a machine asks for it. Skipped runs are not repeated.';
+  const says = html`<p>${keyName(key)} ${effect}</p>`;
   return html`<${ActionDialog} title="Resume job" path="/actions/resume-job" body=${{ key }} says=${says} harmless
     button="Resume job" done="Job resumed." onClose=${onClose} onDone=${onDone} />`;
 }
@@ -130,12 +179,16 @@ function keyName(key) {
   return html`<${Key} of=${key} whole link=${false} />`;
 }
 
-/** Says who asked for a stop. @param {{of?: Api.Stop, pending?: boolean}} props pending: the work has not ended yet */
-export function StopNote({ of, pending = false }) {
+/**
+ * Says who asked for a stop.
+ * @param {{of?: Api.Stop, pending?: boolean, watched?: boolean}} props pending: the work has not ended yet
+ */
+export function StopNote({ of, pending = false, watched = false }) {
   if (!of) return null;
+  const meanwhile = watched ? 'The run has not ended yet.' : 'The lock stays held until the work has ended.';
   return html`<p class="order stop-note">
     <b>${keyText(of.by)}</b> asked it to stop (<${Time} at=${of.at} />): <q>${keyText(of.reason)}</q>
-    ${pending && html`<span class="muted">The lock stays held until the work has ended.</span>`}
+    ${pending && html`<span class="muted">${meanwhile}</span>`}
   </p>`;
 }
 
@@ -147,16 +200,11 @@ export function PauseNote({ of }) {
   </p>`;
 }
 
-/** Returns the current run of a job as a target. @param {Api.Job} job @returns {Target | undefined} */
-export function targetOf(job) {
-  const run = currentRun(job);
-  if (!run?.token) return undefined;
-  return {
-    key: job.key,
-    token: run.token,
-    client: run.client ?? '',
-    stoppable: job.stoppable,
-    job: true,
-    pause: job.pause,
-  };
+/** Returns the current runs of a job as targets, oldest first. @param {Api.Job} job @returns {Target[]} */
+export function targetsOf(job) {
+  return currentRuns(job).map(({ token = '', client = '', watched, duration_ms: age }) => {
+    // The job says this only of its last run. The server explains if it can't stop another.
+    const stoppable = job.stoppable || token !== job.last_run?.token;
+    return { key: job.key, token, client, stoppable, job: true, pause: job.pause, watched, age };
+  });
 }

@@ -47,7 +47,7 @@ const deeds = {
   'force-release': 'released the lock by force',
   'release-all': 'released several locks by force',
   'end-cooldown': 'ended the cooldown',
-  stop: 'asked the holder to stop',
+  stop: 'asked to stop the work',
   'pause-job': 'paused the job',
   'resume-job': 'resumed the job',
   'reset-job': 'reset the job',

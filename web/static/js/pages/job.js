@@ -1,17 +1,18 @@
 // The page of a job: its state and the reason, its settings, and its recent runs.
 import { useState } from '../../vendor/hooks.mjs';
-import { html, Key, Title, Who } from '../ui.js';
+import { html, Empty, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
-import { JobState, ago, at, currentRun, headline, inWords, schedule, setting, until } from '../jobs.js';
+import { JobState, OnlyWatched, ago, at, currentRuns, headline, inWords, schedule, setting, until } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
+import { Machines, SilenceNote } from '../machines.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
-import { Durations, Mark, RunLegend, markOf, runLink, runText } from '../runs.js';
+import { Durations, Mark, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
-import { PauseButton, PauseNote, StopButton, StopNote, targetOf } from '../stop.js';
+import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */
@@ -24,16 +25,18 @@ export function JobPage() {
 
   const { data, reload } = polled;
   const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
+  const [oldest, ...others] = data ? targetsOf(data) : [];
   return html`<${Title} title=${keyText(key)} head=${head} question=${(data && schedule(data)) || 'A job and its recent runs'}>
-      <a class="button" href=${href('/key', { key })}>Show its lock</a>
-      ${data && html`<${StopButton} of=${targetOf(data)} onDone=${reload} /><${PauseButton} of=${data} onDone=${reload} />`}
+      ${!data?.watched && html`<a class="button" href=${href('/key', { key })}>Show its lock</a>`}
+      <${StopButton} of=${oldest} others=${others} onDone=${reload} />
+      ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
     </${Title}>
     ${answered(
       polled,
       (job) => html`<div class="grid aside">
         <${Summary} of=${job} />
         <div class="stack span-8"><${RecentRuns} of=${job} /></div>
-        <div class="stack span-4"><${Settings} of=${job} onChanged=${reload} /></div>
+        <div class="stack span-4"><${Settings} of=${job} onChanged=${reload} /><${Machines} of=${job} /></div>
       </div>`,
     )}`;
 }
@@ -43,10 +46,16 @@ function Summary({ of: job }) {
   const lines = job.advice?.split('\n').map((text) => ({ text })); // a leader of 0.3.0 sends no steps
   const steps = (job.steps ?? lines)?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
+  const running = currentRuns(job);
+  const [oldest, ...others] = running;
   return html`<section class="card verdict">
-    <p class="job-states job-verdict"><${JobState} of=${job.state} />${headline(job)}</p>
+    <p class="job-states job-verdict">
+      <${JobState} of=${job.state} />${job.watched && html`<${OnlyWatched} />`}${headline(job)}
+    </p>
+    ${others.length > 0 && html`<p>${running.length} runs are in progress, the oldest for ${duration(oldest.duration_ms)}.</p>`}
     <${PauseNote} of=${job.pause} />
-    <${StopNote} of=${job.stop} pending />
+    ${running.map((run) => html`<${StopNote} of=${run.stopped} pending watched=${run.watched} />`)}
+    <${SilenceNote} of=${job} />
     ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}
     ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
   </section>`;
@@ -73,10 +82,11 @@ function Step({ of: { text, command } }) {
 
 /** @param {{of: Api.Job}} props */
 function RecentRuns({ of: job }) {
-  if (job.runs.length === 0) return html`<section class="card"><p class="muted">No runs yet.</p></section>`;
+  if (job.runs.length === 0) return html`<${NoRuns} of=${job} />`;
   const started = (/** @type {Api.JobRun} */ run) =>
     run.token ? html`<a href=${runLink(job.key, run.token)}>${at(job, run.start)}</a>` : at(job, run.start);
   const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
+    ${run.watched && !job.watched && ' (--watch-only)'}
     ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
   const rows = table({
     label: 'Recent runs',
@@ -85,21 +95,30 @@ function RecentRuns({ of: job }) {
     columns: [
       { name: 'Started', cell: started },
       { name: 'Outcome', kind: 'prose', cell: outcome },
-      { name: 'Client', kind: 'name', from: 'tablet', cell: (run) => html`<${Who} of=${run} />` },
+      { name: 'Client', kind: 'name', from: 'tablet', cell: (run) => html`<${RunClient} of=${run} />` },
       { name: 'Duration', kind: 'num', from: 'tablet', cell: (run) => (run.token ? duration(run.duration_ms) : '–') },
     ],
   });
-  return html`<section class="card flush">
-      <header><h2>Durations</h2></header>
-      <${Durations} of=${job} />
-      <${RunLegend} runs=${job.runs}>Click or drag to see what else happened then.</${RunLegend}>
-    </section>
+  const chart = html`<section class="card flush">
+    <header><h2>Durations</h2></header>
+    <${Durations} of=${job} />
+    <${RunLegend} runs=${job.runs}>Click or drag to see what else happened then.</${RunLegend}>
+  </section>`;
+  return html`${job.runs.some((run) => run.token) && chart}
     <section class="card flush job-runs"><header><h2>Recent runs</h2></header>${rows}</section>`;
+}
+
+/** @param {{of: Api.Job}} props */
+function NoRuns({ of: job }) {
+  const next = job.schedule?.next_tick;
+  const expected = next && `Its next tick is ${until(job, next)}. If no machine starts it then, it becomes late.`;
+  return html`<section class="card"><${Empty} title="No runs yet">${expected && html`<p>${expected}</p>`}</${Empty}></section>`;
 }
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const facts = [...runFacts(job), ...scheduleFacts(job), ...alertFacts(job)];
+  const lock = html`none, so it always runs. To turn the lock on, remove <code>--watch-only</code>.`;
+  const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />
     ${mayOperate(job.key) && html`<${RecordActions} of=${job} onChanged=${onChanged} />`}
@@ -124,9 +143,10 @@ function runFacts(job) {
 /** @param {Api.Job} job @returns {Fact[]} */
 function scheduleFacts(job) {
   const { schedule: ticks, conflict, done_until: done, cooldown_until: cooldown } = job;
+  const cron = (/** @type {string} */ text) => html`<code class="job-cron">${keyText(text)}</code>`;
   /** @param {Api.JobSchedule} one */
   const described = (one) =>
-    html`${inWords(one)} <code class="job-cron">${keyText(one.text)}</code>${conflict && ` on ${keyText(one.host)}`}`;
+    html`${inWords(one)}${conflict && `, on ${keyText(one.host)}`}${one.text.split('; ').map(cron)}`;
   const soon = (/** @type {string} */ time) => `${at(job, time)} (${until(job, time)})`;
   const isDone = done && Date.parse(done) > Date.parse(ticks?.next_tick ?? job.now);
   return [
@@ -134,8 +154,8 @@ function scheduleFacts(job) {
     ['In conflict with', conflict && described(conflict)],
     ['Next tick', ticks?.next_tick && soon(ticks.next_tick)],
     ['Period', job.period_ms && `${schedule(job)}, in ${zoneText(job.zone)}`],
-    ['Due again', isDone && soon(done)],
-    ['Cooldown', cooldown && `no run starts before ${soon(cooldown)}`],
+    ['Due again', isDone && !job.watched && soon(done)],
+    ['Cooldown', cooldown && !job.watched && `no run starts before ${soon(cooldown)}`],
   ];
 }
 
@@ -149,13 +169,13 @@ function zoneText(zone) {
 /** @param {Api.Job} job @returns {Fact[]} */
 function alertFacts(job) {
   const { schedule: ticks, warn_after_ms: slowAfter, overdue_ms: overdue, alert_after: periods } = job;
-  const unwatched = html`nothing notices if it stops running. Add <code>--schedule</code> or <code>--overdue</code>.`;
+  const unnoticed = html`it stops running. To get one, add <code>--schedule</code> or <code>--overdue</code>.`;
   return [
     ['Slow if', slowAfter && `a run lasts longer than ${setting(slowAfter)}`],
     ['Late if', ticks && `no machine asks within ${setting(ticks.late_after_ms)} of a tick, or by the next one`],
     ['Overdue if', overdue && `no run succeeds for ${setting(overdue)}, that is by ${at(job, job.overdue_at)}`],
     ['Alerts after', periods && `${periods} periods in a row without a success`],
-    ['Not watched', !overdue && !ticks && unwatched],
+    ['No alert if', !overdue && !ticks && unnoticed],
   ];
 }
 
@@ -166,16 +186,20 @@ function alertFacts(job) {
 function RecordActions({ of: job, onChanged }) {
   const [dialog, setDialog] = useState(/** @type {object | null} */ (null));
   const name = html`<${Key} of=${job.key} whole link=${false} />`;
+  const repeats = html`<p>${name} <b>can then run again in this period</b>, or in another time zone.</p>
+    <p>This doesn't start it, and doesn't end a cooldown.</p>`;
+  const staysWatched = html`<p>The current period of ${name} then no longer counts as done.</p>
+    <p>It runs anyway, because it is only watched.</p>`;
   const reset = {
     title: 'Reset job',
     path: '/actions/reset-job',
     button: 'Reset job',
     done: 'Job reset.',
     onDone: onChanged,
-    says: html`<p>${name} <b>can then run again in this period</b>, or in another time zone.</p>
-      <p>This doesn't start it, and doesn't end a cooldown.</p>
+    says: html`${job.watched ? staysWatched : repeats}
       <p>It also ends a conflict, and removes the times in the future that a wrong clock has stored.</p>`,
   };
+  const declared = html`<p>A crontab still declares it. Remove its line, or the next declaration brings it back.</p>`;
   const forget = {
     title: 'Forget job',
     path: '/actions/forget-job',
@@ -183,10 +207,11 @@ function RecordActions({ of: job, onChanged }) {
     done: 'Job forgotten.',
     onDone: () => location.assign('#/jobs'),
     says: html`<p>This removes the runs and the schedule of ${name}, and it is no longer reported as late or overdue.</p>
-      <p><b>If a machine still starts it, it can run again in this period.</b></p>`,
+      <p><b>If a machine still starts it, ${job.watched ? 'it gets a new record' : 'it can run again in this period'}.</b></p>
+      ${job.machines?.some((machine) => machine.declared_in) && declared}`,
   };
   const canReset = Boolean(job.period_ms || job.schedule) || job.state === 'impossible';
-  const running = currentRun(job) !== undefined;
+  const running = currentRuns(job).length > 0;
   const obstacle = running || job.pause !== undefined;
   return html`<div class="record-actions">
     ${canReset && html`<button type="button" class="small" disabled=${running} onClick=${() => setDialog(reset)}>Reset…</button>`}

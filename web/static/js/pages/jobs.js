@@ -4,7 +4,8 @@ import { count, duration, keyText } from '../format.js';
 import { currentPage, href, replaceParams } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
-import { JobState, states, words, at, ago, reason, schedule, until } from '../jobs.js';
+import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
+import { silence } from '../machines.js';
 import { RunLegend, RunStrip } from '../runs.js';
 import { mineParameter, onlyMine } from '../team.js';
 import { zoneName } from '../zone.js';
@@ -57,7 +58,7 @@ function List({ rows }) {
     keyAttribute: 'data-job',
     columns: [
       { name: 'Job', kind: 'key', cell: summary },
-      { name: 'State', cell: (j) => html`<${JobState} of=${j.state} />` },
+      { name: 'State', cell: state },
       { name: 'Last success', from: 'tablet', cell: lastSuccess },
       hasTicks && { name: 'Next tick', from: 'tablet', cell: nextTick },
       { name: 'Last run on', kind: 'name', from: 'desktop', cell: lastHost },
@@ -83,7 +84,16 @@ function summary(j) {
   return html`<a href=${href('/job', { key: j.key })}><${Key} of=${j.key} link=${false} /></a>
     <div class="job-note">${schedule(j)}</div>
     <div class="job-note job-reason">${reason(j)}</div>
+    <div class="job-note job-silence">${silence(j)}</div>
     <div class="narrow early">${lastRun}<${RunStrip} of=${j} /></div>`;
+}
+
+/** @param {Api.Job} j */
+function state(j) {
+  const running = currentRuns(j).length;
+  return html`<${JobState} of=${j.state} />
+    ${j.watched && html`<div class="job-note job-mode">only watched</div>`}
+    ${running > 1 && html`<div class="job-note job-mode">${running} runs at once</div>`}`;
 }
 
 /** @param {Api.Job} j */
@@ -109,6 +119,14 @@ function lastHost(j) {
 function NoJobs({ total }) {
   if (total > 0) return html`<${Empty} title="No job matches"><a href="#/jobs">Show all jobs</a></${Empty}>`;
   return html`<${Empty} title=${onlyMine() ? 'No jobs in your namespaces' : 'No jobs yet'}>
-    <p>A key becomes a job when it runs with --schedule, --once-per, --cooldown, --overdue, --warn-after or --alert-after:</p>
-    <code class="command">ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh</code></${Empty}>`;
+    <p>Watch the jobs of a crontab. They run as before:</p>
+    ${command('crontab -l | ticketing crontab wrap --declare | crontab -')}
+    <p>Or watch one command:</p>
+    ${command("ticketing run report --watch-only --schedule '0 2 * * *' -- ./report.sh")}
+    <p>Without <code>--watch-only</code>, it runs on one machine per tick.</p></${Empty}>`;
+}
+
+/** Shows a command that breaks only between its words. @param {string} text */
+function command(text) {
+  return html`<code class="command">${text.split(' ').map((word) => html`<span class="word">${word}</span>${' '}`)}</code>`;
 }

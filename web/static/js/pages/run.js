@@ -1,15 +1,15 @@
 // The page of one run: how it ended and why. Notifications link to it.
-import { html, Badge, Key, Name, Title, Who } from '../ui.js';
+import { html, Badge, Key, Name, Title } from '../ui.js';
 import { duration, keyText } from '../format.js';
-import { JobState, currentRun, headline, setting, words } from '../jobs.js';
+import { JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
-import { runText, toneOf } from '../runs.js';
+import { RunClient, historyFilter, runText, toneOf } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
-import { PauseButton, PauseNote, StopButton, StopNote, targetOf } from '../stop.js';
+import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
 
 /** How often the page asks, in milliseconds. */
@@ -25,7 +25,7 @@ export function RunPage() {
   useKeys({ Escape: () => back('/jobs') });
 
   const job = record.data ?? undefined;
-  const target = job && targetOf(job);
+  const target = job && targetsOf(job).find((one) => one.token === token);
   const reload = () => {
     details.reload();
     record.reload();
@@ -34,7 +34,7 @@ export function RunPage() {
   const head = html`<a class="name" href=${parent}><${Key} of=${key} whole link=${false} /></a>`;
   const subtitle = details.data ? html`The run of <${Time} at=${details.data.run.start} />` : 'A run';
   return html`<${Title} title=${`Run of ${keyText(key)}`} head=${head} question=${subtitle}>
-      <${StopButton} of=${target?.token === token ? target : undefined} onDone=${reload} />
+      <${StopButton} of=${target} onDone=${reload} />
       ${job && html`<${PauseButton} of=${job} onDone=${reload} />`}
     </${Title}>
     ${answered(
@@ -50,19 +50,20 @@ export function RunPage() {
 function Verdict({ of: details, job }) {
   const { run, log_url: logs } = details;
   const running = run.outcome === 'running';
-  const isCurrent = running && job && currentRun(job)?.token === run.token;
-  const slow = isCurrent && Date.parse(job.slow_at ?? '') <= Date.parse(job.now);
+  const limit = job?.warn_after_ms ?? 0;
+  const slow = running && limit > 0 && run.duration_ms > limit;
   const state = slow ? 'slow' : run.outcome;
 
   let text = runText({ ...run, text: run.detail ?? run.text });
   if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an operator';
   if (running) text = `running for ${duration(run.duration_ms)}`;
-  if (slow) text += `, longer than its limit of ${setting(job.warn_after_ms ?? 0)}`;
+  if (slow) text += `, longer than its limit of ${setting(limit)}`;
   return html`<section class="card verdict">
     <p class="job-states job-verdict">
-      <${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${text !== words(state) && text}
+      <${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${run.watched && html`<${OnlyWatched} />`}
+      ${text !== words(state) && text}
     </p>
-    <${StopNote} of=${run.stopped} pending=${running} />
+    <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${details.outage && html`<${OutageNote} of=${details.outage} />`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
@@ -88,21 +89,23 @@ function JobNow({ of: job }) {
 
 /** @param {{of: Api.RunDetails}} props */
 function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace } }) {
-  const history = href('/history', { key, at: String(Date.parse(run.end ?? run.start)) });
+  const history = href('/history', {
+    ...historyFilter(key, run.watched),
+    at: String(Date.parse(run.end ?? run.start)),
+  });
+  const traceLink = trace && html`<a class="mono" href=${href('/traces', { id: trace })}>${trace}</a>`;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [
     ['Host', run.host && html`<${Name} of=${run.host} whole />`],
-    ['Client', html`<${Who} of=${{ client: run.client, address }} brief />`],
+    ['Client', html`<${RunClient} of=${run} address=${address} />`],
     ['Address', address && html`<span class="mono">${address}</span>`],
     ['Tick', run.tick && html`<${Time} at=${run.tick} />`],
-    ['Waited', waitText(key, run, waited)],
+    ['Lock', run.watched && 'none: it started at once, without a fencing token'],
+    ['Waited', !run.watched && waitText(key, run, waited)],
     ['Started', html`<${Time} at=${run.start} />`],
     ['Ended', run.end && html`<${Time} at=${run.end} />`],
     ['Duration', `${duration(run.duration_ms)}${run.end ? '' : ' so far'}`],
-    [
-      'Trace',
-      trace ? html`<a class="mono" href=${href('/traces', { id: trace })}>${trace}</a>` : muted('none recorded'),
-    ],
+    ['Trace', !run.watched && (traceLink || muted('none recorded'))],
   ];
   return html`<section class="card run-facts">
     <header><h2>This run</h2><a class="more" href=${history}>Show this time in History</a></header>
