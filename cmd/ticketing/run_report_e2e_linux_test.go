@@ -71,14 +71,15 @@ func TestAWatchedJobSurvivesAServerThatIsDownBeforeDuringAndAfterIt(t *testing.T
 	t.Parallel()
 	c := startCluster(t, 1, 0)
 	node := c.serving()
-	during, after := startWatchedJob(t, c, "during", "--lease=2s"), startWatchedJob(t, c, "after", "--lease=4s")
+	server := address(node.Addr) // the cluster's variables would lack a node that is down
+	during, after := startWatchedJob(t, server, "during", "--lease=2s"), startWatchedJob(t, server, "after")
 	c.awaitOutcome("during", jobs.OutcomeRunning)
 	c.awaitOutcome("after", jobs.OutcomeRunning)
 
 	node.Kill()
-	before := startWatchedJob(t, c, "before")
+	before := startWatchedJob(t, server, "before")
 	wantOneLine(t, after.end(), "is not recorded")
-	wantOneLine(t, startWatchedJob(t, c, "throughout").end(), "connection refused")
+	wantOneLine(t, startWatchedJob(t, server, "throughout").end(), "is not recorded")
 	node.Start()
 
 	for key, run := range map[string]watchedJob{"before": before, "during": during} {
@@ -97,12 +98,12 @@ func TestAFrozenServerDoesNotHoldAWatchedJobUp(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
 	node := c.serving()
-	connected := startWatchedJob(t, c, "k")
+	connected := startWatchedJob(t, address(node.Addr), "k")
 	c.awaitOutcome("k", jobs.OutcomeRunning)
 	node.Freeze()
 	defer node.Thaw()
 	wantOneLine(t, connected.end(), "no server answered")
-	wantOneLine(t, startWatchedJob(t, c, "k").end(), "no server answered")
+	wantOneLine(t, startWatchedJob(t, address(node.Addr), "k").end(), "no server answered")
 }
 
 func TestTroubleCostsAWatchedJobOneLine(t *testing.T) {
