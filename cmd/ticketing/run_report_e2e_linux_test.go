@@ -153,3 +153,16 @@ func TestRemovingWatchOnlyTurnsTheLockOnAndKeepsTheRecord(t *testing.T) {
 	m.runs("k", "--try, --schedule=@daily", day.AddDate(0, 0, 1))
 	c.awaitJob("k", "both runs", func(j jobs.Job) bool { return j.Runs[0].Watched && !j.LastRun.Watched && !j.Watched })
 }
+
+func TestAWatchedRunIsRecordedOnceAcrossAChangeOfLeader(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 3, 0)
+	run := startWatchedJob(t, c, "k")
+	before := c.awaitOutcome("k", jobs.OutcomeRunning).Runs[0]
+	c.serving().Kill()
+	c.awaitOutcome("k", jobs.OutcomeRunning)
+	run.end()
+	if after := c.awaitOutcome("k", "failed").Runs[0]; after.Token != before.Token || !after.Start.Equal(before.Start) {
+		t.Errorf("got %+v, then %+v", before, after)
+	}
+}

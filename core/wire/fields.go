@@ -343,7 +343,9 @@ func (b *body) missing() string {
 }
 
 // hasValidKey allows for a withdrawal and its answers, which have no key.
-func (b *body) hasValidKey() bool { return ValidKey(b.key) || b.key == "" && (b.op == OpDeclare || b.op == OpBusy) }
+func (b *body) hasValidKey() bool {
+	return ValidKey(b.key) || b.key == "" && (b.op == OpDeclare || b.op == OpBusy)
+}
 
 func (b *body) missingForDeclare() string {
 	switch {

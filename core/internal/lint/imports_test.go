@@ -50,6 +50,7 @@ var layers = map[string][]string{
 	"internal/contention":   {"core/lock"},
 	"internal/openid":       {"core/loopback"},
 	"internal/jobs":         {"core/lock"},
+	"internal/clienthook":   {"core/wire"},
 
 	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
 

@@ -52,7 +52,7 @@ var limitRows = map[string]string{
 	"a job's period; its --overdue":                "wire.MaxPeriod, wire.MaxOverdue",
 	"a job's --schedule; the time between its ticks; its --late-after": "wire.DefaultLateAfter, wire.MaxSchedule, lock.MaxTickPeriod, wire.MaxLateAfter",
 	"watched runs in progress in a job record":                         "lock.MaxWatched",
-	"machines in a job record; declarations":                           "lock.MaxAskers lock.MaxDeclarations",
+	"machines in a job record; declarations":                           "lock.MaxAskers, lock.MaxDeclarations",
 	"reports and declarations that wait for the next commit":           "service.maxJobRequests",
 	"earlier schedules in a job record":                                "lock.MaxReplaced",
 	"a job's --warn-after; its --alert-after":                          "wire.MaxWarnAfter, wire.MaxAlertAfter",
