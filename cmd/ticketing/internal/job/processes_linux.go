@@ -55,15 +55,15 @@ func inheritedGroups() map[int]bool {
 
 // descendants returns the running descendants of this process by their PIDs.
 func descendants() map[int]process {
+	below := map[int]process{}
 	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD {
-		return nil
+		return below
 	}
 	self := os.Getpid()
 	all, ok := readBelow("/proc", self)
 	if !ok {
 		all, _ = readProcesses()
 	}
-	below := map[int]process{}
 	for pid, p := range all {
 		if !p.ended && kin(all, p, self) == descendant {
 			below[pid] = p

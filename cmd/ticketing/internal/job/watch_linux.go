@@ -49,7 +49,7 @@ func (j *Job) Watch() (End, error) {
 
 	w := &watcher{attempt: j.begin(), killAt: endless}
 	w.witness = startWitness(ownGroup, j.Env)
-	defer w.witness.close()
+	defer func() { w.witness.close() }()
 	out := j.openWatchedOutput()
 	w.family = family{group: noGroup, spared: descendants(), alone: func() bool { return true }}
 	w.witness.ask(witnessStartTime) // the command can't have received the signals so far
@@ -104,6 +104,7 @@ func (w *watcher) follow(changes <-chan os.Signal) {
 		}
 		if now >= w.relay.next() {
 			w.forward(now)
+			continue // the command may have exited meanwhile
 		}
 
 		select {
@@ -138,11 +139,24 @@ func (w *watcher) reap() {
 			return
 		}
 		delete(w.family.spared, pid) // the kernel may reuse the number
+		if pid == w.witness.pid() && isInterrupt(status.Signal()) {
+			w.replaceWitness(status.Signal())
+		}
 		if pid == w.command && w.exitedAt == 0 {
 			w.readSignals(w.onSignal)
 			w.noteExit(status)
 			w.unfinished = w.whyUnfinished()
 		}
+	}
+}
+
+// replaceWitness handles a witness that an interrupt has ended during its start. That is a report too.
+func (w *watcher) replaceWitness(sig syscall.Signal) {
+	w.relay.reachedGuard(sig, bootTime())
+	w.witness.close()
+	w.witness = startWitness(ownGroup, w.Env)
+	if w.witness != nil {
+		w.family.spared[w.witness.pid()] = process{}
 	}
 }
 
@@ -163,6 +177,7 @@ func (w *watcher) forward(now time.Duration) {
 	for _, sig := range w.witness.ask(witnessTime) {
 		w.relay.reachedGuard(sig, now)
 	}
+	w.reap()                  // the witness may have died instead
 	w.readSignals(w.onSignal) // run's own copies of what the witness has just reported
 
 	// A command that has left the group, as timeout(1) does, has missed a signal to the group.

@@ -3,6 +3,7 @@ package job
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -44,12 +45,37 @@ func startWitness(group int, env []string) *witness {
 	cmd := exec.Command(thisProgram, GuardCommand, witnessMode)
 	cmd.Args[0], cmd.Env, cmd.Stdin = witnessTitle, env, theirs
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: group != ownGroup, Pgid: group}
-	err = cmd.Start()
+	err = startBlocked(cmd)
 	if err != nil {
 		line.Close()
 		return nil
 	}
 	return &witness{cmd: cmd, line: line}
+}
+
+// startBlocked starts a process with the signals of PassedOn blocked. They then wait until it catches them, except
+// for the interrupts: the Go runtime unblocks those, and they end the process.
+func startBlocked(cmd *exec.Cmd) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var blocked, before unix.Sigset_t
+	for _, sig := range PassedOn {
+		blocked.Val[0] |= 1 << (sig.(syscall.Signal) - 1)
+	}
+	err := unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, &before)
+	if err != nil {
+		return err
+	}
+	defer unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)
+	return cmd.Start()
+}
+
+// pid returns 0 for a nil witness.
+func (w *witness) pid() int {
+	if w == nil {
+		return 0
+	}
+	return w.cmd.Process.Pid
 }
 
 // ask returns the signals that the witness has received since its last answer. It waits for at most limit.
