@@ -117,7 +117,7 @@ function NoRuns({ of: job }) {
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const lock = html`none, so it always runs. To turn the lock on, remove <code>--watch-only</code>.`;
+  const lock = html`none, so it always runs. Remove <code>--watch-only</code> to turn the lock on.`;
   const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />
@@ -169,7 +169,7 @@ function zoneText(zone) {
 /** @param {Api.Job} job @returns {Fact[]} */
 function alertFacts(job) {
   const { schedule: ticks, warn_after_ms: slowAfter, overdue_ms: overdue, alert_after: periods } = job;
-  const unnoticed = html`it stops running. To get one, add <code>--schedule</code> or <code>--overdue</code>.`;
+  const unnoticed = html`it stops running. Add <code>--schedule</code> or <code>--overdue</code> to get one.`;
   return [
     ['Slow if', slowAfter && `a run lasts longer than ${setting(slowAfter)}`],
     ['Late if', ticks && `no machine asks within ${setting(ticks.late_after_ms)} of a tick, or by the next one`],
