@@ -89,7 +89,8 @@ func (h *cronHome) has(name string) bool {
 
 const (
 	showScript = `#!/bin/sh
-printf '<%s>' "$@"; echo " as $(id -un) in $PWD with A=$A B=$B $TICKETING_ADDR"; cat; echo "to stderr" >&2
+printf '<%s>' "$@"; echo " as $(id -un) in $PWD with A=$A B=$B $TICKETING_ADDR"; cat
+[ -p /dev/stdout ] || echo "to stderr" >&2 # in a pipe, the order would be random
 `
 	// sendmailScript stores the body of a mail under the name of its recipient.
 	sendmailScript = `#!/bin/sh
@@ -119,7 +120,7 @@ func (h *cronHome) outputs(setup string) map[string]string {
 
 func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 	t.Parallel()
-	h, s := newCronHome(t), startServer(t)
+	h, s := newCronHome(t), startServer(t, "--data-dir", t.TempDir())
 	h.write("bin/show", showScript)
 	h.write("bin/sendmail", sendmailScript)
 	h.write("bin/no-shebang", `show "$@"`+"\n")
@@ -189,7 +190,8 @@ func TestCheckKnowsWhichFilesDebiansCronIgnores(t *testing.T) {
 		"*/99 * * * *" + job, "5-1 * * * *" + job, "0 0 ? * *" + job, "0 0 L * *" + job, "0 0 * * 1#2" + job, "0 0 * JAN mon-Fri/2" + job,
 		"0 0 * * monday" + job, "1, * * * *" + job, "1- * * * *" + job, "0 0 * *" + job, "0 0 * * * *" + job,
 		"@midnight" + job, "@Daily" + job, "@every 1h" + job, "@daily no-such-user true\n", "@daily /bin/true\n", "@daily root\n",
-		"@daily root " + strings.Repeat("x", 998) + "\n", "@daily root " + strings.Repeat("x", 999) + "\n", "@daily root  " + strings.Repeat("x", 998) + "\n",
+		"@daily root " + strings.Repeat("x", 998) + "\n", "@daily root " + strings.Repeat("x", 999) + "\n",
+		"@daily root  " + strings.Repeat("x", 998) + "\n",
 	} {
 		files[fmt.Sprint("text", i)] = text
 	}
@@ -229,7 +231,7 @@ func TestWrapAndCheckTestTheFilesAsTheUserOfTheLine(t *testing.T) {
 func TestADeclaredJobThatCronNeverStartsIsLate(t *testing.T) {
 	t.Parallel()
 	const token = "a-token-that-is-long-enough-for-the-server"
-	h, s := newCronHome(t), startServerWith(t, []string{"TICKETING_CLIENT_TOKENS=" + token})
+	h, s := newCronHome(t), startServerWith(t, []string{"TICKETING_CLIENT_TOKENS=" + token}, "--data-dir", t.TempDir())
 	top := h.variables() + fmt.Sprintf("TICKETING_ADDR=%s\nTICKETING_TOKEN_FILE=%s\n", s.Addr, h.write("token", token))
 	line := func(key, command string) string {
 		return fmt.Sprintf("* * * * * root ticketing run %s --watch-only --schedule '* * * * *' --late-after 1s -- %s\n", key, command)

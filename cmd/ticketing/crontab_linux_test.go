@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -73,7 +74,8 @@ func findingsText(findings []crontab.Finding) string {
 func TestWrapPutsEachJobUnderRun(t *testing.T) {
 	const daily = " --watch-only --schedule @daily "
 	for text, want := range map[string]string{
-		"# a\n\nA = b\n  0  2\t* * 1-5\t/opt/a 'b c' ~/d # e": "# a\n\nA = b\n  0  2\t* * 1-5\tRUN a-H@web1 --watch-only --schedule '0 2 * * 1-5' -- /opt/a 'b c' ~/d # e",
+		"# a\n\nA = b\n  0  2\t* * 1-5\t/opt/a 'b c' ~/d # e": "# a\n\nA = b\n  0  2\t* * 1-5\t" +
+			"RUN a-H@web1 --watch-only --schedule '0 2 * * 1-5' -- /opt/a 'b c' ~/d # e",
 
 		"@daily a \xff\xfe":             "@daily RUN a-H@web1" + daily + "-- a \xff\xfe",
 		"@daily a >log 2>&1 # b":        "@daily RUN a-H@web1" + daily + `-- "$SHELL" -c 'a >log 2>&1' # b`,
@@ -109,6 +111,19 @@ func TestWrapGivesAWrappedLineTheScheduleOfANewTwin(t *testing.T) {
 	}
 }
 
+func TestWrapWarnsOfWhatItCannotJudge(t *testing.T) {
+	for text, want := range map[string]string{
+		"@daily cd / && curl a%20b\n":              "the rest its input\n  Write each % as \\%, and move",
+		"@daily tar cf $(date +%F) 'a'\n":          "line 1: cron ends the command at the unescaped %",
+		"SHELL=/bin/bash\nBASH_ENV=/a\n@daily b\n": "line 3: bash now reads BASH_ENV twice",
+	} {
+		got, notes, _ := wrappedText(t, crontabMachine(), text, crontab.Options{})
+		if !strings.Contains(got, `-- "$SHELL" -c`) || !strings.Contains(notes, want) {
+			t.Errorf("got %s%s", got, notes)
+		}
+	}
+}
+
 func TestWrapFollowsCronTZWhereCronDoes(t *testing.T) {
 	m := crontabMachine()
 	m.Cronie = true
@@ -120,20 +135,19 @@ func TestWrapFollowsCronTZWhereCronDoes(t *testing.T) {
 
 func TestWrapLeavesWhatItCannotWrapWithANote(t *testing.T) {
 	for text, want := range map[string]string{
-		"@reboot a":                             "@reboot has no schedule",
-		"0 0 29 2 * a":                          "more than a year",
-		"0/5 * * * * a":                         "write '0-59/5 * * * *'",
-		"0 2 * * a":                             "invalid day of week",
-		"@daily a\r":                            "CRLF",
-		"\ufeff@daily a":                        "byte order mark",
-		"@daily tar cf $(date +%F) a":           "unescaped %",
-		"@daily date +%F >a":                    "unescaped %",
-		"@daily pgrep -f '[a]' || b":            "command lines of all processes",
-		"@daily sh -c 'ticketing run k -- a'":   "inside quotes",
-		"@daily a " + strings.Repeat("b", 950):  "limit of 998 bytes",
-		"@daily a " + strings.Repeat("b", 3000): "more than 998 bytes",
-		"SHELL=/usr/bin/fish\n@daily a":         "SHELL is /usr/bin/fish",
-		"TICKETING_CA=/missing\n@daily a":       "/missing doesn't exist",
+		"@reboot a":      "@reboot has no schedule",
+		"0 0 29 2 * a":   "more than a year",
+		"0/5 * * * * a":  "write '0-59/5 * * * *'",
+		"0 2 * * a":      "invalid day of week",
+		"@daily a\r":     "CRLF",
+		"\ufeff@daily a": "byte order mark",
+		"@daily ticketing run k -- a $(date +%F)": "unescaped %",
+		"@daily pgrep -f '[a]' || b":              "command lines of all processes",
+		"@daily sh -c 'ticketing run k -- a'":     "inside quotes",
+		"@daily a " + strings.Repeat("b", 950):    "limit of 998 bytes",
+		"@daily a " + strings.Repeat("b", 3000):   "more than 998 bytes",
+		"SHELL=/usr/bin/fish\n@daily a":           "SHELL is /usr/bin/fish",
+		"TICKETING_CA=/missing\n@daily a":         "/missing doesn't exist",
 	} {
 		got, notes, err := wrappedText(t, crontabMachine(), text+"\n", crontab.Options{})
 		number := fmt.Sprintf("line %d: left as it is", strings.Count(text, "\n")+1)
@@ -142,9 +156,18 @@ func TestWrapLeavesWhatItCannotWrapWithANote(t *testing.T) {
 		}
 	}
 
+	var twins string
+	for minute := range 30 {
+		twins += fmt.Sprintf("%d * * * * a\n", minute)
+	}
+	got, notes, _ := wrappedText(t, crontabMachine(), twins, crontab.Options{})
+	if got != twins || !strings.Contains(notes, "line 30: left as it is: so many lines share this key") {
+		t.Errorf("30 lines with one command: got %s%s", got, notes)
+	}
+
 	m := crontabMachine()
 	m.Program = "/missing/ticketing"
-	got, notes, _ := wrappedText(t, m, "@daily a\n", crontab.Options{})
+	got, notes, _ = wrappedText(t, m, "@daily a\n", crontab.Options{})
 	if got != "@daily a\n" || !strings.Contains(notes, "Install ticketing") {
 		t.Errorf("without the program: got %s%s", got, notes)
 	}
@@ -184,6 +207,7 @@ func TestLockEditsOrRefusesALine(t *testing.T) {
 		"@daily a &":                            `@daily RUN a-H --schedule @daily --wait-children -- "$SHELL" -c 'a &'` + "\n",
 		"@daily a\n@daily a":                    "cannot lock line 2: line 1 has the same key, and both start on Mon 2 Mar at 00:00",
 		"@daily a\n*/5 * * * * a":               "only one of them runs",
+		"@daily date +%F >a":                    "cannot lock line 1: cron ends the command",
 		"@reboot a":                             "cannot lock line 1: @reboot",
 		"# a":                                   "that line has no job",
 		"@daily RUN web1 --watch-only -- a":     "no valid key is left",
@@ -208,7 +232,7 @@ func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 	for text, want := range map[string][2]string{
 		"* * * * * RUN k --schedule '*/5 * * * *' -- true":                     {"line 1: cron starts the line at '* * * * *'", "--schedule '* * * * *'"},
 		"0 1 * * * RUN k --schedule '0 2 * * *' --late-after 1h -- true":       {"line 1: cron starts", "--schedule '0 1 * * *'"},
-		run + "-- true\n0 5 * * * RUN k --schedule '0 5 * * *' -- true":        {"line 2: another line", "--schedule @daily --schedule '0 5 * * *', or use --declare"},
+		run + "-- true\n0 5 * * * RUN k --schedule '0 5 * * *' -- true":        {"line 2: another line", "@daily --schedule '0 5 * * *', or use --declare"},
 		run + "-- true\n@daily sleep 30; RUN k --schedule @daily -- true":      {"line 2: line 1 has the same key", "a key of its own"},
 		"@daily cd /$(date +%F) && RUN k --schedule @daily -- true":            {"line 1: cron ends the command", `\%`},
 		"@daily RUN a-0123abcd@web2 --schedule @daily -- true":                 {"line 1: the line is locked", "--lock 1"},
@@ -231,6 +255,7 @@ func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 		"@daily /missing/ticketing run k -- true":  {"line 1: the program can't start: /missing/ticketing", "Install it"},
 		"@daily nice no-such-program":              {"line 1: the program can't start: no-such-program is not in the job's PATH", "PATH"},
 		"@daily ls >>/missing/log":                 {"line 1: the shell can't redirect the output: /missing", "Create"},
+		`@daily sh -c 'ls $(date +'\%F)`:           {"line 1: the command is incomplete", "Complete"},
 		"@daily cd /missing && ls":                 {"line 1: cd fails", "Correct"},
 		"@daily ls 'a":                             {"line 1: the command is incomplete", "Complete"},
 		"@daily echo 50% done":                     {"line 1: cron ends the command", `\%`},
@@ -468,6 +493,22 @@ func TestCheckExitsWithOneForAProblem(t *testing.T) {
 		if r.code != want.code || !strings.Contains(r.stdout, want.stdout) || !strings.Contains(r.stderr, want.stderr) {
 			t.Errorf("%q: %v", text, r)
 		}
+	}
+}
+
+func TestTheZoneOfCronIsNotThatOfTheCaller(t *testing.T) {
+	date := exec.Command("date", "+%z")
+	date.Env = []string{}
+	want, err := date.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const text = "CRON_TZ=Pacific/Chatham\n@daily ls\n"
+	r := programResult(t, []string{"TZ=Pacific/Chatham", "CRON_TZ=Pacific/Chatham"}, "crontab", "wrap", writeFile(t, "mine", text))
+	m, _ := crontab.Local(parseRunArguments)
+	zone, err := time.LoadLocation(m.Zone)
+	if err != nil || time.Now().In(zone).Format("-0700\n") != string(want) || !m.Cronie && !strings.Contains(r.stdout, "--zone "+m.Zone) {
+		t.Errorf("got %s, %v, want the offset %s%v", m.Zone, err, want, r)
 	}
 }
 

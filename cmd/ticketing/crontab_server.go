@@ -210,7 +210,7 @@ func declareFault(ctx context.Context, err error) *fault {
 	case client.ErrDenied:
 		a.todo = "If the client token is limited to a namespace, the keys must start with it: use wrap --prefix."
 	case client.ErrUnsupported:
-		a.todo = "Upgrade the servers, and finalize the upgrade. Until then, leave out --declare."
+		a.todo = "Until the server can store declarations, leave out --declare."
 	case client.ErrIndeterminate:
 		a.todo = "Try again."
 	}

@@ -34,13 +34,17 @@ type Options struct {
 }
 
 // isolate hides the machine's crontabs, process ID file and PAM rules. It runs in a new mount namespace.
+//
+// It gives libfaketime to the loader, under cron's name. Cron's sendmail would inherit LD_PRELOAD, and fail for users other than root.
 const isolate = `set -e
 for dir in /run /dev/shm /var/spool/cron /etc/cron.d /etc/pam.d; do mount -t tmpfs -o mode=755 none $dir; done
 mkdir -m 1730 /var/spool/cron/crontabs
 mount --bind crontab /etc/crontab
 printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
 eval "$2"
-LD_PRELOAD=$1 exec "$0" -f -L 0`
+mkdir /run/loader
+ln -s "$(ldd "$0" | grep -o '/[^ ]*/ld-[^ ]*' | tail -1)" /run/loader/cron
+exec /run/loader/cron --preload "$1" "$0" -f -L 0`
 
 // Start starts cron, and returns when it has read its crontabs. It skips the test if this machine can't run it.
 func Start(t *testing.T, o Options) *Cron {
@@ -59,7 +63,10 @@ func Start(t *testing.T, o Options) *Cron {
 
 	cmd := exec.Command(unshare, "--mount", "--propagation", "private", "sh", "-c", isolate, program, libraries[0], o.Setup)
 	cmd.Dir, cmd.Stderr = c.dir, os.Stderr
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=" + o.Zone, "FAKETIME_TIMESTAMP_FILE=" + c.dir + "/clock", "FAKETIME_FMT=%s", "FAKETIME_NO_CACHE=1"}
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "TZ=" + o.Zone,
+		"FAKETIME_TIMESTAMP_FILE=" + c.dir + "/clock", "FAKETIME_FMT=%s", "FAKETIME_NO_CACHE=1",
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	err := cmd.Start()
 	if err != nil {

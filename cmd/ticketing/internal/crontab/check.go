@@ -36,6 +36,9 @@ const (
 	carriageReturn = "the line has a Windows line ending (CRLF), which cron makes part of the command"
 	hiddenRun      = "run is inside quotes or a variable, so its flags can't be read"
 	hiddenRunCure  = "Start the command with ticketing run, and put the rest after its --."
+
+	tooManyTimes     = "so many lines share this key that their times don't fit into one job"
+	tooManyTimesCure = "Join them with lists, such as 0,30 in the minute, or give them different commands or keys."
 )
 
 func (j *job) hasCarriageReturn() bool { return strings.HasSuffix(j.command, "\r") }
@@ -251,7 +254,7 @@ func (l *line) scheduleProblem(allTimes string, o CheckOptions) *Finding {
 	j, m := l.job, l.job.env.machine
 	all, err := m.ticks(allTimes, j.env.cronZone())
 	if err != nil {
-		return l.finding("the times of the lines with this key don't fit into one job: "+err.Error(), "Join the lines, or use several keys.")
+		return l.finding(tooManyTimes, tooManyTimesCure)
 	}
 	given, _ := m.ticks(j.call.Schedule, j.env.cronZone())
 	var flags []string

@@ -30,6 +30,8 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 			continue
 		}
 		switch {
+		case p.job.isBrokenByPercent():
+			return lockError(*p.percentFinding())
 		case !p.isNew && p.job.call.err != nil:
 			return lockError(*p.finding(p.job.call.err.Error(), ""))
 		case !p.isNew && !p.job.call.hasKey():

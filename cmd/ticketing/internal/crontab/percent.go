@@ -46,9 +46,12 @@ func (j *job) hasStrayPercent() bool {
 
 func (l *line) percentFinding() *Finding {
 	cure := `Write each % as \%.`
-	isAfterQuote := l.job.call != nil && strings.HasSuffix(strings.TrimSuffix(l.job.command, l.job.input), "'")
+	isAfterQuote := l.job.call != nil && !l.job.script.isOpen && strings.HasSuffix(strings.TrimSuffix(l.job.command, l.job.input), "'")
 	if isAfterQuote {
-		cure = `Write each % as \%, and move the quote before it to the end of the command.`
+		cure = `Write each % as \%, and move the quote before the first one to the end of the command.`
+	}
+	if isAfterQuote && strings.Contains(l.job.input, "'") {
+		cure += ` Write each ' that it passes as '\''.`
 	}
 	if !l.job.isBrokenByPercent() {
 		cure += ` If the rest is meant as input, write: printf 'TEXT\n' | COMMAND`

@@ -17,7 +17,7 @@ var (
 		exit export false fc fg getopts hash help history jobs kill let local logout mapfile popd printf pushd pwd read readarray readonly
 		return set shift shopt source suspend test times trap true type typeset ulimit umask unalias unset wait`)
 	// preparations are the programs that are rarely the point of a line. The same goes for all shellWords.
-	preparations = strings.Fields("sleep date mkdir which mountpoint")
+	preparations = strings.Fields("sleep date mkdir which mountpoint pgrep pidof")
 
 	assignment = regexp.MustCompile(`^([A-Za-z_]\w*)\+?=`)
 )

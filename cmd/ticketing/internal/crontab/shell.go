@@ -2,6 +2,7 @@ package crontab
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -11,7 +12,7 @@ import (
 // script is a command of a crontab line, up to its input.
 type script struct {
 	commands []command
-	// isOpen is set if it ends inside of quotes or a substitution, or after an operator that needs more.
+	// isOpen is set if its quotes or parentheses don't match, or if it ends after an operator that needs more.
 	isOpen bool
 	// hasSyntax is set if it has an operator or a redirection.
 	hasSyntax  bool
@@ -104,8 +105,23 @@ func lex(written string, env *environment) (s script) {
 	if len(s.commands) > 0 {
 		last = s.commands[len(s.commands)-1].then
 	}
-	s.isOpen = x.isOpen || redirect != "" || last == "&&" || last == "||" || last == "|"
+	s.isOpen = x.isOpen || redirect != "" || last == "&&" || last == "||" || last == "|" || !s.parenthesesMatch()
 	return s
+}
+
+func (s script) parenthesesMatch() bool {
+	depth := 0
+	for _, c := range s.commands {
+		switch {
+		case slices.ContainsFunc(c.words, func(w word) bool { return w.raw == "case" }): // its patterns end with one
+			return true
+		case c.then == "(":
+			depth++
+		case c.then == ")":
+			depth--
+		}
+	}
+	return depth == 0
 }
 
 // word reads the next word. It moves on by at least one byte.
@@ -207,12 +223,7 @@ func (s script) isStatic() bool {
 }
 
 func anyExpands(words []word) bool {
-	for _, w := range words {
-		if w.expands {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(words, func(w word) bool { return w.expands })
 }
 
 // leavesChildren reports whether the script can end before a program that it has started with &.

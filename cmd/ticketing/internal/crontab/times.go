@@ -92,13 +92,19 @@ const maxSteps = 3000
 // commonTick returns the first tick after t that two schedules share, or the zero time.
 //
 // Each step leaps to the other schedule's next tick, so a day that only one has costs one step. If the two share
-// no minute of a day that both have, they share none of any other.
+// no minute of a day that both have, they share none of any other. The first such day may have begun before t, one may
+// change the local time, and the last is not over, so the search ends at the fourth.
 func commonTick(a, b *schedule.Schedule, t time.Time) time.Time {
+	commonDays := map[string]bool{}
 	t = a.Next(t)
-	for range maxSteps {
+	for step := 0; step < maxSteps && len(commonDays) < 4; step++ {
 		next := b.Next(t.Add(-time.Second))
 		if next.IsZero() || next.Equal(t) {
 			return next
+		}
+		day := t.Format(time.DateOnly)
+		if next.Format(time.DateOnly) == day {
+			commonDays[day] = true
 		}
 		t, a, b = next, b, a
 	}

@@ -79,7 +79,7 @@ func (f *File) Wrap(o Options) (*File, []Finding, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("the wrapped crontab is invalid: %w", err)
 	}
-	return wrapped, f.notes(plans, left), nil
+	return wrapped, wrapped.notes(plans, left), nil
 }
 
 // groupBy returns the items with the same key, in the order of their first ones.
@@ -111,7 +111,7 @@ func (l *line) obstacle() *Finding {
 		return l.finding(j.noTicks.Error(), "")
 	case j.hasCarriageReturn():
 		return l.finding(carriageReturn, crlfCure)
-	case j.isBrokenByPercent():
+	case j.call != nil && j.isBrokenByPercent():
 		return l.percentFinding()
 	case j.call != nil:
 		return nil
@@ -135,7 +135,7 @@ func (f *File) rewrite(group []*plan, o Options, left map[*line]Finding) error {
 		var good []*plan
 		for _, p := range group {
 			command := p.command(schedules, o)
-			flaw := f.flawOf(p, command)
+			flaw := f.flawOf(p, command, schedules)
 			switch {
 			case flaw == nil:
 				p.result = p.text[:p.job.start] + command + p.text[p.job.start+len(p.job.command):]
@@ -157,16 +157,25 @@ func (f *File) rewrite(group []*plan, o Options, left map[*line]Finding) error {
 // schedulesOf returns the different schedules of the lines. A line that has a --schedule keeps to it.
 func schedulesOf(group []*plan) (schedules []*schedule.Schedule) {
 	now := group[0].job.env.machine.Now
-	length := 0
 	for _, p := range group {
 		ticks := p.job.expected()
 		isKnown := slices.ContainsFunc(schedules, func(s *schedule.Schedule) bool { return s.Includes(ticks, now) })
-		if !isKnown && length <= schedule.MaxLength { // beyond it, run rejects them anyway
+		if !isKnown {
 			schedules = append(schedules, ticks)
-			length += len(ticks.String())
+		}
+		if joinedLength(schedules) > schedule.MaxLength {
+			break // flawOf rejects them
 		}
 	}
 	return schedules
+}
+
+func joinedLength(schedules []*schedule.Schedule) int {
+	texts := make([]string, len(schedules))
+	for i, s := range schedules {
+		texts[i] = s.String()
+	}
+	return len(schedule.Join(texts...))
 }
 
 // command returns the line's new command.
@@ -255,9 +264,12 @@ func (p *plan) edited(schedules []*schedule.Schedule) string {
 }
 
 // flawOf reads a new command as cron and run will, and returns what would keep it from working, or nil.
-func (f *File) flawOf(p *plan, command string) *Finding {
+func (f *File) flawOf(p *plan, command string, schedules []*schedule.Schedule) *Finding {
 	if command == p.job.command && !p.locks {
 		return nil
+	}
+	if len(schedules) > 1 && joinedLength(schedules) > schedule.MaxLength {
+		return p.finding(tooManyTimes, tooManyTimesCure)
 	}
 	if p.job.padding+len(command) > MaxCommand {
 		return p.finding(fmt.Sprintf("with run, the command would exceed cron's limit of %d bytes", MaxCommand), "Move it into a script.")
@@ -281,7 +293,7 @@ func (f *File) flawOf(p *plan, command string) *Finding {
 	return l.callProblem()
 }
 
-// notes returns what a user should know about the result.
+// notes returns what a user should know about a file that the plans have made.
 func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
 	for _, finding := range left {
 		finding.Problem = "left as it is: " + finding.Problem
@@ -293,7 +305,7 @@ func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
 			continue
 		}
 		if p.job.hasStrayPercent() {
-			notes = append(notes, *p.percentFinding())
+			notes = append(notes, *f.lines[p.number-1].percentFinding())
 		}
 		if p.job.env.readsBashEnv() {
 			notes = append(notes, *p.finding("bash now reads BASH_ENV twice: before run, and before the command", "Check that this does no harm."))
