@@ -70,6 +70,8 @@ func Parse(text string, source Source, m *Machine) (*File, error) {
 		return nil, fmt.Errorf("input too long: cron's limit is %d lines", MaxLines)
 	case strings.Contains(text, "\x00"):
 		return nil, errors.New("the input has NUL bytes, so it is binary or UTF-16: save it as UTF-8")
+	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"):
+		return nil, errors.New(`the lines end with CR, so cron reads them as one: convert them with tr '\r' '\n'`)
 	}
 	f := &File{machine: m}
 	err := f.setSource(source, text)

@@ -149,6 +149,14 @@ func TestALabelFitsTheWire(t *testing.T) {
 	}
 }
 
+// Read as one comment, such a file would have no problem, and withdraw all jobs.
+func TestLinesThatEndWithCRAreRejected(t *testing.T) {
+	_, err := Parse("# jobs\r@daily a\r", Source{User: "root"}, testMachine())
+	if err == nil || !strings.Contains(err.Error(), "end with CR") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // Parse keeps each byte, and each word and key of a job can be used.
 func FuzzParse(f *testing.F) {
 	f.Add("A = 'b'\n# c\n*/5 1-3 * jan mon root cd \"$(a `b` ${c})\" && d\\%e 2>&1 # f%g\n@daily x y", true)
