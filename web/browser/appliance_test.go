@@ -15,6 +15,7 @@ import (
 
 // The test stands in for the appliance's configuration service. The node has no leader.
 func TestManageAnAppliance(t *testing.T) {
+	t.Parallel()
 	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
 	for name, content := range map[string]string{
 		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",

@@ -48,6 +48,7 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 // After a failover, each node's console shows the earlier entries of the audit log, and which
 // node's entries are missing.
 func TestAuditLogAfterFailover(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	acquire(t, connectAs(t, "reports", c.clients()...), "stuck", 200*time.Second)
 	led, follows := c.Leader(), c.Follower()
@@ -66,6 +67,7 @@ func TestAuditLogAfterFailover(t *testing.T) {
 
 // Every page shows an unreachable node, although the cluster still serves.
 func TestUnreachableFollowerIsShown(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	leads, follows := c.Leader(), c.Follower()
 	w := openTab(t)
@@ -98,6 +100,7 @@ func TestStaleDataIsMarked(t *testing.T) {
 
 // Without a quorum, every page says what to do, and the cluster page shows the unreachable nodes.
 func TestLostQuorumIsShown(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	follows := c.Follower()
 	w := openTab(t)
@@ -151,6 +154,7 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 
 // If the console's node fails, the page links to the same page on the other nodes.
 func TestPageLinksToOtherConsoles(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	follows := c.Follower()
 	w := openTab(t)

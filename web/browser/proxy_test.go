@@ -85,6 +85,7 @@ func TestConsoleWorksUnderAPathOfNginx(t *testing.T) {
 
 // The console is that of a follower, so the reason can come from either node.
 func TestRejectedWebSocketShowsItsReason(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	s := c.Follower()
 	w := openTab(t)
