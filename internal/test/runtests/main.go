@@ -29,7 +29,7 @@ func run(out io.Writer, args []string) error {
 	if err != nil {
 		return err
 	}
-	r := &report{out: out}
+	r := &report{out: out, start: time.Now()}
 	if slices.Contains(args, "quick") {
 		r.runAll([]suite{quickSuite}, 1)
 	}
@@ -40,21 +40,20 @@ func run(out io.Writer, args []string) error {
 	return r.summarize(slow)
 }
 
-// runAll runs suites, a limited number at once. lintSuite does not count.
-func (r *report) runAll(suites []suite, limit int) {
+// runAll runs suites in their order, as many at once as fit on this number of processors.
+func (r *report) runAll(suites []suite, processors int) {
 	var wg sync.WaitGroup
-	running := make(chan struct{}, limit)
+	used := make(chan struct{}, processors*wholeProcessor)
 	for _, s := range suites {
-		counts := s.name != lintSuite
-		if counts {
-			running <- struct{}{}
+		for range s.share() {
+			used <- struct{}{}
 		}
 		wg.Go(func() {
 			if err := r.runSuite(s); err != nil {
 				r.fail(fmt.Sprintf("%s: %v", s.name, err))
 			}
-			if counts {
-				<-running
+			for range s.share() {
+				<-used
 			}
 		})
 	}
@@ -68,8 +67,9 @@ func (r *report) runSuite(s suite) error {
 		r.skip(s.name, "needs "+s.command[0], "all tests")
 		return nil
 	}
+	start := time.Now()
+	defer func() { r.addTimes(s.name, start, cmd.ProcessState) }()
 	if s.command[0] != "go" {
-		start := time.Now()
 		out, err := cmd.CombinedOutput()
 		if err == nil {
 			out = fmt.Appendf(nil, "ok  \t%s\t%.3fs, %d tests\n", s.name, time.Since(start).Seconds(), bytes.Count(out, []byte(" ... ok\n")))

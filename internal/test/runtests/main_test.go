@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -50,8 +51,8 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 		"other/go.mod":        {Data: []byte("module other\ngo 1.26\n")},
 		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
 	})
-	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "  other\n": 1, "  foreign\n": 1})
-	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "test-all": 0})
+	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "\n  other\n": 1, "  foreign\n": 1})
+	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "test-all": 0, "  other\n": 1})
 	t.Setenv("CI", "true")
 	check(t, "slow", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
 }
@@ -65,13 +66,13 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 	check(t, "quick", true, map[string]int{"wrong value": 1, "sample/a: TestFails": 1, "panic: crashed": 1, "undefined: misspelled": 1})
 }
 
-func TestNeedsNameSlowSuites(t *testing.T) {
+func TestListsNameSlowSuites(t *testing.T) {
 	t.Chdir("../../..")
 	slow, err := slowSuites()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range needs {
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(needs)), longest, waiting) {
 		if !slices.ContainsFunc(slow, func(s suite) bool { return s.name == name }) {
 			t.Errorf("%s is not a slow suite", name)
 		}

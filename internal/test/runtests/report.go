@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 const modulePrefix = "github.com/ticketing-io/ticketing/"
@@ -20,6 +22,8 @@ type report struct {
 	out     io.Writer
 	skipped map[string][]string // tests, by their suite and the reason
 	failed  []string
+	start   time.Time
+	times   []string // a line for each suite, in the order in which they ended
 }
 
 func (r *report) print(text string) {
@@ -42,6 +46,18 @@ func (r *report) skip(suite, reason, test string) {
 	}
 	line := fmt.Sprintf("%-24s %s", suite, reason)
 	r.skipped[line] = append(r.skipped[line], test)
+}
+
+// addTimes records how long a suite has taken. The state is nil if its command didn't start.
+func (r *report) addTimes(suite string, start time.Time, state *os.ProcessState) {
+	if state == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	processor := state.UserTime() + state.SystemTime()
+	line := fmt.Sprintf("%7.0f %8.0f %9.0f  %s", start.Sub(r.start).Seconds(), time.Since(start).Seconds(), processor.Seconds(), suite)
+	r.times = append(r.times, line)
 }
 
 // readEvents reads the output of go test -json, and prints about as much as go test does without that flag.
@@ -98,8 +114,9 @@ func skipReason(output []byte) string {
 	return reason
 }
 
-// summarize lists everything that did not run, and returns an error that lists what failed.
+// summarize lists the times and everything that did not run, and returns an error that lists what failed.
 func (r *report) summarize(slow []suite) error {
+	fmt.Fprintf(r.out, "\nSeconds of each suite, with its builds:\n  start duration processor\n%s\n", strings.Join(r.times, "\n"))
 	if len(slow) > 0 {
 		fmt.Fprintln(r.out, "\nSkipped slow suites. \"make test-all\" runs them, and downloads their libraries:")
 	}

@@ -31,10 +31,39 @@ var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", 
 // which they wait, and doesn't delay their leases and elections.
 const lintSuite = "core/internal/lint"
 
-// longest are the slow suites that start first, the last one at once. So none runs alone at the end.
+// longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
-	"internal/test/compat", "internal/test/released", "core/node", "client/fence/fencetest", "internal/test/pythontest", "dashboards",
-	"web/browser", "internal/test/librarytest", "cmd/ticketing", lintSuite,
+	lintSuite, "cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
+	"core/node", "internal/test/compat",
+}
+
+// waiting are the slow suites that need less than half a processor, because they mostly wait for leases and elections.
+// They start next, the longest first.
+var waiting = []string{
+	"dashboards", "internal/test/released", "internal/schedule", "internal/test/mistakes", "core/internal/httpapi",
+	"cmd/ticketing/internal/server/webhook", "deploy/appliance", "cmd/devcluster", "core/replica",
+}
+
+// The shares of the machine that a suite can get.
+const (
+	idleTime = iota
+	halfProcessor
+	wholeProcessor
+)
+
+func (s suite) share() int {
+	switch {
+	case s.name == lintSuite:
+		return idleTime
+	case slices.Contains(waiting, s.name):
+		return halfProcessor
+	}
+	return wholeProcessor
+}
+
+// place returns the position of a suite in the order of their starts. All that are not listed have the last one.
+func (s suite) place() int {
+	return slices.Index(slices.Concat(longest, waiting, []string{s.name}), s.name)
 }
 
 // needs lists what slow suites need besides Go and the network.
@@ -83,7 +112,7 @@ func slowSuites() (suites []suite, err error) {
 	for _, dir := range modules {
 		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "./...")})
 	}
-	slices.SortStableFunc(suites, func(a, b suite) int { return slices.Index(longest, b.name) - slices.Index(longest, a.name) })
+	slices.SortStableFunc(suites, func(a, b suite) int { return a.place() - b.place() })
 	return append(suites, rustSuite), err
 }
 
