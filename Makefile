@@ -10,7 +10,7 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race race-fake-time race-real-time sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -50,16 +50,28 @@ test: ## run the quick tests, and list the skipped ones
 test-all: ## run the quick and the slow tests, including lint
 	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
-# The race detector can crash if timers of testing/synctest fire on two processors at once
-# (golang/go#78156). So packages that use it get one processor. The packages that only check or render
-# files, and the pure ones, have no concurrent code.
-test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
+race: race-fake-time race-real-time ## run the tests with the race detector
 
 # By default, each process sleeps for a second before it exits.
-race: export GORACE ?= atexit_sleep_ms=50
-race: ## run the tests with the race detector
-	go test -race -vet=off -timeout 30m -cpu 1 -parallel 4 $$($(test-imports) | sed -n '/internal.test.compat /d; s| .*testing/synctest.*||p')
-	go test -race -vet=off -timeout 30m -parallel 4 $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
+race-fake-time race-real-time: export GORACE ?= atexit_sleep_ms=50
+
+# The race detector can crash if timers of testing/synctest fire on two processors at once
+# (golang/go#78156). So packages that use it get one processor.
+race-test = go test -race -vet=off -timeout 1h -parallel 4
+
+# The quick tests of these packages wait for nothing in real time, so CI can run them at the lowest priority.
+fake-time = admin/charts admin/events admin/feed admin/forward admin/history admin/share admin/table \
+	core/coretest core/internal/httpapi core/service internal/contention internal/period internal/schedule
+
+race-fake-time:
+	$(race-test) -cpu 1 $(addprefix ./,$(fake-time))
+
+# The packages that only check or render files, and the pure ones, have no concurrent code.
+test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -v $(patsubst %,-e '^[^ ]*/ticketing/% ',$(fake-time))
+
+race-real-time:
+	$(race-test) -cpu 1 $$($(test-imports) | sed -n '/internal.test.compat /d; s| .*testing/synctest.*||p')
+	$(race-test) $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
