@@ -33,6 +33,9 @@ func needBrowser(t testing.TB) string {
 func browserOptions(program string) []chromedp.ExecAllocatorOption {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.WindowSize(1440, 900),
 		chromedp.Flag("force-color-profile", "srgb"), chromedp.WSURLReadTimeout(timeout))
+	// The identity provider's pages link to fonts on the internet. No test may load them, or wait for them.
+	options = append(options, chromedp.Flag("no-proxy-server", true),
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"))
 	if os.Getuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}
