@@ -38,6 +38,11 @@ func TestFinishesOnTermBehindAShellScript(t *testing.T) {
 		{"nothing handles TERM", "", `echo token=1; sleep 600; echo next`, term, 143, "token=1", "signalled 15", diedItself},
 		{"the script reads the output", "", `exec 3>&1; x=$(` + program + ` 0 4>&1 >&3); echo next`, term, 143, "sent", "signalled 15", diedItself},
 		{"TERM to all processes", "", program + ` 0; echo next`, termAll, 143, "", "signalled 15", diedItself},
+		{"a nested script dies before its program", "", `bash -c 'trap : EXIT; ` + program + ` 0; echo no'; echo next`,
+			term, 143, "sent", "interrupted 15", "exited with 143"},
+		{"a loop reads the output", "", `mkfifo "$0"; sh -c 'trap "seq 99999; exit" TERM; : >"$0"; while sleep 0.05; do :; done' "$0" | ` +
+			`while :; do : <"$0"; ` + program + ` 0; cat >/dev/null; done; echo next`, term, 143, "sent", "signalled 15", diedItself},
+		{"stop of a script with a child", "--kill-after=5m", program + ` 0; { sleep 0.3; echo child; } &`, stop, 0, "sent child", "succeeded 0", ""},
 		{"stop", "--kill-after=5m", program + ` 0; echo next`, stop, 0, "sent next", "succeeded 0", ""},
 		{"stop of a failing program", "--kill-after=5m", program + ` 3; echo next`, stop, runTooLong, "sent", "interrupted 15", "exited with 3"},
 		{"stop of a slow program", "--kill-after=1ms", program + ` 0; echo next`, stop, runTooLong, "", "interrupted 0", "longer --kill-after"},
@@ -45,7 +50,7 @@ func TestFinishesOnTermBehindAShellScript(t *testing.T) {
 		cases.run(t, test.name, func(t *testing.T) {
 			key := "k" + strconv.Itoa(i)
 			flags := strings.Fields(key + " --overdue 1h --finishes-on-term " + test.flags)
-			r := startRun(t, c, append(flags, "--", "env", "PROGRAM="+finishingProgram, "sh", "-c", test.script)...)
+			r := startRun(t, c, append(flags, "--", "env", "PROGRAM="+finishingProgram, "sh", "-c", test.script, t.TempDir()+"/fifo")...)
 			r.announced("token")
 			test.act(t, r, key)
 
@@ -77,4 +82,19 @@ func TestASecondTermEndsAScriptThatWaitsForItsProgram(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	c.wantOutcomes("k", "interrupted 15")
+}
+
+func TestAStopSendsOneTermToAScriptThatATermHasSpared(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, 0)
+	const step = `trap 'echo TERM; n=1' TERM; echo later; until [ $n ]; do sleep 0.05; done; sleep 0.3`
+	r := startRun(t, c, "k", "--overdue", "1h", "--finishes-on-term", "--kill-after", "5m", "--",
+		"sh", "-c", `sh -c "$0" program 0; sh -c "$1"; echo next`, finishingProgram, step)
+	token := r.announced("token")
+	r.Signal(syscall.SIGTERM)
+	r.AwaitStdout("later")
+	c.stopJob("k", token)
+	if code := r.Wait(); code != runTooLong || strings.Count(r.Stdout(), "TERM") != 1 {
+		t.Errorf("exit code %d and output %q: %s", code, r.Stdout(), r.Log())
+	}
 }

@@ -14,7 +14,7 @@ const unfinished = "the run is not a success despite --finishes-on-term: "
 // spareScript handles the first TERM for a shell script whose program completes its work. It returns false if the
 // whole group must get the signal.
 func (s *supervisor) spareScript() bool {
-	isFirst := s.FinishesOnTerm && s.script == nil && s.exitedAt == 0 && s.family.group != 0
+	isFirst := s.FinishesOnTerm && s.script == nil && s.phase == running && s.family.group != 0
 	if !isFirst {
 		return false
 	}
@@ -37,7 +37,8 @@ func (s *supervisor) followScript() {
 	}
 	if err != nil {
 		s.giveUpScript(err.Error())
-		s.family.signalGroup(unix.SIGTERM)
+		s.term = &delivery{signal: unix.SIGTERM, at: bootTime()}
+		s.script.terminateRest(s.family.scan().running, s.family.group)
 	}
 	s.script.resume()
 }

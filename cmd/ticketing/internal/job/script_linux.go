@@ -49,13 +49,13 @@ func findScript(command int) *script {
 			next = append(next, childrenIn(all, p.pid)...)
 			continue
 		}
-		canPause := isShell(p.parent) && all[p.parent].group == command && !sharesPipe(p.parent, p.pid)
+		canPause := isShell(p.parent) && all[p.parent].group == command
 		if !canPause || programFile(p.pid) == "" { // the kernel hides the exit code from the same users
 			return nil
 		}
 		sc.add(all, p, command)
 	}
-	if survivors == 0 {
+	if survivors == 0 || sharePipe(sc.paused, sc.receivers) {
 		return nil
 	}
 	return sc
@@ -88,8 +88,8 @@ func (sc *script) resume() {
 	}
 }
 
-// advance sends TERM once the shells have paused. When all programs have ended, it returns true, and an error
-// unless each has succeeded.
+// advance sends TERM once the shells have paused. It returns true when all programs have succeeded, or with an
+// error as soon as one has not.
 func (sc *script) advance(isSuccess func(syscall.WaitStatus) bool) (ended bool, err error) {
 	if !sc.signalled {
 		if slices.ContainsFunc(sc.paused, isActive) {
@@ -99,22 +99,36 @@ func (sc *script) advance(isSuccess func(syscall.WaitStatus) bool) (ended bool, 
 		signalEach(sc.receivers, unix.SIGTERM)
 		signalEach(sc.receivers, unix.SIGCONT) // a stopped process could not end
 	}
+	ended = true
 	for _, program := range sc.programs {
 		stat := procFile(program.pid, "stat")
 		p, exists := parseStat(program.pid, stat)
 		exists = exists && p.parent == program.parent
-		if exists && !p.ended {
-			return false, nil
-		}
 		status, known := zombieStatus(stat)
 		switch {
+		case exists && !p.ended:
+			ended = false
 		case !exists || !known:
-			err = fmt.Errorf("the exit code of process %d is unknown", program.pid)
+			return true, fmt.Errorf("the exit code of process %d is unknown", program.pid)
 		case !isSuccess(status):
-			err = fmt.Errorf("%s exited with %d", List(describe([]process{p})), shellStatus(status))
+			return true, fmt.Errorf("%s exited with %d", List(describe([]process{p})), shellStatus(status))
 		}
 	}
-	return true, err
+	return ended, nil
+}
+
+// terminateRest sends TERM to the processes of the group that have been spared. The receivers get no second one, which
+// could end their clean-up, and neither do their new children. In running, parents precede their children.
+func (sc *script) terminateRest(running []process, group int) {
+	served := slices.Clone(sc.receivers)
+	for _, p := range running {
+		switch {
+		case slices.Contains(served, p.pid), slices.Contains(served, p.parent):
+			served = append(served, p.pid)
+		case p.group == group:
+			unix.Kill(p.pid, unix.SIGTERM)
+		}
+	}
 }
 
 func signalEach(pids []int, sig syscall.Signal) {
@@ -176,9 +190,9 @@ func programFile(pid int) string {
 
 func isShell(pid int) bool { return slices.Contains(shells, filepath.Base(programFile(pid))) }
 
-// sharesPipe reports whether two processes have opposite ends of a pipe, as with $(PROGRAM). One can then not finish
-// while the other pauses.
-func sharesPipe(a, b int) bool {
+// sharePipe reports whether two sets of processes have opposite ends of a pipe, as with $(PROGRAM). One can then not
+// finish while the other pauses.
+func sharePipe(a, b []int) bool {
 	endsOfB := pipeEnds(b)
 	for end := range pipeEnds(a) {
 		if endsOfB[pipeEnd{end.name, !end.reads}] {
@@ -193,16 +207,18 @@ type pipeEnd struct {
 	reads bool
 }
 
-func pipeEnds(pid int) map[pipeEnd]bool {
+func pipeEnds(pids []int) map[pipeEnd]bool {
 	const ownerReads = 0o400 // the link has the mode of the descriptor
 	ends := map[pipeEnd]bool{}
-	entries, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
-	for _, entry := range entries {
-		fd, _ := strconv.Atoi(entry.Name())
-		name := descriptorName(pid, fd)
-		info, err := entry.Info()
-		if err == nil && strings.HasPrefix(name, "pipe:") {
-			ends[pipeEnd{name, info.Mode()&ownerReads != 0}] = true
+	for _, pid := range pids {
+		entries, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+		for _, entry := range entries {
+			fd, _ := strconv.Atoi(entry.Name())
+			name := descriptorName(pid, fd)
+			info, err := entry.Info()
+			if err == nil && strings.HasPrefix(name, "pipe:") {
+				ends[pipeEnd{name, info.Mode()&ownerReads != 0}] = true
+			}
 		}
 	}
 	return ends

@@ -44,7 +44,7 @@ type supervisor struct {
 	explained bool      // the user knows why FinishesOnTerm has not helped
 	explainAt time.Duration
 	termAt    time.Duration // end of the phase waiting
-	killAt    time.Duration // end of the phase stopping
+	killAt    time.Duration // end of the phase stopping, or of the time that a stop leaves a script
 }
 
 // supervise returns when the job has ended. The result is in s.end.
@@ -95,7 +95,7 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	s.family.signalGroup(0)
 	left, now := s.left(s.guard), bootTime()
 	switch {
-	case s.end.Cause != Exited:
+	case s.isEnding():
 	case left <= s.Plan.Term:
 		s.stop(s.guard.lossOf(left))
 	case now >= s.timeoutAt:
@@ -135,7 +135,7 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	}
 	s.watchKeys()
 	next := min(now+left-s.Plan.Kill, s.termAt, s.killAt, s.relay.next())
-	if s.end.Cause == Exited {
+	if !s.isEnding() {
 		next = min(next, now+left-s.Plan.Term, s.timeoutAt)
 	}
 	if s.script.isWaiting() {
@@ -143,6 +143,9 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	}
 	return min(next-bootTime(), maxSleep), false
 }
+
+// isEnding reports whether run has decided to end the job, and has sent TERM to its processes.
+func (s *supervisor) isEnding() bool { return s.end.Cause != Exited && s.phase == stopping }
 
 // onReport handles a report of the guard. It returns true if no process is left that run must end.
 func (s *supervisor) onReport(r report) (finished bool) {
@@ -180,9 +183,6 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 	s.tty.takeBack()
 	s.releaseScript()
 	s.explainUnfinished()
-	if s.phase == stopping && s.script != nil {
-		s.terminate() // the stop has spared the other processes of the script
-	}
 	if s.phase != running {
 		return
 	}
@@ -201,7 +201,7 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 		s.family.spareDaemons()
 	}
 	if s.aborted || !s.WaitChildren {
-		s.termAt = after(s.KillAfter)
+		s.termAt = after(min(s.KillAfter, (s.killAt-s.exitedAt)/2)) // after a stop, TERM must precede its KILL
 	}
 	if isTerminal(s.Stderr) {
 		s.explainAt = after(explainAfter)
@@ -238,7 +238,7 @@ func (s *supervisor) fail(sig syscall.Signal) {
 
 // deliver forwards an interrupt, unless the processes have received it from its sender.
 func (s *supervisor) deliver(d delivery) {
-	if d.signal == unix.SIGTERM && !d.broadcast && s.phase == running {
+	if d.signal == unix.SIGTERM && !d.broadcast {
 		spared := s.spareScript()
 		if spared {
 			return
@@ -270,19 +270,19 @@ func (s *supervisor) onStop() {
 	if s.end.Cause != Exited {
 		return
 	}
-	s.mayFinish = s.FinishesOnTerm && s.phase == running
-	if s.mayFinish {
-		s.spareScript()
+	mayFinish := s.FinishesOnTerm && s.phase == running
+	spared := s.spareScript()
+	if spared {
+		s.end.Cause, s.aborted, s.killAt = Stopped, true, after(s.KillAfter)
+	} else {
+		s.stop(Stopped)
 	}
-	if s.mayFinish && s.script != nil {
-		s.beginStopping() // so stop sends no TERM to the shells
-	}
-	s.stop(Stopped)
+	s.mayFinish = mayFinish
 }
 
 // stop ends the job with all its descendants.
 func (s *supervisor) stop(cause Cause) {
-	s.end.Cause, s.family.sessions = cause, nil
+	s.end.Cause, s.family.sessions, s.mayFinish = cause, nil, false
 	if s.phase != stopping {
 		s.terminate()
 	}
