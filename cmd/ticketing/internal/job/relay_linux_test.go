@@ -31,3 +31,12 @@ func TestNewSignalDoesNotWaitForARepeatedOne(t *testing.T) {
 		t.Errorf("got %+v, want only the new signal", due)
 	}
 }
+
+func TestASignalFromBeforeTheStartOfAWatchedCommandIsNoBroadcast(t *testing.T) {
+	w := watcher{attempt: new(Job).begin()}
+	w.onEarlySignal(syscall.SIGTERM)
+	w.relay.reachedGuard(syscall.SIGTERM, bootTime())
+	if due := w.relay.due(endless); len(due) != 1 || due[0].broadcast || w.end.Interrupt != syscall.SIGTERM {
+		t.Errorf("got %+v and the interrupt %d, want a TERM to forward", due, w.end.Interrupt)
+	}
+}

@@ -53,6 +53,7 @@ func (j *Job) Watch() (End, error) {
 	out := j.openWatchedOutput()
 	w.family = family{group: noGroup, spared: descendants(), alone: func() bool { return true }}
 	w.witness.ask(witnessStartTime) // the command can't have received the signals so far
+	w.readSignals(w.onEarlySignal)
 
 	err := w.start(out)
 	out.closeInputs()
@@ -170,6 +171,12 @@ func (w *watcher) isOver() bool {
 func (w *watcher) onSignal(sig syscall.Signal) {
 	w.noteInterrupt(sig)
 	w.relay.reachedRun(sig, bootTime())
+}
+
+// onEarlySignal handles a signal from before the command's start. The command needs it even if the witness has it too.
+func (w *watcher) onEarlySignal(sig syscall.Signal) {
+	w.noteInterrupt(sig)
+	w.relay.repeat(sig, bootTime())
 }
 
 // forward passes on the signals that are due, unless the command has received them from their sender.
