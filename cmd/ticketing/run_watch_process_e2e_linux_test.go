@@ -37,6 +37,7 @@ func TestAWatchedCommandBehavesAsAlone(t *testing.T) {
 		{name: "slow reader", line: `$LOCK seq 50000 | { sleep 0.5; tail -1; }`, want: "exit=0 out=50000", captured: true},
 		{name: "full disk", line: `$LOCK sh -c 'seq 200000; seq 9; echo done >&3; exit 1' 3>&1 >/dev/full 2>/dev/null`, want: "exit=1 out=done", captured: true},
 		{name: "script without a first line", line: `$LOCK bare a`, want: "exit=0 out=bare a"},
+		{name: "no PATH", line: `export -n PATH; $LOCK echo a`, want: "exit=0 out=a"},
 		{name: "unknown command", line: `$LOCK nowhere 2>/dev/null`, want: "exit=127"},
 		{name: "unknown interpreter", line: `$LOCK crlf 2>/dev/null`, want: "exit=127"},
 		{name: "not executable", line: `: >bin/text; $LOCK bin/text 2>/dev/null`, want: "exit=126"},

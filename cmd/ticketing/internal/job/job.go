@@ -133,8 +133,21 @@ func List(names []string) string {
 	return strings.Join(names, ", ")
 }
 
+// defaultPath has the directories that execvp(3) searches if PATH is not set.
+var defaultPath = []string{"/bin/", "/usr/bin/"}
+
 // LookPath finds a command as a shell does. Unlike exec.LookPath, it accepts relative directories in PATH.
 func LookPath(name string) (string, error) {
+	_, hasPath := os.LookupEnv("PATH")
+	if !hasPath && !strings.Contains(name, "/") {
+		for _, dir := range defaultPath {
+			path, err := exec.LookPath(dir + name)
+			if err == nil {
+				return path, nil
+			}
+		}
+	}
+
 	path, err := exec.LookPath(name)
 	if errors.Is(err, exec.ErrDot) {
 		return path, nil
