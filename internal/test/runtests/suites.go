@@ -34,13 +34,13 @@ const lintSuite = "core/internal/lint"
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
 	lintSuite, "cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
-	"core/node", "internal/test/released", "internal/test/compat",
+	"dashboards", "core/node", "internal/test/released", "internal/test/compat",
 }
 
-// waiting are the slow suites that need less than half a processor, because they mostly wait for leases and elections.
+// waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"dashboards", "internal/schedule", "internal/test/mistakes", "core/internal/httpapi",
+	"internal/schedule", "internal/test/mistakes", "core/internal/httpapi",
 	"cmd/ticketing/internal/server/webhook", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 
