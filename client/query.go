@@ -53,7 +53,7 @@ func (s *session) appendQuery(buf []byte, c *call, now instant) []byte {
 	if x.Start != 0 {
 		x.Clock = uint64(max(time.Now().UnixMilli(), 1))
 	}
-	if c.op == wire.OpWatch && x.Outcome == 0 { // the run has gone on while the report waited for a session
+	if c.op != wire.OpObserve && x.Outcome == 0 { // the run or the declaration has gone on while the request waited for a session
 		x.Waited = min(x.Waited+now.mono-c.began, wire.MaxLongWait)
 	}
 	s.acquires.remove(c)

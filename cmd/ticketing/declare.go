@@ -28,11 +28,11 @@ type declaredJob struct {
 // declareJobs replaces what this machine has declared for a file, and returns the keys that the file no longer has.
 // It withdraws those last, so the server expects too much after an error, never too little.
 func declareJobs(ctx context.Context, broker *client.Broker, file string, jobs []declaredJob) (withdrawn []string, err error) {
-	version := randomID()
+	version, began := randomID(), time.Now()
 	ask := func(j declaredJob) (*wire.Fields, error) {
 		x := &wire.Fields{Declaration: wire.Declaration{File: file, Watched: j.Watched}}
 		x.Version, x.Schedule, x.Zone, x.LateAfter = version, j.Schedule, j.Zone, j.LateAfter
-		return declareOne(ctx, broker, wire.Request{Op: wire.OpDeclare, Key: j.Key, Ext: x})
+		return declareOne(ctx, broker, wire.Request{Op: wire.OpDeclare, Key: j.Key, Ext: x}, began)
 	}
 
 	for _, j := range jobs {
@@ -53,13 +53,14 @@ func declareJobs(ctx context.Context, broker *client.Broker, file string, jobs [
 	}
 }
 
-func declareOne(ctx context.Context, broker *client.Broker, r wire.Request) (*wire.Fields, error) {
+func declareOne(ctx context.Context, broker *client.Broker, r wire.Request, began time.Time) (*wire.Fields, error) {
 	err := r.Check()
 	if err != nil {
 		return nil, fmt.Errorf("declare %q: %w: %w", r.Key, client.ErrInvalidOptions, err)
 	}
 	giveUp := time.Now().Add(declareTime)
 	for {
+		r.Ext.Waited = time.Since(began)
 		answer, err := clienthook.Query(ctx, broker, r)
 		if !clienthook.WorthRetrying(err) || time.Now().After(giveUp) {
 			return answer, err

@@ -103,8 +103,8 @@ COMMAND; --timeout does. COMMAND gets these environment variables:
   TICKETING_TICK      with --schedule: the tick that the run counts for (RFC 3339)
   TICKETING_HOLDING   tokens of this run and the enclosing ones, for deadlock detection
 
-run passes on neither its flags nor TICKETING_TOKEN. If COMMAND uses locks itself, use
-TICKETING_CLIENT_FILE or TICKETING_TOKEN_FILE.
+run doesn't pass on its flags, and TICKETING_TOKEN only with --watch-only. If COMMAND uses locks
+itself, use TICKETING_CLIENT_FILE or TICKETING_TOKEN_FILE.
 
 When COMMAND exits, its children get --kill-after to finish under the lock. Then run stops
 them and prints their names. --wait-children waits without limit. Daemons, which have their own
@@ -140,8 +140,7 @@ Exit codes:
   ticketing run scheduler --lease 5s -- ./scheduler    # a standby takes over in 5s
   ticketing run deploy --wait 10m -- make deploy`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			oneField := len(strings.Fields(flags.schedule)) == 1 && !strings.HasPrefix(flags.schedule, "@")
-			if oneField && cmd.ArgsLenAtDash() > 1 {
+			if lacksQuotes(flags.schedule) && cmd.ArgsLenAtDash() > 1 {
 				return usageFault(cmd, errors.New("invalid arguments: expected KEY -- COMMAND. Put the five fields in quotes: --schedule '0 2 * * 1-5'"))
 			}
 			if cmd.ArgsLenAtDash() != 1 || len(args) < 2 {

@@ -45,7 +45,7 @@ func TestATryBehindTheLastRunIsAsQuietAsFlock(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, 0)
 	m := c.cronMachine()
-	first := startRun(t, c, "k", "--schedule=* * * * *", "--zone=UTC", "--again", "--scheduled-at=@1700000040", "--", "sh", "-c", "echo began; exec sleep 600")
+	first := startRun(t, c, "k", "--schedule=* * * * *", "--zone=UTC", "--scheduled-at=@1700000040", "--", "sh", "-c", "echo began; exec sleep 600")
 	first.AwaitStdout("began")
 	if r := m.start("k", "--try, --schedule=* * * * *", startsNow); r != (result{code: runHeld}) {
 		t.Errorf("got %v", r)

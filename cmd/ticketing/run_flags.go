@@ -107,6 +107,11 @@ func (f *runFlags) addSchedule(text string) error {
 	return nil
 }
 
+// lacksQuotes reports whether the value of --schedule is only the first of its fields.
+func lacksQuotes(text string) bool {
+	return len(strings.Fields(text)) == 1 && !strings.HasPrefix(text, "@")
+}
+
 func (f *runFlags) addSuccessCodes(text string) error {
 	for part := range strings.SplitSeq(text, ",") {
 		code, err := strconv.ParseUint(input.Trim(part), 10, 8)

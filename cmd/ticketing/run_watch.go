@@ -94,26 +94,42 @@ func (r *runner) exitAsAlone(end job.End, err error) *exitCodeError {
 }
 
 // watchedCommand returns the command of a line of run that has --watch-only, or nil. It reads the line as the flags do, but
-// goes on after a mistake. A line that locks must never get a result: its command would run without the lock.
+// goes on after a mistake. A line that may lock must never get a result: its command would run without the lock. Neither may one
+// whose first "--" could belong to the command.
 func watchedCommand(cmd *cobra.Command, args []string) []string {
 	if cmd.Flags().Lookup(watchOnlyFlag) == nil {
 		return nil
 	}
 	watched := false
+	words := 0     // before the "--", those that belong to no flag
+	mayBelong := 0 // how many further words the last flag may have been meant to take
 	for i := 0; i < len(args); i++ {
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(args[i], "--"), "=")
 		flag := cmd.Flags().Lookup(name)
 		switch {
-		case args[i] == "--" && watched && i+1 < len(args):
-			return args[i+1:]
 		case args[i] == "--":
+			onlyRunAndKey := words <= 2
+			if watched && onlyRunAndKey && i+1 < len(args) {
+				return args[i+1:]
+			}
 			return nil
-		case flag == nil || !strings.HasPrefix(args[i], "--"):
+		case !strings.HasPrefix(args[i], "--"):
+			mayBelong--
+			if mayBelong < 0 {
+				words++
+			}
+		case flag == nil && !hasValue:
+			mayBelong = 1
 		case name == watchOnlyFlag:
 			on, _ := strconv.ParseBool(value)
-			watched = on || !hasValue
-		case flag.NoOptDefVal == "" && !hasValue:
-			i++ // its value
+			watched, mayBelong = on || !hasValue, 0
+		case hasValue || flag.NoOptDefVal != "" || i+1 == len(args):
+			mayBelong = 0
+		default:
+			i, mayBelong = i+1, 0
+			if name == "schedule" && lacksQuotes(args[i]) { // the shell has also replaced its stars
+				mayBelong = len(args)
+			}
 		}
 	}
 	return nil

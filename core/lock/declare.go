@@ -20,6 +20,7 @@ type Declaration struct {
 	LateAfter      time.Duration
 	Watched        bool
 	Version        uint64        // the same for all jobs that the file had at one time
+	At             time.Duration // Unix time of its latest command; the machine sets it
 	Since          time.Duration // Unix time at which the file first declared the job; the machine sets it
 }
 
@@ -46,30 +47,35 @@ func (m *Machine) declare(c *Command) Status {
 		return JobsFull
 	}
 	j, d := m.recordFor(c), new(*c.Declaration)
-	d.Since = c.Wall
+	d.At, d.Since = c.Wall, c.Wall
 	isUnchanged := false
 	if i := slices.IndexFunc(j.Declarations, func(old Declaration) bool { return old.SameSource(d) }); i >= 0 {
 		old := j.Declarations[i]
-		d.Since, old.Version = min(old.Since, c.Wall), d.Version
+		d.Since = min(old.Since, c.Wall)
+		old.Version, old.At = d.Version, d.At
 		isUnchanged = old == *d
 	}
 	others := j.DeclarationsWithout(d)
-	isShared := slices.ContainsFunc(others, func(other Declaration) bool { return other.Host != d.Host })
+	disagrees := func(other Declaration) bool {
+		return other.Host != d.Host && (other.Schedule != d.Schedule || other.Zone != d.Zone)
+	}
+	contested := isUnchanged || slices.ContainsFunc(others, disagrees)
 
 	j.Declarations = slices.Insert(others[:min(len(others), MaxDeclarations-1)], 0, *d)
 	if !isUnchanged {
 		j.OnlyWatched = d.Watched
 	}
-	j.expect(c.Options.Plan, isUnchanged || isShared)
+	j.expect(c.Options.Plan, contested)
 	m.putJob(j)
 	return Done
 }
 
 // expect makes a declared plan the job's. A declaration is no request, so repeating it doesn't end the state late.
-// With contested, something else still has the record's schedule, and the two are in conflict if they keep replacing each other.
+// With contested, something else may have another schedule, and the two are in conflict if they keep replacing each other.
 func (j *Job) expect(p Plan, contested bool) {
 	switch {
 	case p.ID == 0:
+		return
 	case p.Same(&j.Plan):
 		if p.Tick == j.Plan.Tick {
 			j.Plan.LateAfter, j.Plan.LateAt = p.LateAfter, p.LateAt
@@ -77,7 +83,10 @@ func (j *Job) expect(p Plan, contested bool) {
 	case contested && j.Plan.ID != 0:
 		j.replacePlan(p)
 	default:
-		j.Plan, j.Replaced = p, nil
+		j.Plan = p
+	}
+	if !contested {
+		j.Replaced = nil
 	}
 }
 

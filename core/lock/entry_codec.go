@@ -72,7 +72,7 @@ import (
 //	notice    key, holder, wall (8), the schedule, its ticks, drift (1), yields (1)
 //	watch     as notice, then ID (8), ran (8), lease (8), ending (1), code (4), warn after (8), alert after (4)
 //	declare   key, wall (8), plan, and the declaration: host, file, schedule, zone, late after (8), watched (1),
-//	          version (8), since (8)
+//	          version (8), at (8), since (8)
 //	withdraw  as declare
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)

@@ -136,6 +136,22 @@ func (r *Run) samePeriod(other *Run) bool {
 	return r.PeriodEnd == other.PeriodEnd
 }
 
+// follows reports whether a run began after another. Watched runs get their numbers when their first report arrives,
+// which can be much later.
+func (r *Run) follows(other *Run) bool {
+	if r.Watch|other.Watch != 0 && r.Start != other.Start {
+		return r.Start > other.Start
+	}
+	return r.Token > other.Token
+}
+
+// cures reports whether a success ends a failure. One that overlaps it proves nothing: a script with its own lock file succeeds
+// at once while its first copy works.
+func (r *Run) cures(failure *Run) bool {
+	overlaps := r.Watch|failure.Watch != 0 && r.Start < failure.End
+	return !failure.follows(r) && !overlaps
+}
+
 // earliest estimates the first start that belongs to a run's tick. Only a request knows the gap before that tick.
 func (r *Run) earliest() time.Duration { return r.For - earlyBy(r.PeriodEnd-r.For) }
 
@@ -187,7 +203,7 @@ type Job struct {
 
 	// These are zero below WatchLevel.
 
-	// Watched are the watched runs in progress, oldest first.
+	// Watched are the watched runs in progress.
 	Watched []WatchedRun
 	// OnlyWatched means that the last run was watched, or that a later declaration says so.
 	OnlyWatched bool
@@ -326,7 +342,10 @@ func (j *Job) adopt(s *Schedule, level uint32) {
 // PlaceOf returns the index at which a run belongs into a list like Runs.
 func PlaceOf(r *Run, list []Run) int {
 	startedLater := func(other *Run) bool {
-		return other.Ending == Missed && other.Start >= r.Start || other.Token > r.Token
+		if other.Ending == Missed {
+			return other.Start >= r.Start
+		}
+		return other.follows(r)
 	}
 	i := len(list)
 	for r.Ending != Missed && i > 0 && startedLater(&list[i-1]) {

@@ -40,7 +40,7 @@ func (j *Job) withPeriod(r Run) Run {
 // Failing reports whether the last failure still counts. A success ends it. So does a run without an outcome, if
 // the job can't report more than that.
 func (j *Job) Failing() bool {
-	if j.LastFailure.Token <= j.LastSuccess.Token {
+	if j.LastSuccess.cures(&j.LastFailure) {
 		return false
 	}
 	finishedLater := func(r Run) bool { return r.Ending == Finished && r.Token > j.LastFailure.Token }

@@ -17,7 +17,7 @@ func (j *Job) countFailures(run *Run) {
 	makesUp := (run.Again || run.Chosen) && run.PeriodEnd != 0 && run.PeriodEnd <= latest
 	cures := run.Ending.Success() || run.Ending == Finished && !j.NeedsSuccess()
 	isCounted := run.PeriodEnd != 0 && run.PeriodEnd == j.lastFailed.end
-	overtaken := run.Token < j.LastSuccess.Token || cures && run.Token < j.LastFailure.Token
+	overtaken := cures && !run.cures(&j.LastFailure) || !cures && j.LastSuccess.cures(run)
 	switch {
 	case run.Ending == 0, makesUp, overtaken:
 	case cures:
@@ -31,7 +31,7 @@ func (j *Job) countFailures(run *Run) {
 // uncountFailure undoes countFailures for a watched run that was given up too early, and is no longer in the record.
 func (j *Job) uncountFailure(run *Run) {
 	sharesPeriod := func(r Run) bool { return r.Ending.failure() && r.PeriodEnd != 0 && r.PeriodEnd == run.PeriodEnd }
-	wasCounted := j.FailedPeriods > 0 && run.Token > j.LastSuccess.Token && !slices.ContainsFunc(j.Runs, sharesPeriod)
+	wasCounted := j.FailedPeriods > 0 && !j.LastSuccess.cures(run) && !slices.ContainsFunc(j.Runs, sharesPeriod)
 	if !wasCounted {
 		return
 	}

@@ -77,10 +77,8 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) bool {
 	return true
 }
 
-// recordEnd enters a run that has ended into j.
-//
-// Watched runs overlap, so they can end in another order than they began. The one that began last decides whether the
-// job is failing.
+// recordEnd enters a run that has ended into j. Watched runs overlap, and their reports can be late, so it may be
+// neither the last to begin nor the last to end.
 func (m *Machine) recordEnd(j *Job, run Run) {
 	if m.level >= ScheduleLevel {
 		j.noteEnd(run)
@@ -95,8 +93,8 @@ func (m *Machine) recordEnd(j *Job, run Run) {
 	case run.Ending.Success():
 		m.recordSuccess(j, run)
 	case run.Ending.failure():
-		laterFailureCounts := j.LastFailure.Token > max(run.Token, j.LastSuccess.Token)
-		if !laterFailureCounts {
+		reportedLate := run.Watch != 0 && run.End < j.LastFailure.End
+		if !reportedLate {
 			j.LastFailure = run
 		}
 	}
@@ -106,7 +104,7 @@ func (m *Machine) recordEnd(j *Job, run Run) {
 }
 
 func (m *Machine) recordSuccess(j *Job, run Run) {
-	if run.Token > j.LastSuccess.Token {
+	if run.follows(&j.LastSuccess) {
 		j.LastSuccess = run
 	}
 	if m.level >= WatchLevel {

@@ -7,7 +7,7 @@ const (
 	maxHostRecord        = 2 + MaxHolderName
 	maxRunWatchRecord    = 8 + 1
 	maxWatchedRecord     = maxRunRecord + maxRunStopRecord + maxRunWatchRecord + 3*8
-	maxDeclarationRecord = maxHostRecord + 2 + MaxFile + 2 + MaxPlanText + 2 + MaxZone + 8 + 1 + 2*8
+	maxDeclarationRecord = maxHostRecord + 2 + MaxFile + 2 + MaxPlanText + 2 + MaxZone + 8 + 1 + 3*8
 	maxJobWatchRecord    = (4+MaxRuns)*maxRunWatchRecord + 1 + MaxWatched*maxWatchedRecord + 1 + MaxAskers*(maxHostRecord+2*8+1) +
 		1 + MaxDeclarations*maxDeclarationRecord + 1 + maxHostRecord + 4*8 + 1 + 8 + 2
 )
@@ -61,13 +61,14 @@ func (c *Command) isValidWatch() bool {
 func appendDeclaration(b []byte, d *Declaration) []byte {
 	b = appendBounded(appendBounded(b, d.Host, MaxHolderName), d.File, MaxFile)
 	b = appendBounded(appendBounded(b, d.Schedule, MaxPlanText), d.Zone, MaxZone)
-	return appendWall(appendUint64(appendBool(appendLease(b, d.LateAfter), d.Watched), d.Version), d.Since)
+	b = appendUint64(appendBool(appendLease(b, d.LateAfter), d.Watched), d.Version)
+	return appendWall(appendWall(b, d.At), d.Since)
 }
 
 func (d *decoder) declaration() Declaration {
 	return Declaration{
 		Host: d.bounded(MaxHolderName), File: d.bounded(MaxFile), Schedule: d.bounded(MaxPlanText), Zone: d.bounded(MaxZone),
-		LateAfter: d.time(maxLease), Watched: d.bool(), Version: d.uint64(), Since: d.time(maxTime),
+		LateAfter: d.time(maxLease), Watched: d.bool(), Version: d.uint64(), At: d.time(maxTime), Since: d.time(maxTime),
 	}
 }
 

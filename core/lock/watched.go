@@ -36,7 +36,7 @@ func (j *Job) Current() []Run {
 	for i := range j.Watched {
 		list = append(list, j.Watched[i].Run)
 	}
-	slices.SortFunc(list, func(a, b Run) int { return cmp.Compare(a.Token, b.Token) })
+	slices.SortFunc(list, func(a, b Run) int { return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Token, b.Token)) })
 	return list
 }
 
@@ -90,15 +90,11 @@ func (m *Machine) watch(c *Command) Result {
 		run.End = min(run.Start+c.Notice.Ran, maxTime)
 		m.recordEnd(j, run)
 	case len(j.Watched) < MaxWatched:
-		j.addWatched(WatchedRun{Run: run, Ran: c.Notice.Ran, Deadline: m.clock.now + c.Lease, Epoch: m.clock.epoch})
+		w := WatchedRun{Run: run, Ran: c.Notice.Ran, Deadline: m.clock.now + c.Lease, Epoch: m.clock.epoch}
+		j.Watched = slices.Concat(j.Watched, []WatchedRun{w})
 	}
 	m.putJob(j)
 	return Result{Status: Done, Token: run.Token, Job: ends}
-}
-
-func (j *Job) addWatched(w WatchedRun) {
-	i, _ := slices.BinarySearchFunc(j.Watched, w.Token, func(other WatchedRun, token uint64) int { return cmp.Compare(other.Token, token) })
-	j.Watched = slices.Concat(j.Watched[:i], []WatchedRun{w}, j.Watched[i:])
 }
 
 // takeOut removes a watched run from the record. If the table had given it up, that no longer counts as a failure.

@@ -19,7 +19,7 @@ var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps it
 func (s *Service) Declare(c *Session, id uint64, key string, x *wire.Fields) {
 	r := &jobRequest{session: c, id: id, key: key}
 	r.command = lock.Command{Kind: lock.KindDeclare, Key: key, Declaration: &lock.Declaration{File: x.File, Version: x.Version}}
-	j, goesOn := s.beginDeclaration(r)
+	j, goesOn := s.beginDeclaration(r, x.Waited)
 	if !goesOn {
 		return
 	}
@@ -39,7 +39,7 @@ func (s *Service) Declare(c *Session, id uint64, key string, x *wire.Fields) {
 
 // beginDeclaration completes a request with its machine, and without a key, with the job to withdraw. It returns that
 // job's record, which may be nil, or answers the request.
-func (s *Service) beginDeclaration(r *jobRequest) (j *lock.Job, goesOn bool) {
+func (s *Service) beginDeclaration(r *jobRequest, waited time.Duration) (j *lock.Job, goesOn bool) {
 	c, cmd := r.session, &r.command
 	s.lock(c)
 	defer s.unlock()
@@ -56,7 +56,7 @@ func (s *Service) beginDeclaration(r *jobRequest) (j *lock.Job, goesOn bool) {
 	if r.key != "" {
 		return s.table.job(r.key), true
 	}
-	j = s.outdatedJob(c, cmd.Declaration)
+	j = s.outdatedJob(c, cmd.Declaration, cmd.Wall-waited)
 	if j == nil {
 		s.out.deliver(c, &Answer{Outcome: Declared, Owner: r.id, Ext: noFields})
 		return nil, false
@@ -65,11 +65,17 @@ func (s *Service) beginDeclaration(r *jobRequest) (j *lock.Job, goesOn bool) {
 	return j, true
 }
 
-// outdatedJob returns a job that only another version of a file has declared, or nil. It leaves out the namespaces of others.
-func (s *Service) outdatedJob(c *Session, file *lock.Declaration) *lock.Job {
+// outdatedJob returns a job that only an earlier version of a file has declared, or nil. It leaves out the namespaces of others.
+//
+// began is when the client began to declare the file. Two clients that do so at once must not withdraw each other's jobs.
+func (s *Service) outdatedJob(c *Session, file *lock.Declaration, began time.Duration) *lock.Job {
 	var all []*lock.Job
 	s.table.read(func(m *lock.Machine) { all = m.Jobs() })
-	isOutdated := func(d lock.Declaration) bool { return d.SameSource(file) && d.Version != file.Version }
+	now := s.table.clock.wall()
+	isOutdated := func(d lock.Declaration) bool {
+		isConcurrent := began < d.At && d.At <= now
+		return d.SameSource(file) && d.Version != file.Version && !isConcurrent
+	}
 	for _, j := range all {
 		if slices.ContainsFunc(j.Declarations, isOutdated) && s.usage.spaces.of(j.Key).mayLock(c) {
 			return j

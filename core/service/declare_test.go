@@ -166,3 +166,31 @@ func TestDeclarationsAndReportsNeedTheRightsOfAnAcquireAndAValidSchedule(t *test
 		}
 	})
 }
+
+func TestTwoDeclarationsAtOnceDoNotWithdrawEachOthersJobs(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		of := func(version uint64, schedule string, waited time.Duration) wire.Fields {
+			x := wire.Fields{Declaration: wire.Declaration{File: "crontab"}, Waited: waited}
+			x.Version, x.Schedule, x.Zone = version, schedule, "UTC"
+			return x
+		}
+		a.askToDeclare("k", of(1, "@hourly", 0), Declared)
+		w.pass(time.Second)
+		a.askToDeclare("k", of(2, "@hourly", 0), Declared)
+		if got := a.askToDeclare("", of(1, "", time.Second), Declared).Ext.Withdrawn; got != "" {
+			t.Errorf("withdrew %q", got)
+		}
+	})
+}
+
+func TestTheConflictOfARollingChangeEndsWhenAllDeclarationsAgree(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		a.declare("crontab", "0 2 * * *")
+		b.declare("crontab", "0 2 * * *")
+		a.declare("crontab", "0 3 * * *")
+		b.declare("crontab", "0 2 * * *")
+		w.wantJob(jobs.Conflict, "")
+		b.declare("crontab", "0 3 * * *")
+		w.wantJob(jobs.Idle, "")
+	})
+}

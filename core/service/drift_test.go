@@ -269,14 +269,18 @@ func TestALongOverlapHidesNoFailureAndInventsNoGap(t *testing.T) {
 }
 
 func TestATryBehindAnotherHolderStillMissesItsTick(t *testing.T) {
-	withMachines(t, func(w *world, a, b *machine) {
-		a.ask(wire.Fields{}, Granted)
-		if got := b.ask(unattended("* * * * *"), TimedOut).Ext; got.BehindRun {
-			t.Errorf("got %+v", got.JobInfo)
-		}
-		w.pass(time.Minute)
-		w.wantJob(jobs.Missed, "missed")
-	})
+	repeat := wire.Fields{Options: wire.Options{Schedule: "* * * * *", Zone: "UTC", Start: at(-time.Hour), Clock: at(0), Again: true}}
+	for _, holder := range []wire.Fields{{}, repeat} {
+		withMachines(t, func(w *world, a, b *machine) {
+			token := a.ask(holder, Granted).Token
+			if got := b.ask(unattended("* * * * *"), TimedOut).Ext; got.BehindRun {
+				t.Errorf("got %+v", got.JobInfo)
+			}
+			a.report(token, wire.OutcomeSucceeded, 0)
+			w.pass(time.Minute)
+			w.wantJob(jobs.Missed, "*")
+		})
+	}
 }
 
 func TestOneLostTickOfAMinuteIsNoted(t *testing.T) {
@@ -308,7 +312,7 @@ func TestARandomDelayUsesUpNoLaterTick(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 1))
 		for minute := range 60 {
 			tick := time.Duration(minute) * time.Minute
-			seconds := []int{random.IntN(60), 54 + random.IntN(6)}
+			seconds := []int{random.IntN(58), 54 + random.IntN(4)}
 			if minute == 0 { // a machine that the record doesn't know may be early
 				seconds = []int{0, 30}
 			}
@@ -328,13 +332,43 @@ func TestARandomDelayUsesUpNoLaterTick(t *testing.T) {
 
 func TestAClockThatIsAlwaysEarlyKeepsItsTicksDespiteALongLateAfter(t *testing.T) {
 	withMachines(t, func(w *world, a, _ *machine) {
-		for hour := range time.Duration(4) {
-			w.pass(max(hour*time.Hour-time.Second, 0) - time.Since(midnight))
+		for hour := time.Duration(1); hour < 4; hour++ {
+			w.pass(hour*time.Hour - time.Second - time.Since(midnight))
 			x := cron("@hourly")
 			x.LateAfter = 2 * time.Hour
 			if got := a.succeed(x).Tick; got != at(hour*time.Hour) {
 				t.Errorf("hour %d: got %v", hour, time.UnixMilli(int64(got)))
 			}
 		}
+	})
+}
+
+func TestTheDefaultLateAfterCoversTheDelayOfAFrequentTimer(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		for i, delay := range []time.Duration{0, 280 * time.Second, 100 * time.Second, 290 * time.Second, 285 * time.Second, 0} {
+			tick := time.Duration(i) * 5 * time.Minute
+			w.pass(tick + delay - time.Since(midnight))
+			if got := a.succeed(unattended("*/5 * * * *")).Tick; got != at(tick) {
+				t.Errorf("start %d: got %v", i, time.UnixMilli(int64(got)))
+			}
+		}
+	})
+}
+
+func TestAWatchedStartIsNeedlessAlsoWhileTheFirstRunWorks(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		for range 2 {
+			first := a.begin(unattended("* * * * *"))
+			w.pass(30 * time.Second)
+			second := a.begin(unattended("* * * * *"))
+			second.tell(0)
+			w.pass(5 * time.Second)
+			first.tell(wire.OutcomeSucceeded)
+			if got := second.tell(wire.OutcomeSucceeded).Ext; !got.Needless {
+				t.Errorf("got %+v", got.JobInfo)
+			}
+			w.pass(25 * time.Second)
+		}
+		w.wantJob(jobs.Conflict, "*")
 	})
 }

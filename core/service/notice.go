@@ -12,7 +12,7 @@ import (
 // noteTaken tells the record about a run with a period that has found its key taken.
 func (s *Service) noteTaken(w *waiter, j *lock.Job) {
 	cmd := lock.Command{Kind: lock.KindAwait, Key: w.key, Wall: s.table.clock.wall(), Options: &w.options.Options}
-	yields := w.options.run.triesOnce && j != nil && j.Running.Token != 0
+	yields := w.options.run.triesOnce && hasRegularRun(j)
 	switch {
 	case yields && s.table.allows(lock.KindNotice):
 		cmd = s.table.noticeOf(w, lock.Notice{Yields: true})
@@ -21,6 +21,9 @@ func (s *Service) noteTaken(w *waiter, j *lock.Job) {
 	}
 	s.backlog.addNote(cmd)
 }
+
+// hasRegularRun reports whether the run of a tick holds a job's key. A repeat does the work of another period. j may be nil.
+func hasRegularRun(j *lock.Job) bool { return j != nil && j.Running.PlanID != 0 && !j.Running.Again }
 
 // noteAsker tells the record that a machine has asked for its job.
 func (s *Service) noteAsker(w *waiter) {
@@ -64,9 +67,9 @@ func (o *options) driftOfSkip(j *lock.Job, client lock.Holder, started time.Dura
 	return 0
 }
 
-// isBehindRun reports whether another run of a job has its key, or is about to get it.
+// isBehindRun reports whether a regular run of a job has its key, or is about to get it.
 func (s *Service) isBehindRun(key string) bool {
-	if j := s.table.job(key); j != nil && j.Running.Token != 0 {
+	if hasRegularRun(s.table.job(key)) {
 		return true
 	}
 	_, taken := s.table.current(key, s.clock.now)

@@ -84,16 +84,27 @@ func planOf(ticks *schedule.Schedule, lateAfter time.Duration) lock.Plan {
 	return lock.Plan{ID: ticks.ID(), Text: ticks.String(), Zone: ticks.Zone().String(), LateAfter: lateAfter}
 }
 
+// A start this close to a tick is always early. Otherwise, a scheduler whose clock is a little ahead would find the tick before
+// still open, and stay one tick behind for ever. An author who has set LateAfter expects delays, and gets the shorter time.
+const (
+	usualLead = 6 * time.Second
+	shortLead = 2 * time.Second
+)
+
 // periodOfStart returns the period to which the start of a request belongs.
 //
-// A start in the last moments of a period is usually early for the next tick. But a timer with a random delay can be that late,
-// and its author then allows for it in LateAfter. If the earlier tick still lacks the start, it must not use up the next one.
+// A start in the last moments of a period is usually early for the next tick. But a timer with a random delay can be that late.
+// If it is within LateAfter, and the earlier tick still lacks the start, it must not use up the next one.
 func (v jobView) periodOfStart(ticks *schedule.Schedule, start time.Time, x *wire.Options) (schedule.Period, error) {
 	current, err := ticks.PeriodAt(start)
 	if err != nil || x.Scheduled || x.Again {
 		return current, err
 	}
-	mayBeDelayed := start.Sub(current.Tick) <= x.LateAfter
+	lateAfter, lead := wire.DefaultLateAfter, usualLead
+	if x.LateAfter != 0 {
+		lateAfter, lead = x.LateAfter, shortLead
+	}
+	mayBeDelayed := start.Sub(current.Tick) <= lateAfter && current.Next.Sub(start) > lead
 	if mayBeDelayed && v.record.AwaitsStart(v.host, unixOf(current.Tick)) {
 		return current, nil
 	}

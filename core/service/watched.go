@@ -1,8 +1,6 @@
 package service
 
 import (
-	"time"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -42,16 +40,16 @@ func (t *table) prepareWatched(r *jobRequest, o *options) {
 	t.completeRun(r.key, o, cmd.Holder, cmd.Notice.Ran)
 	r.fields.JobInfo = o.run.info
 	started := cmd.Wall - cmd.Notice.Ran
-	if wasDoneAt(j, &o.Schedule, started) {
-		cmd.Notice.Drift = o.driftOfSkip(j, cmd.Holder, started)
-		r.fields.Needless = cmd.Notice.Drift == lock.Needless
+	if j.Prevents(&o.Schedule) != lock.Skipped {
+		return
+	}
+
+	cmd.Notice.Drift = o.driftOfSkip(j, cmd.Holder, started)
+	r.fields.Needless = cmd.Notice.Drift == lock.Needless
+	wasDoneAtItsStart := j.Done().End <= started && j.Done().Watch != cmd.Notice.Watch
+	if r.fields.Needless || wasDoneAtItsStart {
 		t.explainSkip(&r.fields, r.key, &o.Schedule)
 	}
-}
-
-// wasDoneAt reports whether a run that began at a Unix time would have been skipped at once. j may be nil.
-func wasDoneAt(j *lock.Job, request *lock.Schedule, started time.Duration) bool {
-	return j.Prevents(request) == lock.Skipped && j.Done().End <= started
 }
 
 // settleWatch returns the fields of the answer to a report that the table has recorded.

@@ -107,12 +107,13 @@ func TestTheNumberOfAWatchedRunIsNoToken(t *testing.T) {
 	})
 }
 
-func TestOverlappingWatchedRunsAreEachRecordedAndTheLatestDecides(t *testing.T) {
+func TestOverlappingWatchedRunsAreEachRecordedAndHideNoFailure(t *testing.T) {
 	withMachines(t, func(w *world, a, _ *machine) {
 		var runs []*watchedRun
 		for range 3 {
 			runs = append(runs, a.begin(wire.Fields{}))
 			runs[len(runs)-1].tell(0)
+			w.pass(time.Second)
 		}
 		runs[1].tell(wire.OutcomeFailed)
 		w.wantJob(jobs.Failing, "running failed running")
@@ -122,7 +123,19 @@ func TestOverlappingWatchedRunsAreEachRecordedAndTheLatestDecides(t *testing.T) 
 			runs[2].tell(wire.OutcomeSucceeded)
 			runs[2].tell(0) // it was delayed
 		}
-		w.wantJob(jobs.Succeeded, "succeeded failed succeeded")
+		w.wantJob(jobs.Failing, "succeeded failed succeeded")
+		a.begin(wire.Fields{}).tell(wire.OutcomeSucceeded)
+		w.wantJob(jobs.Succeeded, "succeeded failed succeeded succeeded")
+	})
+}
+
+func TestWatchedRunsCountByTheirTimesWhateverTheOrderOfTheirReports(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		older := a.begin(wire.Fields{})
+		w.pass(time.Minute)
+		a.begin(wire.Fields{}).tell(wire.OutcomeFailed)
+		older.tell(wire.OutcomeSucceeded)
+		w.wantJob(jobs.Failing, "succeeded failed")
 	})
 }
 

@@ -59,7 +59,7 @@ var fields = [...]field{
 	{21, "again", "AW", 1},
 	{22, "run", "W", math.MaxUint64},
 	{23, "file", "J", MaxFile},
-	{128, "waited", "AW", uint64(MaxLongWait)},
+	{128, "waited", "AWJ", uint64(MaxLongWait)},
 	{129, "trace", "AR", 0},
 	{130, "level", "", math.MaxUint32},
 	{131, "serving", "", 1},

@@ -147,7 +147,7 @@ func pending(r *lock.Run, now time.Time) bool {
 //
 // That is the last run that has ended, with two exceptions. A run that makes up for an earlier period says
 // nothing about the latest one, and neither does a start that has yielded.
-// And a run without an outcome hides no failure that still counts.
+// And a run without an outcome, or one that has overlapped a failure, hides no failure that still counts.
 func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 	latest, passedOver := latestPeriod(j, now), false
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
@@ -168,7 +168,8 @@ func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 			ran = j.LastFailure
 		}
 	}
-	if ran.Ending == lock.Finished && j.Failing() {
+	mayOverlap := ran.Watch|j.LastFailure.Watch != 0 && !makesUp(&j.LastFailure, latest)
+	if (ran.Ending == lock.Finished || mayOverlap) && j.Failing() {
 		ran = j.LastFailure
 	}
 	return ran, missed
