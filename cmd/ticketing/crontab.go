@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -89,12 +90,17 @@ read the input, it prints a line that crontab rejects.`,
   ticketing crontab wrap /etc/cron.d/backup --client-file /etc/ticketing-client/app.json > backup.new`,
 		Args: optionalArg("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			in, err := p.readCrontab(cmd, args)
+			// A signal, or a note to a closed stderr, must not end the process with an empty stdout.
+			signals.SurvivePipes()
+			ctx, stop := signals.Interruptible(cmd.Context())
+			defer stop()
+
+			in, err := p.awaitCrontab(ctx, cmd, args)
 			if err != nil {
 				return err
 			}
 			defer in.close()
-			return p.printOrKeep(in, func() (string, error) { return flags.wrap(p, cmd, in) })
+			return p.printOrKeep(in, func() (string, error) { return flags.wrap(ctx, p, cmd, in) })
 		},
 	}
 	cmd.Flags().Var(listFlag{&flags.lock, "LINE"}, "lock", "run this line once among all machines: its number, its program or its key; can be repeated")
@@ -104,7 +110,7 @@ read the input, it prints a line that crontab rejects.`,
 }
 
 // wrap returns the wrapped crontab, and prints the notes about it.
-func (f *wrapFlags) wrap(p *program, cmd *cobra.Command, in *crontabInput) (string, error) {
+func (f *wrapFlags) wrap(ctx context.Context, p *program, cmd *cobra.Command, in *crontabInput) (string, error) {
 	file, err := f.parse(p, cmd, in)
 	if err != nil {
 		return "", err
@@ -121,9 +127,12 @@ func (f *wrapFlags) wrap(p *program, cmd *cobra.Command, in *crontabInput) (stri
 	if err != nil {
 		return "", &fault{exitError, err, advice{}}
 	}
+	if ctx.Err() != nil {
+		return "", interruptedFault(ctx)
+	}
 
 	if f.declare {
-		err = f.declareFile(cmd.Context(), p, in, wrapped, p.stderr)
+		err = f.declareFile(ctx, p, in, wrapped, p.stderr)
 		if err != nil {
 			return "", err
 		}

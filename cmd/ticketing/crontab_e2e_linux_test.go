@@ -3,7 +3,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"os/exec"
@@ -11,9 +13,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testcron"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -224,6 +229,36 @@ func TestWrapAndCheckTestTheFilesAsTheUserOfTheLine(t *testing.T) {
 	r = h.crontab(line, "check", "--user", "nobody", "--declare")
 	if !strings.Contains(r.stdout, "the user nobody may not read") || !strings.Contains(r.stderr, "Nothing was declared") {
 		t.Errorf("check: %v", r)
+	}
+}
+
+func TestWrapPrintsACrontabDespiteASignalOrAClosedStderr(t *testing.T) {
+	t.Parallel()
+	// A write of more than a pipe holds returns only when wrap is reading. The output is the same whether or not the signal is in time.
+	text := "@reboot ls\n#" + strings.Repeat("x", crontab.MaxSize-100) + "\n"
+	reader, closed, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	reader.Close()
+	defer closed.Close()
+
+	for _, sig := range []syscall.Signal{0, syscall.SIGTERM} {
+		var stdout strings.Builder
+		cmd := programCommand(nil, "crontab", "wrap", "--user", "root")
+		cmd.Stdout, cmd.Stderr = &stdout, closed
+		stdin, err := cmd.StdinPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		process := testcluster.Run(t, cmd)
+		_, err = io.WriteString(stdin, text)
+		err = errors.Join(err, cmd.Process.Signal(sig), stdin.Close())
+		code := process.Wait()
+		wasStarved := stdout.String() == noCrontab+"\n"
+		if err != nil || stdout.String() != text && !wasStarved {
+			t.Errorf("signal %d: exit code %d, %d of %d bytes, %v", sig, code, stdout.Len(), len(text), err)
+		}
 	}
 }
 

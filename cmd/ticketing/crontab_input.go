@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
@@ -62,6 +64,33 @@ func (p *program) readCrontab(cmd *cobra.Command, args []string) (*crontabInput,
 		return nil, inputKept{failure}
 	}
 	return in, nil
+}
+
+// awaitCrontab is readCrontab for wrap. When ctx has ended, it waits only strayInputTime for the rest of the input.
+func (p *program) awaitCrontab(ctx context.Context, cmd *cobra.Command, args []string) (*crontabInput, error) {
+	var in *crontabInput
+	read := make(chan error, 1)
+	go func() {
+		var err error
+		in, err = p.readCrontab(cmd, args)
+		read <- err
+	}()
+	select {
+	case err := <-read:
+		return in, err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-read:
+		return in, err
+	case <-time.After(strayInputTime):
+		fmt.Fprintln(p.stdout, noCrontab)
+		return nil, inputKept{interruptedFault(ctx)}
+	}
+}
+
+func interruptedFault(ctx context.Context) *fault {
+	return &fault{exitOr(ctx, client.ErrCancelled, exitError), context.Cause(ctx), advice{}}
 }
 
 func (in *crontabInput) open(name string) error {

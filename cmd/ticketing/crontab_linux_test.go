@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -468,17 +469,29 @@ func TestWrapPrintsItsWholeInputAfterAnyError(t *testing.T) {
 
 // An empty or a partial output would make "crontab -" delete jobs.
 func TestWrapWithoutItsInputPrintsALineThatCronRejects(t *testing.T) {
+	rejects := func(t *testing.T, stdin io.Reader, arg string) {
+		var stdout bytes.Buffer
+		code := run(t.Context(), []string{"crontab", "wrap", arg}, stdin, &stdout, io.Discard, nil)
+		findings := findingsText(parsedCrontab(t, crontabMachine(), stdout.String()).Check(crontab.CheckOptions{}))
+		if code == exitOK || !strings.Contains(findings, "cron ignores the whole file") {
+			t.Errorf("%s: exit code %d, %q", arg, code, &stdout)
+		}
+	}
+	rejects(t, strings.NewReader(""), "/missing")
+	rejects(t, strings.NewReader(""), "/")
+	rejects(t, io.MultiReader(strings.NewReader("@daily ls"), iotest.ErrReader(io.ErrUnexpectedEOF)), "-")
+
 	synctest.Test(t, func(t *testing.T) {
 		silent, writer := io.Pipe()
 		defer writer.Close()
-		failing := io.MultiReader(strings.NewReader("@daily ls"), iotest.ErrReader(io.ErrUnexpectedEOF))
-		for file, stdin := range map[string]io.Reader{"/missing": silent, "/": strings.NewReader(""), "-": failing} {
-			var stdout bytes.Buffer
-			code := run(t.Context(), []string{"crontab", "wrap", file}, stdin, &stdout, io.Discard, nil)
-			findings := findingsText(parsedCrontab(t, crontabMachine(), stdout.String()).Check(crontab.CheckOptions{}))
-			if code != exitError || !strings.Contains(findings, "cron ignores the whole file") {
-				t.Errorf("%s: exit code %d, %q", file, code, &stdout)
-			}
+		rejects(t, silent, "--no-such-flag")
+
+		var stdout bytes.Buffer
+		interrupted, cancel := context.WithCancel(t.Context())
+		cancel()
+		_, err := (&program{stdin: silent, stdout: &stdout}).awaitCrontab(interrupted, newCrontabWrap(new(program)), nil)
+		if err == nil || stdout.String() != noCrontab+"\n" {
+			t.Errorf("after a signal: %v, %q", err, &stdout)
 		}
 	})
 }
