@@ -359,6 +359,7 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 		t.Fatal(err)
 	}
 	const asUser, asSystem = "@daily PROGRAM run ", "@daily root PROGRAM run "
+	namedLikeAUser := "PATH=" + filepath.Dir(writeFile(t, "daemon", "")) + "\n@daily daemon start\n"
 	for _, c := range []struct{ text, path, flag, stdout, stderr string }{
 		{text: "@daily /bin/ls a\n", stdout: asUser},
 		{text: "@daily unknown-word a\n@daily ls -l\n", stdout: asUser},
@@ -371,6 +372,8 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 		{text: "@daily root ls\n", path: "spool/cron/crontabs/root", stdout: asUser + "root-"},
 		{text: "@daily /bin/ls -l\n", path: "cron.d/a", stdout: "@daily /bin/ls -l\n", stderr: "lacks its user"},
 		{text: "@daily unknown-word ls\n", stdout: "@daily unknown-word ls\n", stderr: "can be a user or a program"},
+		{text: namedLikeAUser, stdout: namedLikeAUser, stderr: "can be a user or a program"},
+		{text: "# no job\n", path: "cron.d/.placeholder", stdout: "# no job\n"},
 		{text: "@daily root ls\n@daily /bin/ls\n", stdout: "@daily root ls\n", stderr: "line 1 seems to, and line 2 doesn't"},
 	} {
 		if m.Cronie && strings.Contains(c.path, ".cron") {

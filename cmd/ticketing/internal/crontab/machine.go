@@ -2,6 +2,7 @@ package crontab
 
 import (
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -103,8 +104,9 @@ func (m *Machine) allows(user string, p permission, file string) bool {
 // usualDirectories have the programs that a crontab may start by name.
 var usualDirectories = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
-// isProgram reports whether a word after the times is likely to start a command.
-func (m *Machine) isProgram(word string) bool {
-	isInstalled := func(directory string) bool { return !isMissing(path.Join(directory, word)) }
-	return !userName.MatchString(word) || slices.Contains(shellWords, word) || slices.ContainsFunc(usualDirectories, isInstalled)
+// isProgram reports whether a word after the times is likely to start a command. searchPath is the crontab's PATH, or "".
+func (m *Machine) isProgram(word, searchPath string) bool {
+	directories := slices.Concat(usualDirectories, filepath.SplitList(searchPath))
+	isInstalled := func(directory string) bool { return path.IsAbs(directory) && !isMissing(path.Join(directory, word)) }
+	return !userName.MatchString(word) || slices.Contains(shellWords, word) || slices.ContainsFunc(directories, isInstalled)
 }

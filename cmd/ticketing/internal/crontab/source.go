@@ -76,8 +76,13 @@ var userName = regexp.MustCompile(`^\w[\w.@\\-]*\$?$`)
 // unless another one contradicts it. A word such as "backup" or "mail" can be both a user and a program.
 func (m *Machine) namesUsers(text string) (bool, error) {
 	var withUser, without, unclear, number int // the numbers of such lines
+	searchPath := m.Variables["PATH"]
 	for line := range strings.Lines(text) {
 		number++
+		assigned := parseVariable(contentOf(line), nil)
+		if assigned != nil && assigned.name == "PATH" {
+			searchPath = assigned.value
+		}
 		times, rest := cutTimes(contentOf(line))
 		if checkTimes(times, m.Cronie) != nil {
 			continue
@@ -85,7 +90,7 @@ func (m *Machine) namesUsers(text string) (bool, error) {
 		word, rest := cutField(rest)
 		canBeUser := userName.MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
 		_, isUser := m.account(word)
-		isProgram := m.isProgram(word)
+		isProgram := m.isProgram(word, searchPath)
 		switch {
 		case !canBeUser, isProgram && !isUser:
 			without = cmp.Or(without, number)
