@@ -227,6 +227,35 @@ func TestLockEditsOrRefusesALine(t *testing.T) {
 	}
 }
 
+func TestLockKeepsDifferentCommandsApart(t *testing.T) {
+	const copied = "@daily RUN a-0123abcd@web1 --watch-only --schedule @daily -- ls x\n" +
+		"0 5 * * * RUN a-0123abcd@web1 --watch-only --schedule '0 5 * * *' -- ls y\n"
+	for _, c := range []struct{ text, lock, want string }{
+		{copied, "1", "line 2 has another command"},
+		{copied, "ls", "fits different jobs"},
+		{copied, "1,2", "<nil>"},
+		{copied, "a-0123abcd", "<nil>"},
+		{"@daily RUN k/web1 --watch-only -- a\n0 5 * * * RUN k -- b\n", "1", "would share the key k"},
+	} {
+		_, _, err := wrappedText(t, crontabMachine(), c.text, crontab.Options{Lock: splitList(c.lock)})
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+	got := findingsText(parsedCrontab(t, crontabMachine(), copied).Check(crontab.CheckOptions{Declared: true}))
+	if !strings.HasPrefix(got, "line 2: note: line 1 has the same key for another command") {
+		t.Errorf("check: got %s", got)
+	}
+
+	for _, command := range []string{"a ~/b # c", `a 'b' \\ \% | c $D # e`, "cat >a%it's"} {
+		first, _, _ := parsedCrontab(t, crontabMachine(), "@daily "+command+"\n").Wrap(crontab.Options{})
+		got, _, err := wrappedText(t, crontabMachine(), first.String()+"0 5 * * * "+command+"\n", crontab.Options{Lock: []string{"2"}})
+		if err != nil || strings.Contains(got, "--watch-only") {
+			t.Errorf("%s, wrapped and new: got %s%v", command, got, err)
+		}
+	}
+}
+
 func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 	broken := writeFile(t, "client.json", "{")
 	const run = "@daily RUN k --schedule @daily "

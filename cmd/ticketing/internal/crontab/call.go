@@ -128,6 +128,19 @@ func (c *call) script() script {
 	return lex(strings.ReplaceAll(c.command[2].text, `\`, `\\`), c.env) // cron has removed its escapes already
 }
 
+// code returns what follows "--" in the line's command, as it was written before Wrap gave it to a shell.
+func (c *call) code(command string) string {
+	if len(c.command) == 0 || c.command[len(c.command)-1].end > len(command) {
+		return ""
+	}
+	code := command[c.command[0].start:c.command[len(c.command)-1].end]
+	quoted, hasShell := strings.CutPrefix(code, `"$SHELL" -c '`)
+	if !hasShell {
+		return code
+	}
+	return strings.ReplaceAll(strings.TrimSuffix(quoted, "'"), `'\''`, "'")
+}
+
 var runInText = regexp.MustCompile(`(^|[^\w.-])ticketing['"]?\s+run(\s|$)`)
 
 // mentionsRun reports whether "ticketing run" is inside a word of the script, such as the argument of sh -c.

@@ -240,13 +240,22 @@ func (f *File) checkKey(group []*line, o CheckOptions) (findings []Finding) {
 	}
 	all := schedule.Join(times...)
 	for _, l := range group {
-		for _, finding := range []*Finding{l.scheduleProblem(all, o), l.zoneProblem()} {
+		for _, finding := range []*Finding{l.scheduleProblem(all, o), l.zoneProblem(), l.copyProblem(group[0])} {
 			if finding != nil {
 				findings = append(findings, *finding)
 			}
 		}
 	}
 	return append(findings, f.overlaps(locked)...)
+}
+
+// copyProblem finds a wrapped line that was copied for another command. In a key that Wrap has made, that is never meant.
+func (l *line) copyProblem(first *line) *Finding {
+	if !madeKey.MatchString(l.job.call.Key) || l.job.work() == first.job.work() {
+		return nil
+	}
+	return l.note(fmt.Sprintf("line %d has the same key for another command, so the two count as one job", first.number),
+		"Write the line without run, and wrap the crontab again.")
 }
 
 // scheduleProblem compares the line's --schedule with its own times, and with those of all lines of its key.

@@ -86,6 +86,9 @@ func TestAKeyDependsOnlyOnTheUserTheCommandAndTheMachine(t *testing.T) {
 			t.Errorf("%q: got %s, want %s", line, got, want)
 		}
 	}
+	if key("root", "@daily a $B") != key("root", "@daily a $B # on web1 ") {
+		t.Error("a comment after an expansion changes the key")
+	}
 	for _, other := range [][2]string{{"daemon", "--full"}, {"root", "--quick"}, {"root", "--full >log"}, {"root", "--full%input"}} {
 		if key(other[0], "0 2 * * * /opt/backup.sh "+other[1]) == want {
 			t.Errorf("%q has the same key", other)

@@ -45,9 +45,18 @@ func checkPrefix(prefix string) error {
 func (j *job) newKey(prefix string) string {
 	program := strings.Trim(unsafeInKey.ReplaceAllString(j.script.program(), "_"), "_.-")
 	program = cmp.Or(program[:min(len(program), maxProgram)], "job")
-	code, _ := j.codeAndComment()
-	hash := shortHash(j.user + "\n" + code + j.input)
-	return prefix + program + "-" + hash + "@" + j.env.machine.nameInKeys()
+	return prefix + program + "-" + keyHash(j.user, j.work()) + "@" + j.env.machine.nameInKeys()
+}
+
+func keyHash(user, work string) string { return shortHash(user + "\n" + work) }
+
+// work returns the command with its input, but without run, trailing blanks and a comment. Wrapping doesn't change it.
+func (j *job) work() string {
+	code := strings.TrimSuffix(j.command, j.input)
+	if j.call != nil {
+		code = j.call.code(code)
+	}
+	return code[:lex(code, j.env).end] + j.input
 }
 
 // codeAndComment divides the command before its input. The second part has the trailing blanks and the comment, if it

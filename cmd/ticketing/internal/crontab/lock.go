@@ -12,24 +12,29 @@ func lockError(f Finding) error {
 	return fmt.Errorf("cannot lock line %d: %s", f.Line, strings.TrimSpace(f.Problem+"\n"+f.Cure))
 }
 
-// lock marks the lines that the names stand for, and drops the machine from their keys. Lines that share a key go together.
+// lock marks the lines that the names stand for, and drops the machine from their keys. Lines that share a key go together,
+// but one with another command must be named too.
 func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error {
-	keys := map[string]bool{}
+	named := map[string][]*plan{} // by their keys without the machine
 	for _, name := range names {
-		key, err := f.keyNamed(name, plans, left)
+		found, err := f.plansNamed(name, plans, left)
 		if err != nil {
 			return err
 		}
-		keys[key] = true
+		shared := f.machine.withoutMachine(found[0].key)
+		named[shared] = append(named[shared], found...)
 	}
 
 	var locked []*plan
 	for _, p := range plans {
 		shared := f.machine.withoutMachine(p.key)
-		if !keys[shared] {
+		if named[shared] == nil {
 			continue
 		}
 		switch {
+		case !slices.ContainsFunc(named[shared], p.hasWorkOf):
+			problem := fmt.Sprintf("line %d has another command, and would share the key %s", p.number, shared)
+			return lockError(*named[shared][0].finding(problem, "Give one of them another key. If they are one job, name both."))
 		case p.job.isBrokenByPercent():
 			return lockError(*p.percentFinding())
 		case !p.isNew && p.job.call.err != nil:
@@ -56,36 +61,42 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 	return nil
 }
 
-// keyNamed returns the key, without its machine, of the job that a value of --lock stands for.
-func (f *File) keyNamed(name string, plans []*plan, left map[*line]Finding) (string, error) {
+func (p *plan) hasWorkOf(other *plan) bool { return p.job.work() == other.job.work() }
+
+// plansNamed returns the lines that a value of --lock stands for. They belong to one job.
+func (f *File) plansNamed(name string, plans []*plan, left map[*line]Finding) ([]*plan, error) {
 	number, err := strconv.Atoi(name)
 	isNumber := err == nil
 	for _, l := range f.lines {
 		finding, isLeft := left[l]
 		isNamed := l.number == number || !isNumber && l.job != nil && l.job.program() == name
 		if isLeft && isNamed {
-			return "", lockError(finding)
+			return nil, lockError(finding)
 		}
 	}
 
-	var keys, numbers []string
+	var found []*plan
+	var numbers []string
+	isOneJob := true
 	for _, p := range plans {
 		shared := f.machine.withoutMachine(p.key)
-		hasName := name == p.key || name == shared || name == p.job.program()
-		isNamed := p.number == number || !isNumber && hasName
-		if isNamed && !slices.Contains(keys, shared) {
-			keys, numbers = append(keys, shared), append(numbers, strconv.Itoa(p.number))
+		hasKey := name == p.key || name == shared
+		isNamed := p.number == number || !isNumber && (hasKey || name == p.job.program())
+		if !isNamed {
+			continue
 		}
+		found, numbers = append(found, p), append(numbers, strconv.Itoa(p.number))
+		isOneJob = isOneJob && shared == f.machine.withoutMachine(found[0].key) && (hasKey || p.hasWorkOf(found[0]))
 	}
 	switch {
-	case len(keys) == 1:
-		return keys[0], nil
-	case len(keys) > 1:
-		return "", fmt.Errorf("--lock %s fits different jobs, in the lines %s: give the numbers of those that you mean", name, strings.Join(numbers, ", "))
+	case !isOneJob:
+		return nil, fmt.Errorf("--lock %s fits different jobs, in the lines %s: give the numbers of those that you mean", name, strings.Join(numbers, ", "))
+	case len(found) > 0:
+		return found, nil
 	case isNumber:
-		return "", fmt.Errorf("--lock %d: that line has no job: count all lines of the input, as cat -n does", number)
+		return nil, fmt.Errorf("--lock %d: that line has no job: count all lines of the input, as cat -n does", number)
 	}
-	return "", fmt.Errorf("--lock %q: no job has that program or key: give the number of its line, as cat -n shows it", name)
+	return nil, fmt.Errorf("--lock %q: no job has that program or key: give the number of its line, as cat -n shows it", name)
 }
 
 // program returns the name of the job's program, also if run starts it.
