@@ -81,7 +81,7 @@ makes the named lines run once among all machines: it removes --watch-only and t
 name, also from lines that are wrapped already. Lock the same lines on each machine.
 
 The new lines get the client flags that wrap has, also from its environment, but never a token.
-Without any, they use the server on this machine.
+So does a locked line that has none. Without any, they use the server on this machine.
 
 After any error, wrap prints its whole input, so "crontab -" installs what was there. If it can't
 read the input, it prints a line that crontab rejects.`,

@@ -256,6 +256,23 @@ func TestLockKeepsDifferentCommandsApart(t *testing.T) {
 	}
 }
 
+func TestAWrappedLineIsLockedOnlyOnTheServerOfTheCommand(t *testing.T) {
+	const watched = "@daily RUN %s --watch-only --schedule @daily %s-- a\n"
+	text := fmt.Sprintf(watched, "k", "") + fmt.Sprintf(watched, "l", "--addr 127.0.0.1:2 ")
+	o := crontab.Options{Server: []string{"--addr", "127.0.0.1:1"}, Lock: []string{"k"}}
+	got, notes, err := wrappedText(t, crontabMachine(), text, o)
+	want := "@daily RUN k --schedule @daily --addr 127.0.0.1:1 -- a\n" + fmt.Sprintf(watched, "l", "--addr 127.0.0.1:2 ")
+	if got != want || !strings.HasPrefix(notes, "line 2: left as it is: its client flags differ") {
+		t.Errorf("got %s%s%v", got, notes, err)
+	}
+
+	o.Lock = []string{"l"}
+	_, _, err = wrappedText(t, crontabMachine(), text, o)
+	if !strings.Contains(fmt.Sprint(err), "cannot lock line 2: its client flags differ") {
+		t.Errorf("with another server: got %v", err)
+	}
+}
+
 func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 	broken := writeFile(t, "client.json", "{")
 	const run = "@daily RUN k --schedule @daily "

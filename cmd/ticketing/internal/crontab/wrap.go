@@ -54,10 +54,11 @@ func (f *File) Wrap(o Options) (*File, []Finding, error) {
 			plans = append(plans, &plan{line: l, key: l.job.newKey(o.Prefix), isNew: true})
 		}
 	}
-	if o.NoServer != nil && slices.ContainsFunc(plans, o.givesServer) {
-		return nil, nil, o.NoServer
-	}
 	err = f.lock(plans, o.Lock, left)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = o.checkServers(plans, left)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -183,7 +184,7 @@ func (p *plan) command(schedules []*schedule.Schedule, o Options) string {
 	if p.isNew {
 		return p.wrapped(schedules, o)
 	}
-	return p.edited(schedules)
+	return p.edited(schedules, o)
 }
 
 // wrapped returns the command of a line that run starts from now on.
@@ -197,11 +198,7 @@ func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
 		words = append(words, "--watch-only")
 	}
 	words = append(words, p.addedFlags(schedules, Run{}, j.script)...)
-	if o.givesServer(p) {
-		for _, flag := range o.Server {
-			words = append(words, written(flag))
-		}
-	}
+	words = append(words, o.serverFlags(p)...)
 	words = append(words, "--")
 
 	if j.script.isSimple(j.env) {
@@ -211,11 +208,48 @@ func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
 	return strings.Join(append(words, `"$SHELL"`, "-c", singleQuoted(code)), " ") + comment + j.input
 }
 
-// givesServer reports whether a line gets the flags of Server.
+// givesServer reports whether a line gets the flags of Server. A wrapped line gets them only with its lock, and if it has none.
 func (o Options) givesServer(p *plan) bool {
+	if !p.isNew {
+		return p.locks && len(p.job.call.Server) == 0
+	}
 	env := p.job.env
 	byVariables, _ := env.machine.ParseRun([]string{"key", "--", "true"}, env.get)
-	return p.isNew && (!o.ServerIsDefault || len(byVariables.Server) == 0)
+	return !o.ServerIsDefault || len(byVariables.Server) == 0
+}
+
+func (o Options) serverFlags(p *plan) (words []string) {
+	if !o.givesServer(p) {
+		return nil
+	}
+	for _, flag := range o.Server {
+		words = append(words, written(flag))
+	}
+	return words
+}
+
+// checkServers finds the lines that won't ask the server of the options. For one that is locked that is an error,
+// because a lock on another server keeps no machine from running.
+func (o Options) checkServers(plans []*plan, left map[*line]Finding) error {
+	for _, p := range plans {
+		if o.givesServer(p) && o.NoServer != nil {
+			return o.NoServer
+		}
+		if p.isNew || o.givesServer(p) || len(o.Server) == 0 || p.job.call.err != nil {
+			continue
+		}
+		own := p.job.call.Server
+		isMeant := slices.Equal(own, o.Server) || o.ServerIsDefault && len(own) > 0
+		differs := p.finding("its client flags differ from those of this command, so it may ask another server", "Change them in the line, or here.")
+		switch {
+		case isMeant:
+		case p.locks:
+			return lockError(*differs)
+		default:
+			left[p.line] = *differs
+		}
+	}
+	return nil
 }
 
 // addedFlags returns the flags that the line needs besides those that it has.
@@ -242,12 +276,12 @@ func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run, s script) (wo
 }
 
 // edited returns the command of a line that starts run already. It changes only the key and the flags.
-func (p *plan) edited(schedules []*schedule.Schedule) string {
+func (p *plan) edited(schedules []*schedule.Schedule, o Options) string {
 	text, c := p.job.command, p.job.call
 	if c.err != nil {
 		return text
 	}
-	added := p.addedFlags(schedules, c.Run, c.script())
+	added := append(p.addedFlags(schedules, c.Run, c.script()), o.serverFlags(p)...)
 	if len(added) > 0 {
 		text = text[:c.dashes] + strings.Join(added, " ") + " " + text[c.dashes:]
 	}
