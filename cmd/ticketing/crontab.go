@@ -60,6 +60,14 @@ func (f *crontabFlags) parse(p *program, cmd *cobra.Command, in *crontabInput) (
 	return file, nil
 }
 
+func checkCrontabUser(file *crontab.File) error {
+	err := file.CheckUser()
+	if err != nil {
+		return &fault{exitUsage, err, advice{todo: "Say whose crontab it is: add --user NAME."}}
+	}
+	return nil
+}
+
 // wrapFlags are the flags of crontab wrap.
 type wrapFlags struct {
 	crontabFlags
@@ -130,6 +138,11 @@ func (f *wrapFlags) wrap(ctx context.Context, p *program, cmd *cobra.Command, in
 	if ctx.Err() != nil {
 		return "", interruptedFault(ctx)
 	}
+	err = checkCrontabUser(file)
+	hasEffect := f.declare || wrapped.String() != file.String()
+	if err != nil && hasEffect {
+		return "", err
+	}
 
 	if f.declare {
 		err = f.declareFile(ctx, p, in, wrapped, p.stderr)
@@ -181,6 +194,10 @@ func (f *crontabFlags) check(ctx context.Context, p *program, cmd *cobra.Command
 	}
 	file, err := f.parse(p, cmd, in)
 	if err != nil {
+		return err
+	}
+	err = checkCrontabUser(file)
+	if err != nil && f.declare {
 		return err
 	}
 

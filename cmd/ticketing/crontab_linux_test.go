@@ -449,6 +449,34 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 	}
 }
 
+// After "crontab -u daemon -l", a forgotten --user must not withdraw the caller's jobs, or make keys for the caller.
+func TestTheCrontabOfAnotherUserDoesNotCountAsTheCallers(t *testing.T) {
+	wrapped, err := crontab.Parse("@daily cd / && ls 'a'\n", crontab.Source{User: "daemon"}, crontabMachine())
+	if err == nil {
+		wrapped, _, err = wrapped.Wrap(crontab.Options{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := strings.ReplaceAll(wrapped.String(), "/bin/sh run", "ticketing run")
+	const more = "@daily /bin/ls\n"
+	for _, c := range []struct {
+		text, line string
+		refuses    bool
+	}{
+		{text, "check --declare --addr 127.0.0.1:1", true},
+		{text, "wrap --declare --addr 127.0.0.1:1", true},
+		{text + more, "wrap", true},
+		{text + more, "wrap --user root", false},
+		{text, "wrap", false},
+	} {
+		r := piped(t, c.text, nil, strings.Fields("crontab "+c.line)...)
+		if strings.Contains(r.stderr, "made for the user daemon") != c.refuses || (r.code == exitOK) == c.refuses {
+			t.Errorf("%+v: %v", c, r)
+		}
+	}
+}
+
 func TestWrappedLinesFindTheServerWithoutAToken(t *testing.T) {
 	token := writeFile(t, "50% token", "secret-of-mine")
 	t.Chdir(filepath.Dir(token))

@@ -17,6 +17,7 @@ type Machine struct {
 	Name      string
 	Zone      string            // the name of its time zone
 	User      string            // who runs this process
+	Users     []string          // others whose crontab may have been piped in
 	Program   string            // the absolute path of this program
 	Cronie    bool              // its cron follows CRON_TZ and reads more names in cron.d, unlike Debian's
 	Variables map[string]string // that all jobs get

@@ -31,6 +31,7 @@ const (
 // Local returns this machine.
 func Local(parseRun RunParser) (*Machine, error) {
 	m := &Machine{ParseRun: parseRun, Now: time.Now(), Cronie: hasCronie(), Variables: systemVariables(), User: currentUser()}
+	m.Users = localUsers()
 	zone, err := period.OfMachine(m.Now)
 	if err != nil {
 		return nil, err
@@ -113,6 +114,17 @@ func currentUser() string {
 		return id
 	}
 	return u.Username
+}
+
+// localUsers returns the users of /etc/passwd, and the one who has called sudo.
+func localUsers() []string {
+	names := strings.Fields(os.Getenv("SUDO_USER"))
+	text, _ := input.ReadBytes("/etc/passwd", MaxSize) // without it, CheckUser finds less
+	for line := range strings.Lines(string(text)) {
+		name, _, _ := strings.Cut(line, ":")
+		names = append(names, name)
+	}
+	return names
 }
 
 func lookupAccount(name string) *account {

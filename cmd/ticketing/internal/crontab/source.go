@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -68,6 +69,37 @@ func (f *File) setSource(s Source, text string) (err error) {
 	}
 	f.Source = s
 	return err
+}
+
+// CheckUser returns an error if the crontab only counts as the caller's, and its keys were made for another user.
+// New keys would differ from those of other machines, and a declaration would withdraw the caller's own jobs.
+func (f *File) CheckUser() error {
+	if !f.Guessed || f.Source.System {
+		return nil
+	}
+	works := map[string]string{} // by the hashes in their keys
+	for _, l := range f.jobs() {
+		if l.job.call == nil {
+			continue
+		}
+		made := madeKey.FindStringSubmatch(l.job.call.Key)
+		if made != nil {
+			works[made[1][len(made[1])-hashLength:]] = l.job.work()
+		}
+	}
+	hasKeys := func(user string) bool {
+		for hash, work := range works {
+			if keyHash(user, work) == hash {
+				return true
+			}
+		}
+		return false
+	}
+	other := slices.IndexFunc(f.machine.Users, hasKeys)
+	if other < 0 || hasKeys(f.Source.User) {
+		return nil
+	}
+	return fmt.Errorf("the keys were made for the user %s, but the input counts as the crontab of %s", f.machine.Users[other], f.Source.User)
 }
 
 var userName = regexp.MustCompile(`^\w[\w.@\\-]*\$?$`)
