@@ -418,6 +418,7 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 		{text: "@daily root ls\n", path: "spool/cron/crontabs/root", stdout: asUser + "root-"},
 		{text: "@daily /bin/ls -l\n", path: "cron.d/a", stdout: "@daily /bin/ls -l\n", stderr: "lacks its user"},
 		{text: "@daily unknown-word ls\n", stdout: "@daily unknown-word ls\n", stderr: "can be a user or a program"},
+		{text: "@daily ticketing run k -- ls\n", stdout: "@daily ticketing run k -- ls\n"},
 		{text: namedLikeAUser, stdout: namedLikeAUser, stderr: "can be a user or a program"},
 		{text: "# no job\n", path: "cron.d/.placeholder", stdout: "# no job\n"},
 		{text: "@daily root ls\n@daily /bin/ls\n", stdout: "@daily root ls\n", stderr: "line 1 seems to, and line 2 doesn't"},

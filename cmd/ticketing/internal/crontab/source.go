@@ -120,7 +120,8 @@ func (m *Machine) namesUsers(text string) (bool, error) {
 			continue
 		}
 		word, rest := cutField(rest)
-		canBeUser := userName.MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
+		startsRun := programName.MatchString(word) && strings.HasPrefix(rest, "run ") // the package also has a user of that name
+		canBeUser := !startsRun && userName.MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
 		_, isUser := m.account(word)
 		isProgram := m.isProgram(word, searchPath)
 		switch {
