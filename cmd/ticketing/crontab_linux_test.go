@@ -237,6 +237,8 @@ func TestCheckIsSilentAboutLinesThatWork(t *testing.T) {
 @daily mkdir /missing && cd /missing && ls >log
 @daily PATH=/missing /bin/ls
 @daily cat%Hello,%you%
+0 2 * * * RUN list --schedule '0 2,14 * * *' -- ls
+0 14 * * * RUN list --schedule '0 2,14 * * *' -- ls
 TZ=Asia/Tokyo
 @daily TZ=Europe/Berlin RUN c --schedule @daily -- ls
 TZ=""

@@ -273,7 +273,7 @@ func (l *line) scheduleProblem(allTimes string, o CheckOptions) *Finding {
 	cure := "Write " + strings.Join(flags, " ")
 
 	switch {
-	case j.isRetry():
+	case j.isRetry(), given.Same(all, m.Now), sameTicks(given, all, m.Now):
 		return nil
 	case !given.Includes(j.ticks, m.Now):
 		return l.finding(fmt.Sprintf("cron starts the line at '%s', but its --schedule is '%s'", j.times, given), cure+".")

@@ -111,6 +111,23 @@ func commonTick(a, b *schedule.Schedule, t time.Time) time.Time {
 	return time.Time{}
 }
 
+// sameTicks reports whether two schedules have the same ticks in the year after t, however they are divided into parts.
+// It returns false if that year has more than maxSteps ticks.
+func sameTicks(a, b *schedule.Schedule, t time.Time) bool {
+	end := t.Add(schedule.MaxGap)
+	for range maxSteps {
+		next := a.Next(t)
+		if !next.Equal(b.Next(t)) {
+			return false
+		}
+		if next.After(end) {
+			return true
+		}
+		t = next
+	}
+	return false
+}
+
 // retries reports whether each tick of wanted after t has a start in time, which is within lateAfter and before the next tick.
 func retries(starts, wanted *schedule.Schedule, lateAfter time.Duration, t time.Time) bool {
 	tick := wanted.Next(t)
