@@ -65,13 +65,14 @@ func (l *Link) receive(c *Conn) {
 	c.raw.SetDeadline(time.Now().Add(HandshakeTimeout))
 	if err := l.serverHandshake(c); err != nil {
 		c.abort()
+		if l.ctx.Err() != nil { // Close has interrupted it
+			return
+		}
 		why := reasonOf(err)
 		if why != reasonBroken && why != reasonNotServed {
 			l.mismatches.Add(1)
 		}
-		if l.ctx.Err() == nil {
-			l.log.refused(c.raw.RemoteAddr(), why, err)
-		}
+		l.log.refused(c.raw.RemoteAddr(), why, err)
 		return
 	}
 	c.clearDeadline()
