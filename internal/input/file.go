@@ -69,8 +69,17 @@ func ReadPEM(name string) ([]byte, error) {
 	return CleanPEM(text), err
 }
 
-// ReadKeyPair is tls.LoadX509KeyPair with ReadPEM.
+// ReadKeyPair is tls.LoadX509KeyPair with ReadPEM. It tries twice, because a rotation can replace both files between
+// their reads.
 func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	pair, err := readKeyPair(certFile, keyFile)
+	if err != nil {
+		return readKeyPair(certFile, keyFile)
+	}
+	return pair, nil
+}
+
+func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	cert, err := ReadPEM(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
