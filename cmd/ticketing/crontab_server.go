@@ -205,7 +205,7 @@ func (f *crontabFlags) connect(p *program, file *crontab.File) (*client.Broker, 
 
 func declareFault(ctx context.Context, err error) *fault {
 	o := outcomeOf(err)
-	a := advice{"The server may expect only some of the jobs, and still those of the last declaration.", o.acquire.todo}
+	a := advice{"The declaration may be incomplete. Run this again when the server is up.", o.acquire.todo}
 	switch o.err {
 	case client.ErrDenied:
 		a.todo = "If the client token is limited to a namespace, the keys must start with it: use wrap --prefix."

@@ -115,7 +115,7 @@ func printMachines(t io.Writer, j *jobs.Job, zone *time.Location) {
 			asked = m.LastAsked.In(zone).Format(time.DateTime)
 		}
 		if m.Silent {
-			asked += " (SILENT: not for the latest tick)"
+			asked += " (SILENT: it missed the latest tick)"
 		}
 		files := cmp.Or(strings.Join(m.DeclaredIn, ", "), "-")
 		fmt.Fprintf(t, "%s\t%s\t%s\n", printable(m.Host), asked, printable(files))
@@ -170,7 +170,7 @@ func jobListText(list *jobs.List) string {
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d jobs; in total: %s\n%s", len(list.Rows), list.Total, jobCountsText(list.States), runLegend)
 	if list.States.Bad() > 0 {
-		b.WriteString("\nTo see how a bad state ends: ticketing jobs KEY")
+		b.WriteString("\nFor the cause and what to do: ticketing jobs KEY")
 	}
 	return b.String()
 }
@@ -258,7 +258,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	state := jobStateWithReason(j)
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
 	if j.Watched {
-		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to turn the lock on, remove --watch-only")
+		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to run it once among machines, see \"ticketing crontab wrap --help\"")
 	}
 	if overlap := overlapText(j); overlap != "" {
 		fmt.Fprintf(t, "in progress\t%s\n", overlap)

@@ -293,7 +293,10 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	j.WaitChildren, j.WatchKeys = r.flags.waitChildren, r.flags.isJob()
 	j.Stop, j.Signals = stopRequested, r.signals
 	j.Stuck = func(left []int) {
-		a := advice{"run keeps trying to kill them, and keeps renewing the lock.", "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires."}
+		a := advice{
+			means: "run keeps trying to kill them, and keeps renewing the lock.",
+			todo:  "Press Ctrl-C or send TERM to give up; the lock is then free when its lease expires.",
+		}
 		unkillableFault(left, a).print(r.p.stderr, "ticketing run")
 	}
 	end, err := j.Run()

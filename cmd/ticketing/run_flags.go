@@ -74,7 +74,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
 	fs.BoolVar(&f.finishesOnTerm, "finishes-on-term", false, "the command completes its work after TERM, so exit code 0 is still a success")
 	fs.Func("success-codes", "exit `CODES` that count as a success besides 0, such as 1,24", f.addSuccessCodes)
-	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily; can be repeated", f.addSchedule)
+	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily; can be repeated",
+		f.addSchedule)
 	durationVar(fs, &f.lateAfter, "late-after", 0, "with --schedule: mark the job as late if no machine starts it within this time of a tick (default 5m)")
 	fs.Func("zone", "`NAME` of the time zone, such as Europe/Berlin (default CRON_TZ with --schedule, then TZ, then the machine's)", f.setZone)
 	fs.BoolVar(&f.again, "again", false, "run although the period has a success")

@@ -139,7 +139,7 @@ func watchedCommand(cmd *cobra.Command, args []string) []string {
 func runDespite(p *program, mistake error, argv []string) int {
 	r := &runner{p: p, argv: argv}
 	end, err := r.runAlone(r.newJob(p.env))
-	printLine(p, fmt.Sprintf("the command ran without its flags, and is not recorded: %v", mistake))
+	printLine(p, fmt.Sprintf("the command ran, but is not recorded, and no flag of run had an effect: %v", mistake))
 	return r.exitAsAlone(end, err).code
 }
 

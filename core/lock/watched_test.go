@@ -29,7 +29,8 @@ func TestFormatsOfWatchedRunsAreStable(t *testing.T) {
 	declaration := &Declaration{Host: "web-2", File: "crontab", Schedule: "* * * * *", Zone: "UTC", LateAfter: time.Minute, Watched: true, Version: 3}
 	commands := []Command{
 		watchOf(1, at, Succeeded), watchOf(2, at, 0),
-		{Kind: KindNotice, Key: "k", Holder: Holder{Addr: "[::1]:99"}, Wall: at, Options: minutely(1, at+time.Minute), Notice: &Notice{Drift: Needless, Yields: true}},
+		{Kind: KindNotice, Key: "k", Holder: Holder{Addr: "[::1]:99"}, Wall: at,
+			Options: minutely(1, at+time.Minute), Notice: &Notice{Drift: Needless, Yields: true}},
 		{Kind: KindDeclare, Key: "k", Wall: at, Options: minutely(1, at), Declaration: declaration},
 		{Kind: KindWithdraw, Key: "other", Wall: at, Options: new(Options), Declaration: declaration},
 	}

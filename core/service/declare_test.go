@@ -1,6 +1,7 @@
 package service
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -192,5 +193,17 @@ func TestTheConflictOfARollingChangeEndsWhenAllDeclarationsAgree(t *testing.T) {
 		w.wantJob(jobs.Conflict, "")
 		b.declare("crontab", "0 3 * * *")
 		w.wantJob(jobs.Idle, "")
+	})
+}
+
+func TestALateJobNamesAWatchedRunWithoutItsSchedule(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		a.declare("crontab", "@hourly")
+		w.pass(time.Hour)
+		a.begin(cron("61 * * * *")).tell(wire.OutcomeSucceeded)
+		w.pass(6 * time.Minute)
+		if j := w.wantJob(jobs.Late, "*"); !strings.Contains(j.Advice, "without a valid --schedule") || strings.Contains(j.Advice, "--scheduled-at") {
+			t.Errorf("got %q", j.Advice)
+		}
 	})
 }

@@ -356,5 +356,7 @@ func (a message) String() string {
 }
 
 // letter is the op of an outcome in the protocol.
-var letter = map[Outcome]string{Granted: "A", TimedOut: "T", Busy: "B", Released: "R", Renewed: "K", NotCurrent: "N", Queued: "Q", Failed: "F", State: "S", Skipped: "D", Observed: "O",
-	Watched: "W", Declared: "J"}
+var letter = map[Outcome]string{
+	Granted: "A", TimedOut: "T", Busy: "B", Released: "R", Renewed: "K", NotCurrent: "N", Queued: "Q", Failed: "F",
+	State: "S", Skipped: "D", Observed: "O", Watched: "W", Declared: "J",
+}

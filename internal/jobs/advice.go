@@ -98,17 +98,24 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 	if p.ticks != nil {
 		due.PeriodEnd = unix(p.ticks.Next(tick))
 	}
-	steps := []Step{{Text: "Cron's mail or log may say why no request arrived."}}
+	if last := lastRun(j); last.Watch != 0 && last.PeriodEnd == 0 && last.Start >= j.Plan.Next {
+		const text = "%s ran it at %s, but without a valid --schedule or with a wrong clock, so that run counts for no tick. Check its line:"
+		return []Step{{fmt.Sprintf(text, hostOf(last.Holder), p.format(Time(last.Start))), "crontab -l | ticketing crontab check"}}
+	}
+
+	steps, purpose := []Step{{Text: "Cron's mail or log may say why no request arrived."}}, "To make up for the latest tick"
 	if j.OnlyWatched {
-		steps[0].Text += " The job is only watched, so it may have run all the same."
+		steps = append(steps, Step{Text: "A watched job also runs if it can't reach the server. Check its own log before you repeat it."})
+		purpose = "If it didn't run"
 	}
 	retire := ifRetired
 	if len(j.Declarations) > 0 {
 		d := &j.Declarations[0]
-		steps = append(steps, Step{Text: fmt.Sprintf(`It is declared in %s on %s. "ticketing crontab check" there finds mistakes in its line.`, d.File, d.Host)})
+		const text = `It is declared in %s on %s. "ticketing crontab check" there finds mistakes in its line.`
+		steps = append(steps, Step{Text: fmt.Sprintf(text, d.File, d.Host)})
 		retire = Step{Text: "If its line was changed or removed, declare that file again."}
 	}
-	return append(steps, howToRun("To make up for the latest tick", j, due, now), retire)
+	return append(steps, howToRun(purpose, j, due, now), retire)
 }
 
 func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {

@@ -58,8 +58,9 @@ func driftAdvice(j *lock.Job) []Step {
 	if j.Drifted.Drift == lock.OtherDay && p.ticks != nil && p.ticks.InKubernetes() != nil {
 		return []Step{{"Give it a schedule that means the same days in both:", "--schedule '" + p.ticks.InKubernetes().String() + "'"}, ends}
 	}
+	cause := "The crontab on " + j.Drifted.Host + " starts it at other times than its --schedule has."
 	return []Step{
-		{"The crontab on " + j.Drifted.Host + " starts it at other times than its --schedule has. Compare them there:", "crontab -l | ticketing crontab check"},
+		{cause + " Compare them there:", "crontab -l | ticketing crontab check"},
 		{Text: "If a second line starts it with a delay, such as \"sleep 30\", give that line its own key."},
 		{Text: "If the further starts are retries, give the run command a --late-after that covers them."},
 		ends, endConflictNow,

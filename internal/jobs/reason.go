@@ -81,7 +81,7 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State != Idle:
 		return RunOf(ran, now).Text
 	case j.Retired:
-		return "no longer expected: the file that had declared it no longer has it"
+		return "no longer expected: its key is no longer in the declared crontab"
 	case len(f.Runs) > 0:
 		return f.Runs[len(f.Runs)-1].Text
 	}

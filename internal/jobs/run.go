@@ -96,7 +96,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return f
 	}
 	if r.Yielded {
-		f.Outcome, f.Text, f.Behind, f.End = OutcomeOverlapped, "skipped: an earlier run was still working", r.Holder, time.Time{}
+		f.Outcome, f.Text, f.Behind, f.End = OutcomeOverlapped, "skipped: an earlier run still held the lock", r.Holder, time.Time{}
 		return f
 	}
 	if r.Ending == lock.Missed {

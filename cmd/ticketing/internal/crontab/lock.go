@@ -71,6 +71,9 @@ func (f *File) plansNamed(name string, plans []*plan, left map[*line]Finding) ([
 		finding, isLeft := left[l]
 		isNamed := l.number == number || !isNumber && l.job != nil && l.job.program() == name
 		if isLeft && isNamed {
+			if !isNumber {
+				finding.Cure = strings.TrimSpace(finding.Cure + " If you mean another line, give its number.")
+			}
 			return nil, lockError(finding)
 		}
 	}
@@ -96,7 +99,7 @@ func (f *File) plansNamed(name string, plans []*plan, left map[*line]Finding) ([
 	case isNumber:
 		return nil, fmt.Errorf("--lock %d: that line has no job: count all lines of the input, as cat -n does", number)
 	}
-	return nil, fmt.Errorf("--lock %q: no job has that program or key: give the number of its line, as cat -n shows it", name)
+	return nil, fmt.Errorf("--lock %q: no job has that key, or that program in its key: give the number of its line, as cat -n shows it", name)
 }
 
 // program returns the name of the job's program, also if run starts it.
