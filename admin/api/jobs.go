@@ -68,7 +68,7 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	}
 	record := a.jobOf(key)
 	if record == nil {
-		return noJob(key)
+		return a.noJobToShow(key)
 	}
 	j := jobs.Describe(record, time.Now())
 	k := a.Locks.Key(key)
@@ -114,11 +114,31 @@ func (a *API) jobOf(key string) *lock.Job {
 	return nil
 }
 
-func noJob(key string) error {
+func noJob(key string) *answer.Problem {
 	return &answer.Problem{
 		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
 		Hint: jobs.HowToAdd + " To list all jobs: ticketing jobs",
 	}
+}
+
+// maxSimilarJobs is how many keys noJobToShow names.
+const maxSimilarJobs = 3
+
+// noJobToShow is noJob with the keys that contain the given one. Nobody remembers the hash in the key of a wrapped line.
+func (a *API) noJobToShow(key string) error {
+	var similar []string
+	for _, j := range a.allJobs() {
+		if strings.Contains(j.Key, key) {
+			similar = append(similar, quoted(j.Key))
+		}
+	}
+	p := noJob(key)
+	if len(similar) == 0 {
+		return p
+	}
+	slices.Sort(similar)
+	p.Hint = "Did you mean " + strings.Join(similar[:min(len(similar), maxSimilarJobs)], " or ") + "? To list all such jobs: ticketing jobs --match KEY"
+	return p
 }
 
 func (a *API) resetJob(w http.ResponseWriter, r *http.Request) error {

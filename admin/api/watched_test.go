@@ -91,3 +91,12 @@ func TestASuccessCountsAlthoughAnOlderWatchedRunGoesOn(t *testing.T) {
 		}
 	})
 }
+
+func TestAPartOfAKeyLeadsToItsJob(t *testing.T) {
+	w := newWorld(t)
+	w.watch("backup.sh-4752f8d0@web1", 1, wire.Options{})
+	got := w.as(access.Viewer, http.MethodGet, "/job?key=backup.sh", "")
+	if got.Code != http.StatusNotFound || !strings.Contains(got.Body.String(), `Did you mean \"backup.sh-4752f8d0@web1\"?`) {
+		t.Errorf("got %d %s", got.Code, got.Body)
+	}
+}
