@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -28,6 +29,7 @@ func TestTokensRiseAfterAReturnToAnOlderCopy(t *testing.T) {
 
 			for range 2 { // the second return also loses the grants after the first
 				c.Kill()
+				time.Sleep(time.Second) // tokens follow the clock in steps of this size, and a quick machine returns sooner
 				for i, n := range c.Nodes {
 					n.RevertData(copies[i])
 				}
