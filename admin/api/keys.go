@@ -74,12 +74,16 @@ type waiterForm struct {
 	InProgress bool   `json:"in_progress"`
 	Unlimited  bool   `json:"unlimited,omitempty"`
 	Slots      uint32 `json:"slots,omitempty"`
+
+	Cause   *events.ShownCause `json:"cause,omitempty"`
+	Standby bool               `json:"standby,omitempty"`
 }
 
 func (a *API) waiterOf(w *service.Waiter) waiterForm {
 	f := waiterForm{
 		ID: a.idOf(w.ID), Position: w.Position, Owner: decimal(w.Owner), Waited: w.Waited.Milliseconds(),
 		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(), Slots: w.Slots,
+		Cause: events.CauseOf(&w.Cause).Shown(), Standby: w.Standby,
 	}
 	f.Client, f.Address = w.Holder.Name, w.Holder.Addr
 	return f

@@ -1143,18 +1143,32 @@ components:
       additionalProperties: false
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
       properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, stoppable: {type: boolean, description: "the holder can be asked to stop"}, stop: {$ref: "#/components/schemas/Stop"}, paused: {type: boolean, description: "the job of this key is paused"}}
+    WaitCause:
+      description: "why an acquire waited: what explains more than half of its wait, by the rule of the contention profile"
+      type: object
+      additionalProperties: false
+      required: [kind, explains_ms, text]
+      properties:
+        kind: {type: string, enum: [holder, queue, cooldown, pause, no_leader, mixed], description: "holder is one grant, and queue is several with their hand-overs; with mixed, nothing explains half"}
+        explains_ms: {type: integer, description: "its part of the wait; 0 for mixed"}
+        text: {type: string, description: "for people: a clause that can follow \"because\""}
+        client: {type: string, description: "of the holder, or of the grant before the cooldown"}
+        address: {type: string}
+        token: {type: string}
+        held_ms: {type: integer, description: "how long the holder had held the key when the wait ended"}
+    Standby: {type: boolean, description: "it waits on purpose, to take over if the holder fails"}
     Waiter:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}}
+      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}}
     LongWait:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}}
+      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
@@ -1728,7 +1742,7 @@ components:
       type: object
       additionalProperties: false
       required: [kind]
-      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
+      properties: {seq: {type: string}, ago_ms: {type: integer}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
     AuditLine:
       type: object
       additionalProperties: false

@@ -94,7 +94,9 @@ type Event struct {
 	Text     string        // details
 	// Unusual events are kept in the history longer than ordinary ones.
 	Unusual bool
-	// Behind is the last grant that an unusual acquire waited for; nil if there was none.
+	Cause   *Cause // why an acquire waited; nil if it didn't
+	Standby bool   // it waited on purpose
+	// Behind is the grant that the cause of an unusual acquire names; nil if there is none.
 	Behind   *Behind
 	Cooldown time.Duration // ends: how long the key cools down
 	Attempt  uint32        // acquires with a claim
@@ -127,6 +129,8 @@ type Form struct {
 	Text     string `json:"text,omitempty"`
 	Cooldown int64  `json:"cooldown_ms,omitempty"`
 	Details
+	Cause   *ShownCause `json:"cause,omitempty"`
+	Standby bool        `json:"standby,omitempty"`
 }
 
 // Form returns the JSON form, with the age of the event at the given time.
@@ -134,7 +138,7 @@ func (e *Event) Form(now time.Time) Form {
 	f := Form{
 		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, now.Sub(e.At).Milliseconds()), Kind: e.Kind, Key: e.Key,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewed: e.Renewals, Text: e.Text, Cooldown: e.Cooldown.Milliseconds(),
-		Details: e.Details.For(e.Kind),
+		Details: e.Details.For(e.Kind), Cause: e.Cause.Shown(), Standby: e.Standby,
 	}
 	if e.Token != 0 {
 		f.Token = strconv.FormatUint(e.Token, 10)

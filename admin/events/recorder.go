@@ -117,6 +117,7 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 	note := Event{
 		At: e.At.Add(e.Waited), Kind: Kind(e.Result.String()), Key: e.Key, Token: e.Token, Owner: e.Owner,
 		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e), Attempt: e.Attempt, Details: shareDetails(e.Share),
+		Cause: CauseOf(&e.Cause), Standby: e.StoodBy,
 	}
 	if e.Refused != 0 {
 		note.Text = e.Refused.String()

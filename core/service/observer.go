@@ -86,7 +86,9 @@ type AcquireEvent struct {
 	Waited   time.Duration // from At to the decision
 	Proposed time.Duration // from At to the last proposal of its grant, or 0
 	Position int           // number of acquires ahead of it when it joined the queue
-	// Behind is the last grant that the acquire waited for. If the acquire was not granted, this is
+	Cause    WaitCause     // why it waited
+	StoodBy  bool          // it waited on purpose, to take over if the holder fails
+	// Behind is the last grant that the acquire waited for, which need not be its Cause. If the acquire was not granted, this is
 	// the key's current grant, and Behind.At is zero. So it is if only the grant's cooldown was seen.
 	Behind End
 	Entry  EntryInfo // the entry that granted it

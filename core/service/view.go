@@ -59,6 +59,8 @@ type Waiter struct {
 	Left       time.Duration // until it times out, at least 0
 	InProgress bool          // its grant is in progress, so it can't be dropped any more
 	Slots      uint32        // as requested; 0 if it is exclusive
+	Cause      WaitCause     // of its wait so far
+	Standby    bool          // it waits on purpose, to take over if the holder fails
 }
 
 // Unlimited reports whether the client waits as long as the extension allows, like a standby.
