@@ -138,7 +138,7 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	w.click(`button[type="submit"]`)
 	w.await("document.querySelector('.strip')?.innerText.includes('out of service')")
 	w.inspect("outage-overview", "")
-	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/namespaces", "/admission", "/keys"} {
+	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/namespaces", "/keys"} {
 		w.to(page)
 		w.await("document.querySelector('.outage') && document.querySelector('main').innerText.includes('no space left on device') && !document.querySelector('main table')")
 	}

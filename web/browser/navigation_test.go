@@ -81,7 +81,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		}
 		for path, place := range map[string]string{
 			"/live": "History Live", "/traces": "History Traces", "/audit": "History Audit", "/namespaces": "Clients Namespaces",
-			"/connections": "Clients Connections", "/admission": "Cluster Limits", "/cluster": "Cluster Members", "/deploy": "Cluster Deploy",
+			"/connections": "Clients Connections", "/admission": "Cluster Nodes and limits", "/deploy": "Cluster Deploy",
 		} {
 			w.to(path)
 			w.await("[...document.querySelectorAll('nav [aria-current]')].map((a) => a.textContent.trim()).join(' ') === " + js(place))

@@ -1,8 +1,7 @@
 // The console's pages, in the sections of the main navigation.
 import { useState } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
-import { currentPage, href } from './state.js';
-import { Admission } from './pages/admission.js';
+import { currentPage, href, replaceParams, route } from './state.js';
 import { Audit } from './pages/audit.js';
 import { ClientPage } from './pages/client.js';
 import { Cluster } from './pages/cluster.js';
@@ -84,12 +83,29 @@ const sections = [
     name: 'Cluster',
     icon: 'M8 2v4M8 6l-5 6M8 6l5 6M6 2h4M1 12h4M11 12h4',
     pages: [
-      { path: '/cluster', show: Cluster, tab: 'Members', inOutage: true },
-      { path: '/admission', show: Admission, tab: 'Limits' },
+      { path: '/cluster', show: Cluster, tab: 'Nodes and limits', inOutage: true },
       { path: '/deploy', show: Deploy, tab: 'Deploy', inOutage: true },
     ],
   },
 ];
+
+/** @typedef {Record<string, string>} Params */
+
+/**
+ * The addresses of former pages, which bookmarks and old notifications still have. Each function gets the parameters of the
+ * old link, and returns the path and the parameters that show the same now.
+ * @type {Map<string, (params: Params) => [string, Params]>}
+ */
+const formerPages = new Map();
+formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);
+
+/** Replaces a former address before any page sees it. The browser's history keeps only the new one. */
+function followOldLink() {
+  const { path, query } = currentPage();
+  const successor = formerPages.get(path);
+  if (successor) replaceParams(...successor(Object.fromEntries(query)));
+}
+route.subscribe(followOldLink);
 
 /** How many sections the navigation of a phone always shows. The others are below "More". */
 const phoneSections = 4;

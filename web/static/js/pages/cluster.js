@@ -2,10 +2,11 @@ import { html, Title, Badge, Empty } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
+import { Limits } from '../limits.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
-import { hasRole, overview } from '../state.js';
+import { hasRole, outage, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 import { consoleLink } from '../signin/provider.js';
 
@@ -33,13 +34,14 @@ export function Cluster() {
   const content = answered(answer, (d) =>
     d.clustered ? html`<${Members} of=${d} onAct=${openDialog} />` : html`<${Single} durable=${durable} />`,
   );
-  return html`<${Title} title="Cluster" question="Members, health and replication">
+  return html`<${Title} title="Cluster" question="Members, health and limits">
       ${hasRole('admin') && hasLeader && actions}
     </${Title}>
     ${draining && drainingNote}
     <${Upgrade} onAct=${openDialog} />
     ${content}
     ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
+    ${answer.data && !outage.value && html`<${Limits} />`}
     ${dialog}`;
 }
 

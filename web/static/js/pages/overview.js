@@ -87,7 +87,7 @@ function Limits({ of }) {
     <header>
       <h2>A limit is near</h2>
       <span class="muted">new acquires are rejected at 90%, and accepted again below 75%</span>
-      <a class="more" href="#/admission">Details</a>
+      <a class="more" href="#/cluster?show=limits">Details</a>
     </header>
     <div class="grid">${of.map((limit) => html`<div class="span-4"><${Gauge} of=${limit} /></div>`)}</div>
   </section>`;

@@ -1,10 +1,13 @@
-import { html, Title, Empty } from '../ui.js';
-import { Gauge, limitNames as names } from '../gauge.js';
-import { count } from '../format.js';
-import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { Facts } from '../parts/facts.js';
-import { table } from '../parts/table.js';
-import { Time } from '../parts/time.js';
+// The admission limits on the page Cluster: how much of them is in use, and what was rejected.
+import { useEffect, useRef } from '../vendor/hooks.mjs';
+import { html, Empty } from './ui.js';
+import { Gauge } from './gauge.js';
+import { count } from './format.js';
+import { answered, useApi } from './parts/data.js';
+import { Facts } from './parts/facts.js';
+import { table } from './parts/table.js';
+import { Time } from './parts/time.js';
+import { currentPage } from './state.js';
 
 /** @type {Record<string, [string, string]>} */
 const reasons = {
@@ -25,33 +28,32 @@ const reasons = {
   denied: ['Denied', 'A namespace does not allow the client token. See the page Namespaces.'],
   lock_quota: ['Quota of locks', 'A namespace has reached its max_locks.'],
   waiter_quota: ['Quota of waiters', 'A namespace has reached its max_waiters.'],
-  dropped: ['Dropped', 'An operator dropped the waiter. See the audit log.'],
+  dropped: ['Dropped', 'An operator dropped the waiter. See the actions in History.'],
 };
 
-export function Admission() {
-  const answer = useApi('/admission', {}, 1000);
-  useNoFeed();
+/** A link with show=limits leads here. */
+export function Limits() {
+  const answer = useApi('/admission', {}, 1500);
+  const heading = useRef(/** @type {HTMLElement | null} */ (null));
+  const arrived = currentPage().query.get('show') === 'limits' && Boolean(answer.data);
+  useEffect(() => {
+    if (!arrived) return;
+    heading.current?.scrollIntoView();
+    heading.current?.focus();
+  }, [arrived]);
   const content = answered(
     answer,
-    (d) => html`<${Reached} limits=${d.limits} />
-      <div class="grid">
-        ${d.limits.map((limit) => html`<section class="card span-4"><${Gauge} of=${limit} /></section>`)}
-        <${Rejected} of=${d} />
-        <${Usage} of=${d} />
-      </div>`,
+    (d) => html`<div class="grid">
+      ${d.limits.map((limit) => html`<section class="card span-4"><${Gauge} of=${limit} /></section>`)}
+      <${Rejected} of=${d} />
+      <${Usage} of=${d} />
+    </div>`,
   );
-  return html`<${Title} title="Limits" question="Admission limits, requests in flight and rejected acquires" />${content}`;
-}
-
-/** @param {{limits: Api.Limit[]}} props */
-function Reached({ limits }) {
-  const reached = limits.filter((limit) => limit.rejecting).map((limit) => names[limit.name]);
-  if (reached.length === 0) return null;
-  return html`<div class="banner bad" role="alert">
-    Limit reached: ${reached.join(', ')}.${' '}
-    <small>New acquires are rejected as busy until usage drops below 75%. Releases are not affected.</small>${' '}
-    <a href="#/namespaces">Show who fills it</a>
-  </div>`;
+  return html`<div class="toolbar over-charts">
+      <h2 id="limits" tabindex="-1" ref=${heading}>Limits</h2>
+      <span class="count">New acquires are rejected at 90%, and accepted again below 75%. <a href="#/namespaces">Show who fills them</a></span>
+    </div>
+    ${content}`;
 }
 
 /** @param {{of: Api.Admission}} props */
@@ -68,10 +70,6 @@ function Usage({ of: { in_flight, capacity } }) {
   return html`<section class="card span-4">
     <header><h2>Usage and limits</h2></header>
     <${Facts} of=${facts} />
-    <p class="muted" style=${{ marginTop: '12px' }}>
-      New acquires are rejected when acquires in flight, active keys or waiters reach 90% of their limit,
-      and accepted again below 75%.
-    </p>
   </section>`;
 }
 
