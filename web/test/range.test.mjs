@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { parseRange, rangeParams, shifted } from '../static/js/parts/range.js';
+import { chosenRange, parseRange, rangeParams, shifted } from '../static/js/parts/range.js';
 
 const now = Date.UTC(2031, 4, 20, 12);
 const hour = 3600000;
@@ -26,4 +26,12 @@ test('a range moves by its length, and follows the present again when it gets th
     from: String(now - 5000),
     to: String(now),
   });
+});
+
+test('links keep a range only if the user chose it', () => {
+  const kept = (text) => chosenRange(new URLSearchParams(text));
+  assert.deepEqual(kept('since=1h&q=x'), { since: '1h' });
+  assert.deepEqual(kept('from=1000&to=5000&at=2000'), { from: '1000', to: '5000' });
+  assert.deepEqual(kept(`at=${hour}`), { from: String(0.75 * hour), to: String(1.25 * hour) });
+  assert.deepEqual([kept(''), kept('since=never')], [{}, {}]);
 });

@@ -49,7 +49,13 @@ const common = {
 let height = 0;
 addEventListener('hashchange', () => {
   height = 0;
+  setTimeout(keepFocus); // after the page was rendered
 });
+
+/** Puts the focus at the start of a new page, if the link that had it has gone with the old one. */
+function keepFocus() {
+  if (document.activeElement === document.body) document.getElementById('main')?.focus({ preventScroll: true });
+}
 
 const top = (/** @type {Element | null | undefined} */ e) => e?.getBoundingClientRect().top ?? 0;
 

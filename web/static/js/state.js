@@ -2,6 +2,7 @@
 import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocol } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
+import { chosenRange, rangeNames } from './parts/range.js';
 
 /** @typedef {{user: string, role: string, manages?: string[], identity?: string, via: string, expires_in_ms: number}} Session */
 
@@ -168,11 +169,20 @@ export function currentPage() {
   return { path, query: new URLSearchParams(query ?? '') };
 }
 
+/** The pages that can show any time range. */
+const timedPages = ['/history', '/key', '/client', '/contention'];
+
 /**
- * Returns the link to a page. Empty parameters are omitted.
+ * Returns the link to a page. Empty parameters are omitted. A link that names no time keeps the range that the user chose.
  * @param {string} path @param {Record<string, string>} [query]
  */
 export function href(path, query = {}) {
+  const keepsRange = timedPages.includes(path) && !rangeNames.some((name) => name in query);
+  return address(path, keepsRange ? { ...query, ...chosenRange(currentPage().query) } : query);
+}
+
+/** @param {string} path @param {Record<string, string>} query */
+function address(path, query) {
   const text = new URLSearchParams(Object.entries(query).filter(([, v]) => v !== '')).toString();
   return `#${path}${text ? `?${text}` : ''}`;
 }
@@ -182,6 +192,12 @@ export function href(path, query = {}) {
  * @param {string} path @param {Record<string, string>} query
  */
 export function replaceParams(path, query) {
-  history.replaceState(null, '', href(path, query));
+  history.replaceState(null, '', address(path, query));
   route.value = location.hash.slice(1) || '/';
+}
+
+/** Changes some parameters of the current page. An empty one is removed. @param {Record<string, string>} changes */
+export function changeParams(changes) {
+  const { path, query } = currentPage();
+  replaceParams(path, { ...Object.fromEntries(query), ...changes });
 }

@@ -1,7 +1,7 @@
 // Contention: who made whom wait, for which keys.
 import { html, Empty, Key, Title } from '../ui.js';
 import { duration, moment } from '../format.js';
-import { currentPage, href, replaceParams } from '../state.js';
+import { changeParams, currentPage, href } from '../state.js';
 import { mineParameter, onlyMine } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, rangeParams } from '../parts/range.js';
@@ -27,12 +27,6 @@ export function Contention() {
   const polled = useApi('/contention', query, range.to > Date.now() - hour ? every : 0);
   return html`<${Title} title="Contention" question="Who makes whom wait"><${RangePicker} range=${range} /><//>
     ${answered(polled, (profile) => html`<div class="stack"><${Summary} of=${profile} /><${Rankings} of=${profile} /></div>`)}`;
-}
-
-/** Changes some parameters of the page. An empty one is removed. @param {Record<string, string>} changes */
-function setParams(changes) {
-  const { path, query } = currentPage();
-  replaceParams(path, { ...Object.fromEntries(query), ...changes });
 }
 
 /** @param {{of: Api.Contention}} props */
@@ -84,14 +78,14 @@ function Rankings({ of: profile }) {
     /** @param {import('../contention/groups.js').Group} group */
     const select = (group) => {
       const path = levels.slice(0, depth).map(({ dimension, selected }) => [dimension, selected?.id ?? '']);
-      setParams({ ...Object.fromEntries(path), [level.dimension]: group.id, ...cleared(below) });
+      changeParams({ ...Object.fromEntries(path), [level.dimension]: group.id, ...cleared(below) });
     };
     return html`<${Ranking} key=${level.dimension} level=${level} above=${levels.slice(0, depth)}
       onSelect=${below.length > 0 ? select : undefined} />`;
   });
   /** @param {string} text @param {boolean} pressed @param {Record<string, string>} params */
   const choice = (text, pressed, params) =>
-    html`<button type="button" aria-pressed=${pressed} onClick=${() => setParams({ ...cleared(dimensions), ...params })}>
+    html`<button type="button" aria-pressed=${pressed} onClick=${() => changeParams({ ...cleared(dimensions), ...params })}>
       ${text}
     </button>`;
   const offered = dimensions.filter((each) => each !== 'namespace' || profile.rows.some((row) => row.namespace));

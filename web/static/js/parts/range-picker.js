@@ -4,7 +4,7 @@ import { html } from '../ui.js';
 import { Dialog } from '../dialog.js';
 import { currentPage, replaceParams } from '../state.js';
 import { parseWallTime, wallTime, zoneName } from '../zone.js';
-import { fixedParams, parseRange, presets, rangeText, shifted } from './range.js';
+import { fixedParams, parseRange, presets, rangeNames, rangeText, shifted } from './range.js';
 
 /** @typedef {import('./range.js').Range} Range */
 
@@ -16,7 +16,7 @@ export function pageRange(fallback) {
 /** Replaces the range of the current page, and keeps its other parameters. @param {import('./range.js').RangeParams} params */
 export function setPageRange(params) {
   const { path, query } = currentPage();
-  for (const name of ['since', 'from', 'to', 'at']) query.delete(name);
+  for (const name of rangeNames) query.delete(name);
   replaceParams(path, { ...Object.fromEntries(query), ...params });
 }
 

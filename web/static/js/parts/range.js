@@ -24,6 +24,9 @@ export const presets = {
   '30d': { label: '30 d', ms: 30 * day },
 };
 
+/** The parameters of an address that name its range. */
+export const rangeNames = ['since', 'from', 'to', 'at'];
+
 /** How much a range shows on each side of the time in a link. */
 const margin = 15 * minute;
 
@@ -61,6 +64,17 @@ export function fixedParams(from, to) {
 /** Returns the parameters of a range, for a link or a request. They don't change as time passes. @param {Range} range */
 export function rangeParams(range) {
   return range.since ? { since: range.since } : fixedParams(range.from, range.to);
+}
+
+/**
+ * Returns the parameters of the range that an address names, or none if it leaves the range to its page.
+ * @param {URLSearchParams} query
+ * @returns {Record<string, string>}
+ */
+export function chosenRange(query) {
+  const range = parseRange(query, 0);
+  const isDefault = range.since !== '' && range.since !== query.get('since');
+  return isDefault ? {} : rangeParams(range);
 }
 
 /**
