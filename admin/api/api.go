@@ -109,6 +109,8 @@ type Config struct {
 	Finalize func(context.Context) error
 	// Waive ends the wait of a first start (node.Node.WaiveGracePeriod). If it is nil, the action is rejected.
 	Waive func() error
+	// RemovedMembers returns the IDs of former nodes (node.Node.RemovedMembers). It may be nil.
+	RemovedMembers func() []string
 	// Feed handles the WebSocket.
 	Feed http.Handler
 	// Generator renders bundles; nil if the server can't.
@@ -224,7 +226,7 @@ func (a *API) routes() []route {
 		get("/traces", a.traces, "outcome", "slowest", "key", "limit").with(needsNothing),
 		get("/traces/{id}", a.trace, "span").with(needsNothing),
 		get("/events", a.events, "key", "renewals").with(needsStream),
-		only(access.Operator, get("/audit", a.audit, "limit")).with(needsNothing),
+		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing),
 		only(access.Operator, get("/config", a.config)).with(needsNothing),
 		get("/openapi.yaml", a.describe).with(needsNothing),
 		get("/feed", a.feed).with(needsStream),

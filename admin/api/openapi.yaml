@@ -402,6 +402,8 @@ paths:
       x-node: local
       parameters:
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 200, default: 100}, description: "maximum number of entries"}
+        - {name: from, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries since this Unix time in ms"}
+        - {name: to, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries up to this Unix time in ms"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
         "200":
@@ -1752,7 +1754,7 @@ components:
       type: object
       additionalProperties: false
       required: [lines, file, nodes]
-      properties: {lines: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}, file: {type: string, description: "audit log file of the node that answers; empty if it cannot be opened"}, nodes: {type: array, description: "the nodes whose logs were requested", items: {type: object, additionalProperties: false, required: [id, error], properties: {id: {type: string}, error: {type: string, description: "why the entries of this node are missing; empty if they are not"}}}}}
+      properties: {lines: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}, file: {type: string, description: "audit log file of the node that answers; empty if it cannot be opened"}, complete_since_ms: {type: integer, description: "Unix time before which entries of the range may be missing, even if older ones are listed: the limit was reached, a node has older entries only in its file, or a log was lost or moved away. Missing if all is there"}, more: {type: boolean, description: "the limit has left out older entries: ask again, with the time of the oldest line as to"}, nodes: {type: array, description: "the nodes whose logs were requested, and removed nodes that may have had entries in the range", items: {type: object, additionalProperties: false, required: [id, error], properties: {id: {type: string}, error: {type: string, description: "why the entries of this node are missing; empty if they are not"}, removed: {type: boolean, description: "the node is no longer a member, so its entries are missing for good"}, began_ms: {type: integer, description: "Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0"}}}}}
     Setting:
       type: object
       additionalProperties: false

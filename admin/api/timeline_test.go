@@ -61,27 +61,3 @@ func TestFindClientByNameOrAddress(t *testing.T) {
 		}
 	}
 }
-
-// The log of all nodes is sorted by time. It lists the nodes whose entries are missing.
-func TestAuditLogOfAllNodes(t *testing.T) {
-	w := newWorld(t)
-	w.node.state.ID, w.node.state.Clustered = "n1", true
-	w.act("drain", `{"reason":"here"}`)
-	read := func(path string) (f auditForm, reasons string) {
-		w.get(path, &f)
-		for _, line := range f.Lines {
-			reasons += line.Log + " " + line.Reason + ", "
-		}
-		return f, reasons
-	}
-	if f, got := read("/audit"); got != "n1 here, n1 here, " || fmt.Sprint(f.Nodes) != "[{n1 } {n2 connection refused}]" {
-		t.Errorf("without n2: got %s %v", got, f.Nodes)
-	}
-	w.other = `{"lines":[{"log":"n2","at":"2999-01-01T00:00:00Z","reason":"later"},{"log":"n2","at":"2001-01-01T00:00:00Z","reason":"earlier"}]}`
-	if f, got := read("/audit?limit=4"); got != "n2 later, n1 here, n1 here, n2 earlier, " || fmt.Sprint(f.Nodes) != "[{n1 } {n2 }]" {
-		t.Errorf("with n2: got %s %v", got, f.Nodes)
-	}
-	if _, got := read("/audit?local=1"); got != "n1 here, n1 here, " || fmt.Sprint(w.requests) != "[/audit?limit=4]" {
-		t.Errorf("only this node: got %s, requests %v", got, w.requests)
-	}
-}

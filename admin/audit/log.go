@@ -24,8 +24,9 @@ type Log struct {
 	name string
 
 	mu     sync.Mutex
-	file   *os.File // nil if it is not open
-	size   int64    // of all complete lines
+	file   *os.File  // nil if it is not open
+	size   int64     // of all complete lines
+	began  time.Time // of the first line
 	last   Line
 	recent []Line // the oldest first
 	closed bool
@@ -78,6 +79,9 @@ func (l *Log) load(file *os.File) error {
 }
 
 func (l *Log) remember(line Line) {
+	if line.Seq == 1 {
+		l.began = line.At
+	}
 	l.last = line
 	if len(l.recent) >= 2*recentMax {
 		l.recent = append(l.recent[:0], l.recent[len(l.recent)-recentMax+1:]...)
@@ -127,7 +131,7 @@ func (l *Log) ensureOpen() error {
 	if err != nil {
 		return err
 	}
-	l.file, l.size, l.last, l.recent = next.file, next.size, next.last, next.recent
+	l.file, l.size, l.began, l.last, l.recent = next.file, next.size, next.began, next.last, next.recent
 	return nil
 }
 
@@ -188,6 +192,13 @@ func (l *Log) Last(n int) []Line {
 		list = append(list, l.recent[len(l.recent)-1-i])
 	}
 	return list
+}
+
+// Began returns the time of the file's first line, or the zero time if it has none.
+func (l *Log) Began() time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.began
 }
 
 // Name returns the name of the file, or "" if it is not open.

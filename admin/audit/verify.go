@@ -5,19 +5,26 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 )
 
 // Report describes the valid lines of a log.
 type Report struct {
 	Lines uint64
-	Last  string // hash of the last line; compare it later to detect lines that were cut off
+	Last  string    // hash of the last line; compare it later to detect lines that were cut off
+	Began time.Time // of the first line
 }
 
 // Verify checks all lines of a log and their order. Its error names the first invalid line.
 func Verify(r io.Reader) (Report, error) {
-	var last Line
-	err := eachLine(r, func(l Line, _ int) { last = l })
-	return Report{Lines: last.Seq, Last: last.Hash}, err
+	var report Report
+	err := eachLine(r, func(l Line, _ int) {
+		if l.Seq == 1 {
+			report.Began = l.At
+		}
+		report.Lines, report.Last = l.Seq, l.Hash
+	})
+	return report, err
 }
 
 // errIncomplete means that the last line has no newline.

@@ -81,3 +81,10 @@ func withLengths(changes []Event, now int64) (list []Event) {
 	}
 	return list
 }
+
+// Reach returns the Unix times in µs at which recording began, and since which no unusual event was dropped.
+func (s *Store) Reach() (began, completeSince int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.began, max(s.began, s.lost)
+}

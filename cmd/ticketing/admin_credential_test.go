@@ -106,7 +106,8 @@ func TestAuditVerify(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.stdout), &report); err != nil || r.code != exitOK || report != (verifyJSON{3, last}) {
 		t.Errorf("got %v", r)
 	}
-	if r := ticketing(t, nil, "audit", "verify", file); r.code != exitOK || r.stdout != "valid: 3 lines, last hash "+last+"\n" {
+	r = ticketing(t, nil, "audit", "verify", file)
+	if r.code != exitOK || r.stdout != "valid: 3 lines, last hash "+last+"\n" || !strings.Contains(r.stderr, "the actions of one node since 2") {
 		t.Errorf("got %v", r)
 	}
 	data, err := os.ReadFile(file)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -29,6 +30,9 @@ of the previous one. The exit code is 1 if the log is invalid.
 
 Lines removed from the end of the file cannot be detected. To find them, compare the number of
 lines and the last hash with the output of an earlier check.
+
+A file has only the actions that one node carried out since the file was started. The other
+nodes, also removed ones, have their own files.
 `,
 		Example: "  ticketing audit verify /var/lib/ticketing/audit.jsonl",
 		Args:    exactArgs("FILE"),
@@ -52,6 +56,7 @@ lines and the last hash with the output of an earlier check.
 			if asJSON {
 				return printJSON(p.stdout, verifyJSON{report.Lines, report.Last})
 			}
+			fmt.Fprintln(p.stderr, auditScope(report))
 			if report.Lines == 0 {
 				return printText(p.stdout, "valid: 0 lines")
 			}
@@ -60,6 +65,15 @@ lines and the last hash with the output of an earlier check.
 	}
 	jsonFlag(cmd, &asJSON)
 	return cmd
+}
+
+// auditScope says what a valid log doesn't contain.
+func auditScope(report audit.Report) string {
+	const others = "The other nodes, also removed ones, have their own files."
+	if report.Lines == 0 {
+		return "This file has no actions. Earlier ones may be in a file that was moved away. " + others
+	}
+	return "This file has the actions of one node since " + report.Began.Format(time.RFC3339) + ". " + others
 }
 
 // verifyJSON is the output of audit verify --json.

@@ -119,6 +119,14 @@ func (n *Node) Members() []replica.MemberState {
 	return members
 }
 
+// RemovedMembers returns the IDs of the nodes that were removed from the cluster.
+func (n *Node) RemovedMembers() []string {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster.replica.RemovedMembers()
+}
+
 // Strangers returns the nodes of other clusters that this node or another member has refused lately.
 func (n *Node) Strangers() []replica.Stranger {
 	if n.cluster == nil {

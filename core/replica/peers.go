@@ -291,6 +291,18 @@ func (r *Replica) member(id string) Member {
 	return who
 }
 
+// RemovedMembers returns the IDs of the nodes that were removed from the cluster, as far as this node knows.
+func (r *Replica) RemovedMembers() (ids []string) {
+	r.view(func(m *lock.Machine) {
+		for _, rec := range m.Members() {
+			if rec.Removed {
+				ids = append(ids, rec.ID)
+			}
+		}
+	})
+	return ids
+}
+
 // IsRemoved reports whether a node was removed from the cluster, as far as this node knows.
 func (r *Replica) IsRemoved(id string) (removed bool) {
 	r.view(func(m *lock.Machine) {

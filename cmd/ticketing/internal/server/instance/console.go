@@ -145,7 +145,7 @@ func (c *console) build(i *Instance) {
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
-		Bundles: i.Files, Operator: forward.Operator,
+		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}

@@ -1,0 +1,103 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+)
+
+// An audit log is lost with its disk, or moved away, and leaves no trace in the other logs. Two facts outlive it: the
+// history, of which each node has a copy, knows recent actions, and the cluster knows its removed nodes for good.
+
+const (
+	errNodeRemoved = "it was removed from the cluster, and its audit log stayed on its disk"
+	// auditSkew is how far apart the history and the audit log may date one action.
+	auditSkew = time.Minute
+)
+
+// pastActions returns the newest actions that the history has in the query's range. If it has more, the answer is cut off anyway.
+func (a *API) pastActions(q auditQuery) []history.Event {
+	found := a.Memory.History.Activity(history.ActivityQuery{
+		From: 1000 * q.from, To: 1000*q.to + 999, Topics: []history.Topic{history.TopicAction}, Limit: 2 * auditRows,
+	})
+	return slices.DeleteFunc(found.Events, func(e history.Event) bool { return e.Kind != events.Action })
+}
+
+// noteLostActions notes the actions that no log has.
+func (f *auditForm) noteLostActions(past []history.Event, q auditQuery) {
+	for _, e := range past {
+		action := e.Operator.Complete(e.Text)
+		records := func(l auditLine) bool {
+			isSame := l.Action == action.Action && l.Reason == action.Reason && l.Target["key"] == e.Key
+			return isSame && l.At.Sub(time.UnixMicro(e.At)).Abs() < auditSkew
+		}
+		if !slices.ContainsFunc(f.Lines, records) {
+			f.missesBefore(e.At/1000, q)
+		}
+	}
+}
+
+// noteUnknownPast notes the time that neither the history nor all logs reach. A log may have been lost then.
+func (a *API) noteUnknownPast(f *auditForm, q auditQuery) {
+	began, knownSince := a.Memory.History.Reach()
+	hasPast := knownSince > began
+	var logsSince int64
+	for _, n := range f.Nodes {
+		if n.Began == 0 {
+			logsSince = latestTime
+			continue
+		}
+		logsSince = max(logsSince, n.Began)
+		hasPast = hasPast || n.Began < began/1000
+	}
+	if hasPast {
+		f.missesBefore(min(knownSince/1000, logsSince)-1, q)
+	}
+}
+
+// addRemovedNodes adds the former nodes, except those that are known to have left before the query's range.
+func (a *API) addRemovedNodes(f *auditForm, q auditQuery) {
+	if a.RemovedMembers == nil {
+		return
+	}
+	ids := a.RemovedMembers()
+	if len(ids) == 0 {
+		return
+	}
+	removals := a.removals()
+	began, knownSince := a.Memory.History.Reach()
+	for _, id := range ids {
+		leftBy, isKnown := removals[id]
+		if !isKnown && knownSince > began { // the history has dropped the removal
+			leftBy, isKnown = knownSince, true
+		}
+		if !isKnown || leftBy/1000 >= q.from {
+			f.Nodes = append(f.Nodes, auditNode{ID: id, Error: errNodeRemoved, Removed: true})
+		}
+	}
+}
+
+// removals returns when the history saw nodes leave, as Unix times in µs by their IDs.
+func (a *API) removals() map[string]int64 {
+	times := map[string]int64{}
+	for _, e := range a.Memory.History.States() {
+		if e.Kind == events.NodeRemoved {
+			times[e.Client] = e.At
+		}
+	}
+	found := a.Memory.History.Activity(history.ActivityQuery{
+		To: 1000 * latestTime, Topics: []history.Topic{history.TopicAction}, Text: "remove-member", Limit: auditRows,
+	})
+	for _, e := range found.Events {
+		action := e.Operator.Complete(e.Text)
+		id, hasID := strings.CutPrefix(action.Target, "id ")
+		if hasID && action.Action == "remove-member" && action.Outcome == audit.Done {
+			times[id] = max(times[id], e.At)
+		}
+	}
+	return times
+}

@@ -1,0 +1,15 @@
+package api
+
+import (
+	"net/http"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+)
+
+func (a *API) config(w http.ResponseWriter, _ *http.Request) error {
+	answer.JSON(w, struct {
+		Settings []Setting `json:"settings"`
+		File     string    `json:"file"`
+	}{a.Settings(), a.ConfigFile})
+	return nil
+}
