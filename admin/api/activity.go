@@ -34,6 +34,9 @@ type Activity struct {
 	Buckets       []map[history.Topic]int `json:"buckets"`
 	Outages       []Outage                `json:"outages"`
 	Omitted       int                     `json:"omitted"`
+
+	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
+	OmittedFailures       int   `json:"omitted_failures,omitempty"`
 }
 
 // ActivityEntry is one thing that happened.

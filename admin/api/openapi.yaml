@@ -184,6 +184,11 @@ paths:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
         - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name with or without [PID], the name of its client token, or its address without the port"}
         - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "time range"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the range in Unix ms; replaces since"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: list two or more waits with one cause as one entry of the kind pile_up, and give the beginning of a deadlock or of a node's absence its length, as /activity does"}
+        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only this entry, wherever it is in time; none if it is unknown. If it has become a part of another entry, that one"}
+        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only the listed waiters of this pile-up, wherever they are in time"}
         - {name: before, in: query, required: false, schema: {type: string}, description: "only events before this Unix time in µs, such as the next field of the previous page"}
         - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
       responses:
@@ -207,6 +212,9 @@ paths:
         - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "a range that ends now"}
         - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the range in Unix ms; replaces since"}
         - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: list two or more waits with one cause as one entry of the kind pile_up"}
+        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only this entry, wherever it is in time; none if it is unknown. If it has become a part of another entry, that one"}
+        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only the listed waiters of this pile-up, wherever they are in time"}
         - {name: before, in: query, required: false, schema: {type: string}, description: "the next field of the previous page"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "entries of a page"}
         - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages, and entries without a key"}
@@ -1171,11 +1179,22 @@ components:
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
       properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}}
+    PileUp:
+      description: "the waits for one key that had one cause. The entry's text is a whole sentence, and its waited_ms is the longest wait"
+      type: object
+      additionalProperties: false
+      required: [waiters, timeouts, longest_wait_ms, listed, from_ms]
+      properties:
+        waiters: {type: integer}
+        timeouts: {type: integer, description: "of the waiters"}
+        longest_wait_ms: {type: integer}
+        listed: {type: integer, description: "of the waiters: those that the parameter in returns. The others were only counted"}
+        from_ms: {type: integer, description: "Unix time at which the first wait began"}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
       additionalProperties: false
-      required: [id, ago_ms, kind, key, client, address, token, waited_ms, held_for_ms, renewals, holder, text]
+      required: [id, ago_ms, at_ms, kind, key, client, address, token, waited_ms, held_for_ms, renewals, holder, text]
       properties:
         outcome: {$ref: "#/components/schemas/GrantOutcome"}
         exit_code: {type: integer}
@@ -1198,9 +1217,15 @@ components:
             reason: {type: string}
             pause_ms: {type: integer, description: "the length of the pause that it asked for"}
             token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
-        id: {type: string, description: "unique and the same on all nodes"}
+        id: {type: string, description: "unique and the same on all nodes; see the parameter id"}
+        at_ms: {type: integer, description: "Unix time; for a wait or a pile-up, its end"}
+        cause: {$ref: "#/components/schemas/WaitCause", description: "of a wait or a pile-up. It is missing if it is unknown, as for waits that 0.3.0 recorded"}
+        standby: {$ref: "#/components/schemas/Standby"}
+        pile_up: {$ref: "#/components/schemas/PileUp"}
+        pile_up_id: {type: string, description: "of a wait: the pile-up that it is in"}
+        ongoing: {type: boolean, description: "an outage, a deadlock or a node's absence has not ended"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended or outage"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage or pile_up"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
@@ -1383,9 +1408,14 @@ components:
     Timeline:
       type: object
       additionalProperties: false
-      required: [from_ms, complete_since_ms, events, minutes, next]
+      required: [now_ms, from_ms, complete_since_ms, failures_complete_since_ms, omitted, events, minutes, next]
       properties:
+        now_ms: {type: integer, description: "the Unix time that the other times count back from"}
         from_ms: {type: integer, description: "start of the time range, in ms before now"}
+        to_ms: {type: integer, description: "end of the time range, in ms before now; missing if it ends now"}
+        failures_complete_since_ms: {type: integer, description: "like complete_since_ms, for all but waits, rejections and the topic other, which can't push these out"}
+        omitted: {type: integer, description: "unusual events in the range's minutes that were only counted: of the key, or else of the client's program, or else all. With group=1, without those that a pile-up counts"}
+        omitted_failures: {type: integer, description: "of omitted: all but waits, rejections and the topic other"}
         complete_since_ms: {type: integer, description: "in ms before now: from then on, everything unusual is known"}
         nothing_lost: {type: boolean, description: "complete_since_ms is when recording began: no unusual event was dropped since"}
         events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
@@ -1407,17 +1437,19 @@ components:
     Activity:
       type: object
       additionalProperties: false
-      required: [from_ms, to_ms, complete_since_ms, entries, next, counts, buckets, outages, omitted]
+      required: [from_ms, to_ms, complete_since_ms, failures_complete_since_ms, entries, next, counts, buckets, outages, omitted]
       properties:
         from_ms: {type: integer, description: "the range, in Unix time like all times here"}
         to_ms: {type: integer}
-        complete_since_ms: {type: integer, description: "earlier events may be missing"}
+        complete_since_ms: {type: integer, description: "earlier events of the requested topics may be missing"}
+        failures_complete_since_ms: {type: integer, description: "the same for all but the topics wait, rejection and other, which can't push these out"}
         entries: {type: array, description: "the newest first", items: {$ref: "#/components/schemas/ActivityEntry"}}
         next: {type: string, description: "cursor of the next page; empty on the last one"}
         counts: {type: object, additionalProperties: {type: integer}, description: "the entries of the whole range by topic, with all filters but kind"}
         buckets: {type: array, description: "the entries of all pages by topic, in 60 equal parts of the range", items: {type: object, additionalProperties: {type: integer}}}
         outages: {type: array, description: "those in the range, whatever the filters", items: {$ref: "#/components/schemas/Outage"}}
-        omitted: {type: integer, description: "unusual events in the range's minutes that exceeded the limits per minute, and were only counted. It is that of the key, or else of all keys"}
+        omitted: {type: integer, description: "unusual events in the range's minutes that exceeded the limits per minute, and were only counted. It is that of the key, or else of all keys. With group=1, without those that a pile-up counts"}
+        omitted_failures: {type: integer, description: "of omitted: all but the topics wait, rejection and other"}
     ActivityEntry:
       type: object
       additionalProperties: false

@@ -38,6 +38,22 @@ type TimelineEvent struct {
 	// Operator is set for an action in GET /timeline, and only for the role operator, like the audit log.
 	Operator *events.Operator `json:"operator,omitempty"`
 	events.Details
+
+	At       int64              `json:"at_ms"` // Unix time
+	Cause    *events.ShownCause `json:"cause,omitempty"`
+	Standby  bool               `json:"standby,omitempty"`
+	PileUp   *PileUp            `json:"pile_up,omitempty"`
+	PileUpID string             `json:"pile_up_id,omitempty"` // of a wait
+	Ongoing  bool               `json:"ongoing,omitempty"`
+}
+
+// PileUp counts the waits for one key that had one cause.
+type PileUp struct {
+	Waiters  int   `json:"waiters"`
+	Timeouts int   `json:"timeouts"`
+	Longest  int64 `json:"longest_wait_ms"`
+	Listed   int   `json:"listed"`  // the waiters that are known one by one
+	From     int64 `json:"from_ms"` // Unix time at which the first wait began
 }
 
 // Holder is a client that held a key.
@@ -71,6 +87,13 @@ type Timeline struct {
 	Next          string          `json:"next"`
 	Totals        *Totals         `json:"totals,omitempty"`
 	Outages       []Outage        `json:"outages,omitempty"`
+
+	// Servers up to 0.3.0 send none of these.
+	Now                   int64 `json:"now_ms"`          // the Unix time that the other times count back from
+	To                    int64 `json:"to_ms,omitempty"` // before now
+	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
+	Omitted               int   `json:"omitted"`
+	OmittedFailures       int   `json:"omitted_failures,omitempty"`
 }
 
 // timelineSpans are the valid values of the parameter since.
@@ -169,6 +192,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		f := TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
+			At: e.At / 1000, Ongoing: e.Ongoing,
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)
