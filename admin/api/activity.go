@@ -66,6 +66,9 @@ type Outage struct {
 	To      int64  `json:"to_ms"`
 	Ongoing bool   `json:"ongoing"`
 	Text    string `json:"text"`
+	ID      string `json:"id,omitempty"` // servers up to 0.3.0 send none
+
+	*OutageVictims // only in the entry of the outage itself, and nil without victims
 }
 
 func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
@@ -88,7 +91,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	if found.More != 0 {
 		f.Next = strconv.FormatInt(found.More, 10)
 	}
-	for i, form := range timelineOf(found.Events, now) {
+	for i, form := range a.withVictims(timelineOf(found.Events, now), q.Within) {
 		e := &found.Events[i]
 		entry := ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
 		_, entry.Run = a.Runs.Find(e.Key, e.Token)
@@ -177,15 +180,9 @@ func (a *API) outagesSince(since int64) []history.Outage {
 	return list
 }
 
-// causeOfLoss returns the outage that made a grant expire, or nil.
-func (a *API) causeOfLoss(token uint64) *Outage {
-	if o := a.Memory.History.CauseOfLoss(token); o != nil {
-		return new(outageOf(*o))
-	}
-	return nil
+func outageOf(o history.Outage) Outage {
+	return Outage{ID: o.ID(), From: o.From / 1000, To: o.To / 1000, Ongoing: o.Ongoing, Text: o.Text}
 }
-
-func outageOf(o history.Outage) Outage { return Outage{o.From / 1000, o.To / 1000, o.Ongoing, o.Text} }
 
 func outagesOf(list []history.Outage) []Outage {
 	all := make([]Outage, len(list))

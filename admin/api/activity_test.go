@@ -54,9 +54,9 @@ func TestActivityFilters(t *testing.T) {
 		began := w.eventful().UnixMilli()
 		seconds := func(from, to int64) string { return fmt.Sprintf("from=%d&to=%d", began+1000*from, began+1000*to) }
 		for query, want := range map[string]string{
-			"":                    "action lost lost wait failure outage",
+			"":                    "action other lost wait failure outage",
 			"kind=failure,outage": "failure outage",
-			"key=web/cart":        "action lost lost wait outage",
+			"key=web/cart":        "action other lost wait outage",
 			"prefix=billing/":     "failure outage",
 			"q=payROLL":           "failure",
 			"q=chat":              "action",
@@ -78,7 +78,7 @@ func TestActivityFilters(t *testing.T) {
 
 		var f Activity
 		w.get("/activity?kind=failure", &f)
-		if len(f.Counts) != 5 || !f.Entries[0].Run || f.Buckets[56]["failure"] != 1 || f.Outages[0].To-f.Outages[0].From != 60_000 {
+		if len(f.Counts) != 6 || !f.Entries[0].Run || f.Buckets[56]["failure"] != 1 || f.Outages[0].To-f.Outages[0].From != 60_000 {
 			t.Errorf("got %+v", f)
 		}
 		var found Search

@@ -54,7 +54,8 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := a.jobPages.Page(recordsOf{a}, jobs.Query{Filter: filter, After: v.Get("after"), Limit: limit}, time.Now())
+	q := jobs.Query{Filter: filter, After: v.Get("after"), Limit: limit, Causes: a.Memory.History.Causes()}
+	list, err := a.jobPages.Page(recordsOf{a}, q, time.Now())
 	if err != nil {
 		return badRequest(err.Error())
 	}
@@ -71,7 +72,7 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	if record == nil {
 		return a.noJobToShow(key)
 	}
-	j := jobs.Describe(record, time.Now())
+	j := jobs.Explained(record, time.Now(), a.Memory.History.Causes())
 	k := a.Locks.Key(key)
 	if k.Cooldown > 0 {
 		j.CooldownUntil = j.Now.Add(k.Cooldown).Truncate(time.Millisecond)

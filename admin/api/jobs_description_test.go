@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
@@ -81,6 +82,9 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w, d := newWorld(t), readDescription(t)
 	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
+	outage := records[0].Outages[0]
+	w.api.Memory.History.Served(history.Term{From: 1, Until: outage.From.Microseconds()})
+	w.api.Memory.History.Served(history.Term{From: outage.To.Microseconds(), Until: time.Now().UnixMicro()})
 	seen := map[string]bool{"cooldown_until": true, "stoppable": true} // they are not in a record
 	check := func(path, query string) {
 		var got any

@@ -1203,7 +1203,7 @@ components:
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string, description: "of an unusual event whose trace was recorded"}
-        outage: {$ref: "#/components/schemas/Outage", description: "with the kind outage: itself. With expired: the outage that kept the holder from renewing"}
+        outage: {$ref: "#/components/schemas/Outage", description: "with the kind outage: itself. With expired and released: the outage that kept the holder from renewing"}
         operator:
           description: "who carried out an action, and on what beside the key. Only in /timeline, and only for the role operator"
           type: object
@@ -1298,7 +1298,7 @@ components:
         trace_id: {type: string, description: "missing if no trace was recorded"}
         log_url: {type: string, description: "from admin.log_url; always http or https"}
         has_output: {type: boolean, description: "GET /run/output has its output"}
-        outage: {$ref: "#/components/schemas/Outage", description: "the outage that made it lose its lock"}
+        outage: {$ref: "#/components/schemas/Outage", description: "the outage of the run's lost_in"}
     RunOutput:
       type: object
       additionalProperties: false
@@ -1433,6 +1433,20 @@ components:
         to_ms: {type: integer, description: "Unix time; now if it is ongoing"}
         ongoing: {type: boolean, description: "as far as the node that answers knows"}
         text: {type: string, description: "how it began and ended, for people"}
+        id: {type: string, description: "of its entry in GET /activity. Servers up to 0.3.0 send none"}
+        victims:
+          description: "only in its own entry: the first 100 grants that it ended, and watched runs whose result it lost. More can follow within a lease"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, token, client]
+            properties:
+              key: {type: string}
+              token: {type: string}
+              client: {type: string}
+              run: {type: boolean, description: "GET /run knows its key and token"}
+        victim_count: {type: integer, description: "with victims: how many there are"}
     Topic: {type: string, enum: [outage, node, leader, deadlock, failure, lost, wait, rejection, action, other], description: "a group of kinds of events"}
     Activity:
       type: object
@@ -1728,7 +1742,7 @@ components:
         token: {type: string}
         client: {type: string}
         host: {type: string, description: "the first word of client"}
-        behind: {type: string, description: "with waiting, missed and overlapped: the client that had the key"}
+        behind: {type: string, description: "with waiting, missed and overlapped: the holder that caused the wait if the history knows its cause, and otherwise the one at the first request"}
         start: {type: string, format: date-time}
         end: {type: string, format: date-time}
         duration_ms: {type: integer}
@@ -1739,6 +1753,15 @@ components:
         outage: {type: boolean, description: "with not_asked: the server was unavailable"}
         stopped: {$ref: "#/components/schemas/Stop"}
         watched: {type: boolean, description: "it held no lock, and token is only its number"}
+        lost_in:
+          description: "the outage that ended the run, lost its reports, or hindered the requests of its ticks. text names it too"
+          type: object
+          additionalProperties: false
+          required: [id, from_ms, to_ms]
+          properties:
+            id: {type: string, description: "of its entry in GET /activity"}
+            from_ms: {type: integer, description: "Unix time"}
+            to_ms: {type: integer, description: "Unix time"}
     Cluster:
       type: object
       additionalProperties: false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/logurl"
@@ -23,7 +24,7 @@ type RunDetails struct {
 	TraceID   string   `json:"trace_id,omitempty"`
 	LogURL    string   `json:"log_url,omitempty"`
 	HasOutput bool     `json:"has_output"`
-	Outage    *Outage  `json:"outage,omitempty"` // the one that made it lose its lock
+	Outage    *Outage  `json:"outage,omitempty"` // the one of Run.LostIn
 }
 
 // RunOutput is the answer to GET /run/output.
@@ -73,8 +74,10 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 		f.Run.Watched = kept.Waited == nil && record != nil && record.OnlyWatched
 	}
 	f.LogURL = a.logURL(&f, now)
-	if run.Ending == lock.Lost && !f.Run.Watched {
-		f.Outage = a.causeOfLoss(token)
+	causes := a.Memory.History.Causes()
+	f.Run.Explain(key, causes)
+	if lostIn := f.Run.LostIn; lostIn != nil {
+		f.Outage = new(outageOf(*history.FindOutage(causes.Outages(), lostIn.ID)))
 	}
 	answer.JSON(w, f)
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // TimelineEvent is a past event. It has the same kinds as live events.
@@ -149,6 +150,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	t := a.Memory.History.Timeline(q)
 	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
+	f.Events = a.withVictims(f.Events, scope.Scope{})
 	f.NothingLost = t.Since == t.Began
 	if access.Of(r.Context()).Role >= access.Operator {
 		for i, e := range t.Events {

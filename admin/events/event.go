@@ -101,8 +101,12 @@ type Event struct {
 	Cooldown time.Duration // ends: how long the key cools down
 	Attempt  uint32        // acquires with a claim
 	Details  *Details      // nil for most events
-	Lease    time.Duration // Expired: as requested last
+	Lease    time.Duration // Expired, and Released without a success: as requested last
 	Operator *Operator     // Action
+
+	// These accompany Lease.
+	Unrenewed time.Duration // since the last renewal, or the grant
+	Stopped   bool          // an operator had asked the holder to stop
 }
 
 // Behind describes a grant that another client waited for.

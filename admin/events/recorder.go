@@ -155,7 +155,11 @@ func (r *Recorder) Released(e *service.ReleaseEvent, trace string) {
 		r.add(new(ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)))
 	case e.Current:
 		details, unusual := releaseDetails(e)
-		r.add(new(ended(Released, e.Key, &e.End, details.traced(trace), unusual)))
+		note := ended(Released, e.Key, &e.End, details.traced(trace), unusual)
+		if e.Report.Ending > lock.Succeeded {
+			note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Unrenewed, e.Stopped
+		}
+		r.add(&note)
 	default:
 		r.add(&Event{At: e.At, Kind: NotCurrent, Key: e.Key, Token: e.Token, Holder: e.By, Text: "release", Unusual: true})
 	}
@@ -182,7 +186,7 @@ func (r *Recorder) LeaseEnded(e *service.LeaseEvent) { r.Expired(e, "") }
 // Expired is like Released, for an expired lease.
 func (r *Recorder) Expired(e *service.LeaseEvent, trace string) {
 	note := ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)
-	note.Lease = e.Lease
+	note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Lease+e.Lag, e.Stopped
 	r.add(&note)
 }
 

@@ -46,7 +46,7 @@ func (e *Event) Topic() Topic {
 		return TopicNode
 	case events.Deadlock, events.DeadlockEnded:
 		return TopicDeadlock
-	case events.Expired, events.Forced, events.NotCurrent:
+	case events.Expired, events.Forced: // not NotCurrent: that repeats a release, or follows the event of the loss
 		return TopicLost
 	case events.Granted, events.Timeout, cancelled, disconnected:
 		return TopicWait

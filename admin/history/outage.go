@@ -3,9 +3,12 @@ package history
 import (
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 const (
@@ -13,6 +16,9 @@ const (
 	termsMax = 500
 	// shortestOutage is the shortest gap between two terms that counts as an outage, in µs. Terms are less exact.
 	shortestOutage = 1e6
+	// maxCorrection is how far the beginning of an outage may have moved since its ID was issued, in µs.
+	maxCorrection = 2 * heartbeat
+	outagePrefix  = "outage-"
 )
 
 // Term is a time in which one node served without a break.
@@ -37,6 +43,39 @@ type Outage struct {
 	From, To int64 // Unix times in µs
 	Ongoing  bool
 	Text     string
+
+	sameProcess bool // served before and after it
+}
+
+// ID returns the ID of its entry. FindOutage resolves it.
+func (o Outage) ID() string { return outagePrefix + strconv.FormatInt(o.From, 10) }
+
+// FindOutage returns the outage with an ID, or nil. The beginning of an outage moves if the node that served before it
+// returns with a later end of its term, so an ID can be older than its outage.
+func FindOutage(outages []Outage, id string) *Outage {
+	digits, isOutage := strings.CutPrefix(id, outagePrefix)
+	from, err := strconv.ParseInt(digits, 10, 64)
+	if !isOutage || err != nil {
+		return nil
+	}
+	at := slices.IndexFunc(outages, func(o Outage) bool { return o.From-maxCorrection <= from && from < o.To })
+	if at < 0 {
+		return nil
+	}
+	return &outages[at]
+}
+
+func (o *Outage) length() int64 { return o.To - o.From }
+
+// is reports whether other is the same outage. It may be nil.
+func (o *Outage) is(other *Outage) bool { return other != nil && other.To == o.To }
+
+// recorded returns the ID, and the times as a job's record has them. o may be nil.
+func (o *Outage) recorded() (id string, times lock.Outage) {
+	if o == nil {
+		return "", lock.Outage{}
+	}
+	return o.ID(), lock.Outage{From: time.Duration(o.From) * time.Microsecond, To: time.Duration(o.To) * time.Microsecond}
 }
 
 // Served stores a term, or its latest state.
@@ -85,7 +124,8 @@ func (s *Store) outages(since int64) (list []Outage) {
 	for _, next := range s.terms[1:] {
 		isGap := next.From-last.Until >= shortestOutage
 		if isGap && next.From >= since && !s.earlierReleaseServed(last.Until, next.From) {
-			list = append(list, Outage{From: last.Until, To: next.From, Text: last.end() + next.beginning(last)})
+			sameProcess := next.Node == last.Node && !next.First
+			list = append(list, Outage{From: last.Until, To: next.From, Text: last.end() + next.beginning(last), sameProcess: sameProcess})
 		}
 		if next.Until > last.Until {
 			last = next
@@ -142,40 +182,4 @@ func appendOutages(all []Event, outages []Outage) []Event {
 		})
 	}
 	return all
-}
-
-// nameOutages sets the outage of the expired grants that have one as their cause.
-func nameOutages(list []Event, outages []Outage) {
-	for i := range list {
-		for k := range outages {
-			if outages[k].caused(&list[i]) {
-				list[i].Outage = &outages[k]
-			}
-		}
-	}
-}
-
-// caused reports whether an event is the expiry of a grant that the outage kept from being renewed. Holders renew after a
-// third of their lease, so a shorter outage can't be the cause.
-func (o *Outage) caused(e *Event) bool {
-	if e.Kind != events.Expired || e.Lease == 0 {
-		return false
-	}
-	lease := 1000 * e.Lease
-	heldThen := e.At-1000*e.Held <= o.To && e.At >= o.From
-	notRenewedSince := e.At-lease <= o.To+shortestOutage
-	return heldThen && notRenewedSince && o.To-o.From >= lease/3
-}
-
-// CauseOfLoss returns the outage that made the grant with a token expire, or nil.
-func (s *Store) CauseOfLoss(token uint64) *Outage {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	at := slices.IndexFunc(s.log, func(e *Event) bool { return e.Kind == events.Expired && e.Token == token })
-	if at < 0 {
-		return nil
-	}
-	expiry := []Event{*s.log[at]}
-	nameOutages(expiry, s.outages(0))
-	return expiry[0].Outage
 }

@@ -62,31 +62,6 @@ func TestRestartIsAnOutage(t *testing.T) {
 	})
 }
 
-func TestLostLockNamesOnlyTheOutageThatCausedIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := locks{Store: New(mib)}
-		l.serve("a", time.Minute)
-		time.Sleep(20 * time.Second)
-		l.serve("b", 8*time.Second)
-		for name, c := range map[string]struct {
-			lease, held time.Duration
-			caused      bool
-		}{
-			"not renewed since":       {10 * time.Second, time.Minute, true},
-			"renewed after it":        {5 * time.Second, time.Minute, false},
-			"granted after it":        {7500 * time.Millisecond, 7500 * time.Millisecond, false},
-			"its lease is far longer": {80 * time.Second, 80 * time.Second, false},
-		} {
-			l.token++
-			l.add(events.Event{Kind: events.Expired, Key: fmt.Sprint(l.token), Token: l.token, Lease: c.lease, Held: c.held, Unusual: true})
-			listed := l.Timeline(Query{Key: fmt.Sprint(l.token)}).Events[0]
-			if (listed.Outage != nil) != c.caused || (l.CauseOfLoss(l.token) != nil) != c.caused {
-				t.Errorf("%s: got %+v", name, listed.Outage)
-			}
-		}
-	})
-}
-
 // format2 has what format 2 adds. Don't change it.
 const format2 = `{"format":2,"history":{"began":5,"events":[{"at":30,"kind":"action","operator":{"user":"ann"}}],
 "minutes":[{"minute":0,"writer":3,"released":2,"succeeded":1,"failed":1},{"minute":0,"writer":5,"released":1,"failed":1}],

@@ -43,8 +43,14 @@ type Event struct {
 	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
 
 	Details  *events.Details  `json:"details,omitempty"`
-	Lease    int64            `json:"lease,omitempty"` // ms; of an expired grant
+	Lease    int64            `json:"lease,omitempty"` // ms; of an expired grant, and of one that ended without a success
 	Operator *events.Operator `json:"operator,omitempty"`
+
+	Cause *events.Cause `json:"cause,omitempty"` // of a wait
+
+	// These accompany Lease.
+	Unrenewed int64 `json:"unrenewed,omitempty"` // ms since its last renewal
+	Stopped   bool  `json:"stopped,omitempty"`   // an operator had asked it to stop
 
 	// These are set only in the result of a query.
 	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
@@ -191,6 +197,7 @@ func eventOf(e *events.Event, at int64) *Event {
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
 		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details, Lease: e.Lease.Milliseconds(), Operator: e.Operator,
+		Unrenewed: e.Unrenewed.Milliseconds(), Stopped: e.Stopped, Cause: e.Cause,
 	}
 }
 

@@ -167,7 +167,7 @@ func (e *Event) ID() string {
 		return strconv.FormatInt(e.At, 10) + "-" + e.Key
 	}
 	if e.Kind == events.Outage {
-		return "outage-" + strconv.FormatInt(e.At, 10)
+		return Outage{From: e.At}.ID()
 	}
 	return strconv.FormatInt(e.At, 10)
 }

@@ -252,6 +252,10 @@ type Result struct {
 	Left     time.Duration // Renewed, Reclaimed: until the deadline; Released: the cooldown
 	Renewals uint64        // how often the grant was renewed
 	Stop     *Stop         // nil unless an operator has asked it to stop
+
+	// These are set only for a release with a report.
+	Lease     time.Duration // as requested last
+	Unrenewed time.Duration // how much of it has passed
 }
 
 // Outcome is the effect of an entry.

@@ -209,6 +209,9 @@ type ReleaseEvent struct {
 	By         lock.Holder // the caller; zero for an operator and for an undelivered grant
 	Slots      uint32      // of the grant; 0 if it was exclusive
 	Namespace  *Namespace  // nil if the key is in none
+
+	Lease     time.Duration // of the grant, as requested last
+	Unrenewed time.Duration // since its last renewal, or its start
 }
 
 // RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first

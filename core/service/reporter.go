@@ -120,6 +120,7 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	e.Forced = e.Current && request.forced != nil
 	e.Owner, e.Holder, e.Slots, e.Renewals = result.Owner, result.Holder, result.Slots, result.Renewals
 	e.Held, e.Cooldown = result.Held, result.Left
+	e.Lease, e.Unrenewed = result.Lease, result.Unrenewed
 	e.Job, e.Stopped = result.Job, result.Stop != nil
 	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
 	if request.ext != nil {

@@ -83,7 +83,7 @@ func TestTheSummaryBeginsWithTheNewestProblem(t *testing.T) {
 		for minute := 2; minute <= 5; minute++ {
 			w.ask(minutely, fmt.Sprint("1 02:0", minute))
 		}
-		w.want("1 02:06", Failing, "", begin+"missed: the key was held by a job[1], for 4 periods; before that: failed")
+		w.want("1 02:06", Failing, "", begin+"missed: the key was held by a job[1] at the first request, for 4 periods; before that: failed")
 		w.wantProblems("1 02:06", Failing, begin != "")
 	}
 }

@@ -45,12 +45,15 @@ type Job struct {
 	CooldownUntil time.Time `json:"cooldown_until,omitzero"`
 }
 
-// Describe returns a record as the API shows it.
-func Describe(j *lock.Job, now time.Time) Job {
+// Describe returns what a record says about its job.
+func Describe(j *lock.Job, now time.Time) Job { return Explained(j, now, nil) }
+
+// Explained is Describe with the causes that the history knows. c may be nil.
+func Explained(j *lock.Job, now time.Time, c Causes) Job {
 	j = withStalledTicks(j, now)
 	f := Job{
 		Key: j.Key, State: StateOf(j, now), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
-		LastRun: RunOf(lastRun(j), now), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: RunOf(j.LastFailure, now),
+		LastRun: describeEntry(j, lastRun(j), now, c), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: describeEntry(j, j.LastFailure, now, c),
 	}
 	f.Watched, f.Machines = j.OnlyWatched, machinesOf(j)
 	if j.Overdue != 0 {
@@ -58,11 +61,11 @@ func Describe(j *lock.Job, now time.Time) Job {
 	}
 	if j.Plan.ID == 0 {
 		f.Period, f.Zone, f.DoneUntil = j.Period.Milliseconds(), strings.TrimSpace(j.Zone), Time(j.PeriodEnd)
-		f.Runs = runsOf(j, nil, now)
+		f.Runs = runsOf(j, nil, now, c)
 	} else {
 		p := parsePlan(&j.Plan)
 		f.Schedule, f.Zone, f.DoneUntil = p.describe(now), j.Plan.Zone, p.doneUntil(j.Done())
-		f.Runs = runsOf(j, p.unasked(j, now), now)
+		f.Runs = runsOf(j, p.unasked(j, now), now, c)
 		p.markSilent(f.Machines, j, now)
 	}
 	if f.State == Impossible { // its runs are rejected, not skipped
@@ -81,7 +84,7 @@ func Describe(j *lock.Job, now time.Time) Job {
 	}
 	f.Alerting = Alerting(j, now)
 	f.WarnAfter, f.SlowAt = WarnAfter(j).Milliseconds(), SlowAt(j)
-	f.Text, f.Detail = f.summary(j, now)
+	f.Text, f.Detail = f.summary(j, now, c)
 	f.Advise(advice(j, f.State, now)...)
 	return f
 }

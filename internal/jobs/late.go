@@ -12,6 +12,9 @@ import (
 // maxCountedTicks limits the work for one series of ticks without a request.
 const maxCountedTicks = 100
 
+// roughOutage precedes the times of an outage in a record. They can be lock.Beat too early.
+const roughOutage = ": the server was unavailable from about "
+
 // isLate reports whether the time to ask for a tick has passed. All jobs are checked each second, so it parses
 // the schedule only if a machine without it may have asked.
 func isLate(j *lock.Job, now time.Time) bool {
@@ -28,14 +31,14 @@ func isLate(j *lock.Job, now time.Time) bool {
 }
 
 // UnaskedReason explains the series of ticks that begins with the record's Unasked.
-func UnaskedReason(j *lock.Job, now time.Time) string {
+func UnaskedReason(j *lock.Job, now time.Time, c Causes) string {
 	p, first := parsePlan(&j.Plan), Time(j.Unasked)
 	for _, series := range p.unasked(j, now) {
 		if series.Tick.Equal(first) {
-			return series.Text
+			return series.Explain(j.Key, c).Text
 		}
 	}
-	return p.series(first, first, j.Outages).Text // the runs no longer show where it ends
+	return new(p.series(first, first, j.Outages)).Explain(j.Key, c).Text // the runs no longer show where it ends
 }
 
 // lastDue returns the latest tick for which the time to ask has passed.
@@ -185,7 +188,7 @@ func (p plan) series(first, last time.Time, outages []lock.Outage) Run {
 	if cause >= 0 {
 		outage := outages[cause]
 		r.Outage = true
-		r.Text = fmt.Sprintf("no request arrived for %s: the server was unavailable from about %s to %s", ticks, p.format(Time(outage.From)), p.format(Time(outage.To)))
+		r.Text = "no request arrived for " + ticks + roughOutage + p.format(Time(outage.From)) + " to " + p.format(Time(outage.To))
 	}
 	return r
 }

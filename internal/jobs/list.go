@@ -36,8 +36,9 @@ type Filter struct {
 // Query selects a page of jobs.
 type Query struct {
 	Filter
-	After string // List.Next of the previous page
-	Limit int    // at least 1
+	After  string // List.Next of the previous page
+	Limit  int    // at least 1
+	Causes Causes // may be nil
 }
 
 // List is a page of jobs.
@@ -133,7 +134,7 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 		}
 		record := records.Job(match.key)
 		if record != nil {
-			list.Rows = append(list.Rows, Describe(record, now))
+			list.Rows = append(list.Rows, Explained(record, now, q.Causes))
 		}
 	}
 	return list, nil

@@ -11,7 +11,7 @@ import (
 
 // summary explains the state of a job whose other fields are set. The newest problem comes first.
 // detail is the text without the state, if that is its heading.
-func (f *Job) summary(j *lock.Job, now time.Time) (text, detail string) {
+func (f *Job) summary(j *lock.Job, now time.Time, c Causes) (text, detail string) {
 	current := f.currentProblem(j, now)
 	switch {
 	case f.State == Paused && current != "":
@@ -23,17 +23,17 @@ func (f *Job) summary(j *lock.Job, now time.Time) (text, detail string) {
 	case f.State == Slow:
 		return current, ""
 	case current != "":
-		return current + "; " + f.reason(j, now), ""
+		return current + "; " + f.reason(j, now, c), ""
 	}
 
 	ran, missed := lastRuns(j, now)
 	switch f.State {
 	case Missed:
-		detail = missedReason(j, missed, now).Detail
+		detail = missedReason(j, missed, now, c).Detail
 	case Finished:
-		detail = RunOf(ran, now).Detail
+		detail = describeEntry(j, ran, now, c).Detail
 	}
-	return f.reason(j, now), detail
+	return f.reason(j, now, c), detail
 }
 
 // currentProblem describes a current run that is slow or was asked to stop. It is "" for others.
@@ -52,7 +52,7 @@ func (f *Job) currentProblem(j *lock.Job, now time.Time) string {
 }
 
 // reason explains a state other than Paused and Slow.
-func (f *Job) reason(j *lock.Job, now time.Time) string {
+func (f *Job) reason(j *lock.Job, now time.Time, c Causes) string {
 	ran, missed := lastRuns(j, now)
 	switch {
 	case f.State == Impossible:
@@ -65,21 +65,21 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 	case f.State == Conflict:
 		return f.conflictReason(j)
 	case f.State == Failing && missed.Ending != 0:
-		return missedReason(j, missed, now).Text + "; before that: " + RunOf(ran, now).Text
+		return missedReason(j, missed, now, c).Text + "; before that: " + describeEntry(j, ran, now, c).Text
 	case f.State == Failing && (f.Stop != nil || IsSlow(j, now)): // the summary begins with the current run
-		return "before that: " + RunOf(ran, now).Text
+		return "before that: " + describeEntry(j, ran, now, c).Text
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
-		return RunOf(ran, now).Text + "; a later run reported no outcome"
+		return describeEntry(j, ran, now, c).Text + "; a later run reported no outcome"
 	case f.State == Succeeded && f.awaitsRun(ran, now):
 		return "no run yet in this period"
 	case f.State == Succeeded:
-		return successReason(j, ran, now)
+		return successReason(j, ran, now, c)
 	case f.State == Missed:
-		return missedReason(j, missed, now).Text
+		return missedReason(j, missed, now, c).Text
 	case f.State == Running:
 		return f.LastRun.Text
 	case f.State != Idle:
-		return RunOf(ran, now).Text
+		return describeEntry(j, ran, now, c).Text
 	case j.Retired:
 		return "no longer expected: its key is no longer in the declared crontab"
 	case len(f.Runs) > 0:
@@ -89,8 +89,8 @@ func (f *Job) reason(j *lock.Job, now time.Time) string {
 }
 
 // missedReason describes the last missed period, and counts those right before it that have the same cause.
-func missedReason(j *lock.Job, last lock.Run, now time.Time) *Run {
-	entry, periods := describeEntry(j, last, now), 0
+func missedReason(j *lock.Job, last lock.Run, now time.Time, c Causes) *Run {
+	entry, periods := describeEntry(j, last, now, c), 0
 	for _, r := range slices.Backward(j.Runs) {
 		if pending(&r, now) || r.Start > last.Start {
 			continue
@@ -111,9 +111,9 @@ func missedReason(j *lock.Job, last lock.Run, now time.Time) *Run {
 
 // successReason mentions what a success would hide: a failed repeat of an earlier period, or a start so far from
 // its tick that the schedule or the zone may be wrong.
-func successReason(j *lock.Job, success lock.Run, now time.Time) string {
+func successReason(j *lock.Job, success lock.Run, now time.Time, c Causes) string {
 	if j.Failing() {
-		return "a run for an earlier period did not succeed: " + RunOf(j.LastFailure, now).Text
+		return "a run for an earlier period did not succeed: " + describeEntry(j, j.LastFailure, now, c).Text
 	}
 	startedByCron := success.PlanID != 0 && !success.Chosen && !success.Again
 	delay := success.Start - success.For

@@ -42,6 +42,7 @@ type Run struct {
 	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
 	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
 	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
+	LostIn    *Outage   `json:"lost_in,omitempty"` // the outage that it fell victim to; see Explain
 }
 
 var endingTexts = map[lock.Ending]string{
@@ -59,7 +60,7 @@ var endingTexts = map[lock.Ending]string{
 // endingDetails explain the endings whose text is only a heading.
 var endingDetails = map[lock.Ending]string{
 	lock.Finished:    "it finished without reporting an outcome",
-	lock.Interrupted: "it was told to stop before it had finished",
+	lock.Interrupted: "it ended early, because it was told to stop or could not renew its lease",
 	lock.Lost:        "its lease expired without a report",
 }
 
@@ -72,6 +73,15 @@ var watchedDetails = map[lock.Ending]string{
 // explain sets the text to a heading that names the outcome, with a detail.
 func (f *Run) explain(heading, detail string) {
 	f.Text, f.Detail = heading+": "+detail, detail
+}
+
+// setWait sets the text of a period in which a client has asked, but no run has started.
+func (f *Run) setWait(why string) {
+	if f.Outcome == OutcomeWaiting {
+		f.Text = "not started yet: " + why
+		return
+	}
+	f.explain("missed", why)
 }
 
 // extend appends to the text and its detail.
@@ -100,15 +110,15 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return f
 	}
 	if r.Ending == lock.Missed {
-		why := "a client asked, but didn't get the lock"
-		if f.Behind = r.Holder; f.Behind != "" {
-			why = "the key was held by " + f.Behind
-		}
 		if pending(&r, now) {
-			f.Outcome, f.Text, f.End = OutcomeWaiting, "not started yet: "+why, time.Time{}
-			return f
+			f.Outcome, f.End = OutcomeWaiting, time.Time{}
 		}
-		f.explain("missed", why)
+		f.Behind = r.Holder
+		why := "a client asked, but didn't get the lock"
+		if f.Behind != "" { // the record doesn't know what the rest of the wait was for
+			why = "the key was held by " + f.Behind + " at the first request"
+		}
+		f.setWait(why)
 		return f
 	}
 	f.Token, f.Client, f.Duration = strconv.FormatUint(r.Token, 10), r.Holder, (r.End - r.Start).Milliseconds()
@@ -151,13 +161,16 @@ func entries(j *lock.Job) []lock.Run {
 
 // runsOf returns the recent runs of a job, oldest first, with the periods in which no client asked.
 // unasked are those of its schedule.
-func runsOf(j *lock.Job, unasked []Run, now time.Time) []Run {
+func runsOf(j *lock.Job, unasked []Run, now time.Time, c Causes) []Run {
+	for i := range unasked {
+		unasked[i].Explain(j.Key, c)
+	}
 	list, all := []Run{}, entries(j)
 	for i, r := range all {
 		for len(unasked) > 0 && unasked[0].Start.Before(Time(r.Start)) {
 			list, unasked = append(list, unasked[0]), unasked[1:]
 		}
-		list = append(list, *describeEntry(j, r, now))
+		list = append(list, *describeEntry(j, r, now, c))
 		if gap := unaskedAfter(j, all, i, now); gap.Periods > 0 {
 			list = append(list, gap)
 		}

@@ -161,7 +161,7 @@ func TestAJobIsLateOnlyAfterATick(t *testing.T) {
 	w.want("6 02:04", Late, "succeeded not_asked", "no machine asked for 2 ticks since 2027-01-04 02:00 UTC")
 	w.run(weekdays, "6 09:00", lock.Succeeded)
 	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "started 7h after its tick")
-	if j.Runs[1].Periods != 2 || UnaskedReason(w.record(), j.Now) != j.Runs[1].Text {
+	if j.Runs[1].Periods != 2 || UnaskedReason(w.record(), j.Now, nil) != j.Runs[1].Text {
 		t.Errorf("got %+v", j.Runs[1])
 	}
 }
@@ -186,7 +186,7 @@ func TestATickMayWaitForTheRunOfAnEarlierOne(t *testing.T) {
 	w.ask(nightly, "2 02:00")
 	w.want("2 03:00", Slow, "running waiting", "")
 	w.end(token, "2 03:00", lock.Succeeded)
-	w.want("2 03:01", Missed, "succeeded missed", "missed: the key was held by a job[1]")
+	w.want("2 03:01", Missed, "succeeded missed", "missed: the key was held by a job[1] at the first request")
 }
 
 func TestAFrequentJobIsLateByItsNextTick(t *testing.T) {

@@ -17,7 +17,7 @@ const outcomes = {
     'warn',
     'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.',
   ],
-  interrupted: ['bad', 'The work was told to stop before it had finished, so it doesn’t count as a success.'],
+  interrupted: ['bad', 'The work was told to stop, or could not renew its lease, so it doesn’t count as a success.'],
   lost: ['bad', 'The holder reported nothing. It may have crashed, or lost its connection.'],
 };
 

@@ -32,7 +32,7 @@ func kindOf(j *jobView, known bool) string {
 }
 
 func jobEvent(kind string, record *jobView, now time.Time) event {
-	j := jobs.Describe(record.Job, now)
+	j := record.describe(now)
 	e := event{Kind: kind, State: string(j.State), Prefix: record.prefix, Page: pageOf(j.Key, nil)}
 	if record.problem != "" {
 		e.State = string(record.problem)
@@ -48,7 +48,7 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 	case kindRecovered:
 		text, e.Page = closingText(&j), pageOf(j.Key, j.LastRun)
 	default:
-		run := jobs.RunOf(record.setback, now)
+		run := record.explain(jobs.RunOf(record.setback, now))
 		text, e.Page = ": "+runText(run), pageOf(j.Key, run)
 		if record.setback.Again && kind == kindFailed {
 			text += "; that run had --again"
@@ -83,7 +83,7 @@ func slowEvent(record *jobView, now time.Time) event {
 }
 
 func slowEndedEvent(record *jobView, now time.Time) event {
-	j := jobs.Describe(record.Job, now)
+	j := record.describe(now)
 	text := " is no longer slow; last run: " + runText(j.LastRun)
 	if j.State == jobs.Paused {
 		text = closingText(&j)
@@ -92,7 +92,7 @@ func slowEndedEvent(record *jobView, now time.Time) event {
 }
 
 func unaskedEvent(j *jobView, now time.Time) event {
-	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j.Job, now))
+	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j.Job, now, j.causes))
 	return event{Kind: kindOverdue, State: string(j.state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 

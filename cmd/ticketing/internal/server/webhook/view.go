@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -20,6 +21,7 @@ type view struct {
 	health  api.Health
 	leads   bool      // this node serves, so it knows all jobs and problems
 	jobs    []jobView // only if it leads
+	causes  *history.Causes
 }
 
 // jobView is a job's record, and what follows from it.
@@ -31,10 +33,17 @@ type jobView struct {
 	problem jobs.State // the state if it raises an alert, or ""
 	slow    bool       // its current run raises an alert
 	setback lock.Run
+	causes  *history.Causes
 }
 
+// explain names the outage that a run fell victim to, or the decided cause of its wait. It returns the run, which may be nil.
+func (j *jobView) explain(run *jobs.Run) *jobs.Run { return run.Explain(j.Key, j.causes) }
+
+// describe returns the job with all its runs explained.
+func (j *jobView) describe(now time.Time) jobs.Job { return jobs.Explained(j.Job, now, j.causes) }
+
 func look(c Config, settings *Settings) *view {
-	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health()}
+	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health(), causes: c.History.Causes()}
 	if v.state.Outage() != nil {
 		return v
 	}
@@ -52,7 +61,7 @@ func look(c Config, settings *Settings) *view {
 		problem, slow := jobs.Problems(j, v.now)
 		prefix, _ := scope.NamespaceOf(settings.Prefixes, j.Key)
 		v.jobs[i] = jobView{
-			Job: j, label: jobs.Label(j.Key), prefix: prefix,
+			Job: j, label: jobs.Label(j.Key), prefix: prefix, causes: v.causes,
 			state: jobs.StateOf(j, v.now), problem: problem, slow: slow, setback: jobs.LastSetback(j, v.now),
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -40,6 +41,7 @@ type Config struct {
 	Members    func() []replica.MemberState
 	Health     func() api.Health
 	Jobs       func() []*lock.Job
+	History    *history.Store
 	// Ping returns if the server works, and blocks if it hangs.
 	Ping func()
 	// Ask sends a GET request to another node and decodes its answer.

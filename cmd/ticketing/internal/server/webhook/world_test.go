@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -36,6 +37,7 @@ type world struct {
 	grace    time.Duration
 	health   api.Health
 	jobs     map[string]*lock.Job
+	history  *history.Store // all nodes share it
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
 	requests []request
@@ -68,7 +70,7 @@ func inWorld(t *testing.T, receivers []config.Target, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
 			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: api.Health{State: api.StateHealthy},
-			jobs: map[string]*lock.Job{}, status: map[string]int{},
+			jobs: map[string]*lock.Job{}, status: map[string]int{}, history: history.New(1 << 20),
 		}
 		w.settings = Settings{
 			Targets: config.Targets{Receivers: receivers}, Prefixes: []string{"billing/", "billing/eu/", "data/"},
@@ -127,8 +129,9 @@ func (w *world) start(id string) {
 			}
 			return list
 		}),
-		Health: locked(w, func() api.Health { return w.health }),
-		Jobs:   locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
+		History: w.history,
+		Health:  locked(w, func() api.Health { return w.health }),
+		Jobs:    locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }

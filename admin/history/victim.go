@@ -1,0 +1,137 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// renewalSlack is how long after an outage a renewal may arrive that was sent during it, in µs. It also covers the
+// inexact ends of terms.
+const renewalSlack = 2e6
+
+// Victim is a grant that an outage has ended, or a watched run whose result it has lost.
+type Victim struct {
+	Key     string
+	Token   uint64
+	Client  string
+	Watched bool
+}
+
+// Victims returns the grants that an outage has ended, in the order of their keys. More can follow within a lease.
+func (s *Store) Victims(o Outage) []Victim { return s.Causes().Victims(o, nil) }
+
+// CauseOfLoss returns the outage that the grant with a token fell victim to, or nil.
+func (s *Store) CauseOfLoss(token uint64) *Outage { return s.Causes().victims()[token].Outage }
+
+// nameOutages sets the outage of each grant that fell victim to one.
+func nameOutages(list []Event, outages []Outage) {
+	for i := range list {
+		if o := list[i].lostIn(outages); o != nil {
+			list[i].Outage = o
+		}
+	}
+}
+
+// lostIn returns the outage that kept a holder from renewing until it lost or gave up its lock, or nil. It is the one rule
+// for that. The outages must be sorted, the oldest first.
+func (e *Event) lostIn(outages []Outage) *Outage {
+	fatal := e.fatalOutage()
+	if fatal == 0 {
+		return nil
+	}
+
+	// Leases stand still between two leaders, but not while the process of one is stalled. The terms don't say whether
+	// a stalled leader was elected again.
+	for _, leasesRan := range []bool{false, true} {
+		longest, total, silentBefore := e.outagesWithoutRenewal(outages, leasesRan)
+		crashedBefore := silentBefore > 1000*e.Lease/2+shortestOutage
+		if total >= fatal && !crashedBefore {
+			return longest
+		}
+	}
+	return nil
+}
+
+// fatalOutage returns how long an outage must last to end a grant in this way, in µs. It is 0 for an end that no outage causes,
+// such as a signal, an exit code or an operator's stop.
+//
+// Holders renew after a third of their lease. "ticketing run" interrupts its command well before the lease ends. A library
+// works until then, and reports a failure.
+func (e *Event) fatalOutage() int64 {
+	if e.Lease == 0 || e.Stopped {
+		return 0
+	}
+	third, d := 1000*e.Lease/3, e.Details.For(e.Kind)
+	switch {
+	case e.Kind == events.Expired, d.Outcome == lock.Interrupted.String() && d.Signal == 0:
+		return third
+	case d.Outcome == lock.Failed.String() && d.ExitCode == 0:
+		return 2 * third
+	}
+	return 0
+}
+
+// outagesWithoutRenewal goes back from the end of a grant to its last renewal. It returns the longest outage on the way,
+// the length of all, and how long a server had waited for a renewal before the first one. Times are in µs.
+//
+// Held and Unrenewed are times of the lock table, so they leave out the outages in which leases stood still.
+func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest *Outage, total, silentBefore int64) {
+	unrenewed := e.Unrenewed
+	if e.Kind == events.Expired { // 0.3.0 has stored only the lease
+		unrenewed = max(unrenewed, e.Lease)
+	}
+	at, elapsed := e.At, int64(0)
+	for i := len(outages) - 1; i >= 0; i-- {
+		o := &outages[i]
+		if o.From > e.At {
+			continue
+		}
+		sinceOutage := elapsed + max(0, at-o.To)
+		grantedSince, renewedSince := sinceOutage > 1000*e.Held, sinceOutage > 1000*unrenewed+renewalSlack
+		if grantedSince || renewedSince {
+			break
+		}
+
+		elapsed = sinceOutage
+		if leasesRan && o.sameProcess {
+			elapsed += min(at, o.To) - o.From
+		}
+		at, total = o.From, total+o.length()
+		if longest == nil || o.length() > longest.length() {
+			longest = o
+		}
+	}
+	return longest, total, 1000*unrenewed - elapsed
+}
+
+// Threatens reports whether a current grant becomes a victim of an outage unless it is renewed. left is the rest of its lease.
+func (c *Causes) Threatens(o Outage, held, lease, left time.Duration) bool {
+	expiry := Event{At: time.Now().Add(left).UnixMicro(), Kind: events.Expired, Held: (held + left).Milliseconds(), Lease: lease.Milliseconds()}
+	return o.is(expiry.lostIn(c.Outages()))
+}
+
+// Victims is Store.Victims with the watched runs in the records of jobs.
+func (c *Causes) Victims(o Outage, records []*lock.Job) (list []Victim) {
+	for _, e := range c.victims() {
+		if o.is(e.Outage) {
+			list = append(list, Victim{Key: e.Key, Token: e.Token, Client: cmp.Or(e.Client, e.Address)})
+		}
+	}
+	for _, j := range records {
+		for _, r := range j.Runs {
+			lacksResult := r.Watch != 0 && r.Ending == lock.Finished && r.Stopped.At == 0
+			if !lacksResult {
+				continue
+			}
+			if id, _ := c.OutageOfReports(r.End); id == o.ID() {
+				list = append(list, Victim{Key: j.Key, Token: r.Token, Client: r.Holder, Watched: true})
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b Victim) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Token, b.Token)) })
+	return list
+}

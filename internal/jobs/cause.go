@@ -1,0 +1,108 @@
+package jobs
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
+)
+
+// Causes is what the history knows about runs. It owns the times of outages and the causes of waits. All times are Unix
+// times, and empty strings mean that nothing is known.
+type Causes interface {
+	// OutageOfGrant returns the outage that a run with a lock fell victim to.
+	OutageOfGrant(token uint64) (id string, times lock.Outage)
+	// OutageOfReports returns the outage in which the reports of a watched run have ended.
+	OutageOfReports(last time.Duration) (id string, times lock.Outage)
+	// OutageDuring returns the longest outage that overlaps a range.
+	OutageDuring(from, to time.Duration) (id string, times lock.Outage)
+	// CauseOfWait returns why an acquire that began in a range got no grant, and the holder if one was the cause.
+	CauseOfWait(key string, from, to time.Duration) (text, holder string)
+}
+
+// Outage is a time in which no node served, in Unix ms.
+type Outage struct {
+	ID   string `json:"id"`
+	From int64  `json:"from_ms"`
+	To   int64  `json:"to_ms"`
+}
+
+func outageOf(id string, times lock.Outage) *Outage {
+	if id == "" {
+		return nil
+	}
+	return &Outage{ID: id, From: times.From.Milliseconds(), To: times.To.Milliseconds()}
+}
+
+// String returns a phrase such as "the outage of 39s at 2026-03-01 12:03:10 UTC".
+func (o *Outage) String() string {
+	length := duration.Flag((time.Duration(o.To-o.From) * time.Millisecond).Round(time.Second))
+	return fmt.Sprintf("the outage of %s at %s", length, time.UnixMilli(o.From).UTC().Format(time.DateTime+" MST"))
+}
+
+// Explain replaces the text of a run that Describe or RunOf has returned, if the history knows better. It returns f.
+// Both f and c may be nil.
+func (f *Run) Explain(key string, c Causes) *Run {
+	switch {
+	case f == nil || c == nil || f.Stopped != nil:
+	case f.Outcome == OutcomeNotAsked:
+		f.explainUnasked(c)
+	case f.Outcome == lock.Missed.String(), f.Outcome == OutcomeWaiting:
+		f.explainWait(key, c)
+	case !f.Watched:
+		f.explainLoss(c)
+	case f.Outcome == lock.Finished.String():
+		f.explainSilence(c)
+	}
+	return f
+}
+
+// explainUnasked replaces the rough times of the record. That still decides which ticks an outage has hindered.
+func (f *Run) explainUnasked(c Causes) {
+	ticks, _, hindered := strings.Cut(f.Text, roughOutage)
+	if !hindered {
+		return
+	}
+	end := f.End
+	if end.IsZero() { // this node can't parse the schedule
+		end = f.Start
+	}
+	f.LostIn = outageOf(c.OutageDuring(unix(f.Start), unix(end)))
+	if f.LostIn != nil {
+		f.Text = ticks + ": the server was unavailable in " + f.LostIn.String()
+	}
+}
+
+func (f *Run) explainWait(key string, c Causes) {
+	why, holder := c.CauseOfWait(key, unix(f.Start), unix(f.PeriodEnd))
+	if why != "" {
+		f.Behind = holder
+		f.setWait(why)
+	}
+}
+
+// lossEndings are the endings that an outage can give a run with a lock.
+var lossEndings = []lock.Ending{lock.Lost, lock.Interrupted, lock.Failed}
+
+func (f *Run) explainLoss(c Causes) {
+	at := slices.IndexFunc(lossEndings, func(e lock.Ending) bool { return e.String() == f.Outcome })
+	token, err := strconv.ParseUint(f.Token, 10, 64)
+	if at < 0 || err != nil {
+		return
+	}
+	f.LostIn = outageOf(c.OutageOfGrant(token))
+	if f.LostIn != nil {
+		f.explain(endingTexts[lossEndings[at]], "it could not renew its lease in "+f.LostIn.String())
+	}
+}
+
+func (f *Run) explainSilence(c Causes) {
+	f.LostIn = outageOf(c.OutageOfReports(unix(f.End)))
+	if f.LostIn != nil {
+		f.explain(endingTexts[lock.Finished], "its reports ended in "+f.LostIn.String())
+	}
+}
