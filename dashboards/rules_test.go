@@ -15,7 +15,7 @@ import (
 
 const rulesFile = "prometheus/ticketing.rules.yml"
 
-var rulesTests = []string{"prometheus/ticketing_test.yml", "prometheus/ticketing_days_test.yml", "prometheus/ticketing_scrape_test.yml", "prometheus/ticketing_jobs_test.yml"}
+var rulesTests, _ = filepath.Glob("prometheus/*_test.yml") // the pattern is valid
 
 // alert is an alert in the rules file.
 type alert struct{ name, text string }

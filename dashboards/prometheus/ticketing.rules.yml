@@ -18,6 +18,53 @@ groups:
       - record: instance:ticketing_raft_fsync_seconds:p99_5m
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ticketing_raft_fsync_seconds_bucket[5m])))
 
+  # Only the leader has these series, and a new leader needs a moment until its clients are back. Each rule that ends in
+  # "held" keeps its last result meanwhile, so that a change of leader resolves no alert. The range of a rate does that
+  # by itself. These rules must be in one group, in this order.
+  - name: ticketing.leader
+    interval: 2s
+    rules:
+      # Exists unless a node has served for 30 seconds. That ends 6 hours after the last node has vanished.
+      - record: job:ticketing_leader:changing
+        expr: |
+          group by (job) (last_over_time(ticketing_raft_serving[6h]))
+          unless on (job) (
+            ticketing_raft_serving == 1 and ticketing_raft_serving offset 30s == 1
+            unless on (job, instance) ticketing_raft_term != ticketing_raft_term offset 30s
+          )
+      - record: job:ticketing_deadlocks:held
+        expr: |
+          max by (job) (ticketing_deadlocks) > 0
+          or job:ticketing_deadlocks:held and on (job) job:ticketing_leader:changing
+      # The range ignores a voter that is away for less than a minute.
+      - record: job:ticketing_raft_last_healthy_voters:held
+        expr: |
+          max by (job) (max_over_time(ticketing_raft_healthy_voters[1m])) <= max by (job) (ticketing_raft_quorum)
+          and max by (job) (max_over_time(ticketing_raft_healthy_voters[1m])) > 0
+          and max by (job) (ticketing_raft_voters) > 1
+          or job:ticketing_raft_last_healthy_voters:held and on (job) job:ticketing_leader:changing
+      # The leader polls the members once a second, so the lag includes the entries of about a second.
+      - record: job_peer:ticketing_raft_long_lag_entries:held
+        expr: |
+          max by (job, peer) (max_over_time(ticketing_raft_peer_lag_entries[1m]))
+          > on (job) group_left () (1000 + 3 * sum by (job) (rate(ticketing_raft_batch_commands_count[2m])))
+          or job_peer:ticketing_raft_long_lag_entries:held and on (job) job:ticketing_leader:changing
+      # The label instance stays that of the node that reached the limit first. Another label would be another alert.
+      - record: instance_resource:ticketing_admission_rejecting:held
+        expr: |
+          instance_resource:ticketing_admission_rejecting:held and on (job, resource) ticketing_admission_rejecting == 1
+          or instance_resource:ticketing_admission_rejecting:held and on (job) job:ticketing_leader:changing
+          or on (job, resource) max by (job, instance, resource) (ticketing_admission_rejecting) == 1
+
+      - alert: TicketingDeadlock
+        expr: job:ticketing_deadlocks:held
+        labels:
+          severity: critical
+        annotations:
+          summary: "Clients of {{ $labels.job }} are deadlocked"
+          description: "Cycles of clients that wait for each other on {{ $labels.job }}: {{ $value }}. To see each with the release that ends it, run: ticketing status"
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingdeadlock
+
   - name: ticketing.alerts
     interval: 15s
     rules:
@@ -75,10 +122,11 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinghistogrambucketsmissing
 
       - alert: TicketingNotReady
-        # Without a leader no node is ready. TicketingNoLeader covers that.
+        # Without a leader no node is ready. TicketingNoLeader covers that, but an alert that already fires stays.
         expr: |
           max by (job, instance) (ticketing_ready) == 0
           unless on (job) max by (job) (max_over_time(ticketing_raft_serving[1m])) == 0
+          or max by (job, instance) (ticketing_ready) == 0 and on (job, instance) ALERTS{alertname="TicketingNotReady",alertstate="firing"}
         for: 5m
         labels:
           severity: warning
@@ -111,11 +159,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingflappingleader
 
       - alert: TicketingQuorumAtRisk
-        # Only the leader counts healthy voters. The range bridges an election, so that it doesn't restart "for".
-        expr: |
-          max by (job) (max_over_time(ticketing_raft_healthy_voters[1m])) <= max by (job) (ticketing_raft_quorum)
-          and max by (job) (max_over_time(ticketing_raft_healthy_voters[1m])) > 0
-          and max by (job) (ticketing_raft_voters) > 1
+        expr: job:ticketing_raft_last_healthy_voters:held
         for: 4m
         labels:
           severity: critical
@@ -125,13 +169,13 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingquorumatrisk
 
       - alert: TicketingAdmissionLimitReached
-        expr: max by (job, instance, resource) (ticketing_admission_rejecting) == 1
+        expr: instance_resource:ticketing_admission_rejecting:held
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} rejects acquires: limit for {{ $labels.resource }} reached"
-          description: "{{ $labels.instance }} ({{ $labels.job }}) reached its limit for {{ $labels.resource }} at least a minute ago. It rejects new acquires until use drops below 75% of the limit."
+          summary: "{{ $labels.job }} rejects acquires: limit for {{ $labels.resource }} reached"
+          description: "{{ $labels.instance }} ({{ $labels.job }}) reached its limit for {{ $labels.resource }} at least a minute ago. The leader rejects new acquires until use drops below 75% of the limit."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingadmissionlimitreached
 
       - alert: TicketingAcquiresRejected
@@ -199,7 +243,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaitsabandoned
 
       - alert: TicketingWaiterOverdue
-        # The age of a waiter says nothing: a standby waits for months.
+        # The age of a waiter says nothing: a standby waits for months. A change of leader ends the cause.
         expr: max by (job) (ticketing_waiter_overdue_seconds) > 15
         for: 1m
         labels:
@@ -220,10 +264,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingexpirylag
 
       - alert: TicketingFollowerLagging
-        # The leader polls the members once a second, so the lag includes the entries of about a second.
-        expr: |
-          max by (job, peer) (max_over_time(ticketing_raft_peer_lag_entries[1m]))
-          > on (job) group_left () (1000 + 3 * sum by (job) (rate(ticketing_raft_batch_commands_count[2m])))
+        expr: job_peer:ticketing_raft_long_lag_entries:held
         for: 5m
         labels:
           severity: warning
@@ -312,12 +353,15 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
 
       - alert: TicketingWebhookFailing
-        expr: sum by (job) (increase(ticketing_webhook_messages_total{outcome="dropped"}[1h])) > 0
+        # A receiver that keeps answering with Retry-After fails without a dropped message.
+        expr: |
+          sum by (job) (increase(ticketing_webhook_messages_total{outcome="dropped"}[1h])) > 0
+          or count by (job) (min_over_time(ticketing_webhook_failing[20m]) == 1 and ticketing_webhook_failing offset 20m == 1)
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }} can't post to its webhook"
-          description: "A message of {{ $labels.job }} about jobs or health was dropped in the last hour. Locks are not affected."
+          description: "A message of {{ $labels.job }} about jobs or health was dropped in the last hour, or a receiver has accepted none for 20 minutes. Locks are not affected."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
 
   - name: ticketing.jobs
@@ -401,12 +445,3 @@ groups:
           summary: "The nodes of {{ $labels.job }} have different states"
           description: "A node of {{ $labels.job }} has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged
-
-      - alert: TicketingDeadlock
-        expr: max by (job) (ticketing_deadlocks) > 0
-        labels:
-          severity: critical
-        annotations:
-          summary: "Clients of {{ $labels.job }} are deadlocked"
-          description: "Cycles of clients that wait for each other on {{ $labels.job }}: {{ $value }}. To see each with the release that ends it, run: ticketing status"
-          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingdeadlock

@@ -205,8 +205,17 @@ tests:
           - exp_labels: {job: ticketing, severity: warning}
             exp_annotations:
               summary: "ticketing can't post to its webhook"
-              description: "A message of ticketing about jobs or health was dropped in the last hour. Locks are not affected."
+              description: "A message of ticketing about jobs or health was dropped in the last hour, or a receiver has accepted none for 20 minutes. Locks are not affected."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
+
+  - name: a receiver that puts off every message, and one that does so once
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_webhook_failing{job="ticketing", instance="a", receiver="pager"}', values: 1x22}
+      - {series: 'ticketing_webhook_failing{job="ticketing-once", instance="a", receiver="pager"}', values: 1x15 0x6}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TicketingWebhookFailing"})', eval_time: 19m, exp_samples: []}
+      - {expr: 'count by (job) (ALERTS{alertname="TicketingWebhookFailing"})', eval_time: 21m, exp_samples: [{labels: '{job="ticketing"}', value: 1}]}
 
   - name: a deadlock fires with its first scrape
     interval: 15s

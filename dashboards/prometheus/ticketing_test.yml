@@ -193,8 +193,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: ticketing, instance: a, resource: waiters, severity: warning}
             exp_annotations:
-              summary: "a rejects acquires: limit for waiters reached"
-              description: "a (ticketing) reached its limit for waiters at least a minute ago. It rejects new acquires until use drops below 75% of the limit."
+              summary: "ticketing rejects acquires: limit for waiters reached"
+              description: "a (ticketing) reached its limit for waiters at least a minute ago. The leader rejects new acquires until use drops below 75% of the limit."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingadmissionlimitreached
 
   - name: rejections by a draining node, few, and many; and an idle cluster
