@@ -65,7 +65,7 @@ func newWorld(t testing.TB) *world {
 	})
 	w.api = New(Config{
 		Locks: s, Connections: w.conns, Node: w.node, Table: rows, Events: recorder, Memory: share.Memory{History: past, Charts: lines}, Ask: w.askOther,
-		Runs: kept, Contention: contention.New(new(contention.Store), s, func() time.Time { return time.Time{} }),
+		Runs: kept, Contention: contention.New(new(contention.Store), s, func(time.Time) time.Time { return time.Time{} }),
 		Raft: func() Raft {
 			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
 		},

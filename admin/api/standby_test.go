@@ -19,7 +19,8 @@ func TestStandbysAreNotContention(t *testing.T) {
 		claims := byte(1)
 		wait := func(key string, limit time.Duration) {
 			claims++
-			w.service.Acquire(c, service.Acquire{Key: key, Wait: limit, Lease: time.Minute, Ext: &wire.Fields{Claim: wire.Claim{claims}, Attempt: 1}})
+			x := wire.Fields{Claim: wire.Claim{claims}, Attempt: 1, Options: wire.Options{Job: key == "job"}}
+			w.service.Acquire(c, service.Acquire{Key: key, Wait: limit, Lease: time.Minute, Ext: &x})
 		}
 		for _, key := range []string{"election", "impatient", "pile", "hot", "other"} {
 			w.acquire(c, key, 0)
@@ -36,7 +37,7 @@ func TestStandbysAreNotContention(t *testing.T) {
 		stranger := w.service.Open(&sink{}, lock.Holder{Name: "db-1 migrate[7]"})
 		defer w.service.Leave(stranger)
 		w.service.Acquire(stranger, service.Acquire{Key: "other", Wait: wire.MaxLongWait, Lease: time.Minute})
-		for range maxStandbys + 1 {
+		for range 9 {
 			wait("pile", wire.MaxLongWait)
 		}
 		time.Sleep(3 * time.Second)

@@ -153,13 +153,13 @@ func TestWhichEventsReachTheHistory(t *testing.T) {
 				t.Errorf("%d events were lost", lost)
 			}
 		})
-		nightly := service.End{Token: 6, Holder: lock.Holder{Name: "nightly"}}
+		nightly := service.WaitCause{Kind: CauseHolder, Token: 6, Holder: lock.Holder{Name: "nightly"}}
 		for _, e := range []service.AcquireEvent{
 			{Result: service.AcquireGranted, Token: 6, Waited: shortWait - 1},
-			{Result: service.AcquireGranted, Token: 7, Waited: SlowWait - 1, Behind: nightly},
-			{Result: service.AcquireGranted, Token: 8, Waited: SlowWait, Behind: nightly},
+			{Result: service.AcquireGranted, Token: 7, Waited: SlowWait - 1, Cause: nightly},
+			{Result: service.AcquireGranted, Token: 8, Waited: SlowWait, Cause: nightly},
 			{Result: service.AcquireTimedOut},
-			{Result: service.AcquireTimedOut, Wait: time.Millisecond, Behind: nightly},
+			{Result: service.AcquireTimedOut, Wait: time.Millisecond, Cause: nightly},
 			{Result: service.AcquireCancelled, Waited: time.Millisecond},
 			{Result: service.AcquireGone, Waited: time.Minute},
 			{Result: service.AcquireBusy},

@@ -122,8 +122,8 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 	if e.Refused != 0 {
 		note.Text = e.Refused.String()
 	}
-	if note.Unusual && e.Behind.Token != 0 {
-		note.Behind = &Behind{e.Behind.Token, e.Behind.Holder, e.Behind.Held, e.Behind.Cooldown > 0}
+	if c := &e.Cause; note.Unusual && c.Token != 0 {
+		note.Behind = &Behind{c.Token, c.Holder, c.Held, c.Kind == CauseCooldown}
 	}
 	if note.Unusual {
 		note.Details = note.Details.traced(trace)

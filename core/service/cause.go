@@ -39,7 +39,7 @@ func (c WaitCause) String() string {
 	case CauseHolder:
 		return cmp.Or(who, "another client") + " held the lock"
 	case CauseQueue:
-		return "several others held the lock, and none explains half of the wait"
+		return "others were ahead in the queue, and no single holder explains half of the wait"
 	case CauseCooldown:
 		if who == "" {
 			return "the key was cooling down"
@@ -49,6 +49,8 @@ func (c WaitCause) String() string {
 		return "an operator had paused the job"
 	case CauseNoLeader:
 		return "no server was granting locks"
+	case CauseMixed:
+		return "several things came together, and no single cause explains half of the wait"
 	}
-	return "several things came together, and no single cause explains half of the wait"
+	return "something happened that this server did not see"
 }

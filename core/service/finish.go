@@ -50,8 +50,8 @@ func (s *Service) finish(w *waiter, v verdict) {
 	if v.result == AcquireSkipped && w.hasPeriod() {
 		s.noteSkip(w)
 	}
-	s.profile.finished(w, v)
-	sent := s.events.acquire(w, v)
+	cause, stoodBy := s.profile.finished(w, v)
+	sent := s.events.acquire(w, v, &cause, stoodBy)
 	s.answer(w, v, sent)
 	s.records.recycle(w)
 	if q != nil {

@@ -1,8 +1,6 @@
 package service
 
 import (
-	"time"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -97,7 +95,7 @@ func (s *Service) withQueue(k Key) Key {
 	if q == nil {
 		return k
 	}
-	k.Waiters = q.parked
+	k.Waiters, k.OnlyStandbys = q.parked, s.profile.onlyStandbys(k.Key)
 	k.InProgress = q.len() > q.parked
 	first := q.waiters.first()
 	for first != nil && first.state == arriving {
@@ -125,16 +123,18 @@ func (s *Service) Queue(key string, skip, limit int) (list []Waiter, total int) 
 		}
 		position++
 		if position > skip {
-			list = append(list, w.view(position, s.clock.now))
+			list = append(list, s.viewWaiter(w, position))
 		}
 	}
 	return list, q.len()
 }
 
-func (w *waiter) view(position int, now time.Duration) Waiter {
+func (s *Service) viewWaiter(w *waiter, position int) Waiter {
+	now := s.clock.now
 	return Waiter{
 		ID: w.id, Position: position, Owner: w.owner, Holder: w.session.holder, Lease: w.lease,
 		Waited: now - w.waitStart, Left: max(0, w.waitEnd-now), InProgress: w.state == proposed, Slots: w.share().Slots,
+		Cause: s.profile.causeOf(w, 0), Standby: w.profiled.StandsBy(),
 	}
 }
 
@@ -168,7 +168,7 @@ func (s *Service) Longest(limit int) []LongWait {
 	w := s.usage.arrivals.first()
 	for scanned := 0; w != nil && scanned < maxLongestScan && len(list) < limit; scanned++ {
 		if next := w.queue.proposed.first(); w.inQueue.prev() == nil && (next == nil || next == w) {
-			list = append(list, LongWait{Key: w.key, Waiter: w.view(1, s.clock.now)})
+			list = append(list, LongWait{Key: w.key, Waiter: s.viewWaiter(w, 1)})
 		}
 		w = w.inArrivals.next()
 	}
@@ -188,7 +188,7 @@ func (s *Service) WaitsOf(matches func(lock.Holder) bool, limit int) []LongWait 
 			if len(list) == limit {
 				return list
 			}
-			list = append(list, LongWait{Key: w.key, Waiter: w.view(w.queue.positionOf(w), s.clock.now)})
+			list = append(list, LongWait{Key: w.key, Waiter: s.viewWaiter(w, w.queue.positionOf(w))})
 		}
 	}
 	return list

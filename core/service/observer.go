@@ -103,19 +103,11 @@ type AcquireEvent struct {
 	Namespace  *Namespace // nil if the key is in none
 }
 
-// The shortest waits of a standby. Clients that wait without a limit request the longest wait each
-// time, minus the time that they needed to find the leader. That is 255 s without the extension.
-const (
-	standbyWait     = 200 * time.Second
-	longStandbyWait = wire.MaxLongWait - time.Hour
-)
-
 // Standby reports whether the acquire ended without a grant after about the longest possible wait.
 // Clients that wait without a limit, such as the standby of an election, then acquire again,
-// possibly for months. So this is neither slow nor a problem.
+// possibly for months. So this is neither slow nor a problem. StoodBy says who is a standby.
 func (e *AcquireEvent) Standby() bool {
-	longest := e.Wait >= longStandbyWait || e.Attempt == 0 && e.Wait >= standbyWait && e.Wait <= wire.MaxWait*time.Second
-	return longest && e.Token == 0 && e.Waited > e.Wait-time.Second
+	return isUnlimited(e.Wait, e.Attempt > 0) && e.Token == 0 && e.Waited > e.Wait-time.Second
 }
 
 // EntryInfo identifies an entry of the raft log for operators. It is zero without a log.

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
@@ -18,6 +17,9 @@ type profiler struct {
 	table  *table
 	queues *queues
 	clock  *clock
+
+	interrupted recent[contention.Mark] // the starts of waits that another attempt may continue
+	termBegan   chan struct{}           // has capacity 1
 }
 
 // program returns the program of a session. Most sessions never need it.
@@ -28,19 +30,6 @@ func (c *Session) program() contention.Program {
 	return c.knownProgram
 }
 
-// patience says whether an acquire may be a standby.
-func (w *waiter) patience() contention.Patience {
-	plainMaximum := !w.claimed() && w.wait >= standbyWait && w.wait <= wire.MaxWait*time.Second
-	unlimited := w.wait >= longStandbyWait || plainMaximum
-	switch {
-	case w.hasPeriod(), unlimited && w.share().Note != "":
-		return contention.Standby
-	case unlimited:
-		return contention.Unlimited
-	}
-	return contention.Limited
-}
-
 func prefixOf(n *Namespace) string {
 	if n == nil {
 		return ""
@@ -49,8 +38,13 @@ func prefixOf(n *Namespace) string {
 }
 
 func (p *profiler) startTerm() {
-	if p.ledger != nil {
-		p.ledger.Begin(p.clock.now)
+	if p.ledger == nil {
+		return
+	}
+	p.ledger.Begin(p.clock.now)
+	select {
+	case p.termBegan <- struct{}{}:
+	default: // the collector has yet to see the last one
 	}
 }
 
@@ -71,7 +65,7 @@ func (p *profiler) arrived(w *waiter) {
 	}
 	r := contention.Returner{
 		Key: w.key, Namespace: prefixOf(w.namespace()), Claim: w.claim, Began: began,
-		Program: w.session.program(), Patience: w.patience(),
+		Program: w.session.program(), Patience: p.patience(w),
 	}
 	if g, taken := p.table.current(w.key, p.clock.now); taken {
 		r.Behind = &g
@@ -86,7 +80,8 @@ func (p *profiler) parked(w *waiter) {
 	}
 	namespace := prefixOf(w.namespace())
 	a := p.account(w.key, namespace)
-	w.profiled = a.Wait(p.clock.now, namespace, w.session.program(), w.patience())
+	w.profiled = a.Wait(p.clock.now, namespace, w.session.program(), p.patience(w))
+	w.mark = p.markOf(w, a)
 	p.explainVacancy(w.key, a)
 }
 
@@ -108,15 +103,21 @@ func (p *profiler) readHolders(key string, a *contention.Account) {
 	case g.Slots > 1:
 		p.table.read(func(m *lock.Machine) {
 			for g := range m.Holders(key) {
-				a.Hold(p.clock.now, g.Token, p.ledger.ProgramOf(g.Holder))
+				p.hold(a, &g, m.Now()-g.Since)
 			}
 		})
 	default:
-		a.Hold(p.clock.now, g.Token, p.ledger.ProgramOf(g.Holder))
+		p.hold(a, &g, p.clock.now-g.Since)
 		if g.Renewals > 0 {
 			a.Renew(p.clock.now, g.Token)
 		}
 	}
+}
+
+func (p *profiler) hold(a *contention.Account, g *lock.Grant, age time.Duration) {
+	a.Hold(p.clock.now, &contention.Grant{
+		Token: g.Token, Client: g.Holder, Program: p.ledger.ProgramOf(g.Holder), Age: max(0, age), Shared: g.Slots > 1,
+	})
 }
 
 // explainVacancy finds out why the waiters of a key without holders don't have it.
@@ -126,28 +127,39 @@ func (p *profiler) explainVacancy(key string, a *contention.Account) {
 		return
 	}
 	why := contention.HandOver
+	cooldown := p.cooldown(key)
 	switch {
 	case p.table.pause(key) != nil:
 		why = contention.Pause
-	case p.cools(key):
+	case cooldown.Cooling:
 		why = contention.Cooldown
 	case p.clock.now < p.queues.regroupEnd:
 		why = contention.Election
 	}
 	a.Vacate(p.clock.now, why)
-}
-
-func (p *profiler) cools(key string) bool {
-	if p.table.summary.Cooling == 0 {
-		return false
+	if cooldown.Cooling {
+		a.Cool(cooldown.Token, cooldown.Holder)
 	}
-	g, _ := p.table.current(key, p.clock.now)
-	return g.Cooling
 }
 
-// finished ends the wait of an acquire, and adds its grant to the holders.
-func (p *profiler) finished(w *waiter, v verdict) {
+// cooldown returns the row of a key if that may be a cooldown.
+func (p *profiler) cooldown(key string) (g lock.Grant) {
+	if p.table.summary.Cooling > 0 {
+		g, _ = p.table.current(key, p.clock.now)
+	}
+	return g
+}
+
+// finished ends the wait of an acquire, and adds its grant to the holders. It returns why the acquire has waited.
+func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool) {
+	cause, stoodBy = p.causeOf(w, v.token), w.profiled.StandsBy()
 	a := w.profiled.Account()
+	mayReturn := v.result == AcquireGone || eventResult(w, v) == AcquireInterrupted
+	if a != nil && w.claimed() && mayReturn {
+		a.Keep(p.clock.now)
+		p.interrupted.set(w.claim, w.mark)
+	}
+
 	switch {
 	case a != nil:
 		a = w.profiled.Leave(p.clock.now, p.clock.now-w.parsedAt, endingOf(w, v))
@@ -155,8 +167,9 @@ func (p *profiler) finished(w *waiter, v verdict) {
 		a = p.ledger.Find(w.key)
 	}
 	if a != nil && v.token != 0 {
-		a.Grant(p.clock.now, v.token, w.session.program())
+		a.Grant(p.clock.now, &contention.Grant{Token: v.token, Client: w.session.holder, Program: w.session.program()})
 	}
+	return cause, stoodBy
 }
 
 func endingOf(w *waiter, v verdict) contention.Ending {
@@ -222,6 +235,16 @@ func (s *Service) CollectContention(each func(b *contention.Batch, unix time.Dur
 			each(b, unix)
 		}
 	}
+}
+
+// AttendContention implements contention.Source.
+func (s *Service) AttendContention(lastServed time.Time) (termBegan <-chan struct{}) {
+	s.lock(nil)
+	defer s.mu.Unlock()
+	if s.profile.ledger != nil {
+		s.profile.ledger.Attend(s.clock.now, unixOf(lastServed)-s.clock.unixOffset(), !lastServed.IsZero())
+	}
+	return s.profile.termBegan
 }
 
 // MeasureKey implements contention.Source. It does nothing unless the node serves.

@@ -85,7 +85,9 @@ func BenchmarkProfile(b *testing.B) {
 				var collecting sync.WaitGroup
 				defer collecting.Wait()
 				defer cancel()
-				collecting.Go(func() { contention.New(new(contention.Store), p, func() time.Time { return time.Time{} }).Run(ctx) })
+				collecting.Go(func() {
+					contention.New(new(contention.Store), p, func(time.Time) time.Time { return time.Time{} }).Run(ctx)
+				})
 				b.ReportAllocs()
 				c.run(b, p)
 			})

@@ -162,28 +162,24 @@ func TestTheCommitOfAGrantIsAHandOver(t *testing.T) {
 	})
 }
 
-func TestOnlyElectionsAndJobsHaveStandbys(t *testing.T) {
+func TestWhoIsTheStandbyOfAnElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, DefaultLimits(), nil)
-		w.s.durable = true
 		forever := wire.Fields{Wait: wire.MaxLongWait}
 		withNote := wire.Fields{Wait: wire.MaxLongWait, Options: wire.Options{Note: "web-4:80"}}
-		run := oncePer(time.Hour)
-		run.Wait = time.Minute
 		leader := w.named("web-1 cron[1]")
 		leader.send(1, "k", tryOnce)
 		w.named("web-2 cron[2]").send(2, "k", forever)
 		w.named("web-3 cron[3]").send(3, "k", waitADay)
 		w.named("web-2 report").send(4, "k", forever)
 		w.named("noted").send(5, "k", withNote)
-		w.named("job").send(6, "k", run)
 		w.sleep(time.Second)
 		leader.renew("k", 1, time.Minute)
 		w.sleep(5 * time.Second)
 		w.wantCharges(map[string]string{
 			"holder web-1 cron>web-2 cron k": "1s", "holder web-1 cron>web-2 cron k standby": "5s",
 			"holder web-1 cron>web-3 cron k": "6s", "holder web-1 cron>web-2 report k": "6s",
-			"holder web-1 cron>noted k standby": "6s", "holder web-1 cron>job k standby": "6s",
+			"holder web-1 cron>noted k standby": "6s",
 		})
 	})
 }

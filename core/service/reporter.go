@@ -32,7 +32,7 @@ func newReporter(o Observer, t *table, c *clock) reporter {
 }
 
 // acquire reports the end of an acquire. It returns the observer's callback for the answer, or nil.
-func (r *reporter) acquire(w *waiter, v verdict) (sent func()) {
+func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool) (sent func()) {
 	if r.observer == nil {
 		return nil
 	}
@@ -51,7 +51,8 @@ func (r *reporter) acquire(w *waiter, v verdict) (sent func()) {
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
 	}
-	r.addCause(e, w)
+	e.Cause, e.StoodBy = *cause, stoodBy
+	r.addPredecessor(e, w)
 	sent = r.observer.AcquireDecided(e)
 	if v.why == RefusedDenied {
 		r.denial(w.session, w.key, w.namespace(), "acquire")
@@ -75,8 +76,8 @@ func eventResult(w *waiter, v verdict) AcquireResult {
 	return v.result
 }
 
-// addCause adds the grant that an acquire waited for, and the entry that granted it.
-func (r *reporter) addCause(e *AcquireEvent, w *waiter) {
+// addPredecessor adds the last grant that an acquire waited for, and the entry that granted it.
+func (r *reporter) addPredecessor(e *AcquireEvent, w *waiter) {
 	q := w.queue
 	switch {
 	case q == nil: // reading the table for a failed try is only worth it in a caller's trace

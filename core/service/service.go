@@ -113,6 +113,7 @@ func newService(p Proposer, c Config) *Service {
 	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
 	if c.Profile {
 		s.profile.ledger = new(contention.Ledger)
+		s.profile.interrupted.kept, s.profile.termBegan = marksKept, make(chan struct{}, 1)
 	}
 	if s.role.serves() {
 		s.profile.startTerm()

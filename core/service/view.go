@@ -27,6 +27,8 @@ type Key struct {
 	Holders int
 	lock.Share
 
+	OnlyStandbys bool // it has waiters, and each is a Waiter.Standby
+
 	Stoppable bool       // the holder acts on a stop
 	Stop      *lock.Stop // nil unless an operator has asked the holder to stop
 	// Pause is nil unless the key's job is paused. That alone doesn't make the key active. Holders doesn't set it.
@@ -63,5 +65,5 @@ type Waiter struct {
 	Standby    bool          // it waits on purpose, to take over if the holder fails
 }
 
-// Unlimited reports whether the client waits as long as the extension allows, like a standby.
-func (w *Waiter) Unlimited() bool { return w.Waited+w.Left >= longStandbyWait }
+// Unlimited reports whether the client waits as long as the extension allows.
+func (w *Waiter) Unlimited() bool { return isUnlimited(w.Waited+w.Left, true) }

@@ -59,7 +59,9 @@ type waiter struct {
 
 	inQueue, inSession, inArrivals link[waiter]
 
-	profiled contention.Place // written by the profiler
+	// These are written by the profiler.
+	profiled contention.Place
+	mark     contention.Mark
 }
 
 // namespace returns the rules for its key, or nil. The rules can change while it is in a queue.

@@ -1,6 +1,10 @@
 package contention
 
-import "time"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
 
 const (
 	// maxLanes is how many waiting programs a key tells apart between two collections.
@@ -9,16 +13,6 @@ const (
 	maxDebtors      = 256
 	freeDebtors     = 4
 	maxExtraDebtors = 2048
-)
-
-// Patience is what a request says about the purpose of its wait.
-type Patience uint8
-
-// The kinds of waits.
-const (
-	Limited   Patience = iota
-	Unlimited          // a standby, if the holder looks like the leader of an election
-	Standby
 )
 
 // lane is the waiters of one program on one key.
@@ -57,7 +51,19 @@ type debt struct {
 type holding struct {
 	debtor *debtor
 	// since is when the account has added it. The grant itself began one commit earlier, while its holder still waited.
-	since time.Duration
+	since  time.Duration
+	client lock.Holder
+	began  time.Duration // when it was granted
+	from   time.Duration // sums.share at that time
+}
+
+// Grant describes a current grant.
+type Grant struct {
+	Token   uint64
+	Client  lock.Holder
+	Program Program
+	Age     time.Duration
+	Shared  bool
 }
 
 // Account charges the waiting on one key to its causes.
@@ -75,8 +81,10 @@ type Account struct {
 	vacancy  Cause         // applies while the key is not held
 	measured bool          // meter runs
 	ledger   *Ledger
+	sums     sums
 
-	// The current grants. The map is only needed for a key with several holders.
+	// The current grants. The map is only needed for a key with several holders. A grant that has ever been the only one
+	// is the first. No other can explain half of a wait.
 	firstToken uint64
 	first      holding
 	others     map[uint64]holding
@@ -84,6 +92,11 @@ type Account struct {
 	released *debtor // of the grant, cooldown or pause that ended last, or nil
 	debtors  []*debtor
 	meter    meter
+	past     []pastGrant
+	cooling  lastCooldown
+
+	opening   uint64        // tells it from the earlier accounts of all keys
+	keepUntil time.Duration // for a waiter that may return
 
 	byID           map[debtorID]*debtor // the debtors after the first freeDebtors
 	index          int                  // in ledger.list
@@ -104,26 +117,55 @@ func (a *Account) Use() (holders, waiters int) { return a.holders, a.waiting }
 
 // advance charges the time until now.
 func (a *Account) advance(now time.Duration) {
-	passed := now - a.at
-	if passed <= 0 {
-		return
+	l := a.ledger
+	l.see(now)
+	if a.at < l.stall.to {
+		a.charge(l.stall.from)
+		a.chargeVacancy(Election, a.pass(l.stall.to))
 	}
-	a.at = now
+	a.charge(now)
+}
+
+// pass moves the account's time forward, and returns by how much.
+func (a *Account) pass(until time.Duration) (passed time.Duration) {
+	passed = max(0, until-a.at)
+	a.at += passed
 	if a.measured {
 		a.meter.pass(passed, a.holders, a.waiting)
 	}
-	switch {
-	case a.waiting == 0:
-	case a.holders == 0:
-		debts := a.debtsOf(a.current())
-		for i := range a.lanes {
-			debts[i].wait += passed * time.Duration(a.lanes[i].waiting)
-		}
-	case a.holders == 1: // the same without the slow division
+	return passed
+}
+
+// chargeVacancy charges a time to something else than the holders.
+func (a *Account) chargeVacancy(why Cause, passed time.Duration) {
+	if a.waiting == 0 {
+		return
+	}
+	a.sums.addVacancy(why, passed)
+	debts := a.debtsOf(a.debtor(debtorID{cause: why}))
+	for i := range a.lanes {
+		debts[i].wait += passed * time.Duration(a.lanes[i].waiting)
+	}
+}
+
+// charge charges the time until then to the holders, or to the vacancy.
+func (a *Account) charge(until time.Duration) {
+	if until <= a.at {
+		return
+	}
+	passed := a.pass(until)
+	switch a.holders {
+	case 0:
+		a.chargeVacancy(a.vacancy, passed)
+	case 1: // the same without the slow division
+		a.sums.queue += passed
+		a.sums.share += passed
 		for i := range a.lanes {
 			a.lanes[i].perHolder += passed * time.Duration(a.lanes[i].waiting)
 		}
 	default:
+		a.sums.queue += passed
+		a.sums.share += passed / time.Duration(a.holders)
 		for i := range a.lanes {
 			a.lanes[i].perHolder += passed * time.Duration(a.lanes[i].waiting) / time.Duration(a.holders)
 		}
@@ -239,11 +281,22 @@ func (p Place) Leave(now, waited time.Duration, how Ending) *Account {
 	if how != Continues {
 		a.countWait(p.lane, waited, how)
 	}
-	if a.waiting == 0 && !a.measured {
+	if a.isUnused(now) {
 		a.ledger.close(a)
 		return nil
 	}
 	return a
+}
+
+// Keep keeps the account for a waiter that is about to leave, but may return and continue its wait.
+func (a *Account) Keep(now time.Duration) {
+	if len(a.ledger.list) <= maxReturns {
+		a.keepUntil = now + keepTime
+	}
+}
+
+func (a *Account) isUnused(now time.Duration) bool {
+	return a.waiting == 0 && !a.measured && now >= a.keepUntil
 }
 
 // countWait counts an ended wait for its last cause.
@@ -281,23 +334,27 @@ func (a *Account) current() *debtor {
 }
 
 // Grant adds a holder, unless the account knows its token.
-func (a *Account) Grant(now time.Duration, token uint64, program Program) {
-	added := a.Hold(now, token, program)
+func (a *Account) Grant(now time.Duration, g *Grant) {
+	added := a.Hold(now, g)
 	if added && a.measured {
 		a.meter.grants++
 	}
 }
 
 // Hold is like Grant, for a grant that was made earlier.
-func (a *Account) Hold(now time.Duration, token uint64, program Program) (added bool) {
+func (a *Account) Hold(now time.Duration, g *Grant) (added bool) {
+	token := g.Token
 	if token == a.firstToken || a.others[token].debtor != nil {
 		return false
 	}
 	a.advance(now)
-	d := a.debtor(debtorID{program: program})
+	d := a.debtor(debtorID{program: g.Program})
 	a.settle(d, 1)
 	a.holders++
-	h := holding{d, now}
+	h := holding{debtor: d, since: now, client: g.Client, began: now - g.Age, from: a.sums.share}
+	if !g.Shared { // for a wait that began before the account
+		h.from -= g.Age
+	}
 	switch {
 	case a.first.debtor == nil:
 		a.firstToken, a.first = token, h
@@ -322,8 +379,10 @@ func (a *Account) Renew(now time.Duration, token uint64) {
 
 // End removes a holder, if the account knows its token. A key without holders is handed over, until Vacate says more.
 func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
+	a.advance(now)
 	h := a.first
 	if token == a.firstToken {
+		a.remember(pastGrant{token, h.client, h.from, a.sums.share, now, held})
 		a.firstToken, a.first = 0, holding{}
 	} else {
 		h = a.others[token]
@@ -333,10 +392,12 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	if d == nil {
 		return
 	}
-	a.advance(now)
 	a.settle(d, -1)
 	a.holders--
 	a.released, a.vacancy = d, HandOver
+	if a.holders == 1 {
+		a.promote()
+	}
 
 	waitedFor := a.waiting > 0 || a.lastWait > h.since
 	if waitedFor {
@@ -345,6 +406,14 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	}
 	if a.measured {
 		a.ledger.observe(&a.meter.holds, held)
+	}
+}
+
+// promote makes the only holder the first.
+func (a *Account) promote() {
+	for token, h := range a.others {
+		a.firstToken, a.first = token, h
+		delete(a.others, token)
 	}
 }
 

@@ -2,9 +2,6 @@ package contention
 
 import "time"
 
-// maxStandbys is the longest queue that can be the standbys of an election.
-const maxStandbys = 8
-
 // drain calls each with all that was charged since the last call, and forgets the programs that have left.
 func (a *Account) drain(each func(Labels, Counts)) {
 	labels := Labels{Namespace: a.namespace}
@@ -32,7 +29,7 @@ func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Count
 		if c == (Counts{}) {
 			continue
 		}
-		standby := a.isStandby(a.lanes[i].program, a.lanes[i].patience, d)
+		standby := standsBy(a.lanes[i].program, a.lanes[i].patience, d.debtorID, a.waiting)
 		standbys, others = standbys || standby, others || !standby
 		emit(a.lanes[i].program, standby, c)
 	}
@@ -40,15 +37,6 @@ func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Count
 		emit(Program{}, standbys && !others, Counts{Hold: microseconds(d.hold), Holds: d.holds})
 	}
 	d.debts, d.hold, d.holds = d.debts[:0], 0, 0
-}
-
-// isStandby reports whether waiting is the waiter's purpose. Most libraries wait without a limit by default, so
-// that alone says nothing: the holder must look like the leader of an election among the same program.
-func (a *Account) isStandby(waiter Program, patience Patience, d *debtor) bool {
-	if patience != Unlimited {
-		return patience == Standby
-	}
-	return d.renewed && a.waiting <= maxStandbys && sameCommand(waiter, d.program)
 }
 
 func (a *Account) dropIdleLanes() {

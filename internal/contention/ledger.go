@@ -22,12 +22,16 @@ const (
 	maxReturns = 1 << 14
 	// maxEndedTerms limits the terms that have ended between two collections.
 	maxEndedTerms = 16
+	// keepTime is how long an account stays open for a waiter that may return.
+	keepTime = 10 * time.Second
+	// Frozen is how long a process must not have run for that time to count as an outage.
+	Frozen = 5 * time.Second
 )
 
 // Ledger charges the waiting on all keys. It is not safe for concurrent use, and its times are those of the service.
 //
-// Invariant: a key has an account exactly while it has a waiter or a meter, and only during a term: the time in
-// which this node serves without a break. Each charge is in one account, in closed, or in one Batch.
+// Invariant: a key has an account while it has a waiter or a meter, or is kept for a waiter that may return. That is
+// only during a term: the time in which this node serves without a break. Each charge is in one account, in closed, or in one Batch.
 type Ledger struct {
 	accounts map[string]*Account
 	list     []*Account
@@ -40,6 +44,13 @@ type Ledger struct {
 	collected time.Duration // the end of the last batch
 	unvisited int           // the current collection has yet to drain list[:unvisited]
 	ended     []*Batch
+
+	attended        bool          // a Profile runs, so a long time without a call is a stall
+	seen            time.Duration // the time of the last call
+	stall           struct{ from, to time.Duration }
+	knowsLastServed bool
+	lastServed      time.Duration // when the leader before this term was last seen serving
+	openings        uint64
 
 	returns  []Return
 	returned map[lock.Claim]struct{}
@@ -79,7 +90,9 @@ func (l *Ledger) Find(key string) *Account {
 func (l *Ledger) Open(now time.Duration, key, namespace string) *Account {
 	a := l.spareAccounts.take()
 	a.ledger, a.index, a.key, a.namespace, a.at = l, len(l.list), key, namespace, now
-	a.vacancy = HandOver
+	l.see(now)
+	l.openings++
+	a.vacancy, a.opening = HandOver, l.openings
 	l.accounts[key] = a
 	l.list = append(l.list, a)
 	l.startMeter(a)
@@ -121,7 +134,7 @@ func (l *Ledger) close(a *Account) {
 	l.list = l.list[:last]
 	delete(l.accounts, a.key)
 
-	*a = Account{lanes: a.lanes[:0], debtors: a.debtors[:0]}
+	*a = Account{lanes: a.lanes[:0], debtors: a.debtors[:0], past: a.past[:0]}
 	l.spareAccounts.put(a)
 }
 
@@ -135,6 +148,22 @@ func (l *Ledger) Begin(now time.Duration) {
 	l.accounts, l.closed = make(map[string]*Account), table{}
 	l.programs = make(map[lock.Holder]Program)
 	l.serving, l.term, l.collected = true, now, now
+	l.seen, l.knowsLastServed = now, false
+}
+
+// Attend promises that Collect is called more often than Frozen from now on. If known, lastServed is when the leader
+// before this term was last seen serving.
+func (l *Ledger) Attend(now, lastServed time.Duration, known bool) {
+	l.see(now)
+	l.attended, l.lastServed, l.knowsLastServed = true, lastServed, known
+}
+
+// see notes a call. A process that was frozen has served nobody, so that time is not the fault of any holder.
+func (l *Ledger) see(now time.Duration) {
+	if l.attended && now-l.seen >= Frozen {
+		l.stall.from, l.stall.to = l.seen, now
+	}
+	l.seen = now
 }
 
 // End ends the term, if there is one. All waiters must have left.
@@ -148,6 +177,9 @@ func (l *Ledger) End(now time.Duration) {
 		b.Keys = append(b.Keys, a.readMeter())
 	}
 	l.stopMeters(now, 0)
+	for len(l.list) > 0 { // those that were kept
+		l.close(l.list[0])
+	}
 	l.complete(now, b)
 	l.serving, l.returned, l.unvisited = false, nil, 0
 	if len(l.ended) < maxEndedTerms {
@@ -183,17 +215,18 @@ func (l *Ledger) Return(now time.Duration, r *Returner) {
 		l.returned[r.Claim] = struct{}{}
 	}
 	labels := Labels{
-		Namespace: r.Namespace, Pattern: Pattern(r.Key, r.Namespace), Waiter: r.Program.name(), Standby: r.Patience == Standby,
+		Namespace: r.Namespace, Pattern: Pattern(r.Key, r.Namespace), Waiter: r.Program.name(),
 	}
+	var behind debtorID
 	switch g := r.Behind; {
 	case g == nil:
 	case g.Cooling:
-		labels.Cause = Cooldown
+		behind.cause = Cooldown
 	case g.Since <= l.term && g.Holders <= 1:
-		holder := ProgramOf(g.Holder)
-		labels.Holder = holder.name()
-		labels.Standby = labels.Standby || r.Patience == Unlimited && g.Renewals > 0 && sameCommand(r.Program, holder)
+		behind.program, behind.renewed = ProgramOf(g.Holder), g.Renewals > 0
 	}
+	labels.Cause, labels.Holder = behind.cause, behind.program.name()
+	labels.Standby = standsBy(r.Program, r.Patience, behind, 1)
 	l.returns = append(l.returns, Return{Labels: labels, Began: r.Began, At: now})
 }
 
@@ -205,6 +238,7 @@ func (l *Ledger) Collect(now time.Duration) (b *Batch, more bool) {
 		l.ended = slices.Delete(l.ended, 0, 1)
 		return b, true
 	}
+	l.see(now)
 	if !l.serving {
 		return nil, false
 	}
@@ -234,10 +268,13 @@ func (l *Ledger) Collect(now time.Duration) (b *Batch, more bool) {
 func (l *Ledger) collectAccount(now time.Duration, a *Account, b *Batch) {
 	a.advance(now)
 	a.drain(func(labels Labels, c Counts) { b.Rows = append(b.Rows, Row{labels, c}) })
-	if !a.measured {
-		l.startMeter(a)
-	} else {
+	switch {
+	case a.measured:
 		b.Keys = append(b.Keys, a.readMeter())
+	case a.isUnused(now):
+		l.close(a)
+	default:
+		l.startMeter(a)
 	}
 }
 

@@ -72,7 +72,7 @@ func (k *slowKey) change(l *Ledger, now time.Duration, token uint64, rng *rand.R
 			a = l.Open(now, k.name, "")
 			a.Vacate(now, k.vacancy)
 			for token, h := range k.holders {
-				a.Hold(now, token, program(h))
+				a.Hold(now, &Grant{Token: token, Program: program(h)})
 			}
 		}
 		k.waiters = append(k.waiters, slowWaiter{name, a.Wait(now, "", program(name), Limited)})
@@ -85,7 +85,7 @@ func (k *slowKey) change(l *Ledger, now time.Duration, token uint64, rng *rand.R
 	case 2:
 		k.holders[token] = name
 		if a != nil {
-			a.Grant(now, token, program(name))
+			a.Grant(now, &Grant{Token: token, Program: program(name)})
 		}
 	default:
 		if len(k.holders) == 0 {
@@ -159,7 +159,7 @@ func TestManyProgramsOnOneKeyKeepTheTotalExact(t *testing.T) {
 		now := time.Duration(i) * time.Millisecond
 		a.End(now, uint64(i+1), time.Millisecond)
 		p.Leave(now, now, Granted)
-		a.Grant(now, uint64(i+2), program(letters(i)))
+		a.Grant(now, &Grant{Token: uint64(i + 2), Program: program(letters(i))})
 		if len(a.lanes) > maxLanes+1 || len(a.debtors) > maxDebtors+1 {
 			t.Fatalf("got %d lanes and %d debtors", len(a.lanes), len(a.debtors))
 		}
@@ -247,11 +247,11 @@ func TestAHoldCountsOnlyIfAnotherClientWaitedForIt(t *testing.T) {
 	l := startLedger()
 	a := l.Open(time.Second, "stock", "")
 	a.Measure(time.Second)
-	a.Hold(time.Second, 1, program("checkout"))
+	a.Hold(time.Second, &Grant{Token: 1, Program: program("checkout")})
 	place := a.Wait(time.Second, "", program("shop"), Limited)
 	a.End(6*time.Second, 1, 6*time.Second)
 	place.Leave(6*time.Second+commit, 5*time.Second, Granted)
-	a.Grant(6*time.Second+commit, 2, program("shop"))
+	a.Grant(6*time.Second+commit, &Grant{Token: 2, Program: program("shop")})
 	a.End(7*time.Second, 2, time.Second)
 
 	rows := table{}

@@ -94,7 +94,7 @@ func (l *Ledger) stopMeters(now time.Duration, keep int) {
 			continue
 		}
 		a.measured = false
-		if a.waiting == 0 {
+		if a.isUnused(now) {
 			l.close(a)
 		}
 	}

@@ -14,7 +14,8 @@ const (
 
 // outage has the waiters that have returned to a new leader. Times are Unix times in µs.
 type outage struct {
-	lastLeader int64 // when this node last heard from an earlier leader, or 0
+	lastLeader int64 // when an earlier leader was last seen serving, or 0
+	lastServed int64 // the same, or the end of its counts if that is later
 	waiters    []returner
 	charged    int // how many of them the store has
 }
@@ -28,6 +29,19 @@ func (o *outage) add(l Labels, began int64) {
 	if len(o.waiters) < maxReturns {
 		o.waiters = append(o.waiters, returner{l, began})
 	}
+}
+
+// findOutage finds out when the time without a leader began. Files and copies can still add to that while waiters return.
+func (t *term) findOutage(lastLeader func(term time.Time) time.Time) {
+	o, began := &t.outage, time.UnixMicro(t.id)
+	if time.Since(began) > ReturnTime {
+		return
+	}
+	if seen := lastLeader(began); !seen.IsZero() && !seen.After(began) {
+		o.lastLeader = seen.UnixMicro()
+	}
+	counted, _ := t.store.countedUntil(t.id)
+	o.lastServed = max(counted, o.lastLeader)
 }
 
 // inElection returns the labels of the same waiter during an election.

@@ -102,14 +102,11 @@ func (p Program) name() string {
 	return p.handle.Value()
 }
 
-// SameCommand reports whether two clients differ only in their hosts, or in numbers.
-func SameCommand(a, b lock.Holder) bool { return sameCommand(ProgramOf(a), ProgramOf(b)) }
-
 // sameCommand reports whether two programs differ only in their hosts, or in numbers.
 func sameCommand(a, b Program) bool {
 	command := func(p Program) string {
 		name := p.name()
 		return Pattern(name[strings.IndexByte(name, ' ')+1:], "")
 	}
-	return command(a) == command(b)
+	return a == b || command(a) == command(b)
 }

@@ -14,6 +14,9 @@ const (
 	restMax    = 3 * time.Second
 	// freshTime is how old the last collection may be for a report.
 	freshTime = 20 * time.Millisecond
+	// startPause replaces collectPause for startTime. Waiters return while the files are still loaded.
+	startPause = 25 * time.Millisecond
+	startTime  = time.Second
 )
 
 // Source is the service of a node.
@@ -23,13 +26,15 @@ type Source interface {
 	CollectContention(each func(b *Batch, unix time.Duration))
 	// MeasureKey measures the use of a key from now on, even if nobody waits for it.
 	MeasureKey(key string)
+	// AttendContention calls Ledger.Attend. lastServed is zero if it is unknown. The result receives when a term begins.
+	AttendContention(lastServed time.Time) (termBegan <-chan struct{})
 }
 
 // Profile moves the charges of a Source into a Store, and reports on them. It is safe for concurrent use.
 type Profile struct {
 	store      *Store
 	source     Source
-	lastLeader func() time.Time
+	lastLeader func(term time.Time) time.Time
 	started    time.Time
 
 	mu          sync.Mutex
@@ -37,8 +42,8 @@ type Profile struct {
 	collectedAt time.Time
 }
 
-// New returns a Profile. lastLeader returns when this node last heard from another leader, or zero. Call Run.
-func New(store *Store, source Source, lastLeader func() time.Time) *Profile {
+// New returns a Profile. lastLeader returns when a leader was last seen serving before a term, or zero. Call Run.
+func New(store *Store, source Source, lastLeader func(term time.Time) time.Time) *Profile {
 	return &Profile{store: store, source: source, lastLeader: lastLeader, started: time.Now()}
 }
 
@@ -47,17 +52,32 @@ func (p *Profile) Run(ctx context.Context) {
 	for {
 		began := time.Now()
 		p.collect(0)
+		termBegan := p.source.AttendContention(p.lastServed())
 		now := time.Now()
 		rest := min(restFactor*now.Sub(began), restMax)
 		toMinute := now.Truncate(time.Minute).Add(time.Minute).Sub(now)
 		toNext := now.Add(rest).Truncate(collectPause).Add(collectPause).Sub(now)
+		if now.Sub(p.started) < startTime {
+			toNext = min(toNext, startPause)
+		}
 		select {
 		case <-time.After(min(toNext, toMinute)):
+		case <-termBegan:
 		case <-ctx.Done():
 			p.collect(0)
 			return
 		}
 	}
+}
+
+// lastServed returns when the leader before the current term was last seen serving, or zero.
+func (p *Profile) lastServed() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.term == nil || p.term.outage.lastServed == 0 {
+		return time.Time{}
+	}
+	return time.UnixMicro(p.term.outage.lastServed)
 }
 
 // collect updates the store, unless that was done within the given time.
@@ -71,6 +91,7 @@ func (p *Profile) collect(unless time.Duration) {
 	p.collectedAt = time.Now()
 	if p.term != nil {
 		p.term.publish()
+		p.term.findOutage(p.lastLeader)
 		p.term.chargeOutage(false)
 	}
 }
@@ -91,5 +112,6 @@ func (p *Profile) startTerm(began time.Duration, id int64) {
 		p.term.publish()
 		p.term.chargeOutage(true)
 	}
-	p.term = newTerm(p.store, began, id, p.lastLeader())
+	p.term = &term{store: p.store, began: began, id: id}
+	p.term.findOutage(p.lastLeader)
 }

@@ -28,7 +28,7 @@ type node struct {
 
 func startNode(t *testing.T) *node {
 	n := &node{started: time.Now()}
-	n.Profile = New(new(Store), n, func() time.Time { return n.heard })
+	n.Profile = New(new(Store), n, func(time.Time) time.Time { return n.heard })
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { n.Run(ctx) })
@@ -58,6 +58,8 @@ func (n *node) CollectContention(each func(*Batch, time.Duration)) {
 
 func (*node) MeasureKey(string) {}
 
+func (*node) AttendContention(time.Time) <-chan struct{} { return nil }
+
 func (n *node) lead() { n.do(func(l *Ledger, now time.Duration) { l.Begin(now) }) }
 
 // block lets the program "waiter" wait for "holder" until the result is called.
@@ -65,7 +67,7 @@ func (n *node) block(key string) (end func()) {
 	var p Place
 	n.do(func(l *Ledger, now time.Duration) {
 		a := l.Open(now, key, "")
-		a.Hold(now, 1, program("holder"))
+		a.Hold(now, &Grant{Token: 1, Program: program("holder")})
 		p = a.Wait(now, "", program("waiter"), Limited)
 	})
 	return func() { n.do(func(_ *Ledger, now time.Duration) { p.Leave(now, time.Second, Granted) }) }
@@ -234,7 +236,7 @@ func TestARestartChargesOnlyTheTimeThatItKnowsOf(t *testing.T) {
 
 func TestAClockThatIsSetBackLosesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, now := New(new(Store), nil, func() time.Time { return time.Time{} }), time.Now()
+		p, now := New(new(Store), nil, func(time.Time) time.Time { return time.Time{} }), time.Now()
 		for _, ago := range []time.Duration{5 * time.Minute, 4 * time.Minute, 5 * time.Minute, 4 * time.Minute} {
 			b := &Batch{From: time.Second, To: 2 * time.Second, Rows: []Row{{Counts: Counts{Wait: 1e6}}}}
 			p.add(b, time.Duration(now.Add(-ago).UnixNano()))
@@ -261,7 +263,7 @@ func TestAMillionKeysStayBelowTheCap(t *testing.T) {
 			a := n.ledger.Find(key)
 			if a == nil {
 				a = n.ledger.Open(now, key, "")
-				a.Hold(now, 1, holder)
+				a.Hold(now, &Grant{Token: 1, Program: holder})
 			}
 			a.Wait(now, "", waiter, Limited).Leave(now+50*time.Microsecond, 50*time.Microsecond, TimedOut)
 			if (i+1)%100_000 == 0 {

@@ -31,14 +31,6 @@ type openBucket struct {
 	rows table
 }
 
-func newTerm(store *Store, began time.Duration, id int64, lastLeader time.Time) *term {
-	t := &term{store: store, began: began, id: id}
-	if !lastLeader.IsZero() {
-		t.outage.lastLeader = min(lastLeader.UnixMicro(), id)
-	}
-	return t
-}
-
 // add adds a batch. If that crosses the end of a minute, each minute gets its share of the waiting.
 func (t *term) add(b *Batch, unix time.Duration) {
 	rows := b.Rows

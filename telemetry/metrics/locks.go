@@ -132,7 +132,9 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 // stopped. An extended acquire requests only what is left of its wait after connecting.
 func abandonedLongWait(e *service.AcquireEvent) bool {
 	ended := e.Result == service.AcquireTimedOut || e.Result == service.AcquireCancelled
-	return ended && e.Wait > longWait-time.Second && e.Waited > e.Wait-time.Second && !e.Standby()
+	waitedInFull := e.Wait > longWait-time.Second && e.Waited > e.Wait-time.Second
+	onPurpose := e.StoodBy || e.Standby()
+	return ended && waitedInFull && !onPurpose
 }
 
 // Renewal counts a finished renewal.

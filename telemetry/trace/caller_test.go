@@ -117,7 +117,7 @@ func TestAttemptsOfAClaim(t *testing.T) {
 	if len(list) != 2 || list[0].Spans[0].ID == list[1].Spans[0].ID {
 		t.Fatalf("got %v, want two different spans", list)
 	}
-	if got := show(list[0]); !strings.Contains(got, "attempt=3 holder_token=1 cooldown_s=60 last_holder=cron") {
+	if got := show(list[0]); !strings.Contains(got, "attempt=3 cooldown_s=60 holder_token=1 last_holder=cron") {
 		t.Error(got)
 	}
 }

@@ -25,6 +25,7 @@ func TestConsoleOutput(t *testing.T) {
 			Key: "order\r\u202e42", Owner: 9, Result: service.AcquireGranted, Token: 7, At: at,
 			Wait: 5 * time.Second, Lease: 30 * time.Second, Waited: 2003 * time.Millisecond, Proposed: 2 * time.Second, Position: 1,
 			Behind: service.End{Token: 6, At: at.Add(2 * time.Second)}, Entry: service.EntryInfo{Index: 12, Term: 2, Commands: 2},
+			Cause: service.WaitCause{Kind: service.CauseHolder, Explains: 2 * time.Second, Token: 6},
 		})
 		if err := tr.Close(t.Context()); err != nil {
 			t.Fatal(err)

@@ -51,9 +51,13 @@ const (
 	outcomeAttr     = attribute.Key("ticketing.outcome")
 	refusedAttr     = attribute.Key("ticketing.rejection_reason")
 	positionAttr    = attribute.Key("ticketing.queue_position")
-	holderAttr      = attribute.Key("ticketing.holder") // name or address of the client that held the key
+	holderAttr      = attribute.Key("ticketing.holder") // name or address of the holder that explains the wait
 	behindAttr      = attribute.Key("ticketing.holder_token")
 	lastHolderAttr  = attribute.Key("ticketing.last_holder") // replaces the holder if the key was only cooling down
+	causeAttr       = attribute.Key("ticketing.wait_cause")
+	causeTextAttr   = attribute.Key("ticketing.wait_cause_text")
+	causeTimeAttr   = attribute.Key("ticketing.wait_cause_s") // the part of the wait that the cause explains
+	standbyAttr     = attribute.Key("ticketing.standby")
 	cooldownAttr    = attribute.Key("ticketing.cooldown_s")
 	attemptAttr     = attribute.Key("ticketing.attempt")
 	nodeAttr        = attribute.Key("ticketing.node")
@@ -153,9 +157,7 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	if e.Attempt > 1 {
 		root.Attributes = append(root.Attributes, attemptAttr.Int64(int64(e.Attempt)))
 	}
-	if e.Behind.Token != 0 {
-		root.Attributes, root.Links = appendBehind(root.Attributes, e), linksTo(q.grant.acquire)
-	}
+	root.Attributes, root.Links = appendCause(root.Attributes, e), linksTo(q.grant.acquire)
 	spans := append(make([]Span, 0, 4), root) // room for queue, commit and deliver
 	child := func(name string, start, end time.Time) *Span {
 		spans = append(spans, Span{ID: t.childOf(q.id, len(spans)), Parent: q.id.span, Name: name, Start: start, End: end})
@@ -176,18 +178,37 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 	return &Trace{ID: q.id.trace, Key: t.key(e.Key), Outcome: e.Result.String(), Spans: spans}
 }
 
-// appendBehind appends the attributes of the grant that an acquire waited for.
-func appendBehind(list []attribute.KeyValue, e *service.AcquireEvent) []attribute.KeyValue {
-	b, who := &e.Behind, holderAttr
-	list = append(list, behindAttr.String(strconv.FormatUint(b.Token, 10)))
-	if b.Cooldown > 0 {
-		list = append(list, cooldownAttr.Float64(b.Cooldown.Seconds()))
-		if b.At.Before(e.At) {
-			who = lastHolderAttr
-		}
+// inTheWay returns the grant that an acquire's cause names, or that a failed try has found.
+func inTheWay(e *service.AcquireEvent) (token uint64, holder lock.Holder, cooling bool) {
+	if e.Wait == 0 {
+		return e.Behind.Token, e.Behind.Holder, e.Behind.Cooldown > 0
 	}
-	if holder := cmp.Or(b.Holder.Name, b.Holder.Addr); holder != "" {
-		list = append(list, who.String(holder))
+	return e.Cause.Token, e.Cause.Holder, e.Cause.Kind == service.CauseCooldown
+}
+
+// appendCause appends the attributes that say why an acquire waited, or why a try failed.
+func appendCause(list []attribute.KeyValue, e *service.AcquireEvent) []attribute.KeyValue {
+	if c := &e.Cause; c.Kind != "" {
+		list = append(list, causeAttr.String(string(c.Kind)), causeTextAttr.String(c.String()), causeTimeAttr.Float64(c.Explains.Seconds()))
+	}
+	if e.StoodBy {
+		list = append(list, standbyAttr.Bool(true))
+	}
+	if e.Behind.Cooldown > 0 {
+		list = append(list, cooldownAttr.Float64(e.Behind.Cooldown.Seconds()))
+	}
+
+	token, holder, cooling := inTheWay(e)
+	if token == 0 {
+		return list
+	}
+	list = append(list, behindAttr.String(strconv.FormatUint(token, 10)))
+	who := holderAttr
+	if cooling {
+		who = lastHolderAttr
+	}
+	if name := cmp.Or(holder.Name, holder.Addr); name != "" {
+		list = append(list, who.String(name))
 	}
 	return list
 }

@@ -197,10 +197,7 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id, state: p.state})
 	}
 	if b := &e.Behind; b.Token != 0 {
-		var ended bool
-		if p.grant, ended = t.ended.get(b.Token); !ended {
-			p.grant, _ = t.spansOf(b.Token)
-		}
+		p.grant = t.knownSpans(b.Token)
 		if !b.At.IsZero() && !p.grant.end.valid() {
 			if p.grant.end = t.salt.end(b.Token); !p.grant.acquire.valid() {
 				t.enqueue(request{
@@ -212,9 +209,24 @@ func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 			}
 		}
 	}
+	if token, _, _ := inTheWay(e); token != e.Behind.Token { // the last release has let it in, but another grant was at fault
+		p.grant.acquire = t.knownSpans(token).acquire
+	}
 	copied := *e // e is only valid during this call
 	p.acquire = &copied
 	return func() { t.enqueue(*p) }
+}
+
+// knownSpans returns the spans of a grant that may have ended, or none for the token 0.
+func (t *Tracer) knownSpans(token uint64) grantSpans {
+	if token == 0 {
+		return grantSpans{}
+	}
+	spans, ended := t.ended.get(token)
+	if !ended {
+		spans, _ = t.spansOf(token)
+	}
+	return spans
 }
 
 // enqueue queues a finished request for run, or drops it.

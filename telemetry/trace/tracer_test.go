@@ -35,7 +35,7 @@ func show(t *Trace) string {
 		}
 		fmt.Fprintf(&b, "%s%s %v–%v", indent, s.Name, s.Start.Sub(start), s.End.Sub(start))
 		for _, a := range s.Attributes {
-			if a.Key == waitLimitAttr || a.Key == waitedAttr { // see TestWaitAndPlaceAttributes
+			if a.Key == waitLimitAttr || a.Key == waitedAttr || a.Key == causeTextAttr || a.Key == causeTimeAttr { // other tests have them
 				continue
 			}
 			fmt.Fprintf(&b, " %s=%s", strings.TrimPrefix(string(a.Key), "ticketing."), a.Value.String())
@@ -91,9 +91,9 @@ func TestSpansOfEachOutcome(t *testing.T) {
 			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_s=0 lease_s=30 queue_position=0\n" +
 				"  deliver 0s–1ms\n"},
 		{"granted after a release", service.AcquireEvent{Result: service.AcquireGranted, Token: 7, Wait: 5 * time.Second, Waited: 2003 * time.Millisecond,
-			Proposed: 2 * time.Second, Position: 4, Behind: released, Entry: entry},
+			Proposed: 2 * time.Second, Position: 4, Behind: released, Entry: entry, Cause: service.WaitCause{Kind: service.CauseQueue}},
 			"release 1.999s–2s key=k sampling_reason=ratio token=6 node=n1 held_s=3 →\n" +
-				"acquire 0s–2.004s key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_s=5 lease_s=0 queue_position=4 holder_token=6 →\n" +
+				"acquire 0s–2.004s key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_s=5 lease_s=0 queue_position=4 wait_cause=queue\n" +
 				"  queue 0s–2s →\n" +
 				"  commit 2s–2.003s raft.index=9 raft.term=2 raft.commands=3\n" +
 				"  deliver 2.003s–2.004s\n"},
@@ -102,8 +102,9 @@ func TestSpansOfEachOutcome(t *testing.T) {
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"timed out while another client held the key", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second, Position: 1,
-			Behind: service.End{Token: 6, Holder: lock.Holder{Name: "nightly"}, Held: time.Hour}},
-			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_s=1 lease_s=0 queue_position=1 holder_token=6 holder=nightly →\n" +
+			Behind: service.End{Token: 8, Holder: lock.Holder{Name: "innocent"}},
+			Cause:  service.WaitCause{Kind: service.CauseHolder, Token: 6, Holder: lock.Holder{Name: "nightly"}, Held: time.Hour}},
+			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_s=1 lease_s=0 queue_position=1 wait_cause=holder holder_token=6 holder=nightly →\n" +
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"timed out after its proposal lost to another grant", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second, Proposed: 100 * time.Millisecond},

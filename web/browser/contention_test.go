@@ -29,10 +29,12 @@ func (p *pastWaiting) CollectContention(each func(*contention.Batch, time.Durati
 
 func (*pastWaiting) MeasureKey(string) {}
 
+func (*pastWaiting) AttendContention(time.Time) <-chan struct{} { return nil }
+
 // startWithProfile starts a server whose data directory has a profile of the past.
 func startWithProfile(t testing.TB, past *pastWaiting) (*testcluster.Node, credentials) {
 	dir, store := t.TempDir(), new(contention.Store)
-	contention.New(store, past, func() time.Time { return time.Time{} }).Report(time.Now(), time.Now(), scope.Scope{})
+	contention.New(store, past, func(time.Time) time.Time { return time.Time{} }).Report(time.Now(), time.Now(), scope.Scope{})
 	spec := kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
 	kept.OpenTable(store, spec, dir, slog.Default()).Close(t.Context())
 	return startSingle(t, "--data-dir", dir)

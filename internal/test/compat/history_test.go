@@ -164,6 +164,8 @@ type idleServer struct{}
 func (idleServer) CollectContention(func(*contention.Batch, time.Duration)) {}
 func (idleServer) MeasureKey(string)                                        {}
 
+func (idleServer) AttendContention(time.Time) <-chan struct{} { return nil }
+
 // From level 4 on, a recording has an acquire of the key "running" that waits in vain for a second.
 func TestProfilesOpen(t *testing.T) {
 	withKeptFile(t, released.Fourth+"-level4", "profile", func(t *testing.T, _ released.Recording, dir string) {
@@ -174,7 +176,7 @@ func TestProfilesOpen(t *testing.T) {
 		var store contention.Store
 		kept.OpenTable(&store, kept.Spec{Name: "profile", Format: contention.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
 
-		profile := contention.New(&store, idleServer{}, func() time.Time { return time.Time{} })
+		profile := contention.New(&store, idleServer{}, func(time.Time) time.Time { return time.Time{} })
 		rows := profile.Report(time.Now().Add(-time.Hour), time.Now(), scope.Scope{}).Rows
 		waitedInVain := func(r contention.Row) bool {
 			waited := time.Duration(r.Wait) * time.Microsecond

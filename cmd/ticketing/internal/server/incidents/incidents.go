@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 	// lookTicks is after how many ticks the members and the waiters are read.
 	lookTicks = 4
 	// frozen is the pause between two ticks after which the process counts as having been stopped.
-	frozen = 5 * time.Second
+	frozen = contention.Frozen
 )
 
 // Config configures Run.

@@ -1,0 +1,111 @@
+package service
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/contention"
+)
+
+// marksKept is for how many interrupted claims a leader remembers the start of the wait.
+const marksKept = 4096
+
+// The shortest waits that count as unlimited. Clients that wait without a limit request the longest wait each
+// time, minus the time that they needed to find the leader. That is 255 s without the extension.
+const (
+	plainUnlimitedWait = 200 * time.Second
+	longUnlimitedWait  = wire.MaxLongWait - time.Hour
+)
+
+// isUnlimited reports whether a client that requests this wait seems to wait without a limit.
+func isUnlimited(wait time.Duration, claimed bool) bool {
+	plainMaximum := !claimed && wait >= plainUnlimitedWait && wait <= wire.MaxWait*time.Second
+	return plainMaximum || wait >= longUnlimitedWait
+}
+
+// patience says whether an acquire may be a standby.
+func (p *profiler) patience(w *waiter) contention.Patience {
+	unlimited := isUnlimited(w.waited+w.wait, w.claimed())
+	switch {
+	case w.hasPeriod() && p.isBehindOtherWork(w):
+		return contention.Limited
+	case w.hasPeriod(), unlimited && w.share().Note != "":
+		return contention.Standby
+	case w.isJob():
+		return contention.Rerun
+	case unlimited:
+		return contention.Unlimited
+	}
+	return contention.Limited
+}
+
+// isBehindOtherWork reports whether the key of a run is held for something else than the run's own period. That
+// holder's success doesn't spare the run, which therefore is no standby.
+func (p *profiler) isBehindOtherWork(w *waiter) bool {
+	g, taken := p.table.current(w.key, p.clock.now)
+	if !taken || g.Cooling {
+		return false
+	}
+	j := p.table.job(w.key)
+	isRun := j != nil && j.Running.Token == g.Token
+	return !isRun || j.Running.PeriodEnd != 0 && j.Running.PeriodEnd <= w.options.Start
+}
+
+// markOf returns the start of an acquire's wait in an account, which may be nil.
+func (p *profiler) markOf(w *waiter, a *contention.Account) (m contention.Mark) {
+	var earlier contention.Mark
+	if w.waited > 0 {
+		earlier = p.interrupted.get(w.claim)
+	}
+	continued := false
+	if a != nil {
+		m, continued = a.Mark(p.clock.now, earlier)
+	}
+	if continued || !p.ledger.Expects(p.clock.now, w.parsedAt) {
+		return m
+	}
+
+	var behind *lock.Grant
+	g, taken := p.table.current(w.key, p.clock.now)
+	if taken && w.state == parked {
+		behind = &g
+	}
+	p.ledger.Backdate(p.clock.now, &m, w.parsedAt, behind)
+	return m
+}
+
+// causeOf returns why an acquire has waited until now. own is the token of its grant, or 0.
+func (p *profiler) causeOf(w *waiter, own uint64) WaitCause {
+	waited := p.clock.now - w.parsedAt
+	if a := w.profiled.Account(); a != nil {
+		return waitCauseOf(a.Explain(p.clock.now, &w.mark, waited, own))
+	}
+
+	// This attempt hasn't been in the queue, but the wait can have begun before it.
+	beganEarlier := w.waited > 0 || p.ledger.Expects(p.clock.now, w.parsedAt)
+	if p.ledger == nil || !beganEarlier {
+		return WaitCause{}
+	}
+	a := p.ledger.Find(w.key)
+	m := p.markOf(w, a)
+	if a == nil {
+		return waitCauseOf(m.Explain(waited))
+	}
+	return waitCauseOf(a.Explain(p.clock.now, &m, waited, own))
+}
+
+var causeKinds = [...]CauseKind{
+	contention.OneHolder: CauseHolder, contention.Queue: CauseQueue, contention.Cooled: CauseCooldown,
+	contention.Paused: CausePause, contention.NoLeader: CauseNoLeader, contention.Mixed: CauseMixed,
+}
+
+func waitCauseOf(v contention.Verdict) WaitCause {
+	return WaitCause{Kind: causeKinds[v.Reason], Explains: v.Part, Token: v.Token, Holder: v.Client, Held: v.Held}
+}
+
+// onlyStandbys reports whether a key has waiters, and each is a standby.
+func (p *profiler) onlyStandbys(key string) bool {
+	a := p.ledger.Find(key)
+	return a != nil && a.OnlyStandbys()
+}
