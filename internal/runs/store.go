@@ -37,6 +37,7 @@ var eighths = [poolCount]int{jobOutputs: 4, otherOutputs: 1, withoutOutput: 3}
 // pool is a part of the memory.
 type pool struct {
 	limit, used int
+	pinned      int       // the part of used that is not in entries; see Store.Keep
 	entries     list.List // of *entry, the oldest change first
 }
 
@@ -69,6 +70,7 @@ type Store struct {
 	keys    map[string][]*entry // by token
 	changes list.List           // of *entry, the oldest change first
 	pools   [poolCount]pool
+	linked  map[ID]bool // see Keep
 }
 
 // New returns a store that uses at most limit bytes.
@@ -128,6 +130,9 @@ func (s *Store) add(r *Run) {
 	e.stamp, e.inPool, e.inChanges = s.stamp, p.entries.PushBack(e), s.changes.PushBack(e)
 	p.used += e.size()
 	s.keys[e.Key] = slices.Insert(s.keys[e.Key], at, e)
+	if s.linked[ID{e.Key, e.Token}] {
+		p.pin(e)
+	}
 
 	if all := s.keys[e.Key]; len(all) > keyRuns {
 		s.remove(leastUseful(all))
@@ -137,20 +142,42 @@ func (s *Store) add(r *Run) {
 	}
 }
 
-// leastUseful returns the run that a key gives up first. Among those that have left the job's record, a success goes
-// before a failure, so that the link in a notification still opens after many later runs.
+// leastUseful returns the run that a key gives up first, among those that have left the job's record. A success goes
+// before a failure, so that the link in a notification still opens after many later runs. Last go the runs that open
+// incidents link to, and the two with which the current series of failures began: the last success and the run after it.
 func leastUseful(all []*entry) *entry {
-	earlier := all[:len(all)-lock.MaxRuns]
-	for _, e := range earlier {
-		if e.Ending.Success() || e.Ending == lock.Finished {
-			return e
+	lastSuccess := -1
+	for i, e := range all {
+		if e.wentWell() {
+			lastSuccess = i
 		}
 	}
-	return earlier[0]
+	worth := func(i int) int {
+		switch {
+		case all[i].isPinned():
+			return 3
+		case i == lastSuccess, i == lastSuccess+1:
+			return 2
+		case !all[i].wentWell():
+			return 1
+		}
+		return 0
+	}
+
+	least := 0
+	for i := range len(all) - lock.MaxRuns {
+		if worth(i) < worth(least) {
+			least = i
+		}
+	}
+	return all[least]
 }
+
+func (r *Run) wentWell() bool { return r.Ending.Success() || r.Ending == lock.Finished }
 
 func (s *Store) remove(e *entry) {
 	p := &s.pools[e.pool()]
+	p.unpin(e)
 	p.entries.Remove(e.inPool)
 	p.used -= e.size()
 	s.changes.Remove(e.inChanges)
