@@ -123,7 +123,7 @@ type Config struct {
 	TotalsSince func() time.Time
 	// ConfigFile is the absolute path of the file that a reload reads, or "".
 	ConfigFile string
-	// WebhookError returns the error of the last post. It may be nil.
+	// WebhookError returns the error of the last post, or joins a WebhookFailure for each failing receiver. It may be nil.
 	WebhookError func() error
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.
 	Notified func(receiver string, after int64) json.RawMessage

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -96,17 +97,45 @@ func (a *API) addFailedReloads(h *Health) {
 	}
 }
 
-// addFailedWebhook adds a warning if the last post has failed. It is not part of Health, which the webhook posts.
+// WebhookFailure is the last request to a receiver, which has failed. None of its texts contains a secret.
+type WebhookFailure interface {
+	error
+	// Answer returns the start of the response, or "". It can repeat the keys in the request.
+	Answer() string
+	// Advice says what to do.
+	Advice() string
+}
+
+// addFailedWebhook adds a warning for each receiver whose last post has failed. That is not part of Health, which the
+// webhook posts.
 func (a *API) addFailedWebhook(h *Health) {
 	if a.WebhookError == nil {
 		return
 	}
-	if err := a.WebhookError(); err != nil {
-		h.Warnings = append(h.Warnings, Notice{
-			Message: "the last post to the webhook failed: " + err.Error(),
-			Hint:    "Repair the receiver, or correct the URL on all nodes and reload them.",
-		})
+	err := a.WebhookError()
+	if err == nil {
+		return
 	}
+	failures := []error{err}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		failures = joined.Unwrap()
+	}
+	for _, failure := range failures {
+		h.Warnings = append(h.Warnings, webhookNotice(failure))
+	}
+}
+
+func webhookNotice(err error) Notice {
+	n := Notice{Message: "the last post to the webhook failed: " + err.Error(), Hint: "To see why: ticketing webhook test"}
+	failure, ok := errors.AsType[WebhookFailure](err)
+	if !ok {
+		return n
+	}
+	n.Hint = failure.Advice()
+	if failure.Answer() == "" {
+		return n
+	}
+	return Notice{Message: n.Message + ": " + failure.Answer(), Hint: n.Hint, WithoutKeys: &n}
 }
 
 // healthOf derives the health from the state of this node and the members.

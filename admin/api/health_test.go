@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -49,5 +50,28 @@ func TestHealth(t *testing.T) {
 				t.Errorf("got %s, want %q", fmt.Sprintf("%+v", got), test.want)
 			}
 		})
+	}
+}
+
+type failedPost struct{ error }
+
+func (failedPost) Answer() string { return "invalid job payroll" }
+func (failedPost) Advice() string { return "Repair it." }
+
+func TestEachFailingReceiverIsAWarning(t *testing.T) {
+	a := API{Config: Config{WebhookError: func() error {
+		return errors.Join(failedPost{errors.New("receiver chat: 410")}, failedPost{errors.New("receiver pager: 400")})
+	}}}
+	var h Health
+	a.addFailedWebhook(&h)
+	if len(h.Warnings) != 2 {
+		t.Fatalf("got %+v", h.Warnings)
+	}
+	n := h.Warnings[1]
+	if !strings.HasSuffix(n.Message, "receiver pager: 400: invalid job payroll") || n.Hint != "Repair it." {
+		t.Errorf("got %+v", n)
+	}
+	if !strings.HasSuffix(n.WithoutKeys.Message, "receiver pager: 400") {
+		t.Errorf("without keys: got %+v", n.WithoutKeys)
 	}
 }

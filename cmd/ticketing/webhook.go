@@ -106,16 +106,19 @@ func runTrials(ctx context.Context, p *program, trials []trial) error {
 		result := fmt.Sprintf("accepted: HTTP status %d", answer.Status)
 		if err != nil {
 			result = "FAILED: " + err.Error()
-			failed = append(failed, t.name)
 		}
 		text := strings.TrimSpace(fmt.Sprintf("%s (%s): %s\n%s", t.name, t.format, result, answer.Body))
-		if err := printText(p.stdout, indented(printable(strings.ReplaceAll(text, "\r\n", "\n")))); err != nil {
+		if err != nil {
+			text += "\n" + answer.Advice(t.format)
+			failed = append(failed, t.name)
+		}
+		if err := printText(p.stdout, "%s", indented(printable(text))); err != nil {
 			return err
 		}
 	}
 	if failed != nil {
 		return &fault{exitError, errors.New("the test failed for: " + strings.Join(failed, ", ")),
-			advice{"Notifications would not arrive there.", "Check the receiver's URL and format, and that this machine can reach it."}}
+			advice{"Notifications would not arrive there.", "Follow the advice below each answer."}}
 	}
 	return nil
 }

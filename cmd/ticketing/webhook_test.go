@@ -22,7 +22,7 @@ func TestWebhookTestShowsEachAnswerWithoutSecrets(t *testing.T) {
 		defer mu.Unlock()
 		requests += fmt.Sprintf("%s %s %s\n", r.Method, r.URL.Path, body)
 		if strings.HasPrefix(r.URL.Path, "/gone") {
-			http.Error(w, "no such hook: "+r.URL.Path+"\x1b[2J", http.StatusNotFound)
+			http.Error(w, "100% no such hook: "+r.URL.Path+"\x1b[2J", http.StatusNotFound)
 			return
 		}
 		io.WriteString(w, "thanks")
@@ -53,7 +53,8 @@ receiver = [
 		requests       []string
 	}{
 		{"c.toml", "", exitError, "default (slack): accepted: HTTP status 200\n  thanks\n" +
-			"team (teams): FAILED: HTTP status 404\n  no such hook: /gone/(hidden)", []string{"POST /chat", "AdaptiveCard", "trigger", "resolve"}},
+			"team (teams): FAILED: HTTP status 404\n  100% no such hook: (hidden) [2J\n  The URL is wrong",
+			[]string{"POST /chat", "AdaptiveCard", "trigger", "resolve"}},
 		{"c.toml", "heartbeat", exitOK, "heartbeat (GET): accepted", []string{"GET /beat"}},
 		{"c.toml", "teem", exitError, "Use one of: default, team, pager, heartbeat", nil},
 		{"empty.toml", "", exitError, "has no receiver", nil},

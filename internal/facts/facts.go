@@ -18,4 +18,6 @@ type Facts struct {
 	Returned string `json:"returned,omitempty"`
 	// Unconfirmed says why the node may accept credentials that were revoked.
 	Unconfirmed string `json:"unconfirmed,omitempty"`
+	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
+	ClusterIDs bool `json:"cluster_ids,omitempty"`
 }

@@ -6,7 +6,7 @@ import (
 
 // PublishFacts tells the health report of all nodes about the configuration in effect.
 func (i *Instance) PublishFacts() {
-	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms()}
+	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms(), ClusterIDs: true}
 	if i.Files != nil {
 		i.Files.Describe(own)
 	}

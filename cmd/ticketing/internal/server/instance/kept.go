@@ -35,6 +35,7 @@ func (i *Instance) tablesByName() *share.ByName[kept.Table] {
 
 // openFiles starts to load and save the history and the tables in the data directory.
 func (i *Instance) openFiles(dir string) {
+	i.keepLinkedRuns()
 	i.files = append(i.files, history.Open(i.history, dir, i.Logger).File)
 	for _, t := range i.tables() {
 		i.files = append(i.files, kept.OpenTable(t.Table, t.Spec, dir, i.Logger))

@@ -33,6 +33,7 @@ func (i *Instance) startWebhook() error {
 			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
 			History: i.console.api.Memory.History, Jobs: i.node.Service().Jobs,
 			Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
+			KeepRuns: i.runs.Keep,
 		})
 	})
 	return nil
@@ -42,6 +43,12 @@ func (i *Instance) configureWebhook(cfg *config.Config, targets config.Targets) 
 	running := *cfg
 	running.Admin.Listen = i.console.addr // a reload doesn't move the console
 	i.notifier.Configure(webhook.Settings{Targets: targets, Origin: webhook.OriginOf(&running), Prefixes: prefixesOf(cfg)})
+}
+
+// keepLinkedRuns must precede the loading of the runs, which evicts older ones.
+func (i *Instance) keepLinkedRuns() {
+	targets, _ := i.Node.WebhookTargets() // startWebhook reports the error
+	i.runs.Keep(webhook.SavedLinks(i.ledgerPrefix(), targets.Receivers))
 }
 
 // ledgerPrefix returns where the webhook saves what it has posted. A server in memory saves it too, beside its audit

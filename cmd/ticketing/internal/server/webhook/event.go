@@ -72,9 +72,10 @@ type event struct {
 	Page    string    `json:"page,omitempty"` // of the console, such as "job?key=a"
 
 	// These are the same in all events of a problem, because receivers recognize it by them.
-	Since   time.Time `json:"since"`
-	Cluster string    `json:"cluster"`
-	Prefix  string    `json:"prefix,omitempty"`
+	Since     time.Time `json:"since"`
+	Cluster   string    `json:"cluster"`
+	ClusterID string    `json:"cluster_id,omitempty"`
+	Prefix    string    `json:"prefix,omitempty"`
 
 	greeting bool // the first report of health; not stored
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/durable"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
 const (
@@ -29,7 +30,8 @@ type snapshot struct {
 	Own     json.RawMessage `json:"own"`
 	Cluster json.RawMessage `json:"cluster"`
 
-	version int64 // of Cluster
+	version int64     // of Cluster
+	linked  []runs.ID // by the problems of Cluster
 }
 
 var errNewerFormat = errors.New("a newer version of the program has written it")
@@ -86,7 +88,10 @@ func (s *sender) publish() {
 }
 
 func (s *sender) snapshot() *snapshot {
-	return &snapshot{Format: fileFormat, Own: encode(&s.own.ledger), Cluster: encode(&s.cluster.ledger), version: s.cluster.Version}
+	return &snapshot{
+		Format: fileFormat, Own: encode(&s.own.ledger), Cluster: encode(&s.cluster.ledger),
+		version: s.cluster.Version, linked: s.cluster.linkedRuns(),
+	}
 }
 
 // saver writes a file in the background, because a disk that hangs must not keep a node from reporting that.

@@ -82,7 +82,7 @@ func (f *finder) complete(e event, s subject, p phase, maxText int) event {
 		e.Since = e.Time
 	}
 	if e.Cluster == "" {
-		e.Cluster = f.view.Cluster
+		e.Cluster, e.ClusterID = f.view.Cluster, f.ClusterID
 	}
 	return e
 }

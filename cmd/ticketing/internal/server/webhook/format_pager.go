@@ -26,13 +26,15 @@ const (
 // encodePagerDuty returns an event of the Events API v2.
 func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 	e := b.Events[0]
-	identity := sha256.Sum256([]byte(e.Cluster + "\n" + e.Subject.String()))
-	m := object{"routing_key": t.RoutingKey, "dedup_key": fmt.Sprintf("ticketing-%x", identity[:16]), "event_action": "resolve"}
+	m := object{"routing_key": t.RoutingKey, "dedup_key": dedupKey(&e), "event_action": "resolve"}
 	if e.Phase == closes {
 		return encode(m), true
 	}
 
 	details := object{"text": inert(e.Text), "state": e.State, "cluster": e.Cluster}
+	if e.ClusterID != "" {
+		details["cluster_id"] = e.ClusterID
+	}
 	if b.Undelivered > 0 {
 		details["undelivered"] = b.Undelivered
 	}
@@ -45,8 +47,22 @@ func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 	}
 	m["event_action"], m["payload"] = "trigger", payload
 	m["client"], m["client_url"] = "Ticketing", e.link(o)
-	m["links"] = []object{{"href": e.link(o), "text": "Open in the console"}}
+	links := []object{{"href": e.link(o), "text": "Open in the console"}}
+	for _, other := range o.Others { // an incident can outlast the node that has opened it
+		links = append(links, object{"href": e.link(Origin{Console: other.Console}), "text": "Open on node " + other.ID})
+	}
+	m["links"] = links
 	return encode(m), true
+}
+
+// dedupKey returns the identity of an incident. Without a cluster's ID, it must stay that of 0.3.0.
+func dedupKey(e *event) string {
+	identity := e.Cluster + "\n" + e.Subject.String()
+	if e.ClusterID != "" {
+		identity = e.ClusterID + "\n" + identity
+	}
+	sum := sha256.Sum256([]byte(identity))
+	return fmt.Sprintf("ticketing-%x", sum[:16])
 }
 
 // encodeAlertmanager returns a list of alerts for the API v2.
@@ -74,6 +90,9 @@ func encodeAlertmanager(b batch, _ config.Target, o Origin) ([]byte, bool) {
 // labelsOf returns the identity of an alert. prefix and key are as in the metrics, so one route fits both.
 func labelsOf(e *event) map[string]string {
 	labels := map[string]string{"alertname": string(e.Subject.Topic), "severity": e.severity(), "cluster": e.Cluster}
+	if e.ClusterID != "" {
+		labels["cluster_id"] = e.ClusterID
+	}
 	switch {
 	case e.Subject.isJob():
 		labels["prefix"], labels["key"] = e.Prefix+"*", e.key()

@@ -129,6 +129,7 @@ func TestAlertmanagerGetsItsAlertsAgainUntilTheyEnd(t *testing.T) {
 		got := during(10*time.Minute + 5*time.Second)
 		labels := map[string]string{
 			"alertname": "TicketingJobProblem", "cluster": "orders", "key": "billing/a", "prefix": "billing/*", "severity": "warning",
+			"cluster_id": "0000000000000abc",
 		}
 		last := got[len(got)-1]
 		if len(got) != 11 || !maps.Equal(last.Labels, labels) || time.Until(last.EndsAt) < time.Hour || !last.StartsAt.Equal(got[0].StartsAt) {

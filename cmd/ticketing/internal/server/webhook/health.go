@@ -177,16 +177,17 @@ func (f *finder) ofRemovedMembers() {
 	for _, m := range f.view.members {
 		current[m.ID] = f.view.Cluster
 	}
-	if maps.Equal(current, f.Members) {
+	ids := f.memberIDs()
+	if maps.Equal(current, f.Members) && maps.Equal(ids, f.MemberIDs) {
 		return
 	}
 	for id, cluster := range f.Members {
 		if _, isMember := current[id]; !isMember {
-			e := event{State: f.view.health.State, Text: "node " + id + " is no longer a member", Cluster: cluster}
+			e := event{State: f.view.health.State, Text: "node " + id + " is no longer a member", Cluster: cluster, ClusterID: f.MemberIDs[id]}
 			f.reportHealth(subject{topicOutage, id}, closes, e)
 		}
 	}
-	f.Members, f.changed = current, true
+	f.Members, f.MemberIDs, f.changed = current, ids, true
 }
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -3,6 +3,8 @@ package webhook
 import (
 	"context"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 const (
@@ -16,6 +18,7 @@ func (n *Notifier) beat(ctx context.Context, c Config) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	var due time.Time
+	var requested string // a corrected URL is requested at once
 	for {
 		select {
 		case <-ctx.Done():
@@ -24,26 +27,32 @@ func (n *Notifier) beat(ctx context.Context, c Config) {
 		}
 		address := n.settings.Load().HeartbeatURL
 		if address == "" || !canGrant(c) {
-			n.heartbeat.set(nil)
+			n.heartbeat.Store(nil)
 			continue
 		}
 		now := time.Now()
-		if now.Before(due) {
+		if now.Before(due) && address == requested {
 			continue
 		}
 
+		requested = address
 		c.Ping()
-		_, err := post(ctx, c.Transport, address, nil)
+		target := heartbeatTarget(address)
+		answer, err := post(ctx, c.Transport, target, nil)
 		due = now.Add(heartbeatInterval - pollInterval/2) // ticks are not exactly on time
 		if err != nil {
-			due = now.Add(heartbeatRetry)
+			due = now.Add(max(heartbeatRetry, answer.RetryAfter))
 		}
-		isFirstError := err != nil && n.heartbeat.get() == nil && ctx.Err() == nil
+		isFirstError := err != nil && n.heartbeat.Load() == nil && ctx.Err() == nil
 		if isFirstError {
 			c.Logger.Warn("cannot request the webhook's heartbeat URL; trying again", "error", err)
 		}
-		n.heartbeat.set(err)
+		n.heartbeat.set(target, answer, err)
 	}
+}
+
+func heartbeatTarget(address string) config.Target {
+	return config.Target{Receiver: config.Receiver{Name: config.HeartbeatName}, URL: address}
 }
 
 func canGrant(c Config) bool {

@@ -10,6 +10,8 @@ type ledger struct {
 	Version int64  `json:"version"`
 	Format  string `json:"format"`
 	Address string `json:"address"` // a short hash of the receiver's secrets
+	// ClusterID is the ID that new problems get. See sender.identify.
+	ClusterID string `json:"cluster_id,omitempty"`
 
 	Open   map[string]*problem `json:"open,omitempty"` // by subject
 	Outbox outbox              `json:"outbox"`
@@ -22,6 +24,8 @@ type ledger struct {
 	HealthState string              `json:"health_state,omitempty"`
 	// Members has the cluster's name at the time when each member was last seen, by the member's ID.
 	Members map[string]string `json:"members,omitempty"`
+	// MemberIDs is the same for the cluster's ID.
+	MemberIDs map[string]string `json:"member_ids,omitempty"`
 
 	changed bool // since it was published
 }
@@ -33,6 +37,8 @@ type problem struct {
 	Unnamed bool `json:"unnamed,omitempty"`
 	// Stale means that it was reported to an earlier address.
 	Stale bool `json:"stale,omitempty"`
+	// Earlier has the pages of runs to which events before Last link.
+	Earlier []string `json:"earlier,omitempty"`
 }
 
 // lookBack is how old a failure may be that a new receiver gets although a success has followed.
@@ -42,7 +48,7 @@ const lookBack = 20 * time.Minute
 // all open problems again. It may also be the same channel with a new secret, so they stay open.
 func (l *ledger) prepare(format, address string, now time.Time) {
 	if l.Format != format {
-		*l = ledger{Version: l.Version, Format: format, Since: unix(now.Add(-lookBack))}
+		*l = ledger{Version: l.Version, Format: format, ClusterID: l.ClusterID, Since: unix(now.Add(-lookBack))}
 	}
 	if l.Open == nil {
 		l.Open = map[string]*problem{}
@@ -66,7 +72,9 @@ func (l *ledger) record(e *event, named bool) {
 		return
 	}
 	id := e.Subject.String()
+	var pages []string
 	if earlier := l.Open[id]; earlier != nil {
+		e.ClusterID, pages = earlier.Last.ClusterID, earlier.pagesBefore(e.Page)
 		e.Since, e.Cluster, e.Prefix = earlier.Last.Since, earlier.Last.Cluster, earlier.Last.Prefix
 		named = named || !earlier.Unnamed
 	}
@@ -74,7 +82,7 @@ func (l *ledger) record(e *event, named bool) {
 		delete(l.Open, id)
 		return
 	}
-	l.Open[id] = &problem{Last: *e, Unnamed: !named}
+	l.Open[id] = &problem{Last: *e, Unnamed: !named, Earlier: pages}
 }
 
 // advance gives the ledger a new version if it has changed, and reports whether it has.

@@ -13,16 +13,20 @@ import (
 
 // Origin describes the server in messages.
 type Origin struct {
-	Source  string // the host, and the node
-	Cluster string // tells the problems of two clusters apart
-	Console string // a URL without a final slash
+	Source  string        // the host, and the node
+	Cluster string        // the name for people and routes; it need not be unique
+	Console string        // a URL without a final slash
+	Others  []NodeConsole // none if Console is the address of all nodes
 }
+
+// NodeConsole is the console of another node.
+type NodeConsole struct{ ID, Console string }
 
 // OriginOf returns the Origin of a server on this machine.
 func OriginOf(cfg *config.Config) Origin {
 	host, _ := os.Hostname()
 	host = cmp.Or(host, "localhost")
-	o := Origin{Source: host, Cluster: host, Console: consoleURL(cfg)}
+	o := Origin{Source: host, Cluster: host, Console: consoleURL(cfg), Others: otherConsoles(cfg)}
 	if cfg.Clustered() {
 		o.Source += ", node " + cfg.Cluster.NodeID
 	}
@@ -45,4 +49,18 @@ func consoleURL(cfg *config.Config) string {
 	}
 	conf, _ := cfg.AdminTLS() // the configuration is valid
 	return admin.BaseURL(addr, conf)
+}
+
+// otherConsoles returns the consoles of the other configured members, unless all share one, or browsers can't reach them.
+func otherConsoles(cfg *config.Config) (others []NodeConsole) {
+	if cfg.Admin.PublicURL != "" || loopback.Is(cfg.Admin.Listen) {
+		return nil
+	}
+	conf, _ := cfg.AdminTLS() // the configuration is valid
+	for _, m := range cfg.Cluster.Members {
+		if m.ID != cfg.Cluster.NodeID && m.Admin != "" {
+			others = append(others, NodeConsole{m.ID, admin.BaseURL(m.Admin, conf)})
+		}
+	}
+	return others
 }

@@ -10,29 +10,25 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 const (
 	postTimeout = 5 * time.Second
-	// maxAnswer is how many bytes of a receiver's answer are read.
-	maxAnswer = 4096
+	// maxError limits the text of an error in bytes. It can quote a response that is not HTTP.
+	maxError = 400
 )
 
-// Answer is a receiver's response. Its body can contain secrets, so it is never logged.
-type Answer struct {
-	Status int // 0 without a response
-	Body   string
-}
-
-// post sends JSON to a URL, or a GET request if the body is nil. Its error doesn't contain the URL.
-func post(ctx context.Context, transport http.RoundTripper, address string, body []byte) (Answer, error) {
+// post sends JSON to a receiver, or a GET request if the body is nil. Its answer and its error contain no secret.
+func post(ctx context.Context, transport http.RoundTripper, t config.Target, body []byte) (Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
 	method := http.MethodPost
 	if body == nil {
 		method = http.MethodGet
 	}
-	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, formats[t.Format].url(t), bytes.NewReader(body))
 	if err != nil {
 		return Answer{}, errors.New("invalid URL")
 	}
@@ -48,13 +44,14 @@ func post(ctx context.Context, transport http.RoundTripper, address string, body
 		err = withoutHost(e.Err, req.URL.Hostname())
 	}
 	if err != nil {
-		return Answer{}, err
+		return Answer{}, errors.New(shorten(secretsOf(t).hide(plainText(err.Error())), maxError))
 	}
 	defer res.Body.Close()
 
 	text, _ := io.ReadAll(io.LimitReader(res.Body, maxAnswer)) // the status decides, even if the body breaks off
-	answer := Answer{res.StatusCode, string(text)}
+	answer := Answer{Status: res.StatusCode, Body: secretsOf(t).hide(plainText(string(text)))}
 	if res.StatusCode/100 != 2 {
+		answer.RetryAfter = retryAfter(res.Header, time.Now())
 		return answer, fmt.Errorf("HTTP status %d", res.StatusCode)
 	}
 	return answer, nil

@@ -24,7 +24,7 @@ const (
 type sender struct {
 	views     chan *view // has the latest one
 	stop      context.CancelFunc
-	last      lastError
+	last      lastFailure
 	events    eventCounts
 	published atomic.Pointer[snapshot]
 
@@ -35,11 +35,12 @@ type sender struct {
 	format   format
 	saver    *saver
 
-	own     journal // of this node's outages
-	cluster journal // of all else; only the leader changes it
-	leads   bool
-	counts  jobs.Counts
-	nextAt  time.Time // when a chat may get the next batch
+	own        journal // of this node's outages
+	cluster    journal // of all else; only the leader changes it
+	leads      bool
+	counts     jobs.Counts
+	nextAt     time.Time // when a chat may get the next batch
+	quietUntil time.Time // the end of the pause that the receiver has asked for
 }
 
 // journal is a ledger with the state that need not survive the process.
@@ -93,6 +94,7 @@ func (s *sender) step(ctx context.Context, v *view) {
 	at := slices.IndexFunc(v.Receivers, func(t config.Target) bool { return t.Name == s.name })
 	s.retarget(v.Receivers[at])
 	s.followLeadership(ctx, v)
+	s.identify(v)
 	s.find(v)
 	s.publish()
 
@@ -101,12 +103,12 @@ func (s *sender) step(ctx context.Context, v *view) {
 		journals = append(journals, &s.cluster)
 	}
 	for _, j := range journals {
-		if j.Outbox.Sending != nil && !time.Now().Before(j.retryAt) {
+		if j.Outbox.Sending != nil && !time.Now().Before(j.retryAt) && !s.isQuiet() {
 			s.attempt(ctx, j, v.Origin)
 		}
 		s.sealIfDue(j)
 		s.publish()
-		if s.format.forgets && j.attempts == 0 {
+		if s.format.forgets && j.attempts == 0 && !s.isQuiet() {
 			s.repeat(ctx, j, v.Origin)
 		}
 	}
@@ -117,7 +119,8 @@ func (s *sender) retarget(t config.Target) {
 	if addressOf(t) != addressOf(s.target) {
 		s.own.attempts, s.own.retryAt = 0, time.Time{}
 		s.cluster.attempts, s.cluster.retryAt = 0, time.Time{}
-		s.last.set(nil)
+		s.quietUntil = time.Time{}
+		s.last.Store(nil)
 	}
 	s.target, s.format = t, formats[t.Format]
 }
@@ -128,7 +131,7 @@ func addressOf(t config.Target) string { return shortHash(t.URL + "\n" + t.Routi
 func (s *sender) followLeadership(ctx context.Context, v *view) {
 	if v.leads != s.leads {
 		s.cluster.restart()
-		s.last.set(nil)
+		s.last.Store(nil)
 	}
 	switch {
 	case v.leads && !s.leads:
@@ -197,14 +200,28 @@ func (s *sender) sealIfDue(j *journal) {
 	j.changed = true
 }
 
+func (s *sender) isQuiet() bool { return time.Now().Before(s.quietUntil) }
+
+// post sends a message, and notes the result.
+func (s *sender) post(ctx context.Context, body []byte) (Answer, error) {
+	answer, err := post(ctx, s.Transport, s.target, body)
+	s.last.set(s.target, answer, err)
+	s.quietUntil = time.Now().Add(answer.RetryAfter)
+	return answer, err
+}
+
 // attempt posts the next message of a batch.
 func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 	body, events := s.format.next(*j.Outbox.Sending, s.target, o)
-	_, err := post(ctx, s.Transport, s.format.url(s.target), body)
+	answer, err := s.post(ctx, body)
 	if err != nil && ctx.Err() != nil {
 		return
 	}
-	s.last.set(err)
+	if answer.putsOff() {
+		s.Logger.Warn("the webhook's receiver asks for a pause; trying again after it", "pause", answer.RetryAfter, "error", err)
+		return
+	}
+
 	j.attempts++
 	switch {
 	case err == nil:
@@ -249,8 +266,7 @@ func (s *sender) repeat(ctx context.Context, j *journal, o Origin) {
 	}
 
 	body, _ := s.format.next(b, s.target, o)
-	_, err := post(ctx, s.Transport, s.format.url(s.target), body)
-	s.last.set(err)
+	_, err := s.post(ctx, body)
 	if err != nil && ctx.Err() == nil {
 		s.Logger.Warn("cannot post to the webhook; the open problems are repeated in a minute", "error", err)
 		j.toRepeat = nil

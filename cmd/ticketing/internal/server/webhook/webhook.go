@@ -12,9 +12,7 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -28,6 +26,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -42,6 +41,8 @@ type Config struct {
 	Health     func() api.Health
 	Jobs       func() []*lock.Job
 	History    *history.Store
+	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).
+	KeepRuns func([]runs.ID)
 	// Ping returns if the server works, and blocks if it hangs.
 	Ping func()
 	// Ask sends a GET request to another node and decodes its answer.
@@ -61,7 +62,8 @@ type Settings struct {
 type Notifier struct {
 	settings           atomic.Pointer[Settings]
 	delivered, dropped atomic.Uint64 // messages
-	heartbeat          lastError
+	heartbeat          lastFailure
+	fallbackID         string // the cluster's ID while it has no identity; set by Run
 
 	mu      sync.Mutex
 	senders map[string]*sender // by the receiver's name
@@ -72,13 +74,15 @@ func (n *Notifier) Configure(s Settings) { n.settings.Store(&s) }
 
 // Run posts until the context ends.
 func (n *Notifier) Run(ctx context.Context, c Config) {
+	n.fallbackID = randomClusterID()
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { n.beat(ctx, c) })
 
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	for {
+	var kept []runs.ID
+	for isFirst := true; ; {
 		settings := n.settings.Load()
 		senders := n.updateSenders(ctx, c, settings.Receivers, &running)
 		if len(senders) > 0 {
@@ -87,6 +91,13 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 				s.show(v)
 			}
 		}
+
+		linked, known := linkedRuns(senders)
+		if known && (isFirst || !slices.Equal(linked, kept)) {
+			c.KeepRuns(linked)
+			kept, isFirst = linked, false
+		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -138,20 +149,6 @@ func (n *Notifier) Ledger(receiver string, after int64) json.RawMessage {
 	return published.Cluster
 }
 
-// LastError returns the error of a receiver whose last post has failed, or nil. It contains no secret.
-func (n *Notifier) LastError() error {
-	senders := n.currentSenders()
-	for _, name := range slices.Sorted(maps.Keys(senders)) {
-		if err := senders[name].last.get(); err != nil {
-			return fmt.Errorf("receiver %s: %w", name, err)
-		}
-	}
-	if err := n.heartbeat.get(); err != nil {
-		return fmt.Errorf("%s: %w", config.HeartbeatName, err)
-	}
-	return nil
-}
-
 // Messages returns the numbers of messages to all receivers since the start.
 func (n *Notifier) Messages() (delivered, dropped uint64) {
 	return n.delivered.Load(), n.dropped.Load()
@@ -161,21 +158,9 @@ func (n *Notifier) Messages() (delivered, dropped uint64) {
 func (n *Notifier) Receivers() (list []metrics.Receiver) {
 	for name, s := range n.currentSenders() {
 		list = append(list, metrics.Receiver{
-			Name: name, Failing: s.last.get() != nil,
+			Name: name, Failing: s.last.Load() != nil,
 			Delivered: s.events.delivered.Load(), Omitted: s.events.omitted.Load(), Undelivered: s.events.undelivered.Load(),
 		})
 	}
 	return list
-}
-
-// lastError holds the result of the last request to a URL.
-type lastError struct{ err atomic.Pointer[error] }
-
-func (l *lastError) set(err error) { l.err.Store(&err) }
-
-func (l *lastError) get() error {
-	if err := l.err.Load(); err != nil {
-		return *err
-	}
-	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,6 +25,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
 // world is a cluster and its receivers. The test holds mu, except while time passes.
@@ -41,6 +44,10 @@ type world struct {
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
 	requests []request
+	identity lock.Identity
+	facts    map[string]*facts.Facts // by node
+	header   http.Header             // of all answers
+	answer   string
 	log      string
 }
 
@@ -50,6 +57,7 @@ const hangs = -1
 type member struct {
 	*Notifier
 	stop func()
+	kept atomic.Pointer[[]runs.ID]
 }
 
 type request struct {
@@ -70,7 +78,8 @@ func inWorld(t *testing.T, receivers []config.Target, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
 			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: api.Health{State: api.StateHealthy},
-			jobs: map[string]*lock.Job{}, status: map[string]int{}, history: history.New(1 << 20),
+			jobs: map[string]*lock.Job{}, status: map[string]int{},
+			identity: lock.Identity{Origin: 1, Life: 0xabc}, header: http.Header{"Location": {"/login"}}, history: history.New(1 << 20),
 		}
 		w.settings = Settings{
 			Targets: config.Targets{Receivers: receivers}, Prefixes: []string{"billing/", "billing/eu/", "data/"},
@@ -111,21 +120,27 @@ func locked[T any](w *world, read func() T) func() T {
 func (w *world) start(id string) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
-	n := &member{new(Notifier), func() { cancel(); running.Wait() }}
+	n := &member{Notifier: new(Notifier), stop: func() { cancel(); running.Wait() }}
 	n.Configure(w.settings)
 	w.nodes[id] = n
 	c := Config{
 		FilePrefix: filepath.Join(w.dir, id+"-"), Transport: w, Ask: w.ask, Ping: func() {}, Logger: slog.New(slog.NewTextHandler(w, nil)),
+		KeepRuns: func(ids []runs.ID) { n.kept.Store(&ids) },
 		State: locked(w, func() node.State {
 			st := node.State{Clustered: true, ID: id, Serving: w.leader == id, Leader: replica.Member{ID: w.leader}, GracePeriod: w.grace}
+			st.Identity = w.identity
 			if w.leader == "" {
 				st.Reason = "no leader"
 			}
 			return st
 		}),
 		Members: locked(w, func() (list []replica.MemberState) {
-			for id := range w.nodes {
-				list = append(list, replica.MemberState{Member: replica.Member{ID: id}})
+			for id, n := range w.nodes {
+				m := replica.MemberState{Member: replica.Member{ID: id}, Facts: w.facts[id]}
+				if n != nil {
+					m.Health = replica.Healthy
+				}
+				list = append(list, m)
 			}
 			return list
 		}),
@@ -180,7 +195,9 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	case 0:
 		status = http.StatusOK
 	}
-	return &http.Response{StatusCode: status, Header: http.Header{"Location": {"/login"}}, Body: http.NoBody}, nil
+	return locked(w, func() *http.Response {
+		return &http.Response{StatusCode: status, Header: w.header.Clone(), Body: io.NopCloser(strings.NewReader(w.answer))}
+	})(), nil
 }
 
 // during lets time pass, and keeps only the requests of that time.

@@ -1,0 +1,170 @@
+package webhook
+
+import (
+	"bytes"
+	"encoding/base64"
+	"html"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
+)
+
+const (
+	// maxAnswer is how many bytes of a receiver's answer are read, and maxShownAnswer how many the health shows.
+	maxAnswer      = 4096
+	maxShownAnswer = 200
+	// maxRetryAfter is the longest pause that a receiver can ask for.
+	maxRetryAfter = 15 * time.Minute
+
+	// secretPiece is the length from which any piece of a secret is hidden. Shorter ones are ordinary words.
+	secretPiece = 8
+	// shortSecret is the length from which a whole password, or another likely secret, is hidden.
+	shortSecret = 3
+	hiddenText  = "(hidden)"
+)
+
+// Answer is a receiver's response.
+type Answer struct {
+	Status int    // 0 without a response
+	Body   string // without the receiver's secrets, markup and control characters; it can name keys, so it is never logged
+	// RetryAfter is the pause that the receiver asks for, or 0.
+	RetryAfter time.Duration
+}
+
+// putsOff reports whether the receiver wants the same message later. That is not a failed attempt.
+func (a Answer) putsOff() bool {
+	return a.RetryAfter > 0 && (a.Status == http.StatusTooManyRequests || a.Status == http.StatusServiceUnavailable)
+}
+
+// Advice says what to do about an answer that is not a success. format is the receiver's.
+func (a Answer) Advice(format string) string {
+	const reload = " on all nodes, and reload them."
+	switch {
+	case a.Status == 0:
+		return "Check that the receiver runs, and that the server can reach it: its host name, firewalls, HTTPS_PROXY and its certificate."
+	case a.RetryAfter > 0:
+		return "Wait: the receiver has asked for a pause of " + a.RetryAfter.String() + ". If that keeps happening, check its rate limit."
+	case a.Status == http.StatusTooManyRequests:
+		return "Wait: the receiver limits its rate. If that keeps happening, check what else posts to it."
+	case a.Status >= 500, a.Status == http.StatusRequestTimeout:
+		return "The fault is at the receiver, or at a proxy before it. Check its status or its log."
+	case a.Status < 400:
+		return "The server follows no redirect. Write the final URL" + reload
+	case format == config.FormatPagerDuty && a.Status != http.StatusNotFound:
+		return "Check the integration key in routing_key_file, and the account's region. Correct them" + reload
+	case a.Status == http.StatusUnauthorized, a.Status == http.StatusForbidden, a.Status == http.StatusProxyAuthRequired:
+		return "The URL's secret is wrong or revoked, or may not post there. Write a valid URL" + reload
+	case a.Status == http.StatusNotFound, a.Status == http.StatusGone:
+		return "The URL is wrong, or its webhook or channel no longer exists. Write a valid URL" + reload
+	}
+	return "The receiver rejects the request. Check that its format fits its URL, correct them" + reload
+}
+
+// retryAfter returns the pause in the header Retry-After, from a second to maxRetryAfter, or 0 without a valid one.
+// A date counts from the response's own, so that the receiver's clock may be wrong.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	text := strings.TrimSpace(h.Get("Retry-After"))
+	isNumber := text != "" && strings.Trim(text, "0123456789") == ""
+	if isNumber {
+		seconds, _ := strconv.ParseUint(text, 10, 16) // the largest value if it is out of range
+		return min(max(time.Duration(seconds)*time.Second, time.Second), maxRetryAfter)
+	}
+
+	until, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	sent, err := http.ParseTime(h.Get("Date"))
+	if err != nil {
+		sent = now.Truncate(time.Second)
+	}
+	return min(max(until.Sub(sent), time.Second), maxRetryAfter)
+}
+
+var htmlMarkup = regexp.MustCompile(`(?is)<(?:style|script)\b.*?(?:</(?:style|script)>|$)|<[!/a-z][^>]*>`)
+
+// plainText returns an answer's body as one line of visible characters. Proxies often answer with a page of HTML.
+func plainText(body string) string {
+	if strings.HasPrefix(strings.TrimSpace(body), "<") {
+		body = htmlMarkup.ReplaceAllString(body, " ")
+	}
+	body = strings.ReplaceAll(html.UnescapeString(body), `\/`, "/")
+	isGap := func(r rune) bool { return r == ' ' || !display.IsVisible(r) }
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(body, "?"), isGap), " ")
+}
+
+// secrets are the pieces of a receiver's URL and key, in lower case. Error pages repeat them: whole, in part, or encoded.
+type secrets [][]byte
+
+func secretsOf(t config.Target) (s secrets) {
+	u, err := url.Parse(t.URL)
+	if err != nil {
+		return nil // no request is sent
+	}
+	password, _ := u.User.Password()
+	login := base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))
+	_, address, _ := strings.Cut(t.URL, "://")
+	unescaped, _ := url.PathUnescape(address) // "" if that fails
+	for _, text := range []string{address, unescaped, url.QueryEscape(address), u.RequestURI(), password, login, t.RoutingKey} {
+		lower := lowerASCII(text)
+		for i := 0; i+secretPiece <= len(lower); i++ {
+			s = append(s, lower[i:i+secretPiece])
+		}
+	}
+
+	short := []string{u.User.Username(), password, u.Path[strings.LastIndex(u.Path, "/")+1:]}
+	for _, values := range u.Query() {
+		short = append(short, values...)
+	}
+	for _, text := range short {
+		if len(text) >= shortSecret && len(text) < secretPiece {
+			s = append(s, lowerASCII(text))
+		}
+	}
+	return s
+}
+
+// hide returns a text without the secrets.
+func (s secrets) hide(text string) string {
+	lower, isSecret := lowerASCII(text), make([]bool, len(text))
+	for _, piece := range s {
+		for at := 0; ; at++ {
+			distance := bytes.Index(lower[at:], piece)
+			if distance < 0 {
+				break
+			}
+			at += distance
+			for i := range piece {
+				isSecret[at+i] = true
+			}
+		}
+	}
+
+	var b strings.Builder
+	for i := range len(text) {
+		switch {
+		case !isSecret[i]:
+			b.WriteByte(text[i])
+		case i == 0 || !isSecret[i-1]:
+			b.WriteString(hiddenText)
+		}
+	}
+	return strings.ToValidUTF8(b.String(), "")
+}
+
+// lowerASCII keeps the position of each byte, unlike strings.ToLower.
+func lowerASCII(text string) []byte {
+	lower := []byte(text)
+	for i, c := range lower {
+		if 'A' <= c && c <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+	}
+	return lower
+}

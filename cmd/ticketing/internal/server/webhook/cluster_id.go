@@ -1,0 +1,65 @@
+package webhook
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+// A cluster's ID keeps its incidents apart from those of a cluster with the same name. It may change at any time,
+// because all events of a problem have the ID of the first one. Problems that 0.3.0 has opened have none.
+
+// randomClusterID returns the ID for a server that has no identity. It has the same form as the others.
+func randomClusterID() string {
+	var id [8]byte
+	rand.Read(id[:])
+	return hex.EncodeToString(id[:])
+}
+
+// identify chooses the ID for new problems. The leader does that, and the other nodes take it from its ledger.
+func (s *sender) identify(v *view) {
+	id := s.notifier.fallbackID
+	if life := v.state.Identity.Life; life != 0 { // unlike the origin, it differs in a copy that was restored from a backup
+		id = fmt.Sprintf("%016x", life)
+	}
+	isNewLedger := s.cluster.Version == 0
+
+	if s.leads {
+		if mayGetOldLeader(v.members, !isNewLedger && s.cluster.ClusterID == "") {
+			id = ""
+		}
+		s.cluster.changed = s.cluster.changed || s.cluster.ClusterID != id
+		s.cluster.ClusterID = id
+	}
+
+	s.own.ClusterID = s.cluster.ClusterID
+	if isNewLedger {
+		s.own.ClusterID = id
+	}
+}
+
+// mayGetOldLeader reports whether a member may run 0.3.0. As the leader, it would ignore IDs, and so never close their
+// incidents. wasUpgrading decides for a member whose version is unknown.
+func mayGetOldLeader(members []replica.MemberState, wasUpgrading bool) bool {
+	return slices.ContainsFunc(members, func(m replica.MemberState) bool {
+		if m.Facts == nil {
+			return wasUpgrading
+		}
+		return !m.Facts.ClusterIDs
+	})
+}
+
+// memberIDs returns the cluster's ID as each member knows it. One that is cut off keeps the ID that it has copied last.
+func (f *finder) memberIDs() map[string]string {
+	ids := map[string]string{}
+	for _, m := range f.view.members {
+		ids[m.ID] = f.MemberIDs[m.ID]
+		if m.Health == replica.Healthy {
+			ids[m.ID] = f.ClusterID
+		}
+	}
+	return ids
+}
