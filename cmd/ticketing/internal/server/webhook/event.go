@@ -43,12 +43,14 @@ const (
 // subject identifies a problem. A job, for example, has one problem of topicJob at most, whose state can change.
 type subject struct {
 	Topic topic  `json:"topic"`
-	Name  string `json:"name,omitempty"` // the label of a job, the ID of a node, or the hash of a notice
+	Name  string `json:"name,omitempty"` // the label of a job, the ID of an outage or a node, or the hash of a notice
 }
 
 func (s subject) String() string { return string(s.Topic) + " " + s.Name }
 
 func (s subject) isJob() bool { return s.Topic == topicJob || s.Topic == topicSlow }
+
+func (s subject) isNotice() bool { return s.Topic == topicHealth || s.Topic == topicDeadlock }
 
 func (s subject) isCritical() bool { return s.Topic == topicOutage || s.Topic == topicDeadlock }
 

@@ -19,11 +19,13 @@ type finder struct {
 	pages  bool // see format.pages
 	counts *eventCounts
 
+	differences differences
+
 	jobEvents int // in the outbox
 }
 
-func newFinder(l *ledger, v *view, pages bool, counts *eventCounts) *finder {
-	return &finder{ledger: l, view: v, pages: pages, counts: counts, jobEvents: l.Outbox.size(true)}
+func newFinder(j *journal, v *view, pages bool, counts *eventCounts) *finder {
+	return &finder{ledger: &j.ledger, view: v, pages: pages, counts: counts, differences: j.differences, jobEvents: j.Outbox.size(true)}
 }
 
 // reportJob adds an event about a job, and reports whether that is done. If not, a later view must try again.
@@ -61,9 +63,11 @@ func (f *finder) reportHealth(s subject, p phase, e event) bool {
 	f.record(&e, true)
 	f.Outbox.add(e)
 
-	// A chat's events about health have one subject in each ledger, so the newest ones say how things stand.
-	if !f.pages && f.Outbox.waitingHealth() > maxChatHealthEvents {
-		f.Outbox.Waiting = slices.Delete(f.Outbox.Waiting, 0, 1)
+	// A chat's events about health have one subject in each ledger, so the newest ones say how things stand. No later
+	// event replaces the post of an outage, so that is dropped last.
+	if n := f.Outbox.waitingHealth(); !f.pages && n > maxChatHealthEvents {
+		oldest := max(0, slices.IndexFunc(f.Outbox.Waiting[:n-1], func(e event) bool { return e.Phase != passed }))
+		f.Outbox.Waiting = slices.Delete(f.Outbox.Waiting, oldest, oldest+1)
 		f.omit()
 	}
 	return true

@@ -99,20 +99,6 @@ func TestAPagerGetsEveryOneOfManyProblemsAtItsPace(t *testing.T) {
 	})
 }
 
-func TestTheLeaderClosesTheOutageOfARemovedNode(t *testing.T) {
-	withPager(t, func(w *world, open incidents) {
-		w.start("b")
-		open.want(w, time.Minute)
-		w.leader = ""
-		open.want(w, time.Minute, "critical: health: unavailable: node a", "node b has had no leader")
-		w.kill("b")
-		w.leader = "a"
-		open.want(w, time.Minute, "node b")
-		delete(w.nodes, "b")
-		open.want(w, time.Minute)
-	})
-}
-
 type alert struct {
 	Labels, Annotations map[string]string
 	StartsAt, EndsAt    time.Time

@@ -3,22 +3,18 @@ package webhook
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 // How long a change must last before it is reported.
 const (
-	// settleTime is for a chat, for a deadlock, and for the end of an outage.
+	// settleTime is for a chat, and for a deadlock.
 	settleTime = time.Second
-	// outageTime is for a node without a leader. An election normally takes about a second.
-	outageTime = 10 * time.Second
 	// pageTime is for a pager and the other problems of health, so that a restart of a node wakes nobody.
 	pageTime = time.Minute
 	// reliefTime is for the end of a pager's problem. A new leader needs that long to learn about all of them.
@@ -41,8 +37,8 @@ func (d differences) lasted(s subject, differs bool, now time.Time, atLeast time
 }
 
 // ofHealth reports the whole health to a chat when it changes.
-func (f *finder) ofHealth(d differences) {
-	h, s := f.view.health, subject{Topic: topicHealth}
+func (f *finder) ofHealth() {
+	d, h, s := f.differences, f.view.health, subject{Topic: topicHealth}
 	hints, lines := []string{h.State}, []string{"health: " + h.State}
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
 		hints = append(hints, n.Hint) // a message can have figures that change all the time
@@ -67,8 +63,8 @@ func (f *finder) ofHealth(d differences) {
 }
 
 // ofNotices reports each problem of health to a pager by itself, so that a lasting one doesn't hide a deadlock.
-func (f *finder) ofNotices(d differences) {
-	h, now := f.view.health, f.view.now
+func (f *finder) ofNotices() {
+	d, h, now := f.differences, f.view.health, f.view.now
 	current := notices(h)
 	for s, text := range current {
 		wait := pageTime
@@ -84,7 +80,7 @@ func (f *finder) ofNotices(d differences) {
 	ended := map[subject]bool{}
 	for _, p := range f.Open {
 		s := p.Last.Subject
-		if s.isJob() || current[s] != "" {
+		if !s.isNotice() || current[s] != "" {
 			continue
 		}
 		ended[s] = true
@@ -93,7 +89,7 @@ func (f *finder) ofNotices(d differences) {
 			delete(d, s)
 		}
 	}
-	maps.DeleteFunc(d, func(s subject, _ time.Time) bool { return current[s] == "" && !ended[s] })
+	maps.DeleteFunc(d, func(s subject, _ time.Time) bool { return s.isNotice() && current[s] == "" && !ended[s] })
 }
 
 // closeHealth closes the problems of health for a receiver that has been limited to namespaces since.
@@ -120,75 +116,6 @@ func notices(h api.Health) map[subject]string {
 }
 
 func noticeText(n api.Notice) string { return n.Message + ". " + n.Hint }
-
-// ofOutage reports that this node has no leader, and when it has one again. A single server is its own leader.
-// healthState is what the leader has reported last, or "".
-func (f *finder) ofOutage(d differences, healthState string) {
-	v := f.view
-	s := subject{topicOutage, v.state.ID}
-	open := f.Open[s.String()]
-	isJoining := v.state.Role == replica.Waiting // an operator is setting it up
-	lacksLeader := !v.leads && !v.follows() && !isJoining
-
-	switch {
-	case open == nil:
-		if d.lasted(s, lacksLeader, v.now, outageTime) {
-			f.reportHealth(s, opens, outageEvent(v, d[s]))
-			delete(d, s)
-		}
-	case lacksLeader:
-		delete(d, s)
-		if open.Stale {
-			f.reportHealth(s, opens, outageEvent(v, open.Last.Since))
-		}
-	case d.lasted(s, !isJoining, v.now, settleTime):
-		if healthState == "" || v.leads {
-			healthState = v.health.State
-		}
-		f.reportHealth(s, closes, recoveryEvent(v, open.Last.Since, d[s], healthState))
-		delete(d, s)
-	}
-}
-
-func outageEvent(v *view, since time.Time) event {
-	what := "the server has granted no locks"
-	if v.state.Clustered {
-		what = "node " + v.state.ID + " has had no leader"
-	}
-	lines := []string{fmt.Sprintf("health: %s: %s since %s", api.StateUnavailable, what, timeText(since))}
-	for _, n := range v.health.Problems {
-		lines = append(lines, noticeText(n))
-	}
-	return event{State: api.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
-}
-
-func recoveryEvent(v *view, from, to time.Time, healthState string) event {
-	span := fmt.Sprintf("for %s, from %s to %s", to.Sub(from).Round(time.Second), timeText(from), timeText(to))
-	text := "the outage is over: the server granted no locks " + span
-	if v.state.Clustered {
-		text = fmt.Sprintf("the outage is over: node %s had no leader %s; the leader is %s", v.state.ID, span, v.state.Leader.ID)
-	}
-	return event{State: healthState, Text: text, Page: fmt.Sprintf("history?from=%d&to=%d", from.UnixMilli(), to.UnixMilli())}
-}
-
-// ofRemovedMembers closes the outage that a removed member may have reported to a pager, and can't close any more.
-func (f *finder) ofRemovedMembers() {
-	current := map[string]string{}
-	for _, m := range f.view.members {
-		current[m.ID] = f.view.Cluster
-	}
-	ids := f.memberIDs()
-	if maps.Equal(current, f.Members) && maps.Equal(ids, f.MemberIDs) {
-		return
-	}
-	for id, cluster := range f.Members {
-		if _, isMember := current[id]; !isMember {
-			e := event{State: f.view.health.State, Text: "node " + id + " is no longer a member", Cluster: cluster, ClusterID: f.MemberIDs[id]}
-			f.reportHealth(subject{topicOutage, id}, closes, e)
-		}
-	}
-	f.Members, f.MemberIDs, f.changed = current, ids, true
-}
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 

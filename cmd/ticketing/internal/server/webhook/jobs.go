@@ -20,12 +20,14 @@ const (
 	startDelay = 15 * time.Second
 )
 
-// reported says how much of a job's past a receiver knows. All fields are Unix times.
+// reported says how much of a job's past a receiver knows. Its times are Unix times.
 type reported struct {
 	Setback time.Duration `json:"setback"` // the end of the latest one
 	Unasked time.Duration `json:"unasked"` // the latest tick that began a series without a request
 	At      time.Duration `json:"at,omitempty"`
 	SlowAt  time.Duration `json:"slow_at,omitempty"`
+
+	Victim uint64 `json:"victim,omitempty"` // the token of the last run that the post of an outage has named
 }
 
 // ofJobs reports the jobs in the namespaces, or all jobs if those are nil. It returns their numbers by state.
@@ -58,6 +60,9 @@ func (f *finder) ofJobs(namespaces []string) jobs.Counts {
 }
 
 func (f *finder) ofJob(j *jobView) {
+	if f.leavesToOutage(j) {
+		return
+	}
 	before, known := f.Jobs[j.label]
 	if !known {
 		before = f.assumedReported(j)

@@ -27,6 +27,8 @@ type ledger struct {
 	// MemberIDs is the same for the cluster's ID.
 	MemberIDs map[string]string `json:"member_ids,omitempty"`
 
+	Outages outageMarks `json:"outages,omitzero"`
+
 	changed bool // since it was published
 }
 

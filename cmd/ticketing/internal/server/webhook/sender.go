@@ -146,28 +146,33 @@ func (s *sender) followLeadership(ctx context.Context, v *view) {
 func (s *sender) find(v *view) {
 	finderOf := func(j *journal) *finder {
 		j.prepare(s.target.Format, addressOf(s.target), v.now)
-		return newFinder(&j.ledger, v, s.format.pages, &s.events)
+		return newFinder(j, v, s.format.pages, &s.events)
 	}
 	getsHealth := s.target.Namespaces == nil
 	own := finderOf(&s.own)
 	if getsHealth || len(own.Open) > 0 {
-		own.ofOutage(s.own.differences, s.cluster.HealthState)
+		own.ofMissingLeader(&s.cluster.ledger)
 	}
 	if !s.leads {
 		return
 	}
 
 	f := finderOf(&s.cluster)
+	if getsHealth {
+		f.ofOutages()
+	} else {
+		f.forgetOutages()
+	}
 	s.counts = f.ofJobs(s.target.Namespaces)
 	switch {
 	case !getsHealth:
 		f.closeHealth()
 	case s.format.pages:
-		f.ofNotices(s.cluster.differences)
+		f.ofNotices()
 	default:
-		f.ofHealth(s.cluster.differences)
+		f.ofHealth()
 	}
-	if getsHealth && s.format.pages && !s.format.forgets {
+	if getsHealth && s.format.pages {
 		f.ofRemovedMembers()
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
@@ -22,6 +23,7 @@ type view struct {
 	leads   bool      // this node serves, so it knows all jobs and problems
 	jobs    []jobView // only if it leads
 	causes  *history.Causes
+	key     func(string) service.Key // reads the current state
 }
 
 // jobView is a job's record, and what follows from it.
@@ -43,7 +45,7 @@ func (j *jobView) explain(run *jobs.Run) *jobs.Run { return run.Explain(j.Key, j
 func (j *jobView) describe(now time.Time) jobs.Job { return jobs.Explained(j.Job, now, j.causes) }
 
 func look(c Config, settings *Settings) *view {
-	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health(), causes: c.History.Causes()}
+	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health(), causes: c.History.Causes(), key: c.Key}
 	if v.state.Outage() != nil {
 		return v
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
@@ -41,6 +42,7 @@ type Config struct {
 	Health     func() api.Health
 	Jobs       func() []*lock.Job
 	History    *history.Store
+	Key        func(string) service.Key
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).
 	KeepRuns func([]runs.ID)
 	// Ping returns if the server works, and blocks if it hangs.

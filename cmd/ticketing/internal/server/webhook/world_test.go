@@ -40,7 +40,8 @@ type world struct {
 	grace    time.Duration
 	health   api.Health
 	jobs     map[string]*lock.Job
-	history  *history.Store // all nodes share it
+	history  *history.Store   // all nodes share it
+	grants   map[string]grant // of the runs that an outage has hit
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
 	requests []request
@@ -78,7 +79,7 @@ func inWorld(t *testing.T, receivers []config.Target, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
 			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: api.Health{State: api.StateHealthy},
-			jobs: map[string]*lock.Job{}, status: map[string]int{},
+			jobs: map[string]*lock.Job{}, status: map[string]int{}, grants: map[string]grant{},
 			identity: lock.Identity{Origin: 1, Life: 0xabc}, header: http.Header{"Location": {"/login"}}, history: history.New(1 << 20),
 		}
 		w.settings = Settings{
@@ -144,9 +145,9 @@ func (w *world) start(id string) {
 			}
 			return list
 		}),
-		History: w.history,
-		Health:  locked(w, func() api.Health { return w.health }),
-		Jobs:    locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
+		History: w.history, Key: w.grantOf,
+		Health: locked(w, func() api.Health { return w.health }),
+		Jobs:   locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }

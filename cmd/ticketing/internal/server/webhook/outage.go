@@ -1,0 +1,243 @@
+package webhook
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// An outage is reported in two steps. While it lasts, each node that runs can only say that it has no leader. Afterwards,
+// the leader posts what the history has recorded, also if no node was running. For a pager, both are one incident.
+
+const (
+	// outageTime is how long an outage without victims must last to be reported. An election normally takes about a second.
+	outageTime = 10 * time.Second
+	// recordTime is how long after an outage the nodes have exchanged their terms, and the late releases have arrived.
+	recordTime = 5 * time.Second
+	// maxVictimWait is how long the post of an outage waits for leases. A later victim gets a message of its own.
+	maxVictimWait = 2 * time.Minute
+	// maxHandOver is how long a node leaves the end of its report to the leader, which may lack the receiver.
+	maxHandOver = maxVictimWait + 2*pageTime
+)
+
+// clusterOutage is the subject of all outages. Up to 0.3.0, each node has added its ID as the name.
+var clusterOutage = subject{Topic: topicOutage}
+
+// outageMarks says which recorded outages a receiver knows, by their ends, as Unix times in µs. Their beginnings can move.
+type outageMarks struct {
+	Decided int64 `json:"decided"` // those up to this one are posted or ignored; 0 if no leader has looked at them
+	Posted  int64 `json:"posted,omitempty"`
+}
+
+// pending returns the outages about which the leader has yet to decide, the oldest first.
+func (m outageMarks) pending(v *view) []history.Outage {
+	if m.Decided == 0 {
+		return nil
+	}
+	all := v.causes.Outages()
+	since := max(m.Decided, v.now.Add(-oldestSetback).UnixMicro()) // a receiver that was removed and added again has its old file
+	first := slices.IndexFunc(all, func(o history.Outage) bool { return o.To > since })
+	if first < 0 {
+		return nil
+	}
+	return all[first:]
+}
+
+// reportsOutage reports whether the leader's ledger has an outage that is open, or is still to be posted.
+func (l *ledger) reportsOutage(v *view) bool {
+	return l.Open[clusterOutage.String()] != nil || len(l.Outages.pending(v)) > 0
+}
+
+// ofMissingLeader reports that this node has no leader, and when it has one again. A single server is its own leader.
+// cluster is the leader's ledger, or the copy of it.
+func (f *finder) ofMissingLeader(cluster *ledger) {
+	v, d := f.view, f.differences
+	isJoining := v.state.Role == replica.Waiting // an operator is setting it up
+	lacksLeader := !v.leads && !v.follows() && !isJoining
+	open := f.Open[clusterOutage.String()]
+	if open == nil {
+		open = f.Open[subject{topicOutage, v.state.ID}.String()]
+	}
+
+	switch {
+	case open == nil:
+		if d.lasted(clusterOutage, lacksLeader, v.now, outageTime) {
+			f.reportHealth(clusterOutage, opens, missingLeaderEvent(v, d[clusterOutage]))
+			delete(d, clusterOutage)
+		}
+	case lacksLeader:
+		delete(d, clusterOutage)
+		if open.Stale {
+			f.reportHealth(open.Last.Subject, opens, missingLeaderEvent(v, open.Last.Since))
+		}
+	case d.lasted(clusterOutage, !isJoining, v.now, recordTime):
+		f.endMissingLeader(&open.Last, d[clusterOutage], cluster)
+	}
+}
+
+// endMissingLeader closes this node's report, but not before the leader has ended its own. Otherwise, the leader's would be
+// a second incident.
+func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledger) {
+	v := f.view
+	if cluster.reportsOutage(v) && v.now.Sub(ended) < maxHandOver {
+		return
+	}
+
+	delete(f.differences, clusterOutage)
+	isPosted := cluster.Outages.Posted >= report.Since.UnixMicro()
+	if isPosted && !f.pages {
+		delete(f.Open, report.Subject.String())
+		f.changed = true
+		return
+	}
+	healthState := cluster.HealthState
+	if healthState == "" || v.leads {
+		healthState = v.health.State
+	}
+	f.reportHealth(report.Subject, closes, leaderEvent(v, report.Since, ended, healthState))
+}
+
+// ofOutages posts each recorded outage that was long or has ended a job, once its victims are known.
+func (f *finder) ofOutages() {
+	now := f.view.now
+	isNew, clockWasAhead := f.Outages.Decided == 0, f.Outages.Decided > now.Add(lock.MaxSkew).UnixMicro()
+	if isNew || clockWasAhead { // the outage that has just made this node the leader is not old
+		f.Outages, f.changed = outageMarks{Decided: now.Add(-recordTime).UnixMicro()}, true
+	}
+
+	pending := f.Outages.pending(f.view)
+	if len(pending) > 0 {
+		f.ofOutage(pending[0])
+	}
+
+	// The incident stays for a while after its delivery, because Alertmanager notifies of no alert that ends at once.
+	open := f.Open[clusterOutage.String()]
+	isDelivered := open != nil && len(pending) == 0 && f.Outbox.size(false) == 0
+	if f.differences.lasted(clusterOutage, isDelivered, now, pageTime) {
+		f.reportHealth(clusterOutage, closes, event{State: f.view.health.State, Text: open.Last.Text, Page: open.Last.Page})
+	}
+}
+
+func (f *finder) ofOutage(o history.Outage) {
+	v, victims := f.view, subject{topicOutage, "victims"}
+	age := v.now.Sub(time.UnixMicro(o.To))
+	mayGrow := age < maxVictimWait && slices.ContainsFunc(v.jobs, func(j jobView) bool { return v.threatens(o, &j) })
+	isComplete := f.differences.lasted(victims, !mayGrow, v.now, settleTime) // the history learns of an end after the record
+	if !isComplete || age < recordTime {
+		return
+	}
+
+	losses := v.lossesOf(o)
+	isLong := time.Duration(o.To-o.From)*time.Microsecond >= outageTime
+	if isLong || slices.ContainsFunc(losses, loss.endedJob) {
+		done := f.postOutage(o, losses)
+		if !done {
+			return
+		}
+	}
+	f.Outages.Decided, f.changed = o.To, true
+	delete(f.differences, victims)
+}
+
+// threatens reports whether a job has a current run that may still turn out to be a victim of an outage.
+func (v *view) threatens(o history.Outage, j *jobView) bool {
+	for _, w := range j.Watched {
+		lastReport := w.Start + w.Ran
+		if id, _ := v.causes.OutageOfReports(lastReport); id == o.ID() {
+			return true
+		}
+	}
+	if j.Running.Token == 0 || j.Running.Start.Microseconds() > o.To {
+		return false
+	}
+	k := v.key(j.Key)
+	return v.causes.Threatens(o, k.HeldFor, k.Lease, k.Left)
+}
+
+// postOutage reports whether it has added the event.
+func (f *finder) postOutage(o history.Outage, losses []loss) bool {
+	s, p := subject{topicOutage, o.ID()}, passed
+	if f.pages {
+		s, p = clusterOutage, opens
+	}
+	done := f.reportHealth(s, p, outageEvent(f.view, o, losses))
+	if !done {
+		return false
+	}
+	f.Outages.Posted = o.To
+	if !f.pages {
+		f.markReported(losses)
+	}
+	return true
+}
+
+// markReported notes that a chat knows the setbacks that the post of an outage names.
+func (f *finder) markReported(losses []loss) {
+	for _, l := range losses {
+		if !l.endedJob() || l.job.setback.Token != l.Token {
+			continue
+		}
+		r, known := f.Jobs[l.job.label]
+		if !known {
+			r = f.assumedReported(l.job)
+		}
+		r.Setback, r.Victim = max(r.Setback, l.job.setback.End), l.Token
+		f.Jobs[l.job.label] = r
+	}
+}
+
+// leavesToOutage reports whether a job gets no event now, because an outage has ended its last run, or may have.
+//
+// A chat learns of that run from the post of the outage. So it gets nothing before that post, and nothing afterwards until
+// there is other news.
+func (f *finder) leavesToOutage(j *jobView) bool {
+	mayBeVictim := j.setback.Ending == lock.Lost || j.setback.Ending == lock.Interrupted
+	isRecorded := f.differences.lasted(subject{topicJob, j.label}, mayBeVictim, f.view.now, settleTime)
+	switch {
+	case mayBeVictim && !isRecorded: // the history learns of an end after the record
+		return true
+	case f.pages || j.setback.Token == 0:
+		return false
+	case f.Jobs[j.label].Victim == j.setback.Token:
+		isKnown := f.openProblem(topicJob, j) != nil || f.openProblem(topicSlow, j) != nil
+		return j.state == jobs.Failing && !isKnown && !jobs.IsSlow(j.Job, f.view.now)
+	case len(f.Outages.pending(f.view)) == 0:
+		return false
+	}
+	_, outage := j.causes.OutageOfGrant(j.setback.Token)
+	return outage.To.Microseconds() > f.Outages.Decided
+}
+
+// forgetOutages is for a receiver that gets no outages. If it gets them again, it begins like a new one.
+func (f *finder) forgetOutages() {
+	if f.Outages != (outageMarks{}) {
+		f.Outages, f.changed = outageMarks{}, true
+	}
+}
+
+// ofRemovedMembers closes the outage that a removed member may have reported to a pager, and can't close any more.
+func (f *finder) ofRemovedMembers() {
+	current := map[string]string{}
+	for _, m := range f.view.members {
+		current[m.ID] = f.view.Cluster
+	}
+	ids := f.memberIDs()
+	isUnchanged := maps.Equal(current, f.Members) && maps.Equal(ids, f.MemberIDs)
+	if isUnchanged || f.reportsOutage(f.view) {
+		return
+	}
+	for id, cluster := range f.Members {
+		if _, isMember := current[id]; !isMember {
+			e := event{State: f.view.health.State, Text: "node " + id + " is no longer a member", Cluster: cluster, ClusterID: f.MemberIDs[id]}
+			f.reportHealth(clusterOutage, closes, e)
+			e.ClusterID = "" // as 0.3.0 has opened it
+			f.reportHealth(subject{topicOutage, id}, closes, e)
+		}
+	}
+	f.Members, f.MemberIDs, f.changed = current, ids, true
+}

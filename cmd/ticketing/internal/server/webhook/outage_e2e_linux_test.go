@@ -1,0 +1,87 @@
+//go:build e2e
+
+package webhook
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+func TestTheLeaderPostsAnOutageOfAllNodesAfterTheirRestart(t *testing.T) {
+	t.Parallel()
+	posts := make(chan slackEvent, 100)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var m slackMessage
+		if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
+			t.Error(err)
+		}
+		for _, e := range m.Events {
+			posts <- e
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	await := func(text string) slackEvent {
+		t.Helper()
+		for end := time.After(testenv.Patience); ; {
+			select {
+			case e := <-posts:
+				if e.Key != "" {
+					t.Errorf("a message of its own for a job: %+v", e)
+				}
+				if strings.Contains(e.Text, text) {
+					return e
+				}
+			case <-end:
+				t.Fatalf("no post with %q", text)
+			}
+		}
+	}
+	c := testcluster.Start(t, testcluster.Options{})
+	for _, n := range c.Nodes {
+		addReceiver(t, n, "slack", receiver.URL)
+	}
+	await("reports from now on")
+
+	job := exec.CommandContext(t.Context(), c.Program, "run", "report", "--overdue", "1h", "--lease", "6s", "--", "sh", "-c", "echo; exec sleep 600")
+	job.Env = append(os.Environ(), c.Env()...)
+	output, err := job.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := job.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := output.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(2 * pollInterval) // for the followers' copies, and their files
+
+	for _, n := range c.Nodes {
+		n.Kill()
+	}
+	if job.Wait() == nil {
+		t.Fatal("the job has succeeded without a server")
+	}
+	for _, n := range c.Nodes {
+		n.Start()
+	}
+
+	post := await("the outage is over: no locks were granted")
+	_, id, _ := strings.Cut(post.URL, "#/history?id=")
+	if !strings.Contains(post.Text, "jobs ended: 1\n") || !strings.Contains(post.Text, `job "report": the run on `) || id == "" {
+		t.Errorf("got %+v", post)
+	}
+	list := exec.CommandContext(t.Context(), c.Program, "jobs", "report", "--admin", c.Leader().AdminURL, "--credential-file", c.AdminTokenFile)
+	if out, _ := list.CombinedOutput(); !strings.Contains(string(out), "lost: it could not renew its lease in the outage of ") {
+		t.Errorf("got %s", out)
+	}
+}

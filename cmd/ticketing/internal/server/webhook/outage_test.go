@@ -1,0 +1,286 @@
+package webhook
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+const testLease = 15 * time.Second
+
+// cluster is a world with three nodes, which keeps all that its receivers have got.
+type cluster struct {
+	*world
+	chats  map[string][]slackEvent // by receiver
+	open   incidents
+	opened []string // the summary with which each incident began
+}
+
+func inCluster(t *testing.T, test func(*cluster)) {
+	receivers := []config.Target{
+		receiver("chat", config.FormatSlack), receiver("pager", config.FormatPagerDuty), receiver("team", config.FormatSlack, "billing/"),
+	}
+	inWorld(t, receivers, func(w *world) {
+		w.start("b")
+		w.start("c")
+		w.during(time.Minute)
+		test(&cluster{world: w, chats: map[string][]slackEvent{}, open: incidents{}})
+	})
+}
+
+func (c *cluster) pass(d time.Duration) {
+	c.during(d)
+	for _, name := range []string{"chat", "team", "new"} {
+		for _, m := range decoded[slackMessage](c.world, name) {
+			c.chats[name] = append(c.chats[name], m.Events...)
+		}
+	}
+	for _, e := range decoded[pagerEvent](c.world, "pager") {
+		_, isOpen := c.open[e.DedupKey]
+		if e.Action == "resolve" {
+			delete(c.open, e.DedupKey)
+			continue
+		}
+		c.open[e.DedupKey] = e
+		if !isOpen && e.Payload.Severity == "critical" {
+			c.opened = append(c.opened, e.Payload.Summary)
+		}
+	}
+}
+
+func (c *cluster) wantChat(name string, texts ...string) []slackEvent {
+	c.t.Helper()
+	got := c.chats[name]
+	if !slices.EqualFunc(got, texts, func(e slackEvent, text string) bool { return strings.Contains(e.Text, text) }) {
+		c.t.Fatalf("%s got %+v, want %q", name, got, texts)
+	}
+	delete(c.chats, name)
+	return got
+}
+
+// wantIncidents expects one critical incident for each text, and that all of them are closed.
+func (c *cluster) wantIncidents(texts ...string) {
+	c.t.Helper()
+	if !slices.EqualFunc(c.opened, texts, strings.Contains) {
+		c.t.Fatalf("opened %q, want %q", c.opened, texts)
+	}
+	for _, e := range c.open {
+		if e.Payload.Severity == "critical" {
+			c.t.Fatalf("still open: %+v", e)
+		}
+	}
+}
+
+// killAll lets no node run for some time.
+func (c *cluster) killAll(d time.Duration) {
+	c.stopServing()
+	for _, id := range []string{"a", "b", "c"} {
+		c.kill(id)
+	}
+	c.pass(d)
+	for _, id := range []string{"a", "b", "c"} {
+		c.start(id)
+	}
+}
+
+func TestAnOutageOfAllNodesIsPostedOnceWithItsVictims(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for _, key := range []string{"billing/a", "data/b", "survivor"} {
+			c.edit(key).Running = c.newRun()
+		}
+		c.killAll(77 * time.Second)
+		o := c.serve("b")
+		c.stopRenewing("billing/a", testLease)
+		c.stopRenewing("data/b", 4*testLease)
+		c.pass(testLease)
+		c.expire("billing/a")
+		c.recordExpiry("cart", c.newRun(), testLease)
+		c.pass(3 * testLease)
+		c.wantChat("chat")
+		c.expire("data/b")
+		c.run("survivor", lock.Succeeded)
+		c.pass(aWhile)
+
+		post := c.wantChat("chat", "the outage is over: no locks were granted for 1m17s, from 2000-01-01T00:02:00Z to 2000-01-01T00:03:17Z; "+
+			`jobs ended: 2, other locks lost: 1
+a stopped serving without notice, and b took over
+job "billing/a": the run on db-1 lost its lock
+job "data/b": the run on db-1 lost its lock
+lock "cart": lost by db-1 report[7]`)[0]
+		if post.URL != "https://console.example/#/history?id="+o.ID() {
+			t.Errorf("got %+v", post)
+		}
+		c.wantChat("team", `job "billing/a": lost: it could not renew its lease in the outage of 1m17s at 2000-01-01 00:02:00 UTC`)
+		c.wantIncidents("jobs ended: 2")
+		if len(c.open) != 2 {
+			t.Errorf("the jobs still have no success, but the open incidents are %+v", c.open)
+		}
+
+		// Other leaders don't repeat it, and the chat gets only what is new.
+		c.kill("b")
+		c.leader = "c"
+		c.run("billing/a", lock.Succeeded)
+		c.run("data/b", lock.Failed)
+		c.pass(aWhile)
+		c.wantChat("chat", `job "data/b": failed`)
+		c.wantIncidents("jobs ended: 2")
+	})
+}
+
+func TestNodesWithoutALeaderOpenOneIncident(t *testing.T) {
+	for name, end := range map[string]func(*cluster){
+		"they all return":       func(*cluster) {},
+		"one of them dies":      func(c *cluster) { c.kill("c") },
+		"only another one runs": func(c *cluster) { c.kill("b"); c.kill("c") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.kill("a")
+				c.stopServing()
+				c.pass(39 * time.Second)
+				c.wantChat("chat", "has had no leader since", "has had no leader since")
+				end(c)
+				c.start("a")
+				c.serve("a")
+				c.pass(aWhile)
+				c.wantChat("chat", "no locks were granted for 39s")
+				c.wantChat("team")
+				c.wantIncidents("has had no leader since")
+			})
+		})
+	}
+}
+
+func TestAShortOutageIsPostedOnlyIfItEndsAJob(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.edit("a").Running = c.newRun()
+		c.stopServing()
+		c.pass(6 * time.Second)
+		c.serve("b")
+		c.pass(time.Minute)
+		c.wantChat("chat")
+		c.wantIncidents()
+
+		c.stopServing()
+		c.pass(6 * time.Second)
+		c.serve("c")
+		c.stopRenewing("a", testLease)
+		c.pass(testLease)
+		c.expire("a")
+		c.run("a", lock.Succeeded)
+		c.pass(aWhile)
+		c.wantChat("chat", "for 6s, from 2000-01-01T00:03:06Z to 2000-01-01T00:03:12Z; jobs ended: 1\n"+
+			"b stopped serving without notice, and c took over\n"+`job "a": the run on db-1 lost its lock; a later run has succeeded`)
+		c.wantIncidents("jobs ended: 1")
+	})
+}
+
+func TestTheNextLeaderPostsAnOutageWhoseVictimsWereStillUnknown(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.edit("a").Running = c.newRun()
+		c.killAll(time.Minute)
+		c.serve("a")
+		c.stopRenewing("a", testLease)
+		c.pass(testLease - time.Second)
+		c.kill("a")
+		c.leader = "b"
+		c.pass(time.Second)
+		c.expire("a")
+		c.pass(aWhile)
+		c.wantChat("chat", "jobs ended: 1")
+		c.wantIncidents("jobs ended: 1")
+	})
+}
+
+func TestAVictimAfterThePostGetsItsOwnMessage(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		const lease = maxVictimWait + time.Minute
+		c.edit("a").Running = c.newRun()
+		c.edit("a").WarnAfter = time.Hour
+		c.killAll(lease)
+		c.serve("a")
+		c.stopRenewing("a", lease)
+		c.pass(lease)
+		c.wantChat("chat", "jobs ended: 0")
+		c.expire("a")
+		c.pass(aWhile)
+		c.wantChat("chat", `job "a": lost: it could not renew its lease in the outage of 3m`)
+	})
+}
+
+func TestANewReceiverGetsNoOldOutage(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.killAll(time.Minute)
+		c.serve("a")
+		c.pass(30 * time.Second)
+		c.settings.Receivers = append(c.settings.Receivers, receiver("new", config.FormatSlack))
+		c.reload()
+		c.pass(aWhile)
+		c.wantChat("chat", "no locks were granted for 1m0s")
+		c.wantChat("new", "reports from now on")
+	})
+}
+
+func TestAnUpgradeClosesTheIncidentOfANodeAndRepeatsNoOutage(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.killAll(time.Minute)
+		c.serve("a")
+		c.pass(aWhile)
+		c.wantIncidents("no locks were granted")
+
+		const released = `{"format":1,"cluster":{"version":5,"format":"pagerduty"},"own":{"version":5,"format":"pagerduty","open":{"TicketingNoLeader %s":
+			{"last":{"subject":{"topic":"TicketingNoLeader","name":"%[1]s"},"phase":"opens","kind":"health","cluster":"orders"}}}}}`
+		ids := []string{"a", "b", "c"}
+		for _, id := range ids {
+			c.kill(id)
+			if err := os.WriteFile(filepath.Join(c.dir, id+"-pager"), fmt.Appendf(nil, released, id), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			c.open[releasedKey(id)] = pagerEvent{}
+		}
+		for _, id := range ids {
+			c.start(id)
+		}
+		c.pass(aWhile)
+		c.wantIncidents("no locks were granted")
+		if len(c.open) > 0 {
+			t.Errorf("still open: %+v", c.open)
+		}
+	})
+}
+
+// releasedKey returns the key with which 0.3.0 has opened the incident of a node.
+func releasedKey(node string) string {
+	identity := sha256.Sum256([]byte("orders\nTicketingNoLeader " + node))
+	return fmt.Sprintf("ticketing-%x", identity[:16])
+}
+
+func TestTheLeaderClosesTheOutageOfARemovedNode(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.kill("a")
+		c.kill("c")
+		c.leader = "" // only b thinks so, so the history has no outage
+		c.pass(time.Minute)
+		c.kill("b")
+		c.leader = "a"
+		c.start("a")
+		c.pass(aWhile)
+		if len(c.open) != 1 {
+			t.Fatalf("open: %+v", c.open)
+		}
+		c.open[releasedKey("b")] = pagerEvent{}
+		delete(c.nodes, "b")
+		c.pass(time.Minute)
+		if len(c.open) > 0 {
+			t.Errorf("still open: %+v", c.open)
+		}
+	})
+}

@@ -1,0 +1,116 @@
+package webhook
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// loss is a victim of an outage.
+type loss struct {
+	history.Victim
+	job *jobView // nil unless it was the run of a job
+}
+
+func (l loss) endedJob() bool { return l.job != nil && !l.Watched }
+
+// lossesOf returns the victims of an outage. The runs of jobs are first.
+func (v *view) lossesOf(o history.Outage) []loss {
+	records, byKey := make([]*lock.Job, len(v.jobs)), make(map[string]*jobView, len(v.jobs))
+	for i := range v.jobs {
+		records[i], byKey[v.jobs[i].Key] = v.jobs[i].Job, &v.jobs[i]
+	}
+	var runs, locks []loss
+	for _, victim := range v.causes.Victims(o, records) {
+		j, isRun := byKey[victim.Key], false
+		if j != nil {
+			_, isRun = j.EndedRun(victim.Token)
+		}
+		if isRun {
+			runs = append(runs, loss{victim, j})
+		} else {
+			locks = append(locks, loss{Victim: victim})
+		}
+	}
+	return slices.Concat(runs, locks)
+}
+
+func (l loss) text() string {
+	switch {
+	case l.job == nil:
+		return fmt.Sprintf("lock %q: lost by %s", l.Key, l.Client)
+	case l.Watched:
+		return fmt.Sprintf("job %q: the result of the watched run on %s is unknown", l.Key, lock.Holder{Name: l.Client}.Host())
+	}
+	text := fmt.Sprintf("job %q: the run on %s lost its lock", l.Key, lock.Holder{Name: l.Client}.Host())
+	switch {
+	case l.job.LastSuccess.Token > l.Token:
+		text += "; a later run has succeeded"
+	case l.job.InProgress():
+		text += "; another run has started"
+	}
+	return text
+}
+
+// outageEvent describes a recorded outage. Its first line is all that a pager shows at first.
+func outageEvent(v *view, o history.Outage, losses []loss) event {
+	from, to := time.UnixMicro(o.From), time.UnixMicro(o.To)
+	summary := "the outage is over: no locks were granted " + spanText(from, to)
+	lines := []string{summary + "; " + victimsText(losses), o.Text}
+	for _, l := range losses {
+		lines = append(lines, l.text())
+	}
+	return event{State: v.health.State, Text: strings.Join(lines, "\n"), Since: from.UTC(), Page: "history?id=" + o.ID()}
+}
+
+func victimsText(losses []loss) string {
+	var runs, watched, locks int
+	for _, l := range losses {
+		switch {
+		case l.Watched:
+			watched++
+		case l.job != nil:
+			runs++
+		default:
+			locks++
+		}
+	}
+	parts := []string{fmt.Sprintf("jobs ended: %d", runs)}
+	if watched > 0 {
+		parts = append(parts, fmt.Sprintf("results unknown: %d", watched))
+	}
+	if locks > 0 {
+		parts = append(parts, fmt.Sprintf("other locks lost: %d", locks))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func missingLeaderEvent(v *view, since time.Time) event {
+	what := "the server has granted no locks"
+	if v.state.Clustered {
+		what = "node " + v.state.ID + " has had no leader"
+	}
+	lines := []string{fmt.Sprintf("health: %s: %s since %s", api.StateUnavailable, what, timeText(since))}
+	for _, n := range v.health.Problems {
+		lines = append(lines, noticeText(n))
+	}
+	return event{State: api.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
+}
+
+// leaderEvent ends a missingLeaderEvent. The cluster may have served without this node, so there may be no outage to link to.
+func leaderEvent(v *view, from, to time.Time, healthState string) event {
+	text := "the outage is over: the server granted no locks " + spanText(from, to)
+	if v.state.Clustered {
+		text = fmt.Sprintf("the outage is over: node %s had no leader %s; the leader is %s", v.state.ID, spanText(from, to), v.state.Leader.ID)
+	}
+	return event{State: healthState, Text: text, Page: fmt.Sprintf("history?from=%d&to=%d", from.UnixMilli(), to.UnixMilli())}
+}
+
+func spanText(from, to time.Time) string {
+	return fmt.Sprintf("for %s, from %s to %s", to.Sub(from).Round(time.Second), timeText(from), timeText(to))
+}
