@@ -83,10 +83,15 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	}
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
+	inRange := q.Outages
+	if q.ID != "" {
+		q.Outages = a.outagesSince(0)
+	}
 	found := a.Memory.History.Activity(q)
 	f := Activity{
 		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []ActivityEntry{},
-		Counts: found.Counts, Buckets: found.Buckets[:], Outages: outagesOf(q.Outages), Omitted: found.Omitted,
+		Counts: found.Counts, Buckets: found.Buckets[:], Outages: outagesOf(inRange), Omitted: found.Omitted,
+		FailuresCompleteSince: found.FailuresSince / 1000, OmittedFailures: found.OmittedFailures,
 	}
 	if found.More != 0 {
 		f.Next = strconv.FormatInt(found.More, 10)
@@ -123,6 +128,10 @@ func activityQuery(v url.Values, now time.Time) (q history.ActivityQuery, err er
 		return q, err
 	}
 	if q.Before, err = pageCursor(v); err != nil {
+		return q, err
+	}
+	q.View, err = viewOf(v)
+	if err != nil {
 		return q, err
 	}
 	q.Limit, err = limitOf(v.Get("limit"), pageRows, table.MaxRows)

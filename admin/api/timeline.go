@@ -30,7 +30,7 @@ type TimelineEvent struct {
 	Waited   int64   `json:"waited_ms"`
 	HeldFor  int64   `json:"held_for_ms"`
 	Renewals uint64  `json:"renewals"`
-	Holder   *Holder `json:"holder"` // the holder that the client waited for; nil if there was none
+	Holder   *Holder `json:"holder"` // the holder that Cause names; nil if there is none
 	Text     string  `json:"text"`
 	Cooldown int64   `json:"cooldown_ms,omitempty"`
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
@@ -123,14 +123,38 @@ func pageCursor(v url.Values) (int64, error) {
 	return before, nil
 }
 
+// idMax is the length of the longest ID of an entry, in bytes.
+const idMax = 200
+
+// viewOf returns the parameters group, id and in.
+func viewOf(v url.Values) (history.View, error) {
+	view := history.View{Group: v.Get("group") == "1", ID: v.Get("id"), In: v.Get("in")}
+	switch {
+	case !view.Group && cmp.Or(v.Get("group"), "0") != "0":
+		return view, badRequest("group must be 0 or 1")
+	case view.ID != "" && view.In != "":
+		return view, badRequest("use either id or in")
+	case len(view.ID)+len(view.In) > idMax:
+		return view, badRequest("id and in must be the id of an entry")
+	}
+	return view, nil
+}
+
 func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
-	span, err := timelineSpan(v)
+	now := time.Now()
+	from, to, err := activityRange(v, now)
 	if err != nil {
 		return err
 	}
-	now := time.Now()
-	q := history.Query{Key: v.Get("key"), Since: now.Add(-span).UnixMicro(), Limit: timelineRows}
+	q := history.Query{Key: v.Get("key"), Since: from, Limit: timelineRows}
+	if v.Has("to") {
+		q.Until = to
+	}
+	q.View, err = viewOf(v)
+	if err != nil {
+		return err
+	}
 	name := v.Get("client")
 	if name != "" {
 		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
@@ -149,9 +173,12 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 		})
 	}
 	t := a.Memory.History.Timeline(q)
-	f := Timeline{From: span.Milliseconds(), CompleteSince: ageOf(t.Since, now), Events: timelineOf(t.Events, now), Minutes: []Minute{}}
+	f := Timeline{
+		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []Minute{},
+		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now), NothingLost: t.Since == t.Began,
+		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures,
+	}
 	f.Events = a.withVictims(f.Events, scope.Scope{})
-	f.NothingLost = t.Since == t.Began
 	if access.Of(r.Context()).Role >= access.Operator {
 		for i, e := range t.Events {
 			if e.Operator != nil {
@@ -174,7 +201,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	counted := q.Before == 0 && (name == "" || q.Key == "")
 	if counted {
-		f.Totals = TotalsOf(f.Minutes, span.Milliseconds(), ageOf(t.Counted, now))
+		f.Totals = TotalsOf(f.Minutes, f.From, ageOf(t.Counted, now))
 		if program := events.Program(name); program != name {
 			f.Totals.Program = program
 		}
@@ -194,23 +221,42 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		f := TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
-			At: e.At / 1000, Ongoing: e.Ongoing,
+			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby,
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)
 		}
-		if b := e.Behind; b != nil {
-			f.Holder = &Holder{b.Client, b.Address, decimal(b.Token)}
-		}
+		f.setCause(e.Cause)
+		f.setPileUp(e)
 		if e.Outage != nil {
 			f.Outage = new(outageOf(*e.Outage))
-		}
-		if e.Cooling {
-			f.Holder, f.CooldownAfter = nil, f.Holder
 		}
 		all = append(all, f)
 	}
 	return all
+}
+
+// setCause sets the fields that releases up to 0.3.0 have instead of Cause.
+func (f *TimelineEvent) setCause(c *events.Cause) {
+	if c == nil || c.Token == 0 {
+		return
+	}
+	h := &Holder{c.Client, c.Address, decimal(c.Token)}
+	if c.Kind == events.CauseCooldown {
+		f.CooldownAfter = h
+	} else {
+		f.Holder = h
+	}
+}
+
+func (f *TimelineEvent) setPileUp(e *history.Event) {
+	switch p := e.PileUp; {
+	case p == nil:
+	case e.Kind == history.KindPileUp:
+		f.PileUp = &PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began / 1000}
+	default:
+		f.PileUpID = p.ID
+	}
 }
 
 // leaderForm is a change of leader.

@@ -48,7 +48,7 @@ func (e *Event) Topic() Topic {
 		return TopicDeadlock
 	case events.Expired, events.Forced: // not NotCurrent: that repeats a release, or follows the event of the loss
 		return TopicLost
-	case events.Granted, events.Timeout, cancelled, disconnected:
+	case events.Granted, events.Timeout, cancelled, disconnected, KindPileUp:
 		return TopicWait
 	case events.Busy, events.Rejected, events.Gate:
 		return TopicRejection
@@ -72,36 +72,42 @@ type ActivityQuery struct {
 	Operators   bool        // Text may match Event.Operator
 	Before      int64       // as in a Query
 	Limit       int
+	View
 }
 
 // Activity is the result of an ActivityQuery.
 type Activity struct {
-	Events  []Event // the newest first
-	More    int64   // as in a Timeline
-	Since   int64
+	Events  []Event                // the newest first
+	More    int64                  // as in a Timeline
+	Since   int64                  // as in a Timeline, but only for the topics of the query
 	Counts  map[Topic]int          // of all pages, whatever the query's topics
 	Buckets [Buckets]map[Topic]int // of all pages
 	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
+
+	FailuresSince   int64 // as in a Timeline
+	OmittedFailures int   // of Omitted: all but waits, rejections and the topic "other"
 }
 
 // Activity returns what happened in a time range. It filters and sorts without the store's lock, because stored events
 // never change.
 func (s *Store) Activity(q ActivityQuery) Activity {
-	log, a := s.activityOf(&q)
-	var all, changes []Event
-	for _, e := range log {
-		if _, lasting := e.subject(); lasting {
-			changes = append(changes, *e)
-		} else if q.matches(e) {
-			all = append(all, *e)
+	a, r, log, recent := s.activityOf(&q)
+	for _, e := range withStates(log, time.Now().UnixMicro()) {
+		if q.hasKey(e) {
+			r.addLogged(e)
 		}
 	}
-	for _, e := range appendOutages(withLengths(changes, time.Now().UnixMicro()), q.Outages) {
-		if q.matches(&e) {
-			all = append(all, e)
-		}
+	for i := range recent {
+		r.add(&recent[i])
 	}
-	all = arranged(all)
+	if q.ID != "" {
+		r.addHolds()
+	}
+	r.all = appendOutages(r.all, q.Outages)
+	a.Omitted += r.unlisted(q.From, q.To)
+	inRange := func(e *Event) bool { return e.overlaps(q.From, q.To) }
+	matches := func(e *Event) bool { return !e.isBackground() && (q.Text == "" || q.hasText(e)) }
+	all := r.entries(inRange, matches)
 
 	a.Counts = map[Topic]int{}
 	for i := range all {
@@ -122,35 +128,24 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	return a
 }
 
-// activityOf reads what Activity needs under the store's lock.
-func (s *Store) activityOf(q *ActivityQuery) (log []*Event, a Activity) {
+// activityOf reads what Activity needs under the store's lock. recent has the last grants and skips that can have the query's ID.
+func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Event, recent []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	counts := s.all
-	if q.Key != "" {
-		counts = nil
-		if k := s.keys[q.Key]; k != nil {
-			counts = k.minutes
-		}
+	var o Omissions
+	o.addMinutes(s.minutesOf(q.Key), q.From, q.To)
+	a.Omitted, a.OmittedFailures = o.Omitted, o.OmittedFailures
+	a.Since, a.FailuresSince = s.completeSince(q.Topics...), s.completeSince(TopicFailure)
+	if k := s.keyOfID(q.ID); k != nil && q.hasKey(&Event{Key: k.name}) {
+		k.each(func(e *Event) { recent = append(recent, *e) })
 	}
-	for _, m := range counts {
-		if startOf(m.Minute+1) > q.From && startOf(m.Minute) <= q.To {
-			a.Omitted += int(m.Omitted)
-		}
-	}
-	a.Since = max(s.began, s.lost)
-	return slices.Clone(s.log), a
+	r, log = s.read(q.View)
+	return a, r, log, recent
 }
 
-func (q *ActivityQuery) matches(e *Event) bool {
-	first, last := e.At-1000*e.Waited, e.At
-	if e.Begins() || e.Kind == events.Outage {
-		last += 1000 * e.Held
-	}
-	inRange := first <= q.To && last >= q.From
+func (q *ActivityQuery) hasKey(e *Event) bool {
 	ofKey := (q.Key == "" || e.Key == q.Key) && strings.HasPrefix(e.Key, q.Prefix)
-	inScope := e.Key == "" || q.Within.Contains(e.Key)
-	return inRange && inScope && (ofKey || e.Kind == events.Outage) && (q.Text == "" || q.hasText(e))
+	return ofKey && (e.Key == "" || q.Within.Contains(e.Key))
 }
 
 func (q *ActivityQuery) hasText(e *Event) bool {
@@ -161,7 +156,7 @@ func (q *ActivityQuery) hasText(e *Event) bool {
 	switch {
 	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
 	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
-	case e.Behind != nil && has(e.Behind.Client):
+	case e.Cause != nil && has(e.Cause.Client):
 	case e.Operator != nil && q.Operators && has(e.Operator.User, e.Operator.Target):
 	default:
 		return false

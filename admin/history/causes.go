@@ -1,7 +1,6 @@
 package history
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -36,7 +35,7 @@ func (s *Store) Causes() *Causes {
 func (s *Store) unusualEvents() []*Event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.log)
+	return s.log.clone()
 }
 
 func victimsOf(log []*Event, outages []Outage) map[uint64]Event {
@@ -54,7 +53,7 @@ func victimsOf(log []*Event, outages []Outage) map[uint64]Event {
 func futileWaitsOf(log []*Event) map[string][]*Event {
 	waits := map[string][]*Event{}
 	for _, e := range log {
-		if e.Cause != nil && e.Kind != events.Granted {
+		if e.Cause != nil && e.Tally == nil && e.Kind != events.Granted {
 			waits[e.Key] = append(waits[e.Key], e)
 		}
 	}

@@ -4,8 +4,9 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"sort"
 	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
 )
 
 const (
@@ -41,6 +42,10 @@ type Part struct {
 	PushedClient int64     `json:"pushed_client,omitempty"`
 	Clients      []KeyPart `json:"clients,omitempty"`
 	Terms        []Term    `json:"terms,omitempty"`
+
+	// Releases up to 0.3.0 ignore these.
+	Background []Event `json:"background,omitempty"`   // see Event.isBackground
+	LostByRoom []int64 `json:"lost_by_room,omitempty"` // replaces Lost, which is the latest of them
 }
 
 // KeyPart contains the changes of a key.
@@ -48,6 +53,7 @@ type KeyPart struct {
 	Key     string    `json:"key"`
 	Since   int64     `json:"since"`
 	Holders []Holding `json:"holders"`
+	Waits   []Wait    `json:"waits,omitempty"` // of Holders
 	Skips   []Event   `json:"skips,omitempty"`
 	Minutes []Minute  `json:"minutes"`
 }
@@ -56,21 +62,15 @@ type KeyPart struct {
 func (s *Store) Part(from Cursor) Part {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := Part{
-		Next: from, Began: s.began, Lost: s.lost, Pushed: s.pushed,
-		Missed: s.missed, PushedClient: s.pushedClient, Terms: s.termsAfter(from.Keys),
+	p := s.header()
+	p.Next, p.Terms = from, s.termsAfter(from.Keys)
+	var changed []*Event
+	changed, p.More = s.log.after(from.Events, partEvents)
+	for _, e := range changed {
+		p.addEvent(e)
+		p.Next.Events = e.stamp
 	}
-	i := sort.Search(len(s.log), func(i int) bool { return s.log[i].stamp > from.Events })
-	for ; i < len(s.log); i++ {
-		// Events with the same stamp belong to the same part, because the cursor can't separate
-		// them.
-		if len(p.Events) >= partEvents && s.log[i].stamp != p.Next.Events {
-			p.More = true
-			break
-		}
-		p.Events = append(p.Events, *s.log[i])
-		p.Next.Events = s.log[i].stamp
-	}
+
 	entry := s.recent.Front()
 	for entry != nil && entry.Value.(*key).stamp > from.Keys {
 		entry = entry.Next()
@@ -99,6 +99,48 @@ func (s *Store) Part(from Cursor) Part {
 	return p
 }
 
+// header returns a part that only says how complete the history is.
+func (s *Store) header() Part {
+	lost := s.log.lost
+	return Part{Began: s.began, Lost: slices.Max(lost[:]), LostByRoom: lost[:], Pushed: s.pushed, Missed: s.missed, PushedClient: s.pushedClient}
+}
+
+func (p *Part) addEvent(e *Event) {
+	if e.isBackground() {
+		p.Background = append(p.Background, *e)
+	} else {
+		p.Events = append(p.Events, e.sent())
+	}
+}
+
+// sent returns an event with its cause also in the form that releases up to 0.3.0 show.
+func (e *Event) sent() Event {
+	sent := *e
+	if c := e.Cause; c != nil && c.Token != 0 {
+		sent.Behind, sent.Cooling = &Holder{c.Token, c.Client, c.Address}, c.Kind == events.CauseCooldown
+	}
+	return sent
+}
+
+// received undoes sent.
+func received(e Event) *Event {
+	if e.Cause != nil {
+		e.Behind, e.Cooling = nil, false
+	}
+	return &e
+}
+
+// improves reports whether an event is a better copy of a known one. Releases up to 0.3.0 pass events on without their causes.
+func (e *Event) improves(known *Event) bool {
+	if e.Kind != known.Kind || e.Key != known.Key {
+		return false
+	}
+	if e.Tally != nil && known.Tally != nil {
+		return e.Tally.Version > known.Tally.Version
+	}
+	return e.Cause != nil && known.Cause == nil
+}
+
 func (p *Part) add(k *key, part KeyPart) {
 	if k.isClient() {
 		p.Clients = append(p.Clients, part)
@@ -122,14 +164,18 @@ func firstCounted(holders []Holding) int64 {
 func (k *key) part(from int64) KeyPart {
 	p := KeyPart{Key: k.name, Since: k.since}
 	for _, h := range k.holders {
-		if h.stamp >= secondOf(from) {
-			p.Holders = append(p.Holders, h)
+		if h.stamp < secondOf(from) {
+			continue
+		}
+		p.Holders = append(p.Holders, h)
+		if w := k.waitOf(h.Token); w.Cause != nil {
+			p.Waits = append(p.Waits, w)
 		}
 	}
 	p.Minutes = k.minutes.since(min(from-late, firstCounted(p.Holders)))
 	for _, e := range k.skips {
 		if e.stamp > from {
-			p.Skips = append(p.Skips, *e)
+			p.Skips = append(p.Skips, e.sent())
 		}
 	}
 	return p
@@ -149,19 +195,17 @@ func (s *Store) totals() minutes {
 func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first := &Part{
-		Began: s.began, Lost: s.lost, Pushed: s.pushed,
-		Missed: s.missed, PushedClient: s.pushedClient, Minutes: slices.Clone(s.all), Terms: slices.Clone(s.terms),
-	}
-	log, names := slices.Clone(s.log), make([]string, 0, len(s.keys))
+	first := new(s.header())
+	first.Minutes, first.Terms = slices.Clone(s.all), slices.Clone(s.terms)
+	log, names := s.log.clone(), make([]string, 0, len(s.keys))
 	for entry := s.recent.Back(); entry != nil; entry = entry.Prev() {
 		names = append(names, entry.Value.(*key).name)
 	}
 	return func(yield func(any) bool) {
 		for p := first; yield(p) && len(log)+len(names) > 0; {
 			p = &Part{Began: first.Began}
-			for ; len(log) > 0 && len(p.Events) < partEvents; log = log[1:] {
-				p.Events = append(p.Events, *log[0])
+			for ; len(log) > 0 && len(p.Events)+len(p.Background) < partEvents; log = log[1:] {
+				p.addEvent(log[0])
 			}
 			names = s.addWholeKeys(p, names)
 		}
@@ -182,16 +226,17 @@ func (s *Store) addWholeKeys(p *Part, names []string) (rest []string) {
 	return names
 }
 
-// Merge adds a part of another node's history. Existing events stay unchanged.
+// Merge adds a part of another node's history. An existing event is only replaced by a better copy.
 func (s *Store) Merge(p *Part) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tick(time.Now())
-	for i := range p.Events {
-		if e := p.Events[i]; !s.has(e.At) {
-			s.keep(&e)
+	for _, e := range slices.Concat(p.Events, p.Background) {
+		if known := s.log.byTime[e.At]; known == nil || e.improves(known) {
+			s.put(received(e))
 		}
 	}
+	s.trimKeys()
 	for i := range p.Keys {
 		s.mergeKey(&p.Keys[i])
 	}
@@ -204,10 +249,21 @@ func (s *Store) Merge(p *Part) {
 	for i := range p.Minutes {
 		s.all.at(p.Minutes[i].row(), dayMinutes).merge(&p.Minutes[i])
 	}
-	s.lost, s.pushed = max(s.lost, p.Lost), max(s.pushed, p.Pushed)
+	s.mergeLost(p)
+	s.pushed = max(s.pushed, p.Pushed)
 	s.missed, s.pushedClient = max(s.missed, p.Missed), max(s.pushedClient, p.PushedClient)
 	if !p.More { // everything that the other node knows was copied
 		s.began = min(s.began, p.Began)
+	}
+}
+
+func (s *Store) mergeLost(p *Part) {
+	if len(p.LostByRoom) != int(rooms) {
+		s.log.lose(p.Lost)
+		return
+	}
+	for r, at := range p.LostByRoom {
+		s.log.lost[r] = max(s.log.lost[r], at)
 	}
 }
 
@@ -219,8 +275,11 @@ func (s *Store) mergeKey(p *KeyPart) {
 		h.stamp = secondOf(s.stamp)
 		news = k.put(h) || news
 	}
+	for _, w := range p.Waits {
+		news = k.explain(w) || news
+	}
 	for _, e := range p.Skips {
-		news = k.skip(&e, s.stamp) || news
+		news = k.skip(received(e), s.stamp) || news
 	}
 	for i := range p.Minutes {
 		m := k.minutes.at(p.Minutes[i].row(), k.mostMinutes())

@@ -34,7 +34,7 @@ func (k *key) mostMinutes() int {
 }
 
 // countForClient counts an event for its client. The last holders of keys can't replace that: others displace them.
-func (s *Store) countForClient(e *events.Event, at int64) {
+func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 	isEnd := e.Kind == events.Released || e.Kind == events.Forced || e.Kind == events.Expired
 	if !isEnd && !isWait(e.Kind) {
 		return
@@ -48,7 +48,10 @@ func (s *Store) countForClient(e *events.Event, at int64) {
 	if isEnd {
 		k.minutes.at(s.rowAt(at-e.Held.Microseconds()), clientMinutes).Granted++
 	}
-	k.minutes.at(s.rowAt(at), clientMinutes).count(e)
+	if t.fate == tallied { // a tally doesn't know its clients
+		t.fate = omitted
+	}
+	k.minutes.at(s.rowAt(at), clientMinutes).count(e, t)
 	s.changed(k, before)
 }
 

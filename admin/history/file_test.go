@@ -154,16 +154,17 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 // FuzzPart uses its input as the part in a record of the file.
 func FuzzPart(f *testing.F) {
 	f.Add([]byte(format1[strings.Index(format1, `{"began"`) : len(format1)-1]))
+	f.Add([]byte(`{"background":[{"at":9,"kind":"pile_up","key":"k","cause":{"kind":"queue"},"tally":{"waiters":3}}],"lost_by_room":[1,2,3]}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		l := locks{Store: New(16 << 10)}
 		(&saver{store: l.Store}).Merge(data)
 		for _, use := range l.Keys() {
 			l.run(use.Key, "web")
 			l.timeout(use.Key, "web", time.Second)
-			l.Timeline(Query{Key: use.Key, Limit: 100})
+			l.Timeline(Query{Key: use.Key, Limit: 100, View: View{Group: true}})
 		}
-		if l.inKeys+l.inLog > l.limit {
-			t.Errorf("%d bytes are used", l.inKeys+l.inLog)
+		if l.inKeys+l.log.size() > l.limit {
+			t.Errorf("%d bytes are used", l.inKeys+l.log.size())
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -27,9 +28,21 @@ func (l *locks) add(e events.Event) {
 }
 
 func (l *locks) grant(key, name string, waited time.Duration) (token uint64) {
+	return l.grantAfter(key, name, waited, nil)
+}
+
+func (l *locks) grantAfter(key, name string, waited time.Duration, cause *events.Cause) (token uint64) {
 	l.token++
-	l.add(events.Event{Kind: events.Granted, Key: key, Token: l.token, Holder: client(name), Waited: waited, Unusual: waited >= events.SlowWait})
+	l.add(events.Event{
+		Kind: events.Granted, Key: key, Token: l.token, Holder: client(name), Waited: waited, Cause: cause, Unusual: waited >= events.SlowWait,
+	})
 	return l.token
+}
+
+// heldBy returns the cause of a wait that one grant explains.
+func heldBy(name string, token uint64, explains time.Duration) *events.Cause {
+	ms := explains.Milliseconds()
+	return &events.Cause{Kind: events.CauseHolder, Explains: ms, Client: name, Address: "10.0.0.7:4711", Token: token, Held: ms}
 }
 
 func (l *locks) end(kind events.Kind, key, name string, token uint64, held time.Duration) {
@@ -37,7 +50,11 @@ func (l *locks) end(kind events.Kind, key, name string, token uint64, held time.
 }
 
 func (l *locks) timeout(key, name string, waited time.Duration) {
-	l.add(events.Event{Kind: events.Timeout, Key: key, Holder: client(name), Waited: waited, Unusual: true})
+	l.timeoutAfter(key, name, waited, nil)
+}
+
+func (l *locks) timeoutAfter(key, name string, waited time.Duration, cause *events.Cause) {
+	l.add(events.Event{Kind: events.Timeout, Key: key, Holder: client(name), Waited: waited, Cause: cause, Unusual: true})
 }
 
 func ago(d time.Duration) int64 { return time.Now().Add(-d).UnixMicro() }
@@ -49,8 +66,8 @@ func lines(t Timeline) (list []string) {
 		if e.Waited > 0 {
 			line += fmt.Sprintf(" waited %ds", e.Waited/1000)
 		}
-		if e.Behind != nil {
-			line += " behind " + e.Behind.Client
+		if e.Cause != nil {
+			line += " behind " + cmp.Or(e.Cause.Client, string(e.Cause.Kind))
 		}
 		if e.Text != "" {
 			line += ", " + e.Text
@@ -93,19 +110,19 @@ func TestRepeatedAcquiresAreOneWait(t *testing.T) {
 		first := l.grant("k", "nightly", 0)
 		for range 3 {
 			time.Sleep(4 * time.Minute)
-			l.timeout("k", "web", 4*time.Minute)
+			l.timeoutAfter("k", "web", 4*time.Minute, heldBy("nightly", first, 4*time.Minute))
 			time.Sleep(time.Second)
 		}
 		l.end(events.Released, "k", "nightly", first, time.Since(start))
 		second := l.grant("k", "short", 0)
 		time.Sleep(time.Second)
 		l.end(events.Released, "k", "short", second, time.Second)
-		l.grant("k", "web", time.Second)
+		l.grantAfter("k", "web", time.Second, heldBy("short", second, time.Second))
 		want(t, l.Timeline(Query{Key: "k", Limit: 10}),
-			"granted web waited 724s behind short, 4 attempts", "released short", "granted short", "released nightly", "granted nightly")
+			"granted web waited 724s behind nightly, 4 attempts", "released short", "granted short", "released nightly", "granted nightly")
 		time.Sleep(time.Minute)
 		l.timeout("k", "web", time.Second) // a separate wait
-		want(t, l.Timeline(Query{Key: "k", Limit: 1}), "timeout web waited 1s behind web")
+		want(t, l.Timeline(Query{Key: "k", Limit: 1}), "timeout web waited 1s")
 	})
 }
 
@@ -236,7 +253,7 @@ func TestDetailsSurviveOlderNodes(t *testing.T) {
 	}
 }
 
-func TestWriterWaitedForTheSlowReader(t *testing.T) {
+func TestQuickReadersDontDisplaceTheSlowOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib), token: 100}
 		read := func(name string, token uint64, held time.Duration) {
@@ -248,7 +265,7 @@ func TestWriterWaitedForTheSlowReader(t *testing.T) {
 		}
 		read("slow", 1, time.Hour)
 		l.grant("k", "writer", time.Minute)
-		want(t, l.Timeline(Query{Key: "k", Limit: 2}), "granted writer waited 60s behind slow", "released slow")
+		want(t, l.Timeline(Query{Key: "k", Limit: 2}), "granted writer waited 60s", "released slow")
 	})
 }
 

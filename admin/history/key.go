@@ -25,8 +25,7 @@ type Holding struct {
 	Ended    int64           `json:"ended,omitempty"`
 	Renewals uint64          `json:"renewals,omitempty"`
 	Cooldown uint32          `json:"cooldown,omitempty"` // ms, as planned at its end
-
-	stamp uint32 // secondOf its last change here; a finer time would make every holder larger
+	stamp    uint32          // secondOf its last change here; a finer time would make every holder larger
 }
 
 func (h *Holding) shared() bool { return h.Details != nil && h.Details.Slots > 1 }
@@ -43,6 +42,7 @@ type key struct {
 	holders []Holding // the last ones: a ring, ordered by token
 	newest  int       // index of the newest holder
 	shared  bool      // it had a grant that was not exclusive
+	waits   []Wait    // of some holders
 	skips   []*Event  // oldest first; they are too frequent for the log of unusual events
 	minutes minutes
 	texts   int   // memory of the skips, and of the strings and details in holders
@@ -57,11 +57,16 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 52
+	minuteSize  = 56
+	waitSize    = 24
 )
 
 func (k *key) size() int {
-	return keySize + len(k.name) + cap(k.holders)*holdingSize + cap(k.minutes)*minuteSize + k.texts
+	n := keySize + len(k.name) + cap(k.holders)*holdingSize + cap(k.minutes)*minuteSize + cap(k.waits)*waitSize + k.texts
+	for _, w := range k.waits {
+		n += sizeOfCause(w.Cause)
+	}
+	return n
 }
 
 func (h *Holding) texts() int {
@@ -81,7 +86,38 @@ func (k *key) record(e *events.Event, at, stamp int64) (ended bool) {
 		return false
 	}
 	k.put(h)
+	if e.Kind == events.Granted && e.Cause != nil {
+		k.explain(Wait{e.Token, e.Cause, e.Standby})
+	}
 	return h.End != ""
+}
+
+// Wait says why one of the last holders of a key waited. It is not a part of Holding, because most holders don't wait.
+type Wait struct {
+	Token   uint64        `json:"token"`
+	Cause   *events.Cause `json:"cause"`
+	Standby bool          `json:"standby,omitempty"`
+}
+
+// explain stores the wait of a holder, and forgets those of former holders. It returns false if there was nothing new.
+func (k *key) explain(w Wait) (changed bool) {
+	h := k.find(w.Token)
+	if h == nil || h.Waited == 0 || w.Cause == nil || k.waitOf(w.Token).Cause != nil {
+		return false
+	}
+	k.waits = slices.DeleteFunc(k.waits, func(old Wait) bool { return k.find(old.Token) == nil })
+	k.waits = append(k.waits, w)
+	return true
+}
+
+// waitOf returns the zero Wait if the grant has none.
+func (k *key) waitOf(token uint64) Wait {
+	for _, w := range k.waits {
+		if w.Token == token {
+			return w
+		}
+	}
+	return Wait{}
 }
 
 // put stores a grant, or the end of a known one. It returns false if there was nothing new.
@@ -156,10 +192,21 @@ func (k *key) insert(h *Holding) (changed bool) {
 
 func byToken(a, b Holding) int { return cmp.Compare(a.Token, b.Token) }
 
+// skipLast stores a skipped run as the last one.
+func (k *key) skipLast(e *Event, stamp int64) {
+	if n := len(k.skips); n > 0 {
+		e.At = max(e.At, k.skips[n-1].At+1) // one success skips all waiters at once
+	}
+	k.skip(e, stamp)
+}
+
 // skip stores a skipped run. It returns false if that is known or too old.
 func (k *key) skip(e *Event, stamp int64) (changed bool) {
 	at, known := slices.BinarySearchFunc(k.skips, e.At, func(e *Event, at int64) int { return cmp.Compare(e.At, at) })
-	if known || at == 0 && len(k.skips) == skipsMax {
+	if known && e.improves(k.skips[at]) {
+		k.texts -= k.skips[at].size()
+		k.skips = slices.Delete(k.skips, at, at+1)
+	} else if known || at == 0 && len(k.skips) == skipsMax {
 		return false
 	}
 	e.stamp = stamp
@@ -190,46 +237,4 @@ func (k *key) sorted() []Holding {
 		return nil
 	}
 	return slices.Concat(k.holders[k.newest+1:], k.holders[:k.newest+1])
-}
-
-// behind returns the holder whose grant or cooldown took most of the time between from and to, in which an
-// acquire waited. The grant of the acquire itself, with the given token, doesn't count. The holders
-// must be sorted, the oldest first.
-func behind(holders []Holding, from, to int64, token uint64) (found *Holder, cooldown bool) {
-	var longest int64
-	for i := range holders {
-		h := &holders[i]
-		compare := func(start, end int64, cooling bool) {
-			if took := min(end, to) - max(start, from); took > longest && h.Token != token {
-				longest, found, cooldown = took, &Holder{h.Token, h.Client, h.Address}, cooling
-			}
-		}
-		next := to // when h was over at the latest
-		for j := i + 1; j < len(holders); j++ {
-			if later := &holders[j]; later.Token > h.Token && !(h.shared() && later.shared()) {
-				next = later.Granted
-				break
-			}
-		}
-		if h.End == "" {
-			compare(h.Granted, next, false)
-		} else {
-			compare(h.Granted, h.Ended, false)
-			compare(h.Ended, min(next, h.Ended+1000*int64(h.Cooldown)), true)
-		}
-	}
-	return found, cooldown
-}
-
-// behind returns the holder that an acquire waited for most of the time.
-func (k *key) behind(e *events.Event, at int64) (found *Holder, cooldown bool) {
-	holders := k.sorted()
-	if b := e.Behind; b != nil && k.find(b.Token) == nil { // it has not ended yet, or was evicted
-		h := Holder{b.Token, b.Holder.Name, b.Holder.Addr}
-		if b.Cooling {
-			return &h, true
-		}
-		holders = append(holders, Holding{Holder: h, Granted: at - b.Held.Microseconds()})
-	}
-	return behind(holders, at-e.Waited.Microseconds(), at, e.Token)
 }

@@ -35,14 +35,26 @@ type Minute struct {
 	Rejected  uint32 `json:"rejected,omitempty"`
 	MaxWait   uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
 	Kept      uint32 `json:"kept,omitempty"`     // unusual events that were stored
-	Omitted   uint32 `json:"omitted,omitempty"`  // and those that were not
+	Omitted   uint32 `json:"omitted,omitempty"`  // and those that were not, unless a Tally counts them
+
+	OmittedFailures uint32 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
 }
 
 // minuteOf returns the number of the minute of a Unix time in µs.
 func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
 
 // count counts an event. Grants are counted when they end (Store.add).
-func (m *Minute) count(e *events.Event) {
+func (m *Minute) count(e *events.Event, t taken) {
+	switch t.fate {
+	case stored:
+		m.Kept++
+	case omitted:
+		m.Omitted++
+		if t.room == failureRoom {
+			m.OmittedFailures++
+		}
+	}
+
 	switch e.Kind {
 	case events.Released, events.Forced:
 		m.Released++
@@ -50,7 +62,7 @@ func (m *Minute) count(e *events.Event) {
 	case events.Expired:
 		m.Expired++
 	case events.Timeout:
-		if e.Unusual { // attempts with wait 0 don't count
+		if e.Unusual && !e.Standby { // attempts with wait 0 don't count
 			m.Timeout++
 		}
 	case events.Busy:
@@ -58,7 +70,9 @@ func (m *Minute) count(e *events.Event) {
 	case events.Rejected:
 		m.Rejected++
 	}
-	m.MaxWait = max(m.MaxWait, uint32(min(e.Waited.Milliseconds(), math.MaxUint32)))
+	if !e.Standby {
+		m.MaxWait = max(m.MaxWait, uint32(min(e.Waited.Milliseconds(), math.MaxUint32)))
+	}
 }
 
 func (m *Minute) countOutcome(d *events.Details) {
@@ -76,8 +90,10 @@ func isFailure(d *events.Details) bool {
 	return d != nil && d.Outcome != "" && d.Outcome != lock.Succeeded.String() && d.Outcome != lock.CutShort.String()
 }
 
-func (m *Minute) counts() [10]*uint32 {
-	return [...]*uint32{&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Kept, &m.Omitted}
+func (m *Minute) counts() [11]*uint32 {
+	return [...]*uint32{
+		&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Kept, &m.Omitted, &m.OmittedFailures,
+	}
 }
 
 // merge combines two copies of a row. Counts only rise, so the greater one is right.

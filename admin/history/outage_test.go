@@ -94,7 +94,7 @@ func BenchmarkActivity(b *testing.B) {
 			for b.Loop() {
 				s.Activity(ActivityQuery{To: now.UnixMicro(), Text: text, Limit: 100})
 			}
-			b.ReportMetric(float64(len(s.log)), "events")
+			b.ReportMetric(float64(len(s.log.byTime)), "events")
 		})
 	}
 	b.Run("timeline", func(b *testing.B) {

@@ -25,7 +25,7 @@ func (s *Store) Keys() []Use {
 		}
 		list = append(list, use)
 	}
-	for _, e := range s.log {
+	for e := range s.log.each() {
 		if e.Key != "" && s.keys[e.Key] == nil {
 			list = append(list, Use{e.Key, e.At})
 		}
@@ -55,14 +55,15 @@ func (s *Store) Programs(text string) map[string]int {
 	return grants
 }
 
-// InTrace returns up to most unusual events that belong to a trace, the last stored one first.
+// InTrace returns up to most unusual events that belong to a trace, the newest first.
 func (s *Store) InTrace(id string, most int) (found []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range slices.Backward(s.log) {
-		if e.Details != nil && e.Details.Trace == id && len(found) < most {
+	for e := range s.log.each() {
+		if e.Details != nil && e.Details.Trace == id && e.Kind != kindHold {
 			found = append(found, *e)
 		}
 	}
-	return found
+	slices.SortFunc(found, newestFirst)
+	return found[:min(most, len(found))]
 }

@@ -53,6 +53,22 @@ func (s *Store) States() (list []Event) {
 	return list
 }
 
+// withStates replaces the events about lasting states as withLengths does.
+func withStates(log []*Event, now int64) (list []*Event) {
+	var changes []Event
+	for _, e := range log {
+		if _, lasting := e.subject(); lasting {
+			changes = append(changes, *e)
+		} else {
+			list = append(list, e)
+		}
+	}
+	for _, e := range withLengths(changes, now) {
+		list = append(list, &e)
+	}
+	return list
+}
+
 // withLengths gives the beginning of each state its length, until now if it has not ended. Several nodes can see the same
 // change, so it drops repeats. It also drops the end of a deadlock, which adds nothing then.
 func withLengths(changes []Event, now int64) (list []Event) {
@@ -82,9 +98,9 @@ func withLengths(changes []Event, now int64) (list []Event) {
 	return list
 }
 
-// Reach returns the Unix times in µs at which recording began, and since which no unusual event was dropped.
+// Reach returns the Unix times in µs at which recording began, and since which no operator's action was dropped.
 func (s *Store) Reach() (began, completeSince int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.began, max(s.began, s.lost)
+	return s.began, s.completeSince(TopicAction)
 }

@@ -10,20 +10,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 )
 
-const (
-	// eventPart is the divisor for the share of unusual events in the memory: a quarter. Keys use
-	// the rest.
-	eventPart = 4
-	// clientPart is the divisor for how much of the memory the counts of clients may take from the keys.
-	clientPart = 32
-	// keyMinuteMax and minuteMax limit how many unusual events of one minute are kept, per key and
-	// in total. Otherwise, clients that time out in a loop would push out older events. The counts
-	// include all events.
-	keyMinuteMax = 20
-	minuteMax    = 600
-	// operatorMinuteMax replaces both for operators' actions and deadlocks. One action can release all locks.
-	operatorMinuteMax = 2 * minuteMax
-)
+// clientPart is the divisor for how much of the memory the counts of clients may take from the keys.
+const clientPart = 32
 
 // Event is an unusual event, a grant, or the end of a grant.
 type Event struct {
@@ -36,25 +24,26 @@ type Event struct {
 	Waited   int64       `json:"waited,omitempty"` // ms
 	Held     int64       `json:"held,omitempty"`   // ms
 	Renewals uint64      `json:"renewals,omitempty"`
-	Behind   *Holder     `json:"behind,omitempty"` // the holder that this client waited for
+	Behind   *Holder     `json:"behind,omitempty"` // the holder that releases up to 0.3.0 blame; never shown
 	Text     string      `json:"text,omitempty"`
 	Cooldown int64       `json:"cooldown,omitempty"` // ms
 	Attempt  uint32      `json:"attempt,omitempty"`
 	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
-
-	Details  *events.Details  `json:"details,omitempty"`
-	Lease    int64            `json:"lease,omitempty"` // ms; of an expired grant, and of one that ended without a success
-	Operator *events.Operator `json:"operator,omitempty"`
-
-	Cause *events.Cause `json:"cause,omitempty"` // of a wait
-
-	// These accompany Lease.
-	Unrenewed int64 `json:"unrenewed,omitempty"` // ms since its last renewal
-	Stopped   bool  `json:"stopped,omitempty"`   // an operator had asked it to stop
+	Standby  bool        `json:"standby,omitempty"` // it waited on purpose
+	Stopped  bool        `json:"stopped,omitempty"` // with Lease: an operator had asked it to stop
 
 	// These are set only in the result of a query.
-	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
 	Ongoing bool    `json:"-"` // the state that the event begins has not ended
+	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
+	PileUp  *PileUp `json:"-"` // the pile-up itself, or the one that a wait is in
+	logged  int64   // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
+
+	Cause     *events.Cause    `json:"cause,omitempty"` // of a wait; nil if it is unknown
+	Tally     *Tally           `json:"tally,omitempty"` // only with KindPileUp, and never in the result of a query
+	Details   *events.Details  `json:"details,omitempty"`
+	Lease     int64            `json:"lease,omitempty"`     // ms; of an expired grant, and of one that ended without a success
+	Unrenewed int64            `json:"unrenewed,omitempty"` // with Lease: ms since its last renewal
+	Operator  *events.Operator `json:"operator,omitempty"`
 
 	stamp int64 // when it was stored here
 }
@@ -72,13 +61,11 @@ type Store struct {
 	writer uint32 // see Minute
 
 	mu     sync.Mutex
-	stamp  int64              // of the last change: Unix time in µs, strictly increasing
-	began  int64              // Unix time in µs of the first possible event
-	lost   int64              // Unix time in µs of the last unusual event that was evicted or missed
-	missed int64              // Unix time in µs of the last event that was not even counted
-	log    []*Event           // unusual events
-	known  map[int64]struct{} // times of the events in log
-	inLog  int                // bytes
+	stamp  int64 // of the last change: Unix time in µs, strictly increasing
+	began  int64 // Unix time in µs of the first possible event
+	missed int64 // Unix time in µs of the last event that was not even counted
+	log    eventLog
+	intake intake
 	keys   map[string]*key    // also the counts of clients; see clientName
 	recent list.List          // of *key, the last changed one first
 	inKeys int                // bytes
@@ -97,7 +84,7 @@ type Store struct {
 func New(limit int) *Store {
 	return &Store{
 		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(),
-		known: map[int64]struct{}{}, keys: map[string]*key{}, states: map[subject]*Event{},
+		log: eventLog{byTime: map[int64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
 	}
 }
 
@@ -109,14 +96,18 @@ func (s *Store) Add(batch []events.Event, lost uint64) {
 	defer s.mu.Unlock()
 	s.tick(now)
 	if lost > 0 {
-		s.lost, s.missed = now.UnixMicro(), now.UnixMicro()
+		s.log.lose(now.UnixMicro())
+		s.missed = now.UnixMicro()
 	}
 	micros := now.UnixMicro()
+	s.intake.turn(minuteOf(micros))
 	for i := range batch {
 		e := &batch[i]
 		// The clock may have been adjusted since the event. Use the current one for all times.
 		s.add(e, micros-now.Sub(e.At).Microseconds())
 	}
+	s.saveTallies()
+	s.trimKeys()
 }
 
 // Serving records that this node serves in the current minute. So a minute without events is not a
@@ -135,10 +126,12 @@ func (s *Store) tick(now time.Time) { s.stamp = max(s.stamp+1, now.UnixMicro()) 
 func (s *Store) rowAt(at int64) row { return row{minuteOf(at), s.writer} }
 
 func (s *Store) add(e *events.Event, at int64) {
+	repeated := false
 	switch e.Kind {
 	case events.Renewed, events.Interrupted, redirected:
 		return
 	case events.Reclaimed: // a leader that failed may not have recorded the grant; a token appears only once
+		repeated = s.knowsLongWait(e)
 		e = new(*e)
 		e.Kind = events.Granted
 	}
@@ -146,7 +139,7 @@ func (s *Store) add(e *events.Event, at int64) {
 		s.keep(eventOf(e, at))
 		return
 	}
-	s.countForClient(e, at)
+
 	k := s.key(e.Key)
 	before := k.size()
 	ended := k.record(e, at, s.stamp)
@@ -155,39 +148,36 @@ func (s *Store) add(e *events.Event, at int64) {
 		s.all.at(began, dayMinutes).Granted++
 		k.minutes.at(began, keyMinutes).Granted++
 	}
-	total, minute := s.all.at(s.rowAt(at), dayMinutes), k.minutes.at(s.rowAt(at), keyMinutes)
-	total.count(e)
-	minute.count(e)
-
-	urgent := e.Kind == events.Forced || e.Kind == events.CooldownEnded || e.Kind == events.Action || e.Kind.OfDeadlock()
-	hasRoom := urgent && total.Kept < operatorMinuteMax || minute.Kept < keyMinuteMax && total.Kept < minuteMax
-	if e.Unusual && hasRoom {
-		minute.Kept++
-		total.Kept++
-		s.keep(k.explain(e, at))
-	} else if e.Unusual {
-		minute.Omitted++
-		total.Omitted++
-	} else if isSkip(e.Kind) {
-		if n := len(k.skips); n > 0 {
-			at = max(at, k.skips[n-1].At+1) // one success skips all waiters at once
-		}
-		k.skip(k.explain(e, at), s.stamp)
+	if ended && e.Held >= events.SlowWait/2 { // a shorter hold is never the cause of a long wait
+		s.keepIfBlamed(k, e.Token)
 	}
+
+	var t taken
+	if e.Unusual && !repeated {
+		unusual := eventOf(e, at)
+		t.room = unusual.room()
+		t.fate = s.take(k, unusual)
+	} else if isSkip(e.Kind) {
+		k.skipLast(eventOf(e, at), s.stamp)
+	}
+	s.all.at(s.rowAt(at), dayMinutes).count(e, t)
+	k.minutes.at(s.rowAt(at), keyMinutes).count(e, t)
 	s.changed(k, before)
+	s.countForClient(e, at, t)
+}
+
+// knowsLongWait reports whether the grant of an event was already recorded with a long wait.
+func (s *Store) knowsLongWait(e *events.Event) bool {
+	k := s.keys[e.Key]
+	if k == nil {
+		return false
+	}
+	h := k.find(e.Token)
+	return h != nil && h.Waited >= events.SlowWait.Milliseconds()
 }
 
 // isSkip reports whether a kind of event is a run that was not to start.
 func isSkip(k events.Kind) bool { return k == events.Skipped || k == events.Paused }
-
-// explain returns an event with the holder that it waited for.
-func (k *key) explain(e *events.Event, at int64) *Event {
-	kept := eventOf(e, at)
-	if e.Waited > 0 {
-		kept.Behind, kept.Cooling = k.behind(e, at)
-	}
-	return kept
-}
 
 // redirected is the kind of an acquire that was sent to a follower. The leader records it.
 const redirected events.Kind = "redirected"
@@ -197,41 +187,16 @@ func eventOf(e *events.Event, at int64) *Event {
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
 		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details, Lease: e.Lease.Milliseconds(), Operator: e.Operator,
-		Unrenewed: e.Unrenewed.Milliseconds(), Stopped: e.Stopped, Cause: e.Cause,
+		Unrenewed: e.Unrenewed.Milliseconds(), Stopped: e.Stopped, Cause: e.Cause, Standby: e.Standby,
 	}
-}
-
-// keep stores an unusual event and evicts the oldest ones if necessary.
-func (s *Store) keep(e *Event) {
-	for s.has(e.At) {
-		e.At++
-	}
-	e.stamp = s.stamp
-	s.log = append(s.log, e)
-	s.known[e.At] = struct{}{}
-	s.inLog += e.size()
-	s.noteState(e)
-	for s.inLog > s.limit/eventPart {
-		first := s.log[0]
-		s.lost = max(s.lost, first.At)
-		s.inLog -= first.size()
-		delete(s.known, first.At)
-		s.forgetState(first)
-		s.log[0] = nil
-		s.log = s.log[1:]
-	}
-}
-
-func (s *Store) has(at int64) bool {
-	_, ok := s.known[at]
-	return ok
 }
 
 // Estimated memory in bytes.
 const (
-	eventSize   = 192 + 60 // with its entries in log and known
+	eventSize   = 224 + 32 // with its entries in the log
 	textSize    = 16       // of a string, in addition to its characters
 	detailsSize = 96 + 2*textSize
+	causeSize   = 80 + textSize
 )
 
 func sizeOf(d *events.Details) int {
@@ -241,8 +206,18 @@ func sizeOf(d *events.Details) int {
 	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.Trace) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
 }
 
+func sizeOfCause(c *events.Cause) int {
+	if c == nil {
+		return 0
+	}
+	return causeSize + len(c.Client) + len(c.Address)
+}
+
 func (e *Event) size() int {
-	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details)
+	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details) + sizeOfCause(e.Cause)
+	if e.Tally != nil {
+		n += 48
+	}
 	if e.Operator != nil {
 		n += 32 + len(e.Operator.User) + len(e.Operator.Target) + 2*textSize
 	}
@@ -281,7 +256,12 @@ func (s *Store) changed(k *key, before int) {
 	for s.inClients > s.limit/clientPart {
 		s.evict(s.clients.Back().Value.(*key))
 	}
-	for s.inKeys > s.limit-s.limit/eventPart {
+	s.trimKeys()
+}
+
+// trimKeys evicts keys until they fit beside the log.
+func (s *Store) trimKeys() {
+	for s.inKeys > s.limit-max(s.limit/eventPart, s.log.size()) {
 		s.evict(s.recent.Back().Value.(*key))
 	}
 }

@@ -2,8 +2,9 @@ package history
 
 import (
 	"cmp"
+	"math"
 	"slices"
-	"strconv"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -16,12 +17,14 @@ type Query struct {
 	// Program selects the counts of Client. It receives names without process IDs, and addresses with any port.
 	Program func(lock.Holder) bool
 	Since   int64 // Unix time in µs
+	Until   int64 // Unix time in µs; 0 for now
 	// Current is the current grant of the key, which may not be in the history yet; nil if there is
 	// none.
 	Current *Holding
 	Sharing []Holding // like Current, for any number of grants
 	Before  int64     // only events before this Unix time in µs; 0 for all
 	Limit   int
+	View
 }
 
 // Timeline is the result of a Query.
@@ -33,86 +36,78 @@ type Timeline struct {
 	Since   int64    // Unix time in µs from which on all unusual events are known
 	Began   int64    // Unix time in µs at which recording began; Since is later if events were dropped
 	More    int64    // Query.Before for the next page; 0 if this is the last one
+
+	FailuresSince int64 // like Since, for all but waits, rejections and the topic "other"
+	Omissions           // of the key, or else of the program, or else of all keys
 }
 
 // Timeline returns the unusual events that match a query, and the last grants of the key or client.
 func (s *Store) Timeline(q Query) Timeline {
-	t, all := s.find(&q)
-	if q.Key == "" && q.Client == nil {
-		all = appendOutages(all, t.Outages)
+	q.Until = cmp.Or(q.Until, math.MaxInt64)
+	ofServer := q.Key == "" && q.Client == nil
+	t, r, log, recent := s.find(&q)
+	log = slices.DeleteFunc(log, func(e *Event) bool { return q.Key != "" && e.Key != q.Key })
+	if q.Group {
+		log = withStates(log, time.Now().UnixMicro())
 	}
-	t.Events, t.More = page(arranged(all), q.Before, q.Limit)
-	nameOutages(t.Events, s.Outages(0))
+	for _, e := range log {
+		r.addLogged(e)
+	}
+	for i := range recent {
+		r.add(&recent[i])
+	}
+	if q.Current != nil {
+		r.add(new(q.Current.event(q.Key)))
+	}
+	for i := range q.Sharing {
+		r.add(new(q.Sharing[i].event(q.Key)))
+	}
+	if !ofServer || q.ID != "" {
+		r.addHolds()
+	}
+	outages := s.Outages(0)
+	if ofServer || q.ID != "" {
+		r.all = appendOutages(r.all, outages)
+	}
+	if q.Key != "" || q.Client == nil {
+		t.Omitted += r.unlisted(q.Since, q.Until)
+	}
+
+	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) }
+	t.Events, t.More = page(r.entries(q.inRange, matches), q.Before, q.Limit)
+	nameOutages(t.Events, outages)
 	return t
 }
 
-// arranged returns the events as people read them: the newest first, and each wait once.
-func arranged(all []Event) []Event {
-	orderGrants(all)
-	slices.Reverse(all) // most of them were in the order of their times
-	slices.SortFunc(all, newestFirst)
-	return joined(lastAttempts(all))
+// inRange also accepts the later end of a grant, which says who held the key during the range.
+func (q *Query) inRange(e *Event) bool {
+	heldThen := e.isOfGrant() && e.At >= q.Since && e.At-1000*e.Held <= q.Until
+	return heldThen || e.overlaps(q.Since, q.Until)
 }
 
-// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
-func page(all []Event, before int64, limit int) (_ []Event, more int64) {
-	if before > 0 {
-		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
+func (q *Query) isOfClient(e *Event) bool {
+	if q.Client == nil {
+		return true
 	}
-	n := min(max(limit, 1), len(all))
-	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
-		n++ // keep events of the same time on one page
-	}
-	if n < len(all) {
-		more = all[n-1].At
-	}
-	return all[:n], more
+	return !e.Kind.OfNode() && q.Client(lock.Holder{Name: e.Client, Addr: e.Address}) // a client can have the name of a node
 }
 
-// newestFirst compares events. Within a microsecond, a key may be released, granted and released
-// again.
-func newestFirst(a, b Event) int {
-	if a.At != b.At {
-		return cmp.Compare(b.At, a.At)
-	}
-	return cmp.Or(cmp.Compare(b.Token, a.Token), cmp.Compare(rank(a.Kind), rank(b.Kind)), cmp.Compare(a.Key, b.Key))
-}
-
-func rank(k events.Kind) int {
-	if k == events.Granted {
-		return 1
-	}
-	return 0
-}
-
-func (s *Store) find(q *Query) (t Timeline, all []Event) {
+// find reads what Timeline needs under the store's lock. recent has the last grants and skips.
+func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.Began, t.Since = s.began, max(s.began, s.lost)
-	type grant struct {
-		kind  events.Kind
-		token uint64
-	}
-	seen := map[grant]bool{} // grants from the log, which are also in keys
+	t.Began, t.Since, t.FailuresSince = s.began, s.completeSince(), s.completeSince(TopicFailure)
+	r, log = s.read(q.View)
+
 	add := func(e *Event) {
-		if e.At < q.Since || q.Key != "" && e.Key != q.Key || q.Client != nil && !q.Client(lock.Holder{Name: e.Client, Addr: e.Address}) {
-			return
+		if q.ID != "" || q.isOfClient(e) {
+			recent = append(recent, *e)
 		}
-		if q.Client != nil && e.Kind.OfNode() { // a client can have the name of a node
-			return
-		}
-		if id := (grant{e.Kind, e.Token}); e.isOfGrant() {
-			if seen[id] {
-				return
-			}
-			seen[id] = true
-		}
-		all = append(all, *e)
-	}
-	for _, e := range s.log {
-		add(e)
 	}
 	k := s.keys[q.Key]
+	if q.Key == "" && q.ID != "" {
+		k = s.keyOfID(q.ID)
+	}
 	switch {
 	case k != nil:
 		k.each(add)
@@ -121,15 +116,27 @@ func (s *Store) find(q *Query) (t Timeline, all []Event) {
 			k.each(add)
 		}
 	}
-	if q.Current != nil {
-		add(new(q.Current.event(q.Key)))
-	}
-	for i := range q.Sharing {
-		add(new(q.Sharing[i].event(q.Key)))
-	}
+
 	t.Minutes, t.Counted = s.countsOf(q)
-	t.Outages = s.outages(q.Since)
-	return t, all
+	t.Minutes = slices.DeleteFunc(t.Minutes, func(m Minute) bool { return startOf(m.Minute) > q.Until })
+	if q.Key == "" && q.Client != nil {
+		t.addMinutes(t.Minutes, q.Since, q.Until)
+	} else {
+		t.addMinutes(s.minutesOf(q.Key), q.Since, q.Until)
+	}
+	t.Outages = slices.DeleteFunc(s.outages(q.Since), func(o Outage) bool { return o.From > q.Until })
+	return t, r, log, recent
+}
+
+// minutesOf returns the sums of a key, or of all keys for "".
+func (s *Store) minutesOf(name string) []Minute {
+	if name == "" {
+		return s.all.sums()
+	}
+	if k := s.keys[name]; k != nil {
+		return k.minutes.sums()
+	}
+	return nil
 }
 
 // Past returns the last grants of a key that have ended, the newest first.
@@ -149,27 +156,13 @@ func (s *Store) Past(name string) []Holding {
 func (s *Store) Leaders(since int64) (list []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.log {
+	for _, e := range s.log.events[failureRoom] {
 		if e.Kind == events.Leader && e.At >= since {
 			list = append(list, *e)
 		}
 	}
 	slices.SortFunc(list, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return list
-}
-
-// ID returns an ID that is unique on all nodes.
-func (e *Event) ID() string {
-	if e.isOfGrant() {
-		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
-	}
-	if isSkip(e.Kind) { // its time is only unique for its key
-		return strconv.FormatInt(e.At, 10) + "-" + e.Key
-	}
-	if e.Kind == events.Outage {
-		return Outage{From: e.At}.ID()
-	}
-	return strconv.FormatInt(e.At, 10)
 }
 
 // isOfGrant reports whether the event is a grant or its end. A token has at most one event of each
@@ -187,23 +180,25 @@ func (h *Holding) event(key string) Event {
 	return e
 }
 
+// end returns the end of a grant that has one.
+func (h *Holding) end(key string) Event {
+	return Event{
+		At: h.Ended, Kind: h.End, Key: key, Token: h.Token, Client: h.Client, Address: h.Address,
+		Held: (h.Ended - h.Granted) / 1000, Renewals: h.Renewals, Cooldown: int64(h.Cooldown), Details: h.Details,
+	}
+}
+
 // each calls add with the skipped runs of a key, its grants and their ends.
 func (k *key) each(add func(*Event)) {
 	for _, e := range k.skips {
 		add(e)
 	}
-	holders := k.sorted()
-	for i := range holders {
-		h := &holders[i]
-		e := h.event(k.name)
-		if i > 0 && h.Waited > 0 {
-			e.Behind, e.Cooling = behind(holders[:i], h.Granted-1000*h.Waited, h.Granted, h.Token)
-		}
-		add(&e)
+	for _, h := range k.sorted() {
+		grant, wait := h.event(k.name), k.waitOf(h.Token)
+		grant.Cause, grant.Standby = wait.Cause, wait.Standby
+		add(&grant)
 		if h.End != "" {
-			e.At, e.Kind, e.Held, e.Renewals, e.Waited, e.Behind = h.Ended, h.End, (h.Ended-h.Granted)/1000, h.Renewals, 0, nil
-			e.Cooldown, e.Cooling, e.Details = int64(h.Cooldown), false, h.Details
-			add(&e)
+			add(new(h.end(k.name)))
 		}
 	}
 }

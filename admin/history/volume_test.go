@@ -42,7 +42,7 @@ func TestSlowWaitsAreKeptAndCopied(t *testing.T) {
 				holder := leader.grant(key, "nightly", 0)
 				time.Sleep(slow)
 				leader.end(events.Released, key, "nightly", holder, slow)
-				leader.end(events.Released, key, "web", leader.grant(key, "web", slow), 0)
+				leader.end(events.Released, key, "web", leader.grantAfter(key, "web", slow, heldBy("nightly", holder, slow)), 0)
 			}
 			time.Sleep(time.Second)
 			for more := true; more; {
@@ -66,7 +66,7 @@ func TestSlowWaitsAreKeptAndCopied(t *testing.T) {
 }
 
 // The limit must hold for any number of events and for the longest names. With usual names, 64 MiB
-// fit the last 16 holders of 8,500 keys. This test uses a quarter of that.
+// fit the last 16 holders of 8,000 keys. This test uses a quarter of that.
 func TestMemoryLimit(t *testing.T) {
 	const limit = 16 * mib
 	heap := func() int {
@@ -75,7 +75,7 @@ func TestMemoryLimit(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
-	for _, test := range []struct{ name, keys, minutes, least int }{{40, 2125, keyMinutes, 2125}, {128, 15_000, 4, 0}} {
+	for _, test := range []struct{ name, keys, minutes, least int }{{40, 2000, keyMinutes, 2000}, {128, 15_000, 4, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			before := heap()
 			l := locks{Store: New(limit)}
@@ -94,7 +94,7 @@ func TestMemoryLimit(t *testing.T) {
 				}
 			}
 			if used > limit || used < limit/2 || full < test.least {
-				t.Errorf("names of %d bytes: %d MiB used, %d of %d keys have all holders, %d events", test.name, used/mib, full, len(l.keys), len(l.log))
+				t.Errorf("names of %d bytes: %d MiB used, %d of %d keys have all holders, %d events", test.name, used/mib, full, len(l.keys), len(l.log.byTime))
 			}
 			runtime.KeepAlive(l.Store)
 		})

@@ -142,12 +142,15 @@ var limitSentences = map[string]string{
 	"A configuration with many errors": "config.maxNotes",
 	"The server starts to reject":      "service.RejectPercent, service.AcceptPercent",
 	"The server remembers past locks":  "config.defaultHistory<<20",
-	"| holders of a key | the last":    "history.holdersMax, 8_500", // the second is measured in package history
+	"| holders of a key | the last":    "history.holdersMax, 8_000", // the second is measured in package history
 	"| skipped runs of a job | the":    "history.skipsMax",
 	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
 	"| grants of a program":            "history.clientMinutes",
 	"| outages | the gaps between":     "history.termsMax",
 	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
+	"| waiters of a pile-up":           "history.listedMax, history.listedMinuteMax",
+	"A pile-up counts":                 "history.tallyMinuteMax",
+	"A waiter that asks again":         "history.longAttempt, history.followedMax",
 	"| less than":                      "kept.spaceReserve",
 }
 

@@ -1,0 +1,254 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+)
+
+// View says how a query lists its entries. ID and In ignore the query's range.
+type View struct {
+	Group bool   // a pile-up replaces its waits
+	ID    string // only this entry, or the one that it has become a part of
+	In    string // only the kept waits of this pile-up
+}
+
+// target returns the ID that the view asks for, or "".
+func (v View) target() string { return cmp.Or(v.In, v.ID) }
+
+// ID returns an ID that is the same on all nodes. It doesn't depend on the times that a query corrects.
+func (e *Event) ID() string {
+	switch {
+	case e.Kind == KindPileUp && e.PileUp != nil:
+		return e.PileUp.ID
+	case e.isOfGrant():
+		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
+	case isSkip(e.Kind): // its time is only unique for its key
+		return strconv.FormatInt(e.At, 10) + "-" + e.Key
+	case e.Kind == events.Outage:
+		return Outage{From: e.At}.ID()
+	}
+	return strconv.FormatInt(cmp.Or(e.logged, e.At), 10)
+}
+
+// keyOfID returns the key whose last holders or skips can have the entry with an ID, or nil.
+func (s *Store) keyOfID(id string) *key {
+	before, after, _ := strings.Cut(id, "-")
+	if _, err := strconv.ParseInt(before, 10, 64); err == nil {
+		return s.keys[after]
+	}
+	token, err := strconv.ParseUint(after, 10, 64)
+	if err != nil {
+		return nil
+	}
+	for _, k := range s.keys {
+		if k.find(token) != nil {
+			return k
+		}
+	}
+	return nil
+}
+
+// reading makes the entries of one query from stored events.
+type reading struct {
+	View
+	waitsSince int64 // Unix time in µs up to which waits were dropped
+	all        []Event
+	grants     map[grantEvent]int // the indexes in all
+	holds      map[uint64]*Event  // by token
+	named      *Event             // the stored event whose time is in the view's target; nil if there is none
+}
+
+type grantEvent struct {
+	kind  events.Kind
+	token uint64
+}
+
+// read begins a reading, and returns the log for it. The caller must hold the lock.
+func (s *Store) read(v View) (r *reading, log []*Event) {
+	r = &reading{View: v, waitsSince: s.log.lost[waitRoom], grants: map[grantEvent]int{}, holds: map[uint64]*Event{}}
+	if at, err := strconv.ParseInt(strings.TrimPrefix(v.target(), pileUpPrefix), 10, 64); err == nil {
+		r.named = s.log.byTime[at]
+	}
+	return r, s.log.clone()
+}
+
+// addLogged adds an event of the log. These must come before all others.
+func (r *reading) addLogged(stored *Event) {
+	if stored.Kind == kindHold {
+		r.holds[stored.Token] = stored
+		return
+	}
+	e := *stored
+	e.logged = e.At
+	r.add(&e)
+}
+
+// add adds an event. A grant and its end can be known from several places, and are added once.
+func (r *reading) add(e *Event) {
+	if !e.isOfGrant() {
+		r.all = append(r.all, *e)
+		return
+	}
+	id := grantEvent{e.Kind, e.Token}
+	i, known := r.grants[id]
+	if !known {
+		r.grants[id] = len(r.all)
+		r.all = append(r.all, *e)
+		return
+	}
+
+	// Each node must choose the same one, in whatever order it has stored them.
+	if e.logged != 0 && e.At < r.all[i].At {
+		r.all[i] = *e
+	}
+}
+
+// entries returns the entries as people read them: the newest first, and each wait once. Unless the view has a target, they must be
+// inRange and match. A pile-up also matches if one of its waits does.
+//
+// Attempts are joined and pile-ups are formed before the selection, so that an entry is the same in each answer that has it.
+func (r *reading) entries(inRange, matches func(*Event) bool) []Event {
+	slices.Reverse(r.all) // most of them were in the order of their times
+	slices.SortFunc(r.all, newestFirst)
+	all := joined(lastAttempts(r.all))
+	piles := pileUps(all, r.holds, r.waitsSince)
+	orderGrants(all)
+
+	switch {
+	case r.In != "":
+		p := r.pileUpIn(all)
+		all = slices.DeleteFunc(all, func(e Event) bool { return p == nil || e.PileUp != p || e.Tally != nil })
+	case r.ID != "":
+		all = r.entryWithID(all, piles)
+	case r.Group:
+		all = grouped(all, piles, inRange, matches)
+	default:
+		all = slices.DeleteFunc(all, func(e Event) bool { return e.Tally != nil || !inRange(&e) || !matches(&e) })
+	}
+	slices.SortFunc(all, newestFirst)
+	return all
+}
+
+func grouped(all, piles []Event, inRange, matches func(*Event) bool) []Event {
+	hasMatch := map[*PileUp]bool{}
+	for i := range all {
+		if e := &all[i]; e.PileUp != nil && !hasMatch[e.PileUp] {
+			hasMatch[e.PileUp] = matches(e)
+		}
+	}
+	all = slices.DeleteFunc(all, func(e Event) bool { return e.PileUp != nil || e.Tally != nil || !inRange(&e) || !matches(&e) })
+	piles = slices.DeleteFunc(piles, func(e Event) bool { return !inRange(&e) || !hasMatch[e.PileUp] && !matches(&e) })
+	return append(all, piles...)
+}
+
+func (r *reading) entryWithID(all, piles []Event) []Event {
+	if strings.HasPrefix(r.ID, pileUpPrefix) {
+		p := r.pileUpIn(all)
+		return slices.DeleteFunc(piles, func(e Event) bool { return e.PileUp != p })
+	}
+	i := slices.IndexFunc(all, func(e Event) bool { return e.ID() == r.ID })
+	if i < 0 {
+		i = r.indexOfNamed(all)
+	}
+	if i < 0 || all[i].Tally != nil {
+		return nil
+	}
+	return all[i : i+1]
+}
+
+// pileUpIn returns the pile-up that the view's target names, or nil.
+func (r *reading) pileUpIn(all []Event) *PileUp {
+	i := r.indexOfNamed(all)
+	if i < 0 || !strings.HasPrefix(r.target(), pileUpPrefix) {
+		return nil
+	}
+	return all[i].PileUp
+}
+
+// indexOfNamed returns the index of the entry that contains the stored event of the view's target, or -1.
+func (r *reading) indexOfNamed(all []Event) int {
+	n := r.named
+	if n == nil {
+		return -1
+	}
+	i := slices.IndexFunc(all, func(e Event) bool { return e.logged == n.At || n.isOfGrant() && e.Kind == n.Kind && e.Token == n.Token })
+	if i >= 0 || !isWait(n.Kind) {
+		return i
+	}
+	return slices.IndexFunc(all, func(e Event) bool {
+		return isWait(e.Kind) && e.Key == n.Key && e.Client == n.Client && e.began() <= n.At && n.At <= e.At
+	})
+}
+
+// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
+func page(all []Event, before int64, limit int) (_ []Event, more int64) {
+	if before > 0 {
+		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
+	}
+	n := min(max(limit, 1), len(all))
+	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
+		n++ // keep events of the same time on one page
+	}
+	if n < len(all) {
+		more = all[n-1].At
+	}
+	return all[:n], more
+}
+
+// newestFirst compares events. Within a microsecond, a key may be released, granted and released
+// again.
+func newestFirst(a, b Event) int {
+	if a.At != b.At {
+		return cmp.Compare(b.At, a.At)
+	}
+	return cmp.Or(cmp.Compare(b.Token, a.Token), cmp.Compare(rank(a.Kind), rank(b.Kind)), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Kind, b.Kind))
+}
+
+func rank(k events.Kind) int {
+	if k == events.Granted {
+		return 1
+	}
+	return 0
+}
+
+// overlaps reports whether an entry has lasted into a range of Unix times in µs.
+func (e *Event) overlaps(from, to int64) bool {
+	last := e.At
+	if e.Begins() || e.Kind == events.Outage {
+		last += 1000 * e.Held
+	}
+	return e.began() <= to && last >= from
+}
+
+// Omissions counts the unusual events of a range's minutes that exceeded the limits per minute.
+type Omissions struct {
+	Omitted         int
+	OmittedFailures int // of Omitted: all but waits, rejections and the topic "other"
+}
+
+func overlapsMinute(minute uint32, from, to int64) bool {
+	return startOf(minute+1) > from && startOf(minute) <= to
+}
+
+func (o *Omissions) addMinutes(list []Minute, from, to int64) {
+	for _, m := range list {
+		if overlapsMinute(m.Minute, from, to) {
+			o.Omitted += int(m.Omitted)
+			o.OmittedFailures += int(m.OmittedFailures)
+		}
+	}
+}
+
+// unlisted returns how many waits of a range's minutes are missing in a list without pile-ups. Call it before entries.
+func (r *reading) unlisted(from, to int64) (waits int) {
+	for i := range r.all {
+		if e := &r.all[i]; e.Tally != nil && !r.Group && overlapsMinute(minuteOf(e.At), from, to) {
+			waits += e.Tally.Waiters
+		}
+	}
+	return waits
+}
