@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
@@ -237,7 +238,7 @@ func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
 		if a.Locks.Key(body.Key).Cooldown > 0 {
 			return answer.Problem{
 				Status: http.StatusConflict, Code: answer.StaleToken, Message: "the key is no longer held: it is cooling down",
-			}.WithHint(answer.NothingReleased, "To make the key available now: ticketing locks end-cooldown KEY")
+			}.WithHint(answer.NothingReleased, jobs.WithKey("To make the key available now: ticketing locks end-cooldown KEY", body.Key))
 		}
 		return a.release(ctx, body.Key, token)
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -139,7 +140,8 @@ func (a *API) noJobToShow(key string) error {
 		return p
 	}
 	slices.Sort(similar)
-	p.Hint = "Did you mean " + strings.Join(similar[:min(len(similar), maxSimilarJobs)], " or ") + "? To list all such jobs: ticketing jobs --match KEY"
+	p.Hint = "Did you mean " + strings.Join(similar[:min(len(similar), maxSimilarJobs)], " or ") + "? To list all such jobs: ticketing jobs --match="
+	p.Hint += display.ShellWord(key)
 	return p
 }
 
@@ -192,10 +194,11 @@ func jobProblem(key string, err error) error {
 	}
 	p := lockProblem(err)
 	if errors.Is(err, service.ErrJobRunning) {
-		p = p.WithHint(answer.NothingChanged, "Try again when the run has ended, or stop it: ticketing locks stop KEY")
+		p = p.WithHint(answer.NothingChanged, jobs.WithKey("Try again when the run has ended, or stop it: ticketing locks stop KEY", key))
 	}
 	if errors.Is(err, service.ErrJobPaused) {
-		p = p.WithHint(answer.NothingChanged, "Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY")
+		const hint = "Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY"
+		p = p.WithHint(answer.NothingChanged, jobs.WithKey(hint, key))
 	}
 	return p
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // interventions is the optional part of Locks that stops grants and pauses jobs.
@@ -115,7 +116,7 @@ func (a *API) interventionProblem(body *action, err error) error {
 	case errors.Is(err, service.ErrNotCurrent) && a.namesWatchedRun(body):
 		return answer.Problem{
 			Status: http.StatusConflict, Code: answer.StaleToken, Message: "the run has ended, or its reports have stopped",
-		}.WithHint(answer.NothingChanged, "To see how it ended: ticketing jobs KEY")
+		}.WithHint(answer.NothingChanged, jobs.WithKey("To see how it ended: ticketing jobs KEY", body.Key))
 	case errors.Is(err, service.ErrNotCurrent):
 		return answer.Problem{
 			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(),

@@ -9,7 +9,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/logurl"
@@ -55,7 +54,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	if !recorded && !isKept {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "run not found: token " + decimal(token) + " of " + quoted(key),
-			Hint: "The server remembers the last runs of each job, and some earlier failures. To see the job: ticketing jobs " + keyArgument(key),
+			Hint: jobs.WithKey("The server remembers the last runs of each job, and some earlier failures. To see the job: ticketing jobs KEY", key),
 		}
 	}
 	if !recorded {
@@ -82,14 +81,6 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	}
 	answer.JSON(w, f)
 	return nil
-}
-
-// keyArgument returns a key as the last argument of a command line.
-func keyArgument(key string) string {
-	if strings.HasPrefix(key, "-") {
-		return "-- " + display.ShellWord(key)
-	}
-	return display.ShellWord(key)
 }
 
 // recordedRuns returns all runs of a job's record, also those in progress. Some may be zero, or appear twice.

@@ -126,7 +126,7 @@ func cooldownCaveat(ctx context.Context, c *call) string {
 	if k.Row.Cooldown == 0 {
 		return ""
 	}
-	return ", but only after its cooldown (" + measured(k.Row.Cooldown) + " left)\nTo end that too: ticketing locks end-cooldown KEY"
+	return ", but only after its cooldown (" + measured(k.Row.Cooldown) + jobs.WithKey(" left)\nTo end that too: ticketing locks end-cooldown KEY", c.args[0])
 }
 
 // stateCaveat names a bad state that a reset has not ended.
@@ -136,7 +136,7 @@ func stateCaveat(ctx context.Context, c *call) string {
 	if err != nil || !j.State.Bad() {
 		return ""
 	}
-	return "\nIts state is still " + jobStateText(j.State) + ". To see how that ends: ticketing jobs KEY"
+	return "\nIts state is still " + jobStateText(j.State) + jobs.WithKey(". To see how that ends: ticketing jobs KEY", c.args[0])
 }
 
 func newJobsForget(p *program) *cobra.Command {

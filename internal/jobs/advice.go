@@ -21,9 +21,12 @@ var (
 	ifRetired       = Step{"If the job was retired:", "ticketing jobs forget KEY"}
 )
 
-// Advise puts steps before the job's advice.
+// Advise puts steps before the job's advice. Their commands get the job's key.
 func (f *Job) Advise(steps ...Step) {
 	f.Steps = slices.Concat(steps, f.Steps)
+	for i := range steps {
+		f.Steps[i].Command = WithKey(steps[i].Command, f.Key)
+	}
 	var lines []string
 	for _, s := range f.Steps {
 		lines = append(lines, strings.TrimSpace(s.Text+" "+s.Command))

@@ -59,7 +59,7 @@ func TestAConflictAndARecordFromTheFutureAreShownAndReset(t *testing.T) {
 	w.awaitText(fmt.Sprintf("every day at %02d:%02d, in UTC", hour, minute))
 	w.awaitText("Next tick")
 	w.awaitText("the conflict ends by itself at")
-	w.await(`document.querySelector('.job-advice code')?.textContent === 'ticketing jobs reset KEY'`)
+	w.await(`document.querySelector('.job-advice code')?.textContent === 'ticketing jobs reset backup'`)
 	w.awaitText("succeeded (--again)")
 	w.inspect("job-conflict", axe)
 	reset()
