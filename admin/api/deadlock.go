@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -56,24 +57,40 @@ func DeadlockOf(cycle service.Deadlock) Deadlock {
 }
 
 func describeCycle(cycle service.Deadlock) Deadlock {
-	name := func(s service.Step) string { return cmp.Or(s.Holder.Name, s.Holder.Addr) }
+	d := Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: nameOf(cycle[0].Holder)}
+	d.Message = "deadlock: " + cycleText(cycle)
+	release := d.Client + ", then release its lock: ticketing locks release " + grantArguments(cycle[0])
+	d.Hint = "To end it, stop " + release
+	step, found := stoppableStep(cycle)
+	if found {
+		stop := "ticketing locks stop " + grantArguments(step)
+		d.Hint = "To end it, ask " + nameOf(step.Holder) + " to stop (" + stop + "). If that fails, end the process of " + release
+	}
+	return d
+}
+
+// cycleText says who holds and waits for what.
+func cycleText(cycle service.Deadlock) string {
 	var steps []string
 	for _, s := range cycle[:min(len(cycle), deadlockSteps)] {
-		steps = append(steps, fmt.Sprintf("%s holds %q and waits for %q", name(s), s.Holds, s.WaitsFor))
+		steps = append(steps, fmt.Sprintf("%s holds %q and waits for %q", nameOf(s.Holder), s.Holds, s.WaitsFor))
 	}
 	if more := len(cycle) - len(steps); more > 0 {
 		steps = append(steps, fmt.Sprintf("the cycle continues with %d more", more))
 	}
-	d := Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: name(cycle[0])}
-	d.Message = "deadlock: " + strings.Join(steps, ", while ")
-	release := d.Client + ", then release its lock: ticketing locks release " + grantArguments(cycle[0])
-	d.Hint = "To end it, stop " + release
-	if at := slices.IndexFunc(cycle, func(s service.Step) bool { return s.Stoppable }); at >= 0 {
-		stop := "ticketing locks stop " + grantArguments(cycle[at])
-		d.Hint = "To end it, ask " + name(cycle[at]) + " to stop (" + stop + "). If that fails, end the process of " + release
-	}
-	return d
+	return strings.Join(steps, ", while ")
 }
+
+// stoppableStep returns the first step whose holder acts on a stop.
+func stoppableStep(cycle service.Deadlock) (step service.Step, found bool) {
+	at := slices.IndexFunc(cycle, func(s service.Step) bool { return s.Stoppable })
+	if at < 0 {
+		return step, false
+	}
+	return cycle[at], true
+}
+
+func nameOf(h lock.Holder) string { return cmp.Or(h.Name, h.Addr) }
 
 // grantArguments names the grant of a step on a command line.
 func grantArguments(s service.Step) string {

@@ -1040,9 +1040,9 @@ components:
       type: object
       patternProperties: {"^(gates|longest)$": {deprecated: true}}
       additionalProperties: false
-      description: "A node that is out of service sends only the required fields and team. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
+      description: "A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     Team:
       description: "Only for a user with manages. The jobs and keys are those of the managed namespaces"
       type: object
@@ -1055,6 +1055,44 @@ components:
         alerts: {$ref: "#/components/schemas/JobAlerts"}
         contended: {type: array, items: {$ref: "#/components/schemas/Row"}}
         standbys: {type: array, items: {$ref: "#/components/schemas/Row"}}
+        attention: {$ref: "#/components/schemas/Attention"}
+    Attention:
+      description: "What is wrong now, for people. Missing from a server of 0.3.0"
+      type: object
+      additionalProperties: false
+      required: [items]
+      properties:
+        items:
+          description: "one for each cause, the worst first. After 5 deadlocks, jobs, queues or quotas, one item counts the rest of them"
+          type: array
+          items: {$ref: "#/components/schemas/Concern"}
+        all_clear: {type: string, description: "present only if the node knows all locks and jobs, and items is empty"}
+    Concern:
+      type: object
+      additionalProperties: false
+      required: [kind, label, lines]
+      properties:
+        kind: {type: string, description: "outage, nodes, problem, limit, deadlock, job, victims, queue, quota or warning"}
+        label: {type: string, description: "its state in a word or two"}
+        severe: {type: boolean, description: "work is not being done"}
+        key: {type: string}
+        lines: {type: array, description: "the cause, and then its effects. A hint can be empty", items: {$ref: "#/components/schemas/Notice"}}
+        links:
+          description: "pages of the console, such as job?key=a. The first leads to the cause"
+          type: array
+          items: {type: object, additionalProperties: false, required: [text, page], properties: {text: {type: string}, page: {type: string}}}
+        stop:
+          description: "the grant or watched run whose stop may end it. With job, the key is a job that is not paused"
+          type: object
+          additionalProperties: false
+          required: [key, token, client]
+          properties: {key: {type: string}, token: {type: string}, client: {type: string}, stoppable: {type: boolean}, job: {type: boolean}, watched: {type: boolean}}
+        pause:
+          description: "the job that an operator may want to pause"
+          type: object
+          additionalProperties: false
+          required: [key]
+          properties: {key: {type: string}, watched: {type: boolean}}
     NamespaceList:
       type: object
       additionalProperties: false
@@ -1599,7 +1637,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, settings_returned, stranger, credentials_unconfirmed"}
+        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, limit_reached, settings_returned, stranger, credentials_unconfirmed"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"

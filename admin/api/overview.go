@@ -121,6 +121,7 @@ type Overview struct {
 	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
 	Jobs         jobs.Counts    `json:"jobs,omitempty"`
 	Team         *Team          `json:"team,omitempty"`
+	Attention    *attention     `json:"attention,omitempty"`
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -135,14 +136,16 @@ func (o Overview) MarshalJSON() ([]byte, error) {
 		Members     []Member       `json:"members"`
 		Connections connectionsNow `json:"connections"`
 		Team        *Team          `json:"team,omitempty"`
-	}{o.Node, o.Health, o.Members, o.Connections, o.Team})
+		Attention   *attention     `json:"attention,omitempty"`
+	}{o.Node, o.Health, o.Members, o.Connections, o.Team, o.Attention})
 }
 
 func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	members := a.members()
 	f := Overview{Stats: a.Stats(), Members: members, Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	user := access.Of(r.Context())
 	var err error
-	f.Team, err = a.teamOf(access.Of(r.Context()), f.Node.Outage != "")
+	f.Team, err = a.teamOf(user, f.Node.Outage != "")
 	if err != nil {
 		return err
 	}
@@ -165,6 +168,10 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {
 		f.LongestHeld = append(f.LongestHeld, table.FormOf(&k))
+	}
+	f.Attention = a.attentionOf(&f, scope.Scope{}, "Nothing is wrong.")
+	if f.Team != nil {
+		f.Team.Attention = a.attentionOf(&f, a.Mine(user), "Nothing is wrong in your namespaces.")
 	}
 	answer.JSON(w, f)
 	return nil

@@ -145,6 +145,7 @@ type Team struct {
 	Alerts    *jobs.Alerts `json:"alerts,omitempty"`
 	Contended []table.Form `json:"contended,omitempty"`
 	Standbys  []table.Form `json:"standbys,omitempty"`
+	Attention *attention   `json:"attention,omitempty"`
 }
 
 // teamOf returns nil for a user who manages nothing. In an outage, it returns only the namespaces.

@@ -150,7 +150,8 @@ func limitNotice(g *limitForm, u *Usage) Notice {
 		who = culpritsOf(u.Waiters)
 		hint = "Stop the client that waits the most, which ends its waits, or find the holder that blocks it: ticketing locks list --contended"
 	}
-	return Notice{Message: fmt.Sprintf("%s limit reached (%d of %d): new acquires fail as busy%s", g.Name, g.Use, g.Limit, who), Hint: hint}
+	message := fmt.Sprintf("%s limit reached (%d of %d): new acquires fail as busy%s", g.Name, g.Use, g.Limit, who)
+	return Notice{Kind: kindLimitReached, Message: message, Hint: hint}
 }
 
 func withHiddenNames(prefixes []UsagePart) []UsagePart {

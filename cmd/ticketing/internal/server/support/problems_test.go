@@ -58,3 +58,14 @@ func TestHashKeysHidesTheKeyOfAnAdvisory(t *testing.T) {
 		t.Errorf("got %s", text)
 	}
 }
+
+func TestHashKeysLeavesOutWhatNeedsAttention(t *testing.T) {
+	const attention = `"attention": {"items": [{"lines": [{"message": "order"}], "links": [{"page": "key?key=order"}]}]}`
+	var o api.Overview
+	if err := json.Unmarshal([]byte(`{`+attention+`, "team": {`+attention+`}}`), &o); err != nil {
+		t.Fatal(err)
+	}
+	if text := withHashedKeys(t, &o); strings.Contains(text, "order") {
+		t.Errorf("got %s", text)
+	}
+}

@@ -1,0 +1,169 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/scope"
+)
+
+// inCalmWorld runs a test in fake time, with a server that has no problem.
+func inCalmWorld(t *testing.T, test func(t *testing.T, w *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.node.state.ID = "n2" // so no other member has a problem
+		test(t, w)
+	})
+}
+
+func (w *world) attention() *attention {
+	var o Overview
+	w.get("/overview", &o)
+	return o.Attention
+}
+
+// wantItems compares the label and the key of each item.
+func (w *world) wantItems(f *attention, want ...string) {
+	w.t.Helper()
+	var got []string
+	for _, c := range f.Items {
+		got = append(got, strings.TrimSpace(c.Label+" "+c.Key))
+	}
+	if !slices.Equal(got, want) || (f.AllClear != "") != (len(want) == 0) {
+		w.t.Fatalf("got %q and %q, want %q", got, f.AllClear, want)
+	}
+}
+
+func (w *world) client(name string) *service.Session { return w.sessionOf(name, "10.0.0.9:4711") }
+
+func TestAttentionNamesEachCauseOnceAndTheWorstFirst(t *testing.T) {
+	inCalmWorld(t, func(t *testing.T, w *world) {
+		w.runJob("fine", lock.Succeeded)
+		w.wantItems(w.attention())
+
+		w.acquireWithOptions(w.client("api-1 reindex[7]"), "stock", wire.Options{Stoppable: true})
+		for range 29 {
+			w.acquire(w.client("api-1 checkout[8]"), "stock", time.Minute)
+		}
+		time.Sleep(longQueueWait - time.Second)
+		w.wantItems(w.attention())
+
+		w.runJob("pay&roll", lock.Failed)
+		for _, name := range []string{"db-1 backup[1]", "db-2 backup[2]", "db-3 restore[3]"} {
+			w.acquireWithOptions(w.client(name), "backup", wire.Options{Overdue: time.Hour, WarnAfter: time.Second, Stoppable: true})
+		}
+		w.deadlock("a", "b")
+		w.api.WebhookError = func() error { return errDisk }
+		time.Sleep(13 * time.Second)
+
+		f := w.attention()
+		w.wantItems(f, "deadlock", "failing pay&roll", "slow backup", "29 waiting stock", "warning")
+		deadlock, failing, slow, queue := f.Items[0], f.Items[1], f.Items[2], f.Items[3]
+		if deadlock.Stop != nil || deadlock.Links[0].Text != "Show the lock to release" {
+			t.Errorf("no holder of the deadlock can be stopped, but got %+v", deadlock)
+		}
+		if !strings.HasPrefix(failing.Links[0].Page, "run?key=pay%26roll&token=") || failing.Pause.Key != "pay&roll" {
+			t.Errorf("got %+v", failing)
+		}
+		hung := stopTarget{Key: "backup", Token: decimal(w.service.Key("backup").Token), Client: "db-1 backup[1]", Stoppable: true, Job: true}
+		if *slow.Stop != hung || slow.Lines[1].Message != "2 more runs wait for it" {
+			t.Errorf("got %+v and %+v", slow, slow.Stop)
+		}
+		const why = "api-1 checkout[8] has waited 22s because api-1 reindex[7] held the lock"
+		if queue.Lines[0].Message != why || queue.Stop == nil || queue.Stop.Client != "api-1 reindex[7]" {
+			t.Errorf("got %+v", queue)
+		}
+	})
+}
+
+func TestAttentionIsBoundedAndManyJobsHideNothingElse(t *testing.T) {
+	inCalmWorld(t, func(t *testing.T, w *world) {
+		for i := range maxConcerns + 20 {
+			w.runJob(fmt.Sprintf("job-%02d", i), lock.Failed)
+		}
+		c, _ := w.session()
+		w.acquire(c, "stock", 0)
+		w.acquire(c, "stock", time.Minute)
+		time.Sleep(longQueueWait)
+		w.wantItems(w.attention(),
+			"failing job-00", "failing job-01", "failing job-02", "failing job-03", "failing job-04", "20 more", "1 waiting stock")
+	})
+}
+
+func TestAttentionHasOneItemForTheVictimsOfAnOutage(t *testing.T) {
+	inCalmWorld(t, func(t *testing.T, w *world) {
+		w.runJob("failed-before", lock.Failed)
+		time.Sleep(time.Minute)
+		w.runJob("a", 0)
+		w.runJob("b", 0)
+		w.api.Memory.History.Served(history.Term{From: 1, Until: time.Now().UnixMicro()})
+		time.Sleep(3 * time.Minute)
+		w.api.Memory.History.Served(history.Term{From: time.Now().UnixMicro(), Until: time.Now().UnixMicro()})
+		time.Sleep(2 * time.Minute) // their leases expire
+
+		f := w.attention()
+		w.wantItems(f, "2 jobs hit by an outage", "failing failed-before")
+		victims, id := f.Items[0], w.jobNamed("a").LastRun.LostIn.ID
+		if !strings.HasPrefix(victims.Lines[0].Message, "a, b lost a run in the outage of 3m at ") || victims.Links[0].Page != "history?id="+id {
+			t.Errorf("got %+v", victims)
+		}
+	})
+}
+
+func TestAttentionOfATeamHasItsKeysAndTheServer(t *testing.T) {
+	inCalmWorld(t, func(t *testing.T, w *world) {
+		w.api.Namespaces = func() []Namespace {
+			return []Namespace{{Prefix: "billing/"}, {Prefix: "shop/", Locks: Quota{Use: 8, Limit: 10}}}
+		}
+		ofTeam := func() *attention {
+			var o Overview
+			if err := json.Unmarshal(w.asTeam(billing, "/overview", "").Body.Bytes(), &o); err != nil {
+				t.Fatal(err)
+			}
+			return o.Team.Attention
+		}
+		w.runJob("shop/import", lock.Failed)
+		w.deadlock("shop/a", "shop/b")
+		time.Sleep(longQueueWait)
+		w.wantItems(w.attention(), "deadlock", "failing shop/import", "near a quota")
+		w.wantItems(ofTeam())
+
+		w.runJob("billing/invoices", lock.Failed)
+		w.node.state.ID = "n1" // it sees that n2 is behind
+		w.wantItems(ofTeam(), "failing billing/invoices", "nodes")
+	})
+}
+
+func TestAttentionGivesNoAllClearWithoutTheLocks(t *testing.T) {
+	inCalmWorld(t, func(t *testing.T, w *world) {
+		w.node.state, w.node.ready = fullDisk, errDisk
+		w.wantItems(w.attention(), "no locks are granted")
+
+		w.node.state.ID, w.node.ready = "n2", nil // like a follower, it is ready, but has no true view
+		if f := w.attention(); f.AllClear != "" {
+			t.Errorf("got %+v", f)
+		}
+	})
+}
+
+func TestAttentionWarnsBeforeALimitRejects(t *testing.T) {
+	w := newWorld(t)
+	w.node.state.ID = "n2"
+	o := Overview{Stats: w.api.Stats()}
+	o.Limits = []limitForm{
+		{Name: "keys", Limit: 100, Use: 75, AcceptBelow: 75, RejectAt: 90},
+		{Name: "waiters", Limit: 100, Use: 74, AcceptBelow: 75, RejectAt: 90},
+		{Name: "acquires", Limit: 100, Use: 95, AcceptBelow: 75, RejectAt: 90, Rejecting: true},
+	}
+	o.Health = w.api.health(&o.Stats, nil)
+	w.wantItems(w.api.attentionOf(&o, scope.Scope{}, "fine"), "limit reached", "near a limit")
+}
