@@ -94,8 +94,10 @@ func TestStaleDataIsMarked(t *testing.T) {
 	w.await("document.querySelector('.stale')")
 	w.awaitText("stale since")
 	w.await(`document.querySelector('tr[data-key="held"]')`) // the data stays visible
+	w.to("/")
+	w.await("document.querySelector('.not-known') && !document.querySelector('.all-clear')")
 	s.Thaw()
-	w.await("!document.querySelector('.stale')")
+	w.await("!document.querySelector('.stale') && document.querySelector('.all-clear')")
 }
 
 // Without a quorum, every page says what to do, and the cluster page shows the unreachable nodes.
@@ -111,9 +113,11 @@ func TestLostQuorumIsShown(t *testing.T) {
 			s.Kill()
 		}
 	}
+	w.await(concern("no locks are granted") + "?.innerText.includes('Make the nodes below healthy again.')")
+	w.await("document.querySelectorAll('.concerns > li').length === 1 && !document.querySelector('.problems, .all-clear')")
+	w.inspect("overview-no-quorum", "")
+	w.actOn("no locks are granted", "Show the nodes")
 	w.awaitText("No locks are granted")
-	w.awaitText("Make the nodes below healthy again.")
-	w.to("/cluster")
 	w.await("document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].filter((r) => /unreachable since \\d/.test(r.innerText)).length === 2")
 	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {
 		t.Errorf("got %d actions, want none without a leader", n)
@@ -138,7 +142,7 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	w.click(`button[type="submit"]`)
 	w.await("document.querySelector('.strip')?.innerText.includes('out of service')")
 	w.inspect("outage-overview", "")
-	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/namespaces", "/keys"} {
+	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/keys"} {
 		w.to(page)
 		w.await("document.querySelector('.outage') && document.querySelector('main').innerText.includes('no space left on device') && !document.querySelector('main table')")
 	}

@@ -209,7 +209,7 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.awaitText(sentence)
 	w.awaitText("needs attention")
-	w.inspect("deadlock", loadAxe(t))
+	w.to("/jobs")
 	w.click(".problems summary")
 	w.to("/keys")
 	w.await("document.querySelector('.keys table') && document.querySelector('.problems').offsetHeight < 48") // it stays folded

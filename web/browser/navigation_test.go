@@ -75,16 +75,29 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		})
 	}
 
-	subtest("old addresses lead to their pages in at most seven sections", func(t *testing.T) {
-		if n := eval[int](w, "document.querySelectorAll('.rail a.page').length"); n > 7 {
+	subtest("the console has at most 13 pages in seven sections", func(t *testing.T) {
+		const sections = "import('./js/navigation.js').then(({sections}) => %s)"
+		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.length")); n > 7 {
 			t.Errorf("got %d sections", n)
 		}
-		for path, place := range map[string]string{
-			"/live": "History Live", "/traces": "History Traces", "/audit": "History Audit", "/namespaces": "Clients Namespaces",
-			"/connections": "Clients Connections", "/admission": "Cluster Nodes and limits", "/deploy": "Cluster Deploy",
+		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.flatMap(({pages}) => pages).length")); n > 13 {
+			t.Errorf("got %d pages", n)
+		}
+	})
+
+	subtest("each address of 0.3.0 still arrives", func(t *testing.T) {
+		for _, link := range []struct{ old, section, shows string }{
+			{"/live", "History", "true"},
+			{"/traces", "History", "true"},
+			{"/audit", "History", "true"},
+			{"/admission", "Cluster", "document.activeElement.id === 'limits' && document.querySelector('.gauge')"},
+			{"/namespaces", "Clients", "document.activeElement.id === 'namespaces'"},
+			{"/connections?q=web-1", "Clients", "document.querySelector('input[type=search]')?.value === 'web-1'"},
 		} {
-			w.to(path)
-			w.await("[...document.querySelectorAll('nav [aria-current]')].map((a) => a.textContent.trim()).join(' ') === " + js(place))
+			w.to("/none")
+			w.awaitText("Page not found")
+			w.to(link.old)
+			w.await("document.querySelector('.rail [aria-current]')?.textContent.trim() === " + js(link.section) + " && " + link.shows)
 		}
 	})
 

@@ -19,14 +19,14 @@ type consolePage struct{ name, path, shows string }
 // allPages are the console's pages, with a condition that is true when they show the data of a
 // cluster under load.
 var allPages = []consolePage{
-	{"overview", "/", "document.querySelector('.waiting tbody tr') && document.querySelectorAll('.chart canvas').length === 4"},
+	{"overview", "/", "document.querySelector('.waiting tbody tr') && document.querySelectorAll('.chart canvas').length === 2"},
 	{"keys", "/keys", "document.querySelectorAll('tr[data-key]').length >= 7"},
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},
 	{"history", "/history", "document.querySelectorAll('.history-list tbody tr').length > 1"},
 	{"live", "/live", "document.querySelectorAll('.event').length > 10"},
 	{"contention", "/contention", "document.querySelectorAll('.ranking').length === 3 && document.querySelector('.waiting i')"},
-	{"connections", "/connections", "document.querySelectorAll('tbody tr').length > 0"},
+	{"clients", "/clients", "document.querySelector('.connections tbody tr') && document.querySelector('.largest')"},
 	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.querySelectorAll('.gauge').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
 	{"traces", "/traces", "document.querySelectorAll('tbody tr').length > 0"},
 	{"audit", "/audit", "document.body.innerText.includes('the reason of a test')"},

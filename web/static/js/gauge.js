@@ -3,10 +3,10 @@ import { html, Badge } from './ui.js';
 import { count } from './format.js';
 
 /** @type {Record<string, string>} */
-export const limitNames = { acquires: 'Acquires in flight', keys: 'Active keys', waiters: 'Waiters' };
+const limitNames = { acquires: 'Acquires in flight', keys: 'Active keys', waiters: 'Waiters' };
 
 /** Whether a limit rejects acquires, or soon may. @param {Api.Limit} limit */
-export function isNear(limit) {
+function isNear(limit) {
   return limit.rejecting || limit.in_use >= limit.accept_below;
 }
 

@@ -1,6 +1,7 @@
-// The banners above every page if there is a problem, with hints and links to other consoles.
+// The banners above every page but Overview if there is a problem, with hints and links to other consoles.
 import { useState } from '../vendor/hooks.mjs';
-import { html, Empty, Key, Trouble } from './ui.js';
+import { html, Empty, Trouble } from './ui.js';
+import { Concerns } from './attention.js';
 import { clock, keyText } from './format.js';
 import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
@@ -17,6 +18,10 @@ export function Notices() {
   const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value} />`;
   if (!health || (health.state === 'healthy' && !health.warnings && !health.advisories)) return trouble;
 
+  const attention = overview.value?.data.attention;
+  const feedTrouble = serverProblem.value?.code === 'no_feed' && trouble;
+  if (attention && currentPage().path === '/') return feedTrouble; // Overview lists the problems itself
+
   // The deadlocks are also the last problems.
   const { deadlocks = [], warnings = [], advisories = [] } = health;
   const problems = [...health.problems.slice(0, health.problems.length - deadlocks.length), ...warnings];
@@ -24,8 +29,8 @@ export function Notices() {
     problems.length > 0 &&
       html`<${Problems} key=${health.state} list=${problems} unavailable=${health.state === 'unavailable'} />`,
     advisories.length > 0 && html`<${Advisories} list=${advisories} />`,
-    deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks} />`,
-    serverProblem.value?.code === 'no_feed' && trouble,
+    deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks} attention=${attention} />`,
+    feedTrouble,
   ];
 }
 
@@ -68,18 +73,20 @@ function Advisories({ list }) {
   return html`<${Banner} label="Warnings" title="Warning" gist=${list[0].message}><ul>${items}</ul></${Banner}>`;
 }
 
-/** @param {{list: NonNullable<Api.Health['deadlocks']>}} props */
-function Deadlocks({ list }) {
-  const items = list.slice(0, shownProblems).map(
-    ({ message, hint, key }) => html`<li>
-      <span class="says">${keyText(message)}.</span>
-      <p><small>${keyText(hint)}</small></p>
-      <p><small>An admin can also release it on the page of <${Key} of=${key} whole />.</small></p>
-    </li>`,
-  );
+/** @param {{list: NonNullable<Api.Health['deadlocks']>, attention?: Api.Attention}} props */
+function Deadlocks({ list, attention }) {
+  const withActions = attention?.items.filter(({ kind }) => kind === 'deadlock');
+  const ofOlderLeader = list.map((notice) => ({
+    kind: 'deadlock',
+    label: 'deadlock',
+    severe: true,
+    key: notice.key,
+    lines: [notice],
+  }));
+  const items = withActions ?? ofOlderLeader;
   const more = list.length - shownProblems;
   return html`<${Banner} label="Deadlocks" title="Clients wait for each other" gist=${list.map(({ key }) => key).join(', ')}>
-    <ul>${items}</ul>
+    <${Concerns} list=${items.slice(0, shownProblems)} />
     ${more > 0 && html`<small>${more} more: see <code>ticketing status</code></small>`}
   </${Banner}>`;
 }

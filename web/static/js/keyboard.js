@@ -49,13 +49,20 @@ const common = {
 let height = 0;
 addEventListener('hashchange', () => {
   height = 0;
-  setTimeout(keepFocus); // after the page was rendered
 });
 
-/** Puts the focus at the start of a new page, if the link that had it has gone with the old one. */
+/** The element that last had the focus. @type {Element | null} */
+let focused = null;
+addEventListener('focusin', () => {
+  focused = document.activeElement;
+});
+
+/** Moves the focus to the page if its element is removed: a link of the last page, or the button of a dialog. */
 function keepFocus() {
-  if (document.activeElement === document.body) document.getElementById('main')?.focus({ preventScroll: true });
+  const isLost = focused && !focused.isConnected && document.activeElement === document.body;
+  if (isLost) document.getElementById('main')?.focus({ preventScroll: true });
 }
+new MutationObserver(keepFocus).observe(document.body, { childList: true, subtree: true });
 
 const top = (/** @type {Element | null | undefined} */ e) => e?.getBoundingClientRect().top ?? 0;
 

@@ -1,13 +1,12 @@
 // The admission limits on the page Cluster: how much of them is in use, and what was rejected.
-import { useEffect, useRef } from '../vendor/hooks.mjs';
 import { html, Empty } from './ui.js';
 import { Gauge } from './gauge.js';
 import { count } from './format.js';
 import { answered, useApi } from './parts/data.js';
 import { Facts } from './parts/facts.js';
+import { PartHeading } from './parts/heading.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
-import { currentPage } from './state.js';
 
 /** @type {Record<string, [string, string]>} */
 const reasons = {
@@ -25,22 +24,14 @@ const reasons = {
     'The last connections are kept for holders. The waiter returns later, and keeps its place.',
   ],
   not_proposed: ['Not replicated', 'The cluster did not accept the request. Check that it has a leader.'],
-  denied: ['Denied', 'A namespace does not allow the client token. See the page Namespaces.'],
+  denied: ['Denied', 'A namespace does not allow the client token. See the namespaces on the page Clients.'],
   lock_quota: ['Quota of locks', 'A namespace has reached its max_locks.'],
   waiter_quota: ['Quota of waiters', 'A namespace has reached its max_waiters.'],
   dropped: ['Dropped', 'An operator dropped the waiter. See the actions in History.'],
 };
 
-/** A link with show=limits leads here. */
 export function Limits() {
   const answer = useApi('/admission', {}, 1500);
-  const heading = useRef(/** @type {HTMLElement | null} */ (null));
-  const arrived = currentPage().query.get('show') === 'limits' && Boolean(answer.data);
-  useEffect(() => {
-    if (!arrived) return;
-    heading.current?.scrollIntoView();
-    heading.current?.focus();
-  }, [arrived]);
   const content = answered(
     answer,
     (d) => html`<div class="grid">
@@ -49,10 +40,9 @@ export function Limits() {
       <${Usage} of=${d} />
     </div>`,
   );
-  return html`<div class="toolbar over-charts">
-      <h2 id="limits" tabindex="-1" ref=${heading}>Limits</h2>
-      <span class="count">New acquires are rejected at 90%, and accepted again below 75%. <a href="#/namespaces">Show who fills them</a></span>
-    </div>
+  return html`<${PartHeading} id="limits" title="Limits" loaded=${Boolean(answer.data)}>
+      New acquires are rejected at 90%, and accepted again below 75%. <a href="#/clients?show=namespaces">Show who fills them</a>
+    </${PartHeading}>
     ${content}`;
 }
 

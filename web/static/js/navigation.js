@@ -4,8 +4,8 @@ import { html } from './ui.js';
 import { currentPage, href, replaceParams, route } from './state.js';
 import { Audit } from './pages/audit.js';
 import { ClientPage } from './pages/client.js';
+import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';
-import { Connections } from './pages/connections.js';
 import { Contention } from './pages/contention.js';
 import { Deploy } from './pages/deploy.js';
 import { History } from './pages/history.js';
@@ -14,7 +14,6 @@ import { Jobs } from './pages/jobs.js';
 import { KeyPage } from './pages/key.js';
 import { Keys } from './pages/keys.js';
 import { Live } from './pages/live.js';
-import { Namespaces } from './pages/namespaces.js';
 import { Overview } from './pages/overview.js';
 import { RunPage } from './pages/run.js';
 import { Traces } from './pages/traces.js';
@@ -32,7 +31,7 @@ import { Traces } from './pages/traces.js';
 /** @typedef {{name: string, icon: string, pages: Page[]}} Section its link opens the first page */
 
 /** @type {Section[]} */
-const sections = [
+export const sections = [
   {
     name: 'Overview',
     icon: 'M2 9l6-6 6 6M4 8v6h8V8',
@@ -74,8 +73,7 @@ const sections = [
     name: 'Clients',
     icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2',
     pages: [
-      { path: '/connections', show: Connections, tab: 'Connections', inOutage: true },
-      { path: '/namespaces', show: Namespaces, tab: 'Namespaces' },
+      { path: '/clients', show: Clients, inOutage: true },
       { path: '/client', show: ClientPage, subject: ['name'] },
     ],
   },
@@ -97,6 +95,8 @@ const sections = [
  * @type {Map<string, (params: Params) => [string, Params]>}
  */
 const formerPages = new Map();
+formerPages.set('/connections', (params) => ['/clients', params]);
+formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);
 
 /** Replaces a former address before any page sees it. The browser's history keeps only the new one. */

@@ -50,6 +50,12 @@ export function RunClient({ of: { client, watched }, address }) {
   return watched && client ? html`<${Name} of=${client} />` : html`<${Who} of=${{ client, address }} brief />`;
 }
 
+/** The link to the outage that the text of a run names. @param {{of?: Api.JobRun, button?: boolean}} props */
+export function OutageLink({ of, button = false }) {
+  if (!of?.lost_in) return null;
+  return html`<a class=${button ? 'button' : 'to-outage'} href=${href('/history', { id: of.lost_in.id })}>Show the outage</a>`;
+}
+
 /**
  * Returns the filter of History for a job or a run. History has no watched runs, so those get all keys.
  * @param {string} key @param {boolean} [watched]

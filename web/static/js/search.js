@@ -49,7 +49,7 @@ function Clients({ q, past }) {
     .map((name) => html`<a key=${name} class="badge" href=${href('/client', { name })}><${Name} of=${name} /></a> `);
   return html`<p class="clients">
     <span class="muted">Clients:</span> ${badges}
-    ${names.length > clientBadges && html`<a href=${href('/connections', { q })}>more</a>`}
+    ${names.length > clientBadges && html`<a href=${href('/clients', { q })}>more</a>`}
   </p>`;
 }
 

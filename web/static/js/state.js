@@ -107,15 +107,29 @@ export function serverNow() {
 /** How often the console polls the server's health, in ms. */
 const healthInterval = 2000;
 
-async function refreshHealth() {
+/** How old the overview may be, in ms. A hidden tab doesn't poll, and a request can hang. */
+const healthLife = 3 * healthInterval;
+
+const healthFailed = signal(false);
+
+/** Whether the overview still shows the present. */
+export function isOverviewCurrent() {
+  tick.value;
+  const age = performance.now() - (overview.value?.at ?? -Infinity);
+  return age < healthLife && !healthFailed.value && !stale.value;
+}
+
+export async function refreshHealth() {
   if (!session.value) return;
   try {
     thisNode.value = await get('/node');
     const data = await get('/overview');
     const resumed = outage.value && !data.node.outage;
     overview.value = { data, at: performance.now() };
+    healthFailed.value = false;
     if (resumed && feed.state !== 'open' && session.value) feed.start(); // its next attempt can be 15 s away
   } catch (err) {
+    healthFailed.value = true;
     // The page shows a lost connection. Behind a load balancer, a request can notice the session's end before the feed does.
     if (err instanceof Problem && err.status === 401) forgetSession();
   }

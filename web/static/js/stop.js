@@ -20,6 +20,8 @@ import { mayOperate } from './team.js';
  * @property {number} [age] how long a run has lasted, in ms
  */
 
+/** @typedef {Pick<Api.Job, 'key' | 'pause' | 'watched'>} Pausable */
+
 const hour = 3600000;
 
 /** @type {[ms: number, label: string][]} */
@@ -139,7 +141,7 @@ function PauseField({ label, ms, watched, without, onChange }) {
   </label>`;
 }
 
-/** Pause, or Resume while the job is paused. @param {{of: Api.Job, onDone: () => void}} props */
+/** Pause, or Resume while the job is paused. @param {{of: Pausable, onDone: () => void}} props */
 export function PauseButton({ of: { key, pause, watched }, onDone }) {
   const [open, setOpen] = useState(/** @type {'' | 'pause' | 'resume'} */ (''));
   if (!mayOperate(key)) return null;

@@ -9,7 +9,7 @@ import { table } from '../parts/table.js';
 import { Timeline } from '../timeline.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open } from './connections.js';
+import { Open } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
@@ -18,7 +18,7 @@ export function ClientPage() {
   useNoFeed();
   useKeys({
     Escape: () => {
-      if (!dialog) back('/connections');
+      if (!dialog) back('/clients');
     },
   });
   const { data } = answer;

@@ -110,7 +110,7 @@ function spareTone(spare) {
 }
 
 /** @param {{members: Api.Member[], by: string, onAct?: OnAct}} props by: the node that sees them so */
-export function MemberTable({ members, by, onAct }) {
+function MemberTable({ members, by, onAct }) {
   const list = table({
     label: 'Members',
     rows: members,

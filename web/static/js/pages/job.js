@@ -10,14 +10,15 @@ import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
-import { Durations, Mark, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
+import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */
 
-export function JobPage() {
+/** @param {{note?: Content}} props note: shown below the title */
+export function JobPage({ note }) {
   const key = currentPage().query.get('key') ?? '';
   const polled = useApi('/job', { key }, 2000);
   useNoFeed();
@@ -31,6 +32,7 @@ export function JobPage() {
       <${StopButton} of=${oldest} others=${others} onDone=${reload} />
       ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
     </${Title}>
+    ${note}
     ${answered(
       polled,
       (job) => html`<div class="grid aside">
@@ -46,6 +48,7 @@ function Summary({ of: job }) {
   const lines = job.advice?.split('\n').map((text) => ({ text })); // a leader of 0.3.0 sends no steps
   const steps = (job.steps ?? lines)?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
+  const newest = job.runs.at(-1);
   const running = currentRuns(job);
   const [oldest, ...others] = running;
   return html`<section class="card verdict">
@@ -56,6 +59,7 @@ function Summary({ of: job }) {
     <${PauseNote} of=${job.pause} />
     ${running.map((run) => html`<${StopNote} of=${run.stopped} pending watched=${run.watched} />`)}
     <${SilenceNote} of=${job} />
+    ${newest?.lost_in && html`<p><${OutageLink} of=${newest} button /></p>`}
     ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}
     ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
   </section>`;
@@ -80,17 +84,33 @@ function Step({ of: { text, command } }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 
+/** @typedef {Api.JobRun & {repeats?: number}} ListedRun repeats: how many earlier entries it stands for */
+
+/** Returns the runs, the newest first. The skips of a pause are one row. @param {Api.Job} job */
+function listedRuns(job) {
+  /** @type {ListedRun[]} */
+  const rows = [];
+  for (const run of job.runs.toReversed()) {
+    const newer = rows.at(-1);
+    const repeats = newer && run.outcome === 'paused' && newer.outcome === 'paused' && run.text === newer.text;
+    if (repeats) newer.repeats = (newer.repeats ?? 0) + 1;
+    else rows.push({ ...run });
+  }
+  return rows;
+}
+
 /** @param {{of: Api.Job}} props */
 function RecentRuns({ of: job }) {
   if (job.runs.length === 0) return html`<${NoRuns} of=${job} />`;
   const started = (/** @type {Api.JobRun} */ run) =>
     run.token ? html`<a href=${runLink(job.key, run.token)}>${at(job, run.start)}</a>` : at(job, run.start);
-  const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
+  const outcome = (/** @type {ListedRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
     ${run.watched && !job.watched && ' (--watch-only)'}
+    ${run.repeats && `, and ${run.repeats === 1 ? 'once' : `${run.repeats} times`} before`}<${OutageLink} of=${run} />
     ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
   const rows = table({
     label: 'Recent runs',
-    rows: job.runs.toReversed(),
+    rows: listedRuns(job),
     rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
     columns: [
       { name: 'Started', cell: started },

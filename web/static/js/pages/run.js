@@ -7,10 +7,11 @@ import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
-import { RunClient, historyFilter, runText, toneOf } from '../runs.js';
+import { OutageLink, RunClient, historyFilter, runText, toneOf } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
+import { JobPage } from './job.js';
 
 /** How often the page asks, in milliseconds. */
 const interval = 2000;
@@ -23,6 +24,8 @@ export function RunPage() {
   const record = useApi('/job', details.data?.job ? { key } : null, interval);
   useNoFeed();
   useKeys({ Escape: () => back('/jobs') });
+
+  if (details.problem?.status === 404) return html`<${JobPage} note=${html`<${UnknownRun} token=${token} />`} />`;
 
   const job = record.data ?? undefined;
   const target = job && targetsOf(job).find((one) => one.token === token);
@@ -46,6 +49,14 @@ export function RunPage() {
     )}`;
 }
 
+/** @param {{token: string}} props */
+function UnknownRun({ token }) {
+  return html`<div class="banner unknown-run" role="status">
+    <span>The server doesn't know run ${keyText(token)}.</span>
+    <small>It keeps the last runs of each job, and some earlier failures. This is the job now.</small>
+  </div>`;
+}
+
 /** @param {{of: Api.RunDetails, job?: Api.Job}} props */
 function Verdict({ of: details, job }) {
   const { run, log_url: logs } = details;
@@ -64,18 +75,10 @@ function Verdict({ of: details, job }) {
       ${text !== words(state) && text}
     </p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
-    ${details.outage && html`<${OutageNote} of=${details.outage} />`}
+    ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
-}
-
-/** @param {{of: Api.Outage}} props */
-function OutageNote({ of: { from_ms: from, to_ms: to } }) {
-  return html`<p class="order">
-    It could not renew its lease during <a href=${href('/history', { at: String(from) })}>an outage of ${duration(to - from)}</a>,
-    ${' '}which began at <${Time} at=${from} />.
-  </p>`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job}} props */

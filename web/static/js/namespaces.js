@@ -1,16 +1,17 @@
-// Namespaces: the quotas of each team, and who has the locks and waiters.
-import { useState } from '../../vendor/hooks.mjs';
-import { html, Title, Badge, Key, Who } from '../ui.js';
-import { count, duration, fine, keyText } from '../format.js';
-import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { table } from '../parts/table.js';
-import { Time } from '../parts/time.js';
-import { ReleaseAll } from '../release.js';
-import { hasRole, href } from '../state.js';
-import { mayReleaseIn } from '../team.js';
+// The namespaces on the page Clients: the quotas of each team, and who has the locks and waiters.
+import { useState } from '../vendor/hooks.mjs';
+import { html, Badge, Key, Who } from './ui.js';
+import { count, duration, fine, keyText } from './format.js';
+import { answered, useApi } from './parts/data.js';
+import { PartHeading } from './parts/heading.js';
+import { table } from './parts/table.js';
+import { Time } from './parts/time.js';
+import { ReleaseAll } from './release.js';
+import { hasRole, href } from './state.js';
+import { mayReleaseIn } from './team.js';
 
-/** @typedef {import('../release.js').Selection} Selection */
-/** @typedef {import('../parts/table.js').Column<Api.Namespace>} Column */
+/** @typedef {import('./release.js').Selection} Selection */
+/** @typedef {import('./parts/table.js').Column<Api.Namespace>} Column */
 
 /** The part of a quota from which it is highlighted. */
 const nearlyFull = 0.8;
@@ -29,7 +30,6 @@ export function Namespaces() {
   const spaces = useApi('/namespaces', {}, 2000);
   const usage = useApi('/usage', {}, 3000);
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
-  useNoFeed();
   const reload = () => {
     spaces.reload();
     usage.reload();
@@ -43,7 +43,9 @@ export function Namespaces() {
       <${Largest} what="Waiters" by="prefix" of=${waiters} />
     </div>`,
   );
-  return html`<${Title} title="Namespaces" question="Who uses this server, and how much of their quotas" />
+  return html`<${PartHeading} id="namespaces" title="Namespaces" loaded=${Boolean(spaces.data && usage.data)}>
+      Who has the locks and waiters, and how much of their quotas
+    </${PartHeading}>
     ${answered(spaces, (d) => html`<${Quotas} of=${d} /><${Denials} list=${d.namespaces} />`)}
     ${spaces.data && largest}
     ${selection && html`<${ReleaseAll} of=${selection} onClose=${() => select(null)} onDone=${reload} />`}`;

@@ -1,9 +1,10 @@
-import { html, Title, ClientLink, Name, Badge, Empty } from '../ui.js';
-import { useAction } from '../dialog.js';
-import { bytes, count, duration, hostOf, programOf, times, whoText } from '../format.js';
-import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { table } from '../parts/table.js';
-import { hasRole, currentPage, replaceParams } from '../state.js';
+// The connections on the page Clients.
+import { html, ClientLink, Name, Badge, Empty } from './ui.js';
+import { useAction } from './dialog.js';
+import { bytes, count, duration, hostOf, programOf, times, whoText } from './format.js';
+import { answered } from './parts/data.js';
+import { table } from './parts/table.js';
+import { hasRole, currentPage, changeParams } from './state.js';
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -25,18 +26,17 @@ const reasons = {
   no_leader: 'no leader',
 };
 
-export function Connections() {
-  const answer = useApi('/connections', {}, 2000);
+/** @param {{of: import('./parts/data.js').Polled<Api.Routes['/connections']>}} props */
+export function Connections({ of: answer }) {
   const [dialog, openDialog] = useAction(answer.reload);
   const q = currentPage().query.get('q') ?? '';
-  useNoFeed();
   const fits = (/** @type {Api.Connection & {reason?: string}} */ c) =>
     `${c.client} ${c.client_token} ${c.address} ${c.subject} ${c.reason ?? ''}`.includes(q);
   const content = answered(answer, ({ open, open_total: total, limit, closed }) => {
     const shortened = total > open.length && `, showing the newest ${count(open.length)}`;
     return html`<div class="grid">
       <section class="card flush">
-        <header><h2>Open</h2><span class="muted">${count(total)} of ${count(limit)}${shortened}</span></header>
+        <header><h2>Open connections</h2><span class="muted">${count(total)} of ${count(limit)}${shortened}</span></header>
         <${Open} list=${open.filter(fits)} empty=${html`<${Empty} title="No open connections" />`} onAct=${openDialog} />
       </section>
       <section class="card flush">
@@ -45,10 +45,9 @@ export function Connections() {
       </section>
     </div>`;
   });
-  return html`<${Title} title="Connections" question="Open a client to see its locks and waits" />
-    <div class="toolbar">
+  return html`<div class="toolbar">
       <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
-        maxlength="128" onInput=${(/** @type {Typed} */ e) => replaceParams('/connections', { q: e.currentTarget.value })} />
+        maxlength="128" onInput=${(/** @type {Typed} */ e) => changeParams({ q: e.currentTarget.value })} />
     </div>
     ${content}${dialog}`;
 }
@@ -69,13 +68,13 @@ function grouped(list) {
   return [...groups.values()];
 }
 
-/** @type {import('../parts/table.js').Column<Api.Connection>[]} */
+/** @type {import('./parts/table.js').Column<Api.Connection>[]} */
 const clientColumns = [
   { name: 'Client', kind: 'key', cell: (c) => html`<${Client} of=${c} /><div class="narrow">${c.address}</div>` },
   { name: 'Address', from: 'tablet', class: 'mono', cell: (c) => c.address },
 ];
 
-/** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('../dialog.js').Action) => void}} props */
+/** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('./dialog.js').Action) => void}} props */
 export function Open({ list, empty, onAct }) {
   return table({
     label: 'Open connections',

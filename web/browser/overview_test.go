@@ -1,0 +1,106 @@
+package browser
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+)
+
+// concern returns an expression for the item of Overview that contains a text.
+func concern(text string) string {
+	return fmt.Sprintf("[...document.querySelectorAll('.concerns > li')].find((item) => item.innerText.includes(%s))", js(text))
+}
+
+// actOn clicks a link or a button of the item that contains a text.
+func (b *tab) actOn(text, action string) {
+	b.t.Helper()
+	find := fmt.Sprintf("[...%s?.querySelectorAll('a, button') ?? []].find((e) => e.textContent === %s)", concern(text), js(action))
+	b.await(find)
+	b.do(evaluate(find + ".focus(); document.activeElement.click()"))
+}
+
+// startStoppableDeadlock lets two clients wait for each other, until one is asked to stop.
+func startStoppableDeadlock(t *testing.T, s *testcluster.Node) {
+	var holding, ended sync.WaitGroup
+	holding.Add(2)
+	for name, keys := range map[string][]string{"web-3 billing[4121]": {"orders", "ledger"}, "batch-1 export[77]": {"ledger", "orders"}} {
+		b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})
+		ended.Go(func() {
+			b.Hold(t.Context(), keys[:1], client.HoldOptions{Lease: time.Minute}, func(ctx context.Context, _ []*client.Ticket) error {
+				holding.Done()
+				holding.Wait()
+				return b.Hold(ctx, keys[1:], client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil })
+			})
+		})
+	}
+	t.Cleanup(ended.Wait)
+}
+
+// On a phone, Overview names each incident with its cause, and one click leads to its details or its dialog.
+func TestOverviewNamesWhatIsWrong(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-1 reindex[7]"}), "shop/stock", 200*time.Second)
+	w, axe := openTab(t), loadAxe(t)
+	w.setTheme(themes[2])
+	w.signIn(s, tokens["viewer"])
+	w.awaitOnFirstScreen("Nothing is wrong.")
+
+	for i := range 3 {
+		wait(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: fmt.Sprintf("api-2 checkout[%d]", 31+i)}), "shop/stock", time.Minute)
+	}
+	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()
+	backup := []string{"data/backup", "--once-per", "24h", "--warn-after", "1s", "--lease", "200s"}
+	runJob(t, s, "sleep 600", backup...)
+	runJob(t, s, "sleep 600", backup...)
+	startStoppableDeadlock(t, s)
+	const deadlock, failed, hangs, waits = `and waits for "orders"`, "failed with exit code 3", "1 more run waits for it", "because api-1 reindex[7] held the lock"
+	for _, text := range []string{deadlock, failed, hangs, waits} {
+		w.await(concern(text))
+	}
+	kinds := eval[[]string](w, "[...document.querySelectorAll('.concerns > li')].map((item) => item.dataset.kind)")
+	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
+		t.Errorf("got the items %s", got)
+	}
+	w.await("!document.querySelector('.banner, .all-clear, .concerns button')") // a viewer gets no actions
+
+	w.expects("401") // a poll can follow the sign-out
+	w.button("Sign out")
+	w.fill(`input[name="token"]`, tokens["admin"])
+	w.click(`button[type="submit"]`)
+	w.await("document.querySelector('.concerns button')")
+	w.inspect("overview-wrong", axe)
+	w.setTheme(themes[2])
+	w.actOn(failed, "Show the run")
+	w.awaitOnFirstScreen("no such table")
+
+	// The banner of the other pages offers the stop that it advises.
+	confirm := func(button string) {
+		w.fill(`dialog input[name="reason"]`, "a test")
+		w.button(button)
+	}
+	w.click(".problems summary")
+	w.inspect("deadlock-banner", axe)
+	w.actOn(deadlock, "Stop…")
+	confirm("Stop")
+	w.await("!document.querySelector('.problems')")
+
+	w.to("/")
+	w.actOn(hangs, "Stop…")
+	confirm("Stop and pause")
+	w.await("!" + concern("data/backup") + " && document.activeElement.id === 'main'")
+	w.actOn(failed, "Pause…")
+	confirm("Pause job")
+	w.await("!" + concern(failed))
+
+	w.expects("/api/v1/run?")
+	w.to("/run?key=billing/invoices&token=5")
+	w.await("document.querySelector('.unknown-run') && document.querySelector('.job-runs') && document.querySelector('.pause-note')")
+	w.inspect("run-unknown", "")
+}
