@@ -1787,7 +1787,7 @@ components:
         tick: {type: string, format: date-time, description: "with a schedule; with not_asked, the first"}
         period_end: {type: string, format: date-time}
         again: {type: boolean, description: "it was to run even if its period was done"}
-        periods: {type: integer, description: "with not_asked: how many periods, or up to 100 ticks; period_end is that of the last"}
+        periods: {type: integer, description: "with not_asked, and with paused if it stands for several: how many periods, or up to 100 ticks; period_end is that of the last"}
         outage: {type: boolean, description: "with not_asked: the server was unavailable"}
         stopped: {$ref: "#/components/schemas/Stop"}
         watched: {type: boolean, description: "it held no lock, and token is only its number"}

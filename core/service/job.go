@@ -34,6 +34,40 @@ func (s *Service) Job(key string) *lock.Job {
 	return s.table.job(key)
 }
 
+// JobWaiters is what the queues say about jobs. Records don't show who waits.
+type JobWaiters struct {
+	Keys  map[string]bool // of the jobs with a run that waits, and whose period has not ended
+	Since time.Time       // when this node began to serve; waiters need a moment to return after that
+}
+
+// JobWaiters returns the jobs that have a waiting run. Call it before Jobs: a waiter that gets its grant in between
+// then appears in both.
+func (s *Service) JobWaiters() JobWaiters {
+	s.lock(nil)
+	defer s.unlock()
+	wall := s.clock.wall()
+	result := JobWaiters{Keys: map[string]bool{}, Since: time.Unix(0, int64(s.role.servesSince+s.clock.unixOffset()))}
+	s.table.read(func(m *lock.Machine) {
+		for _, j := range m.Jobs() {
+			if q := s.queues.byKey[j.Key]; q != nil && q.hasRun(wall) {
+				result.Keys[j.Key] = true
+			}
+		}
+	})
+	return result
+}
+
+// hasRun reports whether the queue has the run of a job whose period, if it has one, lasts beyond a Unix time.
+func (q *queue) hasRun(wall time.Duration) bool {
+	for w := range q.all() {
+		isRun := w.options != nil && w.options.Job
+		if isRun && (!w.hasPeriod() || w.options.End > wall) {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *table) job(key string) (j *lock.Job) {
 	t.read(func(m *lock.Machine) { j = m.Job(key) })
 	return j

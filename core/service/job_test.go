@@ -56,6 +56,42 @@ func TestAWaiterTakesOverAFailedJobAndTheRestSkip(t *testing.T) {
 	}
 }
 
+func TestOnlyARunWhosePeriodLastsCountsAsAJobsWaiter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c := w.open()
+		want := func(when string, waits bool) {
+			w.commitAll()
+			if got := w.s.JobWaiters().Keys["k"]; got != waits {
+				t.Errorf("%s: got %t", when, got)
+			}
+		}
+		run := everySecond(0)
+		run.Wait = time.Minute
+		c.send(1, "k", run)
+		c.acquire(2, "k", time.Minute, time.Second)
+		want("behind a run, with another waiter", false)
+		c.send(3, "k", run)
+		want("with a second run", true)
+		w.sleep(time.Second)
+		want("after its period", false)
+	})
+}
+
+func TestJobWaitersSayWhenTheLeaderBeganToServe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeader(t, DefaultLimits(), nil)
+		w.s.Follow("")
+		w.sleep(time.Minute)
+		w.s.Lead("a")
+		began := time.Now()
+		w.sleep(time.Second)
+		if got := w.s.JobWaiters().Since; !got.Equal(began) {
+			t.Errorf("got %s, want %s", got, began)
+		}
+	})
+}
+
 func TestAWaiterBehindAnEarlierRunLeavesAMissedPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSlowWorld(t, DefaultLimits(), nil)

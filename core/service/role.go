@@ -31,6 +31,7 @@ type role struct {
 	state           servingState
 	leader          string        // the leader's client address, or "" if unknown
 	electedDeadline time.Duration // an elected node must serve by then
+	servesSince     time.Duration // when it last began to serve
 	draining        bool          // all acquires are rejected
 	retired         bool
 }

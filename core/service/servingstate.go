@@ -169,6 +169,7 @@ func (s *Service) startServing(addr string) {
 	s.summarize()
 	if !served {
 		s.flight.sealedAt = s.clock.now // the first entry of the epoch has replicated the time
+		s.role.servesSince = s.clock.now
 		s.claims.era = s.table.summary.Era
 		s.queues.regroupEnd = s.clock.now + Regroup
 		s.table.setSteadyClock()

@@ -382,9 +382,29 @@ groups:
             and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
             unless on (job) job:ticketing_jobs_known:count
           )
+      # The jobs for which somebody must act, each with one state: that with which its trouble began. The last result stays
+      # while a job is undecided, as during a retry or for a new leader, and while no leader can be scraped.
+      # The last part is for servers up to 0.3.0. They can't tell a takeover from a failure, so a failure must last 4 minutes more.
+      - record: job_key:ticketing_jobs_actionable:held
+        expr: |
+          max by (job, prefix, key, state) (ticketing_jobs_actionable)
+          or job_key:ticketing_jobs_actionable:held and on (job, prefix, key) ticketing_jobs_undecided > 0
+          or (
+            job_key:ticketing_jobs_actionable:held
+            and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
+            unless on (job) job:ticketing_jobs_known:count
+          )
+          or (
+            (
+              job_key:ticketing_jobs_alerting:held{state!~"failing|missed"}
+              or job_key:ticketing_jobs_alerting:held and job_key:ticketing_jobs_alerting:held offset 4m
+            )
+            and on (job) job:ticketing_jobs_known:count
+            unless on (job) ticketing_jobs_undecided
+          )
 
       - alert: TicketingJobOverdue
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state=~"overdue|late"})
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state=~"overdue|late"})
         for: 2m
         labels:
           severity: warning
@@ -394,17 +414,17 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
 
       - alert: TicketingJobFailing
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state=~"failing|missed"})
-        for: 5m
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state=~"failing|missed"})
+        for: 1m
         labels:
           severity: warning
         annotations:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} is failing{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} are failing{{ end }}"
-          description: "{{ if $labels.key }}Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
+          description: "{{ if $labels.key }}Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
 
       - alert: TicketingJobSlow
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="slow"})
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="slow"})
         for: 1m
         labels:
           severity: warning
@@ -415,7 +435,7 @@ groups:
 
       - alert: TicketingJobConflict
         # A rollout can cause a short conflict.
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="conflict"})
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="conflict"})
         for: 15m
         labels:
           severity: warning
@@ -425,7 +445,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
 
       - alert: TicketingJobRecordImpossible
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_alerting:held{state="impossible"})
+        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="impossible"})
         for: 2m
         labels:
           severity: warning

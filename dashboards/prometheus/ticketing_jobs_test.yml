@@ -1,4 +1,5 @@
-# Tests of the alerts about jobs, deadlocks and the webhook. The tests that have only ticketing_jobs are servers before 0.3.0.
+# Tests of the alerts about jobs, deadlocks and the webhook. The tests that have only ticketing_jobs are servers before 0.3.0,
+# and those with ticketing_jobs_alerting are 0.3.0. ticketing_pages_test.yml has the later ones.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -116,7 +117,7 @@ tests:
           - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
-              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
       - eval_time: 16m
         alertname: TicketingJobFailing
@@ -124,12 +125,12 @@ tests:
           - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
-              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*", key: billing/payroll}
             exp_annotations:
               summary: "Job billing/payroll on ticketing is failing"
-              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*"}
             exp_annotations:
@@ -159,7 +160,7 @@ tests:
           - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
-              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
       - eval_time: 41m
         alertname: TicketingJobFailing
@@ -167,7 +168,7 @@ tests:
           - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
-              description: "Its last run failed, or it missed a period. The command ticketing jobs, with its key, says why."
+              description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
       - {eval_time: 45m, alertname: TicketingJobFailing, exp_alerts: []}
 

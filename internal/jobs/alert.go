@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Alerting reports whether somebody must be told about a job. It is the one rule for the webhook, the metrics and the health.
+// Alerting reports whether a job needs attention, as the health and the lists show it. Judge decides whether that is worth a page.
 func Alerting(j *lock.Job, now time.Time) bool {
 	state, slow := Problems(j, now)
 	return state != "" || slow
@@ -26,7 +26,7 @@ func problems(j *lock.Job, state State, now time.Time) (State, bool) {
 		return "", false
 	}
 	canBeTolerated := state == Late || state == Failing || state == Missed
-	tolerated := canBeTolerated && isTolerated(j, now)
+	tolerated := canBeTolerated && isTolerated(j, j.AlertAfter, now)
 	switch {
 	case tolerated && inConflict(j, now):
 		state = Conflict

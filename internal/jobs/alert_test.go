@@ -136,9 +136,9 @@ func TestASkippedPeriodIsReportedWhenThePauseEnds(t *testing.T) {
 		w.pause("2 01:00", 2*day)
 		w.ask(q, "2 02:00")
 		w.ask(q, "3 02:00")
-		w.want("3 02:30", Paused, "succeeded paused paused", "")
+		w.want("3 02:30", Paused, "succeeded paused", "")
 		w.resume("3 03:00")
-		w.want("3 03:00", Missed, "succeeded paused paused", "skipped: the job was paused by alice (migration), for 2 periods")
+		w.want("3 03:00", Missed, "succeeded paused", "skipped: the job was paused by alice (migration), for 2 periods")
 		w.wantProblems("3 03:00", Missed, false)
 		w.wantAdvice("3 03:00", Missed, "command: --scheduled-at 2027-01-03T02:00:00Z")
 
@@ -147,6 +147,20 @@ func TestASkippedPeriodIsReportedWhenThePauseEnds(t *testing.T) {
 		if !Tolerates(w.record(), LastSetback(w.record(), w.time("3 03:02"))) {
 			t.Error("a skipped period is reported although a success has followed")
 		}
+	}
+}
+
+func TestALongPauseIsOneRowAfterTheRunsThatItHasDisplaced(t *testing.T) {
+	w := newTable(t)
+	w.run(minutely, "1 02:00", lock.Succeeded)
+	w.run(minutely, "1 02:01", lock.Failed)
+	w.pause("1 02:01", day)
+	for minute := 2; minute < 40; minute++ {
+		w.ask(minutely, fmt.Sprintf("1 02:%02d", minute))
+	}
+	skips := w.want("1 02:39", Paused, "succeeded failed paused", "").Runs[2]
+	if skips.Text != "skipped: the job was paused by alice (migration), for 20 or more periods" || skips.Periods != lock.MaxRuns {
+		t.Errorf("got %+v", skips)
 	}
 }
 

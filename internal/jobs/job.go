@@ -122,3 +122,32 @@ func lastRun(j *lock.Job) lock.Run {
 	}
 	return j.LastSuccess
 }
+
+// InTheWay returns the run that held the key when the request of a missed period arrived. It is zero if the holder was
+// no run of the job, or if the record no longer has it.
+func InTheWay(j *lock.Job, missed lock.Run) lock.Run {
+	for _, r := range slices.Concat([]lock.Run{j.Running, j.LastSuccess, j.LastFailure}, j.Runs) {
+		heldKey := r.Token != 0 && r.Watch == 0 && r.Start <= missed.Start && (r.Ending == 0 || r.End >= missed.Start)
+		if heldKey && r.Holder == missed.Holder {
+			return r
+		}
+	}
+	return lock.Run{}
+}
+
+// Successor returns the first success that has ended after a failure, or is for the same period. Without one, it returns
+// the run in progress that has taken over the failure's work, or zero.
+func Successor(j *lock.Job, failure lock.Run) lock.Run {
+	for _, r := range slices.Concat(j.Runs, []lock.Run{j.LastSuccess}) {
+		samePeriod := r.PeriodEnd != 0 && r.PeriodEnd == failure.PeriodEnd
+		if r.Ending.Success() && (samePeriod || r.Token > failure.Token && r.End >= failure.End) {
+			return r
+		}
+	}
+	for _, r := range j.Current() {
+		if r.Start >= failure.End && r.PeriodEnd == failure.PeriodEnd {
+			return r
+		}
+	}
+	return lock.Run{}
+}

@@ -100,13 +100,18 @@ func missedReason(j *lock.Job, last lock.Run, now time.Time, c Causes) *Run {
 		}
 		periods++
 	}
-	switch {
-	case periods >= lock.MaxRuns-1 && j.Runs[0].Ending == lock.Missed:
-		entry.extend(fmt.Sprintf(", for %d or more periods", periods))
-	case periods > 1:
-		entry.extend(fmt.Sprintf(", for %d periods", periods))
+	if periods > 1 {
+		entry.extend(periodsText(periods, periods >= lock.MaxRuns-1 && j.Runs[0].Ending == lock.Missed))
 	}
 	return entry
+}
+
+// periodsText returns what follows the text of an entry that stands for several periods.
+func periodsText(n int, orMore bool) string {
+	if orMore {
+		return fmt.Sprintf(", for %d or more periods", n)
+	}
+	return fmt.Sprintf(", for %d periods", n)
 }
 
 // successReason mentions what a success would hide: a failed repeat of an earlier period, or a start so far from

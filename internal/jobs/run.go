@@ -38,7 +38,7 @@ type Run struct {
 	Tick      time.Time `json:"tick,omitzero"` // with a schedule; with OutcomeNotAsked, the first
 	PeriodEnd time.Time `json:"period_end,omitzero"`
 	Again     bool      `json:"again,omitempty"`   // it was to run even if its period was done
-	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked: how many; PeriodEnd is that of the last
+	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked, or several of OutcomePaused: how many; PeriodEnd is that of the last
 	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
 	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
 	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
@@ -175,7 +175,7 @@ func runsOf(j *lock.Job, unasked []Run, now time.Time, c Causes) []Run {
 			list = append(list, gap)
 		}
 	}
-	return append(list, unasked...)
+	return mergeSkips(j, append(list, unasked...), now)
 }
 
 // unaskedSince returns the periods that have passed since the last request.

@@ -8,12 +8,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// isTolerated reports whether a job has had fewer bad periods in a row than its AlertAfter.
+// isTolerated reports whether a job has had fewer bad periods in a row than a limit, such as its AlertAfter.
 //
 // Failed, missed and late periods all count. A period that a pause has skipped is never tolerated, and neither is
 // a series that is too long to count.
-func isTolerated(j *lock.Job, now time.Time) bool {
-	if j.AlertAfter <= 1 {
+func isTolerated(j *lock.Job, limit uint32, now time.Time) bool {
+	if limit <= 1 {
 		return false
 	}
 	j = withStalledTicks(j, now)
@@ -37,7 +37,7 @@ func isTolerated(j *lock.Job, now time.Time) bool {
 	}
 
 	ticks, counted := unaskedTicks(j, Time(since), now)
-	return counted && periods+ticks < int(j.AlertAfter)
+	return counted && periods+ticks < int(limit)
 }
 
 // unaskedTicks counts the ticks without a request since a time. counted is false if there may be more.

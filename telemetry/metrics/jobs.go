@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
@@ -22,6 +23,8 @@ type Jobs struct {
 	Prefixes  []string // of the namespaces
 	MaxKeys   int      // how many jobs may have their key in a label
 	Receivers []Receiver
+
+	Waiters service.JobWaiters
 }
 
 // Receiver has the totals of a receiver of the webhook.
@@ -37,6 +40,7 @@ type jobState struct {
 	metrics *Metrics
 
 	jobs, deadlocks, known, byNamespace, alerting sendFunc
+	actionable, undecided                         sendFunc
 	state, success, duration, running, without    sendFunc
 	messages, events, failing                     sendFunc
 }
@@ -50,6 +54,11 @@ func newJobState(m *Metrics) *jobState {
 	s.alerting = s.gauge("ticketing_jobs_alerting",
 		"Number of jobs that raise an alert. Missing if there are none. A job whose key may be a label has its own series.",
 		"prefix", "key", "state")
+	s.actionable = s.gauge("ticketing_jobs_actionable",
+		"Number of jobs for which somebody must act, by the state with which their trouble began. Missing if there are none.",
+		"prefix", "key", "state")
+	s.undecided = s.gauge("ticketing_jobs_undecided",
+		"Number of jobs whose result is still to come, such as that of a retry or a late run. Only on the leader.", "prefix", "key")
 
 	s.state = s.gauge("ticketing_job_state", "1 for the current state of a job.", "prefix", "key", "state")
 	s.success = s.gauge("ticketing_job_last_success_timestamp_seconds",
@@ -93,6 +102,7 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 	})
 	s.collectNamespaces(ch, &st, now)
 	s.collectAlerting(ch, &st, now)
+	s.collectVerdicts(ch, &st, now)
 	s.collectEachJob(ch, &st, now)
 }
 
@@ -129,14 +139,16 @@ func (s *jobState) collectNamespaces(ch chan<- prometheus.Metric, st *Jobs, now 
 	}
 }
 
+// jobSeries has the labels of a series about jobs.
+type jobSeries struct {
+	prefix, key string
+	state       jobs.State
+}
+
 // collectAlerting names up to MaxKeys of the jobs that raise an alert, whether or not they have other series.
 // It counts the rest by namespace, with an empty key.
 func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
-	type series struct {
-		prefix, key string
-		state       jobs.State
-	}
-	counts, named := map[series]int{}, 0
+	counts, named := map[jobSeries]int{}, 0
 	for _, j := range st.Records {
 		state, slow := jobs.Problems(j, now)
 		if state == "" && !slow {
@@ -148,14 +160,42 @@ func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, now ti
 			named++
 		}
 		if state != "" {
-			counts[series{prefix, key, state}]++
+			counts[jobSeries{prefix, key, state}]++
 		}
 		if slow {
-			counts[series{prefix, key, jobs.Slow}]++
+			counts[jobSeries{prefix, key, jobs.Slow}]++
 		}
 	}
 	for one, n := range counts {
 		s.alerting(ch, float64(n), one.prefix, one.key, string(one.state))
+	}
+}
+
+// collectVerdicts names up to MaxKeys jobs, like collectAlerting. A job keeps its key while it is undecided, so that the rules
+// can keep its alert. One series of undecided jobs always exists: the rules tell older servers by its absence.
+func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+	actionable, undecided, named := map[jobSeries]int{}, map[jobSeries]int{{prefix: "*"}: 0}, 0
+	for _, j := range st.Records {
+		v := jobs.Judge(j, jobs.Waiters(st.Waiters), now)
+		if !v.MustAct() && !v.Undecided {
+			continue
+		}
+		one := jobSeries{prefix: st.prefixLabel(j), state: v.Cause}
+		if named < st.MaxKeys {
+			one.key = jobs.Label(j.Key)
+			named++
+		}
+		if v.MustAct() {
+			actionable[one]++
+		} else {
+			undecided[one]++
+		}
+	}
+	for one, n := range actionable {
+		s.actionable(ch, float64(n), one.prefix, one.key, string(one.state))
+	}
+	for one, n := range undecided {
+		s.undecided(ch, float64(n), one.prefix, one.key)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 )
 
 func TestJobsAddNoSeriesByDefault(t *testing.T) {
@@ -77,9 +78,10 @@ func TestJobsAreNamedUpToTheCapAndCountedBeyondIt(t *testing.T) {
 	m := New(Config{})
 	m.Watch(Sources{Jobs: func() Jobs { return st }})
 	for name, want := range map[string][]string{
-		"ticketing_jobs_alerting":  {`[ a/* failing] 2`, `[a/b/x a/b/* failing] 1`, `[a/b/x a/b/* slow] 1`, `[bytes "\xff" * failing] 1`},
-		"ticketing_namespace_jobs": {`[* failing] 1`, `[a/* failing] 2`, `[a/* succeeded] 1`, `[a/b/* failing] 1`},
-		"ticketing_job_state":      {`[a/w a/* succeeded] 1`, `[bytes "\xff" * failing] 1`},
+		"ticketing_jobs_alerting":   {`[ a/* failing] 2`, `[a/b/x a/b/* failing] 1`, `[a/b/x a/b/* slow] 1`, `[bytes "\xff" * failing] 1`},
+		"ticketing_jobs_actionable": {`[ a/* failing] 2`, `[a/b/x a/b/* slow] 1`, `[bytes "\xff" * failing] 1`},
+		"ticketing_namespace_jobs":  {`[* failing] 1`, `[a/* failing] 2`, `[a/* succeeded] 1`, `[a/b/* failing] 1`},
+		"ticketing_job_state":       {`[a/w a/* succeeded] 1`, `[bytes "\xff" * failing] 1`},
 
 		"ticketing_job_last_success_duration_seconds": {`[a/w a/*] 2`},
 		"ticketing_jobs_without_series":               {`[] 3`},
@@ -93,6 +95,21 @@ func TestJobsAreNamedUpToTheCapAndCountedBeyondIt(t *testing.T) {
 	st = Jobs{MaxKeys: 2, Prefixes: st.Prefixes}
 	if families(t, m)["ticketing_namespace_jobs"] != nil || nonZero(t, m, "ticketing_jobs_known") != nil {
 		t.Error("a follower claims to know the jobs")
+	}
+}
+
+func TestAFailedJobIsUndecidedWhileARunWaitsOrMayReturn(t *testing.T) {
+	for name, waiters := range map[string]service.JobWaiters{"a waiter": {Keys: map[string]bool{"a": true}}, "a new leader": {Since: time.Now().Add(time.Hour)}} {
+		m := New(Config{})
+		st := Jobs{Known: true, MaxKeys: 1, Records: []*lock.Job{endedJob("a", 1, lock.Failed)}, Waiters: waiters}
+		m.Watch(Sources{Jobs: func() Jobs { return st }})
+		for metric, want := range map[string][]string{
+			"ticketing_jobs_alerting": {"[a * failing] 1"}, "ticketing_jobs_actionable": nil, "ticketing_jobs_undecided": {"[a *] 1"},
+		} {
+			if got := nonZero(t, m, metric); !slices.Equal(got, want) {
+				t.Errorf("with %s, %s is %q, want %q", name, metric, got, want)
+			}
+		}
 	}
 }
 

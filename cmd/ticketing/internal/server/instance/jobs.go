@@ -13,6 +13,7 @@ func (i *Instance) jobMetrics() metrics.Jobs {
 		return m
 	}
 	s := i.node.Service()
+	m.Waiters = s.JobWaiters()
 	m.Records, m.Deadlocks = s.Jobs(), len(s.Deadlocks())
 	m.Known = i.node.State().Outage() == nil // a service that has just stopped looks empty
 	return m

@@ -16,7 +16,7 @@ import (
 
 const (
 	// fileFormat is the number of the file's format. A file with a greater one is left unchanged.
-	fileFormat = 1
+	fileFormat = 2
 	maxFile    = 32 << 20
 	// saveRate is how many bytes are written per second at most. With thousands of problems, it spares the log's disk.
 	saveRate = 256 << 10

@@ -5,19 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 const (
-	// jobPause is the shortest time between two problems of one job. A later one waits.
+	// jobPause is the shortest time between two events about one job. A later one waits, unless it opens a pager's incident.
 	jobPause = 5 * time.Minute
 	// reminderPause replaces it while the job's state stays the same.
 	reminderPause = 6 * time.Hour
 	// oldestSetback limits what a receiver gets about the past when a job is new to it, as after a change of namespaces.
 	oldestSetback = 24 * time.Hour
-	// startDelay is how long after a tick its request may take. Cron starts a job a second or so after the full minute.
-	startDelay = 15 * time.Second
+	// takeoverWait is how long a chat waits for the result of a takeover of a job without periods, which may be a service.
+	takeoverWait = time.Minute
 )
 
 // reported says how much of a job's past a receiver knows. Its times are Unix times.
@@ -68,29 +67,49 @@ func (f *finder) ofJob(j *jobView) {
 		before = f.assumedReported(j)
 	}
 	r := before
-	f.ofSlowRun(j, &r)
-	undecided := awaitsNextStart(j, f.view.now)
-	if !undecided {
-		f.ofProblem(j, &r)
-	}
-	if !undecided && !f.pages {
-		f.ofPassedSetback(j, &r)
-		f.ofUnaskedTick(j, &r)
+	if f.pages {
+		f.ofIncident(j, &r)
+	} else {
+		f.ofMessages(j, &r)
 	}
 	if r != before {
 		f.Jobs[j.label], f.changed = r, true
 	}
 }
 
-// awaitsNextStart reports whether a job has just become late because its next tick has come. If the request for that
-// tick arrives, one tick was lost and nobody needs to act. So the job's problem is neither opened nor closed yet.
-func awaitsNextStart(j *jobView, now time.Time) bool {
-	lateAt := jobs.Time(j.Plan.LateAt)
-	if j.state != jobs.Late || now.Sub(lateAt) > startDelay {
-		return false
+// ofIncident keeps a job's one incident in a pager open for as long as somebody must act. Its topic is that of its cause.
+func (f *finder) ofIncident(j *jobView, r *reported) {
+	v := &j.verdict
+	if !v.MustAct() {
+		f.closeIfWell(topicSlow, j, r) // 0.3.0 can have opened both
+		f.closeIfWell(topicJob, j, r)
+		return
 	}
-	nextTick := jobs.Describe(j.Job, lateAt.Add(-time.Millisecond)).Schedule.NextTick
-	return nextTick.Equal(lateAt)
+
+	t, state := topicJob, v.Problem
+	beganSlow := f.openProblem(topicSlow, j) != nil || v.Cause == jobs.Slow
+	if beganSlow && f.openProblem(topicJob, j) == nil {
+		t = topicSlow
+	}
+	if v.Slow { // the missed ticks and the lack of a success follow from it
+		state = jobs.Slow
+	}
+	f.openOrUpdate(t, state, j, r)
+}
+
+// ofMessages tells a chat what a pager gets, and also what has passed without an incident.
+func (f *finder) ofMessages(j *jobView, r *reported) {
+	f.ofSlowRun(j, r)
+	if j.verdict.Problem != "" {
+		f.openOrUpdate(topicJob, j.verdict.Problem, j, r)
+	} else {
+		f.closeIfWell(topicJob, j, r)
+		f.ofEndedPause(j, r)
+		f.ofPassedSetback(j, r)
+	}
+	if !j.verdict.Undecided {
+		f.ofUnaskedTick(j, r)
+	}
 }
 
 // assumedReported returns the entry of a job that has had no event. Nobody has reported the ticks of an outage
@@ -111,38 +130,44 @@ func (f *finder) openProblem(t topic, j *jobView) *problem {
 	return f.Open[subject{t, j.label}.String()]
 }
 
-// ofProblem opens, updates or closes the problem that a job's state means.
-func (f *finder) ofProblem(j *jobView, r *reported) {
-	s, open, now := subject{topicJob, j.label}, f.openProblem(topicJob, j), f.view.now
-	if j.problem == "" {
-		if open == nil || awaitsResult(j, open) {
-			return
-		}
-		closed := f.reportJob(s, closes, func() event { return jobEvent(kindRecovered, j, now) })
-		if closed {
-			r.Setback = max(r.Setback, j.setback.End)
-		}
+// closeIfWell closes an open problem, unless its job's result is still to come.
+func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
+	if j.verdict.Undecided || f.openProblem(t, j) == nil {
 		return
 	}
+	kind := kindRecovered
+	if t == topicSlow {
+		kind = kindSlowEnded
+	}
+	closed := f.reportJob(subject{t, j.label}, closes, func() event { return jobEvent(kind, j, f.view.now) })
+	if closed {
+		r.Setback = max(r.Setback, j.setback.End)
+	}
+}
 
-	known := open != nil && !open.Stale && open.Last.State == string(j.problem)
-	hasNewSetback := j.setback.End > r.Setback && j.state == j.problem // otherwise the state's setbacks are tolerated
+// openOrUpdate reports the state for which somebody must act, if that is news to the receiver.
+func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported) {
+	open, now := f.openProblem(t, j), f.view.now
+	known := open != nil && !open.Stale && open.Last.State == string(state)
+	hasNewSetback := j.setback.End > r.Setback && j.state == state // otherwise the state's setbacks are tolerated
 	if known && !hasNewSetback {
 		return
 	}
 	pause := jobPause
 	switch {
-	case open != nil && open.Stale, wasLate(open) && j.problem == jobs.Failing: // the result of a late run is news
+	case open == nil && f.pages, open != nil && open.Stale:
 		pause = 0
-	case known && j.problem != jobs.Conflict: // a conflict doesn't explain a failure
+	case wasLate(open) && state == jobs.Failing: // the result of a late run is news
+		pause = 0
+	case known && state != jobs.Conflict: // a conflict doesn't explain a failure
 		pause = reminderPause
 	}
 	if unix(now)-r.At < pause {
 		return
 	}
 
-	kind := kindOf(j, known)
-	done := f.reportJob(s, opens, func() event { return jobEvent(kind, j, now) })
+	kind := kindOf(state, j, known)
+	done := f.reportJob(subject{t, j.label}, opens, func() event { return jobEvent(kind, j, now) })
 	if !done {
 		return
 	}
@@ -155,20 +180,13 @@ func (f *finder) ofProblem(j *jobView, r *reported) {
 // wasLate reports whether a problem is open, and the receiver last heard that its job is late.
 func wasLate(open *problem) bool { return open != nil && open.Last.State == string(jobs.Late) }
 
-// awaitsResult reports whether a late job has started, and no run has ended since. It has not recovered yet.
-func awaitsResult(j *jobView, open *problem) bool {
-	runs := j.state == jobs.Running || j.state == jobs.Slow
-	endedSince := func(r lock.Run) bool { return r.Token != 0 && r.End >= unix(open.Last.Time) }
-	return wasLate(open) && runs && !slices.ContainsFunc(j.Runs, endedSince)
-}
-
-// ofSlowRun opens or closes the problem of a run that takes too long. It is independent of the job's state, because
+// ofSlowRun opens or closes a chat's problem of a run that takes too long. It is independent of the job's state, because
 // the retry of a failing job can hang.
 func (f *finder) ofSlowRun(j *jobView, r *reported) {
 	s, open, now := subject{topicSlow, j.label}, f.openProblem(topicSlow, j), f.view.now
-	if !j.slow {
-		if open != nil {
-			f.reportJob(s, closes, func() event { return slowEndedEvent(j, now) })
+	if !j.verdict.Slow {
+		if open != nil && (j.state == jobs.Paused || !jobs.IsSlow(j.Job, now)) { // a new leader has no verdict yet
+			f.reportJob(s, closes, func() event { return jobEvent(kindSlowEnded, j, now) })
 		}
 		return
 	}
@@ -178,28 +196,48 @@ func (f *finder) ofSlowRun(j *jobView, r *reported) {
 	if !due {
 		return
 	}
-	done := f.reportJob(s, opens, func() event { return slowEvent(j, now) })
+	done := f.reportJob(s, opens, func() event { return jobEvent(kindSlow, j, now) })
 	if done {
 		r.SlowAt = unix(now)
 	}
 }
 
-// ofPassedSetback reports a failure or a missed period that a success has followed before it was reported.
-func (f *finder) ofPassedSetback(j *jobView, r *reported) {
+// ofEndedPause reports the end of a pause that has skipped ticks, if nobody must act for them.
+func (f *finder) ofEndedPause(j *jobView, r *reported) {
 	now := f.view.now
-	if j.problem != "" || j.setback.End <= r.Setback || f.openProblem(topicJob, j) != nil {
+	isNews := j.Pause.Until > max(r.At, f.Since, unix(now)-oldestSetback)
+	mayOpen := j.verdict.Undecided && j.state.Bad() && !j.InProgress() && unix(now) < j.Pause.Until+jobs.ReturnTime
+	if !isNews || mayOpen {
 		return
 	}
-	stillBad := j.state.Bad() && j.state != jobs.Slow
-	tolerated := stillBad || j.state == jobs.Paused || jobs.Tolerates(j.Job, j.setback)
-	if tolerated {
+	skipped := jobs.SkippedByPause(j.Job, now)
+	if skipped == "" {
+		return
+	}
+	f.reportJob(subject{topicJob, j.label}, passed, func() event { return pauseEndedEvent(j, skipped) })
+	r.At = unix(now)
+}
+
+// ofPassedSetback reports a failure or a missed period for which nobody has had to act, together with what has followed it.
+func (f *finder) ofPassedSetback(j *jobView, r *reported) {
+	now := f.view.now
+	if j.setback.End <= r.Setback || f.openProblem(topicJob, j) != nil {
+		return
+	}
+	wasTakenOver := j.setback.PeriodEnd == 0 && j.InProgress() && unix(now)-j.setback.End >= takeoverWait
+	if j.verdict.Undecided && !wasTakenOver {
+		return
+	}
+	problem, _ := jobs.Problems(j.Job, now)
+	stillTolerated := j.state.Bad() && j.state != jobs.Slow && problem == ""
+	if stillTolerated || j.state == jobs.Paused || jobs.Tolerates(j.Job, j.setback) {
 		r.Setback = j.setback.End
 		return
 	}
 	if unix(now)-r.At < jobPause {
 		return
 	}
-	f.reportJob(subject{topicJob, j.label}, passed, func() event { return jobEvent(kindOf(j, false), j, now) })
+	f.reportJob(subject{topicJob, j.label}, passed, func() event { return jobEvent(kindOf("", j, false), j, now) })
 	r.Setback, r.At = j.setback.End, unix(now)
 }
 
@@ -207,17 +245,19 @@ func (f *finder) ofPassedSetback(j *jobView, r *reported) {
 // the next tick's request arrives before, or moments after, the job would be late.
 func (f *finder) ofUnaskedTick(j *jobView, r *reported) {
 	now := f.view.now
-	if j.problem == jobs.Late || j.problem == jobs.Overdue {
+	if state := j.verdict.Problem; state == jobs.Late || state == jobs.Overdue {
 		open := f.openProblem(topicJob, j)
-		alerted := open != nil && open.Last.State == string(j.problem)
+		alerted := open != nil && open.Last.State == string(state)
 		if alerted && now.After(jobs.Time(j.Plan.LateAt)) {
 			r.Unasked = max(r.Unasked, j.Plan.Next)
+		} else if alerted && state == jobs.Late {
+			r.Unasked = max(r.Unasked, j.Unasked)
 		}
 	}
 	if j.Unasked <= r.Unasked {
 		return
 	}
-	if j.state == jobs.Paused || toleratesUnasked(j, now) {
+	if j.state == jobs.Paused || jobs.InPause(j.Job, j.Unasked) || toleratesUnasked(j, now) {
 		r.Unasked = j.Unasked
 		return
 	}

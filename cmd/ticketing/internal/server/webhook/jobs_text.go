@@ -1,11 +1,13 @@
 package webhook
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/duration"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -15,80 +17,144 @@ const (
 	stateRerouted  = "rerouted"
 )
 
-// kindOf returns the kind of event for a job's problem, or else for its setback. known means that the receiver
-// knows the problem's state already.
-func kindOf(j *jobView, known bool) string {
+// kindOf returns the kind of event for the state for which somebody must act, or without one, for the job's setback.
+// known means that the receiver knows that state already.
+func kindOf(state jobs.State, j *jobView, known bool) string {
 	switch {
-	case j.problem == jobs.Conflict && !known:
+	case state == jobs.Slow:
+		return kindSlow
+	case state == jobs.Conflict && !known:
 		return kindConflict
-	case j.problem == jobs.Impossible:
+	case state == jobs.Impossible:
 		return kindImpossible
-	case j.problem == jobs.Overdue, j.problem == jobs.Late:
+	case state == jobs.Overdue, state == jobs.Late:
 		return kindOverdue
-	case j.setback.Ending == lock.Missed:
+	case j.entry().Ending == lock.Missed:
 		return kindMissed
 	}
 	return kindFailed
 }
 
+// entry returns the failure or the missed period that an event describes.
+func (j *jobView) entry() lock.Run { return cmp.Or(j.verdict.Last, j.setback) }
+
+// run describes an entry of the job's record with its cause. It returns nil for the zero entry.
+func (j *jobView) run(r lock.Run, now time.Time) *jobs.Run { return j.explain(jobs.RunOf(r, now)) }
+
+// jobEvent describes a job. Its page is that of the run that has caused the trouble, if there is one.
 func jobEvent(kind string, record *jobView, now time.Time) event {
-	j := record.describe(now)
-	e := event{Kind: kind, State: string(j.State), Prefix: record.prefix, Page: pageOf(j.Key, nil)}
-	if record.problem != "" {
-		e.State = string(record.problem)
-	}
+	j, problem := record.describe(now), record.verdict.Problem
+	e := event{Kind: kind, State: string(cmp.Or(problem, j.State)), Prefix: record.prefix}
 	var text string
+	var linked *jobs.Run
 	switch kind {
+	case kindSlow:
+		linked, e.State = jobs.RunOf(jobs.OldestRun(record.Job), now), string(jobs.Slow)
+		text = " is slow: " + jobs.SlowReason(record.Job, now) + whereAndWhen(linked)
 	case kindOverdue:
-		text = fmt.Sprintf(" is %s: %s; last run: %s", j.State, j.Text, runText(j.LastRun))
+		text = overdueText(record, &j)
+		linked = jobs.RunOf(cmp.Or(slowRun(record), record.verdict.Last), now)
 	case kindConflict:
 		text = " is in conflict: " + j.Text + "; last run: " + runText(j.LastRun)
 	case kindImpossible:
 		text = " can't be trusted: " + j.Text + "; last run: " + runText(j.LastRun)
-	case kindRecovered:
-		text, e.Page = closingText(&j), pageOf(j.Key, j.LastRun)
+	case kindRecovered, kindSlowEnded:
+		text, linked, e.State = closingText(kind, &j), j.LastRun, string(j.State)
+	case kindMissed:
+		text, linked = missedText(record, &j)
 	default:
-		run := record.explain(jobs.RunOf(record.setback, now))
-		text, e.Page = ": "+runText(run), pageOf(j.Key, run)
-		if record.setback.Again && kind == kindFailed {
-			text += "; that run had --again"
-		} else if record.problem == "" {
-			text += "; it has recovered since"
-		}
+		text, linked = failureText(record, now)
 	}
 	mayNeedARun := kind == kindMissed || kind == kindOverdue // the advice has the command for it
 	needsAdvice := mayNeedARun || kind == kindConflict       // the advice names the cause
-	if needsAdvice && record.problem != "" && j.Advice != "" {
+	if needsAdvice && problem != "" && j.Advice != "" {
 		text += "\n" + j.Advice
 	}
-	e.Text = fmt.Sprintf("job %q%s", j.Key, text)
+	e.Text, e.Page = fmt.Sprintf("job %q%s", j.Key, text), pageOf(j.Key, linked)
 	return e
 }
 
-// closingText says why a job no longer raises an alert.
-func closingText(j *jobs.Job) string {
+// slowRun returns the run that takes too long, or zero.
+func slowRun(j *jobView) lock.Run {
+	if !j.verdict.Slow {
+		return lock.Run{}
+	}
+	return jobs.OldestRun(j.Job)
+}
+
+func overdueText(record *jobView, j *jobs.Job) string {
+	state, reason := record.verdict.Problem, j.Text
+	skipped := jobs.SkippedByPause(record.Job, j.Now)
+	switch {
+	case state == jobs.Late && skipped != "" && record.verdict.Skipped:
+		reason = skipped
+	case state != j.State: // a machine has asked for a later tick, which has had no success either
+		reason = jobs.UnaskedReason(record.Job, j.Now, record.causes)
+	}
+	return fmt.Sprintf(" is %s: %s; last run: %s", state, reason, runText(j.LastRun))
+}
+
+// missedText describes a missed period. It returns the run that was in the way, or nil.
+func missedText(record *jobView, j *jobs.Job) (text string, inTheWay *jobs.Run) {
+	missed := record.entry()
+	skipped := jobs.SkippedByPause(record.Job, j.Now)
+	if record.verdict.Skipped && skipped != "" {
+		return ": " + skipped, nil
+	}
+	text, inTheWay = ": "+runText(record.run(missed, j.Now)), record.run(jobs.InTheWay(record.Job, missed), j.Now)
+	if inTheWay != nil {
+		text += "; that run: " + runText(inTheWay)
+	}
+	if record.verdict.Problem == "" && record.LastSuccess.Start > missed.Start {
+		text += "; it has recovered since"
+	}
+	return text, inTheWay
+}
+
+// failureText describes a failure, and what has preceded or followed it. It also returns the failed run.
+func failureText(j *jobView, now time.Time) (text string, run *jobs.Run) {
+	failure := j.entry()
+	run = j.run(failure, now)
+	text = ": " + runText(run)
+	if failure.Again {
+		return text + "; that run had --again", run
+	}
+	if earlier := j.verdict.Earlier; earlier.Token != 0 {
+		text += "; before that: " + runText(j.run(earlier, now))
+	}
+
+	successor := jobs.RunOf(jobs.Successor(j.Job, failure), now)
+	switch {
+	case successor != nil && successor.Outcome == jobs.OutcomeRunning:
+		text += "; another run has taken over" + whereAndWhen(successor)
+	case successor != nil && j.verdict.Problem == "":
+		text += "; it has recovered since: " + runText(successor)
+	}
+	return text, run
+}
+
+// closingText says why nobody must act any more.
+func closingText(kind string, j *jobs.Job) string {
+	stillBad := j.State.Bad() && j.State != jobs.Slow
 	switch {
 	case j.State == jobs.Paused:
 		return " raises no alert for now: " + j.Text
-	case j.State.Bad() && j.State != jobs.Slow:
+	case kind == kindSlowEnded:
+		return " is no longer slow; last run: " + runText(j.LastRun)
+	case stillBad && !j.Alerting:
 		return fmt.Sprintf(" is %s, which its --alert-after tolerates", j.State)
+	case j.LastRun == nil || j.LastRun.Outcome != jobs.OutcomeRunning:
+		return " has recovered: " + runText(j.LastRun)
+	case j.State == jobs.Failing || j.LastSuccess == nil:
+		worked := time.Duration(j.LastRun.Duration) * time.Millisecond
+		return " has recovered: its run has worked for " + duration.Measured(worked) + whereAndWhen(j.LastRun)
 	}
-	return " has recovered: " + runText(j.LastRun)
+	return " has recovered: " + runText(j.LastSuccess)
 }
 
-func slowEvent(record *jobView, now time.Time) event {
-	run := jobs.RunOf(jobs.OldestRun(record.Job), now)
-	text := fmt.Sprintf("job %q is slow: %s%s", record.Key, jobs.SlowReason(record.Job, now), whereAndWhen(run))
-	return event{Kind: kindSlow, State: string(jobs.Slow), Text: text, Prefix: record.prefix, Page: pageOf(record.Key, run)}
-}
-
-func slowEndedEvent(record *jobView, now time.Time) event {
-	j := record.describe(now)
-	text := " is no longer slow; last run: " + runText(j.LastRun)
-	if j.State == jobs.Paused {
-		text = closingText(&j)
-	}
-	return event{Kind: kindSlowEnded, State: string(j.State), Text: fmt.Sprintf("job %q%s", j.Key, text), Page: pageOf(j.Key, j.LastRun)}
+func pauseEndedEvent(j *jobView, skipped string) event {
+	text := fmt.Sprintf("job %q is no longer paused: %s", j.Key, skipped)
+	return event{Kind: kindMissed, State: string(j.state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 
 func unaskedEvent(j *jobView, now time.Time) event {

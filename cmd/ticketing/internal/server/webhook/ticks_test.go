@@ -15,10 +15,14 @@ import (
 // cronJob is the job "a" in a real lock table, so that the table's rules decide what its record says.
 type cronJob struct {
 	*world
-	table    *lock.Machine
-	schedule string
-	gap      time.Duration // between its ticks
-	posts    []request     // since the job was created
+	table     *lock.Machine
+	schedule  string        // "" for --once-per gap, or without a gap, for a job without periods
+	gap       time.Duration // between its ticks
+	host      string        // of the next request
+	lateAfter time.Duration
+	alerts    lock.Alerts
+	incidents map[string]bool // the keys that wantPosts has seen
+	posts     []request       // since the job was created
 }
 
 func withCronJob(t *testing.T, schedule string, gap time.Duration, test func(*cronJob)) {
@@ -26,7 +30,11 @@ func withCronJob(t *testing.T, schedule string, gap time.Duration, test func(*cr
 	inWorld(t, receivers, func(w *world) {
 		table := lock.New()
 		table.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
-		test(&cronJob{world: w, table: table, schedule: schedule, gap: gap})
+		c := &cronJob{world: w, table: table, schedule: schedule, gap: gap, incidents: map[string]bool{}, host: "db-1", lateAfter: wire.DefaultLateAfter}
+		test(c)
+		if len(c.incidents) > 1 {
+			t.Errorf("the job has had incidents with %d keys", len(c.incidents))
+		}
 	})
 }
 
@@ -50,20 +58,44 @@ func (c *cronJob) awaitTick(delay time.Duration) {
 
 // request returns the command of a start, with the instants that a leader computes.
 func (c *cronJob) request(kind lock.Kind) lock.Command {
-	const holder = "db-1 report[7]"
-	now, tick := unix(time.Now()), unix(time.Now().Truncate(c.gap))
-	plan := lock.Plan{
-		ID: 1, Text: c.schedule, Zone: "UTC", Holder: holder, LateAfter: wire.DefaultLateAfter,
-		Since: now, Tick: tick, Next: tick + c.gap, LateAt: tick + c.gap + min(c.gap, wire.DefaultLateAfter),
-	}
-	options := &lock.Options{Job: true, Schedule: lock.Schedule{Plan: plan, Start: now, Tick: tick, Earliest: tick, End: plan.Next}}
+	holder := c.host + " report[7]"
+	options := &lock.Options{Job: true, Alerts: c.alerts, Schedule: scheduleAt(time.Now(), c.schedule, c.gap, c.lateAfter, holder)}
 	return lock.Command{Kind: kind, Lease: time.Hour, Holder: lock.Holder{Name: holder}, Options: options}
 }
 
-func (c *cronJob) start() (token uint64) { return c.apply(c.request(lock.KindRun)).Token }
+// scheduleAt returns what a start says about a job whose periods have the same length. Without a text, it has --once-per.
+func scheduleAt(start time.Time, text string, gap, lateAfter time.Duration, holder string) lock.Schedule {
+	now, tick := unix(start), unix(start.Truncate(gap))
+	switch {
+	case gap == 0:
+		return lock.Schedule{}
+	case text == "":
+		return lock.Schedule{Period: gap, Start: now, End: tick + gap, Zone: "UTC"}
+	}
+	plan := lock.Plan{
+		ID: 1, Text: text, Zone: "UTC", Holder: holder, LateAfter: lateAfter,
+		Since: now, Tick: tick, Next: tick + gap, LateAt: tick + gap + min(gap, lateAfter),
+	}
+	return lock.Schedule{Plan: plan, Start: now, Tick: tick, Earliest: tick, End: plan.Next}
+}
+
+func (c *cronJob) start() (token uint64) {
+	cmd := c.request(lock.KindHold)
+	c.token++
+	cmd.Claim, cmd.Stoppable = lock.Claim{byte(c.token), byte(c.token >> 8)}, true
+	return c.apply(cmd).Token
+}
 
 func (c *cronJob) end(token uint64, e lock.Ending) {
-	c.apply(lock.Command{Kind: lock.KindFinish, Token: token, Report: lock.Report{Ending: e}})
+	c.apply(finish(token, e))
+}
+
+func finish(token uint64, e lock.Ending) lock.Command {
+	cmd := lock.Command{Kind: lock.KindFinish, Token: token, Report: lock.Report{Ending: e}}
+	if e == lock.Interrupted {
+		cmd.Kind = lock.KindInterrupt
+	}
+	return cmd
 }
 
 // succeed runs the job for some ticks, each a delay after its time.
@@ -81,11 +113,12 @@ func (c *cronJob) wantPosts(chat, pager []string) {
 	var gotChat, gotPager []string
 	for _, m := range decoded[slackMessage](c.world, "chat") {
 		for _, e := range m.Events {
-			gotChat = append(gotChat, e.Text)
+			gotChat = append(gotChat, e.Text+" "+e.URL)
 		}
 	}
 	for _, e := range decoded[pagerEvent](c.world, "pager") {
-		gotPager = append(gotPager, e.Action+" "+e.Payload.Summary)
+		gotPager = append(gotPager, fmt.Sprint(e.Action, " ", e.Payload.Summary, " ", e.Links))
+		c.incidents[e.DedupKey] = true
 	}
 	if !slices.EqualFunc(gotChat, chat, strings.Contains) || !slices.EqualFunc(gotPager, pager, strings.Contains) {
 		c.t.Errorf("the chat got %q, want %q\nthe pager got %q, want %q", gotChat, chat, gotPager, pager)
@@ -94,7 +127,7 @@ func (c *cronJob) wantPosts(chat, pager []string) {
 
 func TestOneLostTickReachesChatsAndNoPager(t *testing.T) {
 	for schedule, gap := range map[string]time.Duration{"* * * * *": time.Minute, "*/5 * * * *": 5 * time.Minute} {
-		for _, delay := range []time.Duration{0, 300 * time.Millisecond, 1100 * time.Millisecond, startDelay - time.Second} {
+		for _, delay := range []time.Duration{0, 300 * time.Millisecond, 1100 * time.Millisecond, 14 * time.Second} {
 			t.Run(gap.String()+"+"+delay.String(), func(t *testing.T) {
 				withCronJob(t, schedule, gap, func(c *cronJob) {
 					c.succeed(2, delay)
@@ -154,7 +187,7 @@ func (c *cronJob) watch(id uint64, report lock.Report) {
 func TestAWatchedJobsFailureIsPostedWithItsCause(t *testing.T) {
 	withCronJob(t, "@hourly", time.Hour, func(c *cronJob) {
 		c.watch(1, lock.Report{Ending: lock.Failed, Code: 3})
-		c.pass(time.Minute)
+		c.pass(wire.DefaultLateAfter)
 		want := []string{`job "a": failed with exit code 3 (on db-1`}
 		c.wantPosts(want, want)
 	})

@@ -32,8 +32,7 @@ type jobView struct {
 	label   string // see jobs.Label
 	prefix  string // of its namespace
 	state   jobs.State
-	problem jobs.State // the state if it raises an alert, or ""
-	slow    bool       // its current run raises an alert
+	verdict jobs.Verdict
 	setback lock.Run
 	causes  *history.Causes
 }
@@ -51,6 +50,7 @@ func look(c Config, settings *Settings) *view {
 	}
 
 	// A node that has stopped serving returns no jobs, which must not look as if all were forgotten.
+	waiters := jobs.Waiters(c.Waiters())
 	records := c.Jobs()
 	after := c.State()
 	v.leads = after.Outage() == nil && after.Term == v.state.Term
@@ -60,11 +60,10 @@ func look(c Config, settings *Settings) *view {
 
 	v.jobs = make([]jobView, len(records))
 	for i, j := range records {
-		problem, slow := jobs.Problems(j, v.now)
 		prefix, _ := scope.NamespaceOf(settings.Prefixes, j.Key)
 		v.jobs[i] = jobView{
 			Job: j, label: jobs.Label(j.Key), prefix: prefix, causes: v.causes,
-			state: jobs.StateOf(j, v.now), problem: problem, slow: slow, setback: jobs.LastSetback(j, v.now),
+			state: jobs.StateOf(j, v.now), verdict: jobs.Judge(j, waiters, v.now), setback: jobs.LastSetback(j, v.now),
 		}
 	}
 	return v

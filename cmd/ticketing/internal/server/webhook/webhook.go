@@ -41,6 +41,7 @@ type Config struct {
 	Members    func() []replica.MemberState
 	Health     func() api.Health
 	Jobs       func() []*lock.Job
+	Waiters    func() service.JobWaiters
 	History    *history.Store
 	Key        func(string) service.Key
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).

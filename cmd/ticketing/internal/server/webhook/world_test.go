@@ -25,6 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/facts"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
@@ -42,6 +43,7 @@ type world struct {
 	jobs     map[string]*lock.Job
 	history  *history.Store   // all nodes share it
 	grants   map[string]grant // of the runs that an outage has hit
+	waiters  service.JobWaiters
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
 	requests []request
@@ -146,8 +148,9 @@ func (w *world) start(id string) {
 			return list
 		}),
 		History: w.history, Key: w.grantOf,
-		Health: locked(w, func() api.Health { return w.health }),
-		Jobs:   locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
+		Health:  locked(w, func() api.Health { return w.health }),
+		Jobs:    locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
+		Waiters: locked(w, func() service.JobWaiters { return w.waiters }),
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }
@@ -256,6 +259,9 @@ func (w *world) newRun() lock.Run {
 func (w *world) run(key string, e lock.Ending) *lock.Job {
 	j, r := w.edit(key), w.newRun()
 	r.Ending, r.End = e, r.Start
+	if e == lock.Missed {
+		r.Token, r.PeriodEnd = 0, r.End
+	}
 	j.Runs, j.Running = []lock.Run{r}, lock.Run{}
 	if e.Success() {
 		j.LastSuccess = r

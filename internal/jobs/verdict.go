@@ -1,0 +1,180 @@
+package jobs
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// ReturnTime is how long clients may take to reach a new leader. Until then, its queues and records are incomplete.
+const ReturnTime = 15 * time.Second
+
+// Waiters is what the leader's queues say about jobs. It has the fields of service.JobWaiters.
+type Waiters struct {
+	Keys  map[string]bool // of the jobs with a run that waits, and whose period has not ended
+	Since time.Time       // when this leader began to serve
+}
+
+// Verdict says whether somebody must act for a job. It is the one rule for pagers, chats and the alerts in Prometheus.
+//
+// It has three values: somebody must act, that is undecided, or all is well. Only the first opens an incident, and
+// only the last closes one. So a retry, a late start or a new leader never resolves an incident.
+type Verdict struct {
+	// Problem is the bad state for which somebody must act, or "". It is never Slow.
+	Problem State
+	// Slow means that somebody must look at a run that takes too long.
+	Slow bool
+	// Cause is the state with which the trouble began, or "" if nobody must act. It stays while its effects add up.
+	Cause State
+	// Undecided means that a result is still to come. It is false if there is a Problem.
+	Undecided bool
+
+	// Last is the latest failed run or missed period for which somebody must act, and Earlier the failed run before it.
+	// Both may be zero.
+	Last, Earlier lock.Run
+	// Skipped means that the latest work for which somebody must act is a period that a pause has skipped.
+	Skipped bool
+}
+
+// MustAct reports whether the job needs an incident.
+func (v *Verdict) MustAct() bool { return v.Problem != "" || v.Slow }
+
+// Judge decides whether somebody must act for a job.
+func Judge(j *lock.Job, waiters Waiters, now time.Time) Verdict {
+	v := judge(withStalledTicks(j, now), waiters.Keys[j.Key], now)
+	clientsReturn := j.Created < unix(waiters.Since) && now.Sub(waiters.Since) < ReturnTime
+	if clientsReturn && v.MustAct() {
+		return Verdict{Undecided: true}
+	}
+	return v
+}
+
+func judge(j *lock.Job, waits bool, now time.Time) Verdict {
+	state := StateOf(j, now)
+	switch {
+	case state == Impossible:
+		return Verdict{Problem: Impossible, Cause: Impossible}
+	case state == Paused, j.Retired && !j.InProgress():
+		return Verdict{}
+	}
+
+	debts, forgiven := afterPause(j, debtsOf(j, now))
+	v := Verdict{Slow: IsSlow(j, now)}
+	s := situation{job: j, now: now, waits: waits, slow: v.Slow, crashes: keepsCrashing(debts)}
+	if isSteadyService(j, debts, now) || len(debts) > 0 && isTolerated(j, j.AlertAfter, now) {
+		debts = nil
+	}
+	due := s.due(debts)
+
+	// The pause has made the job overdue, so its next run decides.
+	awaitsNextRun := forgiven && (unix(now) < j.Pause.Until+nextTickSoon || j.InProgress())
+	overdue := state == Overdue && !awaitsNextRun
+	hasState := func(d debt) bool { return d.state == state }
+	switch {
+	case overdue, slices.ContainsFunc(due, hasState):
+		v.Problem = state
+	case len(due) > 0:
+		v.Problem = due[len(due)-1].state
+	case inConflict(j, now):
+		v.Problem = Conflict
+	default:
+		v.Undecided = len(debts) > 0 || state == Overdue || awaitsLateResult(j, now)
+	}
+
+	if v.MustAct() {
+		v.Cause = causeOf(j, &v, debts, due)
+		v.Last, v.Earlier = lastEntries(due)
+		v.Skipped = len(due) > 0 && due[len(due)-1].Paused
+	}
+	return v
+}
+
+// situation is what decides, besides the time, whether a debt can still be settled without a person.
+type situation struct {
+	job                  *lock.Job
+	now                  time.Time
+	waits, slow, crashes bool
+}
+
+// due returns the debts for which somebody must act.
+func (s *situation) due(debts []debt) []debt {
+	isOpen := func(d debt) bool { return !s.isDue(&d) }
+	if len(debts) == 0 {
+		return nil
+	}
+
+	// A period that can still succeed doesn't count towards the job's AlertAfter.
+	limit := s.job.AlertAfter
+	if limit > 1 && isOpen(debts[len(debts)-1]) && isTolerated(s.job, limit+1, s.now) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(debts), isOpen)
+}
+
+func (s *situation) isDue(d *debt) bool {
+	now := unix(s.now)
+	switch {
+	case s.slow:
+		return true
+	case d.state != Failing:
+		handsOver := now < lastEnd(s.job)+startDelay
+		resumes := d.Paused && s.waits
+		return now >= d.due && !s.job.InProgress() && !handsOver && !resumes
+	case d.PeriodEnd != 0 && now >= d.PeriodEnd, d.PeriodEnd == 0 && s.crashes:
+		return true
+	}
+	retries := func(r lock.Run) bool { return r.PeriodEnd == d.PeriodEnd || d.PeriodEnd == 0 }
+	return now >= d.due && !s.waits && !slices.ContainsFunc(s.job.Current(), retries)
+}
+
+// lastEnd returns when a run last ended, or 0.
+func lastEnd(j *lock.Job) time.Duration { return max(j.LastSuccess.End, j.LastFailure.End) }
+
+// awaitsLateResult reports whether a job without debts may have had an incident that only a success should close.
+// A request removes the state Late from the record, and a start removes the state Missed.
+func awaitsLateResult(j *lock.Job, now time.Time) bool {
+	if !j.InProgress() {
+		return slices.ContainsFunc(j.Runs, func(r lock.Run) bool { return pending(&r, now) })
+	}
+	firstAfterPause := j.Pause.Until > j.LastSuccess.End && j.Period != 0
+	return firstAfterPause || slices.ContainsFunc(j.Current(), func(r lock.Run) bool { return startedLate(j, &r) })
+}
+
+// startedLate reports whether a run began after its job was late or missed, and has not only waited for the last success.
+func startedLate(j *lock.Job, r *lock.Run) bool {
+	deadline := r.PeriodEnd
+	if r.PlanID != 0 {
+		deadline = min(deadline, r.For+j.Plan.LateAfter)
+	}
+	return deadline != 0 && r.Start > deadline && r.Start > j.LastSuccess.End+startDelay
+}
+
+// causeOf returns the Cause of a verdict with a Problem or a slow run.
+func causeOf(j *lock.Job, v *Verdict, debts, due []debt) State {
+	cause, since := v.Problem, time.Duration(0)
+	switch {
+	case v.Slow && (len(debts) == 0 || OldestRun(j).Start < debts[0].Start):
+		cause, since = Slow, unix(SlowAt(j))
+	case len(due) > 0:
+		cause, since = debts[0].cause(j), debts[0].due
+	}
+	if v.Problem == Overdue && unix(OverdueAt(j)) <= since {
+		return Overdue
+	}
+	return cause
+}
+
+// lastEntries returns the Last and Earlier of a verdict.
+func lastEntries(due []debt) (last, earlier lock.Run) {
+	for _, d := range due {
+		if d.state == Late {
+			continue
+		}
+		if last.Token != 0 {
+			earlier = last
+		}
+		last = d.Run
+	}
+	return last, earlier
+}
