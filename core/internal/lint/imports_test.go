@@ -49,7 +49,7 @@ var layers = map[string][]string{
 	"internal/runs":         {"core/lock", "core/service"},
 	"internal/contention":   {"core/lock"},
 	"internal/openid":       {"core/loopback"},
-	"internal/jobs":         {"core/lock"},
+	"internal/jobs":         {"core/lock", "core/display"},
 	"internal/clienthook":   {"core/wire"},
 
 	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
