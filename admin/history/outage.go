@@ -65,6 +65,20 @@ func FindOutage(outages []Outage, id string) *Outage {
 	return &outages[at]
 }
 
+// currentOutageID returns the ID that an outage among the events has now, or else the given one.
+func currentOutageID(newestFirst []Event, id string) string {
+	var outages []Outage
+	for _, e := range slices.Backward(newestFirst) {
+		if e.Kind == events.Outage {
+			outages = append(outages, *e.Outage)
+		}
+	}
+	if o := FindOutage(outages, id); o != nil {
+		return o.ID()
+	}
+	return id
+}
+
 func (o *Outage) length() int64 { return o.To - o.From }
 
 // is reports whether other is the same outage. It may be nil.

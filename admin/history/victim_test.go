@@ -118,6 +118,10 @@ func TestTheIDOfAnOutageOutlastsItsCorrection(t *testing.T) {
 	if all[0].ID() == first || FindOutage(all, first) != &all[0] || FindOutage(all, second) != &all[1] {
 		t.Errorf("%s and %s are not found in %+v", first, second, all)
 	}
+	listed := s.Activity(ActivityQuery{View: View{ID: first}, To: 1, Outages: all, Limit: 1}).Events
+	if len(listed) != 1 || listed[0].ID() != all[0].ID() {
+		t.Errorf("the link to %s shows %+v", first, listed)
+	}
 	for _, id := range []string{"", "outage-", "outage-5", "5", Outage{From: start.UnixMicro() + 250e6}.ID()} {
 		if o := FindOutage(all, id); o != nil {
 			t.Errorf("%q is %+v", id, o)

@@ -150,7 +150,8 @@ func (r *reading) entryWithID(all, piles []Event) []Event {
 		p := r.pileUpIn(all)
 		return slices.DeleteFunc(piles, func(e Event) bool { return e.PileUp != p })
 	}
-	i := slices.IndexFunc(all, func(e Event) bool { return e.ID() == r.ID })
+	id := currentOutageID(all, r.ID)
+	i := slices.IndexFunc(all, func(e Event) bool { return e.ID() == id })
 	if i < 0 {
 		i = r.indexOfNamed(all)
 	}

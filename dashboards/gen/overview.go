@@ -99,7 +99,7 @@ func waits() *dashboard.Panel {
 func ends() *dashboard.Panel {
 	return graph(panel{
 		title: "How grants end", unit: perSecond, width: 8, height: 8, more: contentionUID, limits: limits(good),
-		about: "Released: normal. Expired: the holder crashed or did not renew in time. Released too late: the client no longer held the lock.",
+		about: "Released: normal. Expired: the holder crashed or did not renew in time. Released too late: a repeat, or the lock was already lost.",
 		queries: []query{
 			{expr: rate("ticketing_releases_total", "", `outcome="released"`), legend: "released"},
 			{expr: rate("ticketing_expiries_total", ""), legend: "expired"},

@@ -147,6 +147,7 @@ var limitSentences = map[string]string{
 	"| other grants | counts for each": "history.dayMinutes/60*time.Hour, history.keyMinutes",
 	"| grants of a program":            "history.clientMinutes",
 	"| outages | the gaps between":     "history.termsMax",
+	"| victims of an outage | as long": "api.maxVictims, webhook.maxVictimWait",
 	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
 	"| waiters of a pile-up":           "history.listedMax, history.listedMinuteMax",
 	"A pile-up counts":                 "history.tallyMinuteMax",

@@ -10,7 +10,7 @@ export function Totals({ of: totals, now }) {
   const counts = [
     [totals.succeeded, 'succeeded', 'ok'],
     [totals.failed, 'failed', 'bad'],
-    [totals.expired, 'lost', 'bad'],
+    [totals.expired, 'expired', 'bad'],
     [unreported, 'released', ''],
     [totals.timeout, 'gave up waiting', 'warn'],
     [totals.rejected, 'rejected', 'warn'],
