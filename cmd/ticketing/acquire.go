@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 func newAcquire(p *program) *cobra.Command {
@@ -85,7 +86,9 @@ func acquire(ctx context.Context, p *program, broker *client.Broker, key string,
 	defer stop()
 	ticket, err := broker.Acquire(ctx, key, times.wait, times.lease, 0)
 	if err != nil {
-		return acquireFault(ctx, err)
+		f := acquireFault(ctx, err)
+		f.todo = jobs.WithKey(f.todo, key)
+		return f
 	}
 	grant := grantJSON{
 		Key:       key,

@@ -58,7 +58,7 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 			var r result
 			testenv.Await(t, "the history of "+n.ID, func() bool {
 				r = c.operate(n, "history", fmt.Sprintf("report-%d", i))
-				return r.code == exitOK && strings.Contains(r.stdout, " for nightly")
+				return r.code == exitOK && strings.Contains(r.stdout, " because nightly held the lock")
 			})
 			if !strings.Contains(r.stdout, "waited 1.") {
 				t.Errorf("history of %s: missing the wait:\n%v", n.ID, r)

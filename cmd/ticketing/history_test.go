@@ -2,6 +2,8 @@ package main
 
 import (
 	"compress/gzip"
+	"encoding/json"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -23,6 +25,9 @@ func TestHistoryText(t *testing.T) {
 			{Ago: 3000, Kind: "timeout", Key: "report", Client: "cron", Address: "10.0.0.3:1", Waited: 30_000, Holder: &api.Holder{Address: "10.0.0.2:1"}, Text: "3 attempts"},
 			{Ago: 415_000, Kind: "granted", Key: "report", Client: "web\x1b[2J", Address: "10.0.0.2:1", Waited: 125_000, Holder: nightly},
 			{Ago: 415_000, Kind: "released", Key: "report", Client: "nightly", Address: "10.0.0.1:99", HeldFor: 600_000},
+			{Ago: 420_000, Kind: "granted", Key: "k", Client: "web", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseNoLeader}).Shown()},
+			{Ago: 430_000, Kind: "granted", Key: "election", Client: "web", Waited: 900_000, Standby: true, Holder: nightly},
+			{Ago: 440_000, Kind: "node_down", Client: "n3", HeldFor: 440_000, Ongoing: true},
 			{Ago: 480_000, Kind: "expired", Key: "election", Client: "web", HeldFor: 90_000, Outage: &api.Outage{From: 1000, To: 81_000}},
 			{Ago: 490_000, Kind: "node_up", Client: "n1", HeldFor: 90_000},
 			{Ago: 500_000, Kind: "leader", Client: "n2", Text: "new leader: n2"},
@@ -33,10 +38,11 @@ func TestHistoryText(t *testing.T) {
 	all.Totals = api.TotalsOf(all.Minutes, long, long)
 	some := all
 	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
+	some.FailuresCompleteSince, some.Omitted, some.OmittedFailures = 900_000, 31, 2
 	golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&api.Timeline{}, now))
 }
 
-// history reads all pages, and shows only events after --since.
+// From a server up to 0.3.0, history reads all pages, and shows only the events of the range.
 func TestHistoryPages(t *testing.T) {
 	withCluster(t, func(t *testing.T, f *fakeCluster) {
 		n := f.node("a")
@@ -46,10 +52,53 @@ func TestHistoryPages(t *testing.T) {
 		if r.code != exitOK || !strings.Contains(r.stdout, "granted") || !strings.Contains(r.stdout, "timeout") || strings.Contains(r.stdout, "released") {
 			t.Errorf("got %v", r)
 		}
-		for _, since := range []string{"0s", "31d", "-1m"} {
+		until := fmt.Sprint(time.Now().Add(-5 * time.Minute).UnixMicro())
+		n.answers["/timeline?before="+until+"&client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 400_000, Kind: "expired"}}}
+		r = f.run("history", "k", "--since", "10m", "--until", "5m", "--client", "web", "--node", "a.example:5226")
+		if !strings.Contains(r.stdout, "expired") || strings.Contains(r.stdout, "granted") || !strings.HasPrefix(r.stdout, oldHistoryNote) {
+			t.Errorf("got %v", r)
+		}
+		for _, since := range []string{"0s", "31d", "-1m", "25:00"} {
 			if r := f.run("history", "--since", since, "--node", "a.example:5226"); r.code != exitUsage {
 				t.Errorf("--since %s: %v", since, r)
 			}
+		}
+	})
+}
+
+// The server's clock is a minute behind.
+func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *fakeCluster) {
+		time.Sleep(12 * time.Hour)
+		n, now := f.node("a"), time.Now().Add(-time.Minute).UnixMilli()
+		const sentence = "reindex held k for 22 s, and 300 waited"
+		at := now - 60_000
+		pileUp := api.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &api.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
+		wait := api.TimelineEvent{Kind: "granted", At: at, Key: "k", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseHolder, Client: "reindex"}).Shown()}
+		answer := func(omitted int, list ...api.TimelineEvent) api.Timeline {
+			return api.Timeline{Now: now, Events: list, Omitted: omitted}
+		}
+		n.answers["/timeline?since=1h"], n.answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
+		n.answers[fmt.Sprintf("/timeline?from=%d&group=1", now-3600_000)] = answer(0, pileUp)
+		n.answers[fmt.Sprintf("/timeline?from=%d&group=1&key=k&to=%d", at-22_000, at+1000)] = answer(0, pileUp)
+		n.answers[fmt.Sprintf("/timeline?from=%d&key=k&to=%d", at-22_000, at+1000)] = answer(50, wait)
+
+		r := f.run("history", "--node", "a.example:5226")
+		_, command, found := strings.Cut(r.stdout, "largest pile-up: ticketing ")
+		if !found || !strings.Contains(r.stdout, sentence+"; 50 of them only counted") {
+			t.Fatalf("got %v", r)
+		}
+		args := append(strings.Fields(command), "--node", "a.example:5226")
+		r = f.run(args...)
+		for _, want := range []string{sentence, "waited 9s because reindex held the lock", "not listed: at least 50."} {
+			if !strings.Contains(r.stdout, want) {
+				t.Errorf("missing %q: %v", want, r)
+			}
+		}
+		var got historyJSON
+		err := json.Unmarshal([]byte(f.run(append(args, "--json")...).stdout), &got)
+		if err != nil || len(got.Events) != 1 || got.Events[0].Kind != "granted" || len(got.PileUps) != 1 {
+			t.Errorf("got %+v, %v", got, err)
 		}
 	})
 }

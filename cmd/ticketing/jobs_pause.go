@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -112,7 +113,7 @@ func zonedTime(t time.Time, zone *time.Location) string {
 
 // commandFor returns a command line with a key, which an operator can copy.
 func commandFor(command, key string) string {
-	if key[0] == '-' {
+	if strings.HasPrefix(key, "-") {
 		command += " --"
 	}
 	return printable("ticketing " + command + " " + display.ShellWord(key))

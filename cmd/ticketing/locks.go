@@ -133,7 +133,7 @@ by now, nothing is released and the exit code is 7.`,
 		action: "force-release",
 		fields: func(args []string) (fields, error) {
 			if token == "" {
-				return nil, errors.New(`missing --token: "ticketing locks show KEY" prints it`)
+				return nil, errors.New("missing --token. To see it: " + commandFor("locks show", args[0]))
 			}
 			if _, err := parseToken(token); err != nil {
 				return nil, fmt.Errorf("invalid --token %q: use the number that \"ticketing locks show\" prints", token)

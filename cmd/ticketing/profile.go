@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"time"
@@ -10,13 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
 func newProfile(p *program) *cobra.Command {
 	var (
-		since time.Duration
-		file  string
+		when timeRange
+		file string
 	)
 	cmd := &cobra.Command{
 		Use:     "profile",
@@ -27,21 +25,29 @@ Each moment of every wait is charged to the holder at that moment, or to a coold
 election. Numbers and UUIDs in keys collapse to *. Standbys of elections and jobs are shown apart.
 
 The server keeps the profile by the minute for a day, and by the hour for 30 days. The range is
-widened to whole minutes or hours. --json and --pprof have all rows, and the text only the largest.`,
+widened to whole minutes or hours. --json and --pprof have all rows, and the text only the largest.
+
+` + timeRangeHelp,
 		Example: `  ticketing profile
   ticketing profile --since 7d --json
+  ticketing profile --since 12:00 --until 12:10
   ticketing profile --pprof locks.pb.gz && go tool pprof -top locks.pb.gz`,
 		Args: exactArgs(),
 	}
 	fs := cmd.Flags()
-	durationVar(fs, &since, "since", time.Hour, "how far to look back, at most 30d")
+	when.add(fs)
 	textVar(fs, &file, "pprof", "FILE", "also write the profile to FILE, for go tool pprof")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
-		if since <= 0 || since > contention.HourSpan {
-			return usageFault(cmd, errors.New("invalid --since: it must be longer than 0 and at most 30d"))
+		from, to, err := when.resolve(time.Now())
+		if err != nil {
+			return usageFault(cmd, err)
+		}
+		query := url.Values{"from": {unixMillis(from)}, "to": {unixMillis(to)}}
+		if when.endsNow() {
+			query = url.Values{"since": {to.Sub(from).String()}}
 		}
 		var all api.Contention
-		if err := c.Get(ctx, "/contention", url.Values{"since": {since.String()}}, &all); err != nil {
+		if err := c.Get(ctx, "/contention", query, &all); err != nil {
 			return err
 		}
 		text := profileText(&all)

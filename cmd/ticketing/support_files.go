@@ -241,7 +241,12 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	t, err := timeline(ctx, r, url.Values{"since": {"24h"}, "local": {"1"}}, 24*time.Hour) // all nodes have the history
+	lastDay := timeRange{since: pastTime{text: "24h", ago: 24 * time.Hour}}
+	h, err := openHistory(ctx, r, url.Values{"local": {"1"}}, &lastDay) // all nodes have the history
+	if err != nil {
+		return err
+	}
+	t, err := h.read(ctx, false) // the text of a pile-up would name its key
 	if err != nil {
 		return err
 	}

@@ -163,7 +163,11 @@ type eventJSON struct {
 // line returns the event as a line of text.
 func (e *eventJSON) line(now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %-8s", now.Add(-millis(e.Ago)).Format("15:04:05.000"), e.Kind)
+	kind := e.Kind
+	if kind == events.Interrupted { // an ordinary end of an HTTP poll; the word is that of a stopped run
+		kind = "waiting"
+	}
+	fmt.Fprintf(&b, "%s  %-8s", now.Add(-millis(e.Ago)).Format("15:04:05.000"), kind)
 	if e.Kind == "dropped" {
 		fmt.Fprintf(&b, "  %d events not shown: too many per second", e.Dropped)
 	}
