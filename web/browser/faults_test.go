@@ -114,7 +114,7 @@ func TestLostQuorumIsShown(t *testing.T) {
 		}
 	}
 	w.await(concern("no locks are granted") + "?.innerText.includes('Make the nodes below healthy again.')")
-	w.await("document.querySelectorAll('.concerns > li').length === 1 && !document.querySelector('.problems, .all-clear')")
+	w.await("document.querySelectorAll('.concerns > li').length === 1 && !document.querySelector('.problems, .all-clear, .attention.old')")
 	w.inspect("overview-no-quorum", "")
 	w.actOn("no locks are granted", "Show the nodes")
 	w.awaitText("No locks are granted")

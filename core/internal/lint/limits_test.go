@@ -83,6 +83,7 @@ var limitRows = map[string]string{
 	"metrics.max_job_keys":                                  "config.maxJobKeys == lock.MaxJobs",
 	"connections to the admin port":                         "admin.connectionsMax",
 	"consoles with live updates, on each node":              "feed.MaxConsoles, feed.adminReserved",
+	"problems that the overview names":                      "api.maxConcerns",
 	"console sessions of a credential":                      "access.maxSessions",
 	"duration of a console session":                         "access.sessionTime, access.idleTime",
 

@@ -2,7 +2,7 @@
 import { html, Badge, Key, Loading } from './ui.js';
 import { keyText } from './format.js';
 import { groupByHint } from './members.js';
-import { isOverviewCurrent, overview, refreshHealth } from './state.js';
+import { isOverviewCurrent, overview, refreshHealth, stale } from './state.js';
 import { PauseButton, StopButton } from './stop.js';
 import { chosenTeam } from './team.js';
 
@@ -10,13 +10,14 @@ import { chosenTeam } from './team.js';
 export function Attention() {
   if (!overview.value) return html`<${Loading} />`;
   const { attention } = chosenTeam() ?? overview.value.data;
+  const current = isOverviewCurrent(); // also in an outage, in which the feed is stale
   if (attention?.items.length) {
-    return html`<section class="card flush attention data" aria-labelledby="attention">
-      <header><h2 id="attention">Needs attention</h2></header>
+    return html`<section class="card flush attention ${current ? '' : 'old'}" aria-labelledby="attention">
+      <header><h2 id="attention">What is wrong</h2>${!current && html`<span class="muted">out of date</span>`}</header>
       <${Concerns} list=${attention.items} />
     </section>`;
   }
-  if (attention?.all_clear && isOverviewCurrent()) {
+  if (attention?.all_clear && current && !stale.value) {
     return html`<p class="card all-clear"><${Badge} kind="ok">ok</${Badge}>${attention.all_clear}</p>`;
   }
   const why = attention ? 'There is no current answer from the leader.' : 'The leader runs an older version.';

@@ -116,7 +116,7 @@ const healthFailed = signal(false);
 export function isOverviewCurrent() {
   tick.value;
   const age = performance.now() - (overview.value?.at ?? -Infinity);
-  return age < healthLife && !healthFailed.value && !stale.value;
+  return age < healthLife && !healthFailed.value;
 }
 
 export async function refreshHealth() {

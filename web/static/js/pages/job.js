@@ -84,33 +84,18 @@ function Step({ of: { text, command } }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 
-/** @typedef {Api.JobRun & {repeats?: number}} ListedRun repeats: how many earlier entries it stands for */
-
-/** Returns the runs, the newest first. The skips of a pause are one row. @param {Api.Job} job */
-function listedRuns(job) {
-  /** @type {ListedRun[]} */
-  const rows = [];
-  for (const run of job.runs.toReversed()) {
-    const newer = rows.at(-1);
-    const repeats = newer && run.outcome === 'paused' && newer.outcome === 'paused' && run.text === newer.text;
-    if (repeats) newer.repeats = (newer.repeats ?? 0) + 1;
-    else rows.push({ ...run });
-  }
-  return rows;
-}
-
 /** @param {{of: Api.Job}} props */
 function RecentRuns({ of: job }) {
   if (job.runs.length === 0) return html`<${NoRuns} of=${job} />`;
   const started = (/** @type {Api.JobRun} */ run) =>
     run.token ? html`<a href=${runLink(job.key, run.token)}>${at(job, run.start)}</a>` : at(job, run.start);
-  const outcome = (/** @type {ListedRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
+  const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
     ${run.watched && !job.watched && ' (--watch-only)'}
-    ${run.repeats && `, and ${run.repeats === 1 ? 'once' : `${run.repeats} times`} before`}<${OutageLink} of=${run} />
+    <${OutageLink} of=${run} />
     ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
   const rows = table({
     label: 'Recent runs',
-    rows: listedRuns(job),
+    rows: job.runs.toReversed(),
     rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
     columns: [
       { name: 'Started', cell: started },

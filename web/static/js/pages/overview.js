@@ -21,7 +21,7 @@ const listRows = 8;
 
 export function Overview() {
   useNoFeed();
-  return html`<${Title} title="Overview" question="What is wrong, who waits, and the load" />
+  return html`<${Title} title="Overview" question="Problems, waiters and load" />
     <${Attention} /><${Upgrade} /><${Present} /><${Charts} />`;
 }
 
