@@ -32,11 +32,11 @@ func TestViewerHasNoActions(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.to("/key?key=held")
 	w.await("document.querySelector('[data-left]')")
-	if n := eval[int](w, "[...document.querySelectorAll('main button')].filter((b) => b.textContent.includes('…')).length"); n != 0 {
+	if n := eval[int](w, "[...document.querySelectorAll('main button')].filter((b) => b.textContent.includes('…') && !b.closest('.range')).length"); n != 0 {
 		t.Errorf("got %d actions, want none", n)
 	}
 	w.to("/audit")
-	w.awaitText("Access denied")
+	w.awaitText("Only the role operator sees who acted")
 	if status := awaitPromise(w, `fetch('/api/v1/actions/force-release', {method: 'POST', body: JSON.stringify({key: 'held', token: '1', reason: 'x'})}).then((r) => r.status)`); status != 403 {
 		t.Errorf("action by a viewer: got status %d, want 403", status)
 	}

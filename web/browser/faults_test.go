@@ -38,7 +38,7 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	forceRelease(w, "held-through", "the test is over")
 
 	// The charts show the election as an outage, not as missing data.
-	w.await("document.querySelector('.over .down') && document.querySelector('.legend').textContent.includes('outage')")
+	w.await("document.querySelector('.timeline .bars .outage')")
 	w.to("/")
 	w.await(`/began at .* and lasted \d/.test(document.querySelector('.outages')?.innerText)`)
 	w.do(evaluate("document.querySelector('.outages').scrollIntoView({block: 'center'})"))
@@ -60,9 +60,9 @@ func TestAuditLogAfterFailover(t *testing.T) {
 	w.awaitText("before the fail-over")
 	led.Kill()
 	c.Leader()
-	w.awaitText("Entries of " + led.ID + " are missing")
+	w.awaitText("The audit log of node " + led.ID + " is missing")
 	led.Start()
-	w.await("!document.body.innerText.includes('are missing') && document.body.innerText.includes('before the fail-over')")
+	w.await("!document.body.innerText.includes('is missing') && document.body.innerText.includes('before the fail-over')")
 }
 
 // Every page shows an unreachable node, although the cluster still serves.
@@ -142,7 +142,7 @@ func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
 	w.click(`button[type="submit"]`)
 	w.await("document.querySelector('.strip')?.innerText.includes('out of service')")
 	w.inspect("outage-overview", "")
-	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/live", "/keys"} {
+	for _, page := range []string{"/jobs", "/job?key=k", "/key?key=k", "/client?name=c", "/keys"} {
 		w.to(page)
 		w.await("document.querySelector('.outage') && document.querySelector('main').innerText.includes('no space left on device') && !document.querySelector('main table')")
 	}

@@ -78,17 +78,19 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 	w.awaitText("Clients waited for each other")
 	box := eval[[]float64](w, "((r) => [r.right, r.y + r.height / 2])(document.querySelector('.scrub-area').getBoundingClientRect())")
 	w.do(chromedp.MouseClickXY(box[0]-1, box[1]))
-	w.await("location.hash.includes('at=') && document.querySelector('.history-moment .story')")
+	w.await("location.hash.includes('at=') && location.hash.includes('id=') && " + headline)
 	w.awaitText("No locks were granted for")
 
 	w.to(fmt.Sprintf("/history?at=%d&from=%d&to=%d", during.UnixMilli(), during.UnixMilli()-60_000, time.Now().UnixMilli()))
-	w.await("document.querySelector('.history-moment .story')?.textContent.startsWith('No locks were granted')")
+	w.await(headline + "?.startsWith('No locks were granted') && document.querySelector('[aria-label=Victims] .key')?.textContent === 'election'")
 	for _, text := range []string{"served again after a restart", "It could not renew in the outage of", "<b>payroll", "the table exists now"} {
 		w.awaitText(text)
 	}
 	w.review(t, "history-at")
 
 	const rows = "document.querySelectorAll('.history-list tbody tr').length"
+	w.press(escape)
+	w.await("!document.querySelector('.chosen-entry') && document.body.innerText.split('the table exists now').length === 2") // listed once
 	w.click("[data-topic=failure]")
 	w.await(rows + " === 1 && document.querySelector('.history-list a[href^=\"#/run?\"]')")
 	w.button("Follow")

@@ -55,7 +55,7 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 	w.wide(t)
 	w.to("/live?key=scheduler")
 	w.button("Show renewals")
-	w.await("[...document.querySelectorAll('.event .kind')].some((k) => k.textContent === 'renewed')")
+	w.await("[...document.querySelectorAll('.history-list .badge')].some((k) => k.textContent === 'Renewed')")
 	w.wide(t)
 	if seen := eval[[]string](w, "[...window.seen].filter((text) => text && text !== 'renewed')"); len(seen) > 0 {
 		t.Errorf("lease: got %q, want only \"renewed\"", seen)
@@ -161,7 +161,11 @@ func TestForcedRelease(t *testing.T) {
 	}
 	w.awaitText("forced")
 	w.to("/audit")
-	w.await("document.body.innerText.includes('its job is dead') && document.body.innerText.includes('the-admin') && document.querySelector('.badge.ok')")
+	w.awaitText("ticketing audit verify")
+	w.await("document.querySelectorAll('.history-list tbody tr').length === 1") // the history and the audit log both have it
+	w.click(".history-list [data-entry]")
+	w.await(headline + " === 'the-admin released the lock by force' && /its job is dead.*role admin/s.test(document.querySelector('.chosen-entry').innerText)")
+	w.review(t, "audit")
 }
 
 func TestDroppedWaiterGetsBusy(t *testing.T) {
@@ -299,7 +303,7 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.press("k")
 	w.await(chosen + " === 'a-first'")
 	w.press(enter)
-	w.await("document.querySelector('.name .key')?.textContent === 'a-first'")
+	w.await("document.querySelector('.name .key')?.textContent === 'a-first' && document.activeElement.id === 'main'")
 	w.press(escape)
 	w.await("document.querySelectorAll('tr[data-key]').length === 3")
 	w.press("/")
@@ -323,10 +327,9 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.press(escape)
 	w.await("!document.querySelector('dialog[open]')")
 	w.to("/live")
-	w.awaitText("Live, newest first")
+	w.await("document.querySelector('.follow[aria-pressed=true]')")
 	w.press("p")
-	w.awaitText("Paused, newest first")
-	w.await("document.querySelector('button[aria-pressed=true]')")
+	w.await("document.querySelector('.follow[aria-pressed=false]')")
 	// In a new tab, Escape leads from a key to the list, because there is no history.
 	other := w.another()
 	other.open(s.AdminURL + "/#/key?key=a-first")

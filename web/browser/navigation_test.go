@@ -38,7 +38,7 @@ func (b *tab) drag(from, to float64) {
 // awaitHistory waits for the History page, and returns the parameters of its address.
 func (b *tab) awaitHistory() url.Values {
 	b.t.Helper()
-	b.await("location.hash.startsWith('#/history?') && !document.querySelector('.plot, .durations, .lanes')")
+	b.await("location.hash.startsWith('#/history?') && !document.querySelector('.plot, .durations')")
 	query, err := url.ParseQuery(strings.TrimPrefix(eval[string](b, "location.hash"), "#/history?"))
 	if err != nil {
 		b.t.Fatal(err)
@@ -87,9 +87,6 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 
 	subtest("each address of 0.3.0 still arrives", func(t *testing.T) {
 		for _, link := range []struct{ old, section, shows string }{
-			{"/live", "History", "true"},
-			{"/traces", "History", "true"},
-			{"/audit", "History", "true"},
 			{"/admission", "Cluster", "document.activeElement.id === 'limits' && document.querySelector('.gauge')"},
 			{"/namespaces", "Clients", "document.activeElement.id === 'namespaces'"},
 			{"/connections?q=web-1", "Clients", "document.querySelector('input[type=search]')?.value === 'web-1'"},
@@ -98,6 +95,26 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 			w.awaitText("Page not found")
 			w.to(link.old)
 			w.await("document.querySelector('.rail [aria-current]')?.textContent.trim() === " + js(link.section) + " && " + link.shows)
+		}
+		for old, now := range map[string]string{
+			"/live?key=etl&kind=expired":        "#/history?key=etl&kind=live&result=expired",
+			"/audit?q=alice":                    "#/history?since=30d&q=alice&kind=action",
+			"/traces?outcome=timeout&slowest=1": "#/history?since=30d&slowest=1&kind=trace&result=timeout",
+			"/traces?id=abc&span=def":           "#/trace?id=abc&span=def",
+		} {
+			w.expects("/traces/abc")
+			w.to(old)
+			w.await("location.hash === " + js(now))
+		}
+	})
+
+	subtest("a chosen range stays from page to page", func(t *testing.T) {
+		w.to("/key?key=etl&from=60000&to=120000")
+		w.awaitText("Nothing is known about this time")
+		for _, path := range []string{"/contention", "/history"} {
+			w.click(fmt.Sprintf(".rail a[href^='#%s']", path))
+			w.await(fmt.Sprintf("location.hash === '#%s?from=60000&to=120000' && document.title.toLowerCase().startsWith(%q)", path, path[1:]))
+			w.awaitText("Nothing is known about this time")
 		}
 	})
 
@@ -140,17 +157,12 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 			t.Errorf("keyboard: got %v, want the start of the first run", query)
 		}
 		// The parts of a page load one by one, and move the chart until the last is there.
-		for path, loaded := range map[string]string{
-			"/":            "document.querySelector('.plot')",
-			"/key?key=etl": "document.querySelector('.key-use') && document.querySelector('.lanes') && document.body.innerText.includes('Show job')",
-		} {
-			w.to(path)
-			w.await(loaded)
-			w.drag(0.5, 0.999)
-			query := w.awaitHistory()
-			if from, to := timeOf(query, "from"), timeOf(query, "to"); !from.Before(to) || time.Since(to).Abs() > timeout {
-				t.Errorf("%s: got %v to %v, want a range up to now", path, from, to)
-			}
+		w.to("/")
+		w.await("document.querySelector('.plot')")
+		w.drag(0.5, 0.999)
+		query := w.awaitHistory()
+		if from, to := timeOf(query, "from"), timeOf(query, "to"); !from.Before(to) || time.Since(to).Abs() > timeout {
+			t.Errorf("overview: got %v to %v, want a range up to now", from, to)
 		}
 	})
 

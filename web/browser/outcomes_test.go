@@ -39,7 +39,6 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 	w.review(t, "search")
 	w.click("[data-past=backup] a")
 	w.await("/2 succeeded1 failed1 lost/.test(document.querySelector('.totals')?.textContent)")
-	w.await("document.querySelector('.legend').textContent.includes('failed or lost')")
 	w.awaitText("exit code 3")
 	w.review(t, "outcomes")
 	w.await("[...document.querySelectorAll('.card:has(> .empty)')].filter((c) => c.offsetHeight < 48).length === 2")
@@ -59,7 +58,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 		run("pool", c.flag, "--note", "<b>port 8080", "--", "sleep", "600")
 		w.awaitText(c.shows)
 	}
-	w.await("new Set([...document.querySelectorAll('.holds i')].map((i) => i.offsetTop)).size === 2")
+	w.await("document.querySelectorAll('.entries .badge.accent').length === 2")
 	w.awaitText("<b>port 8080")
 	w.review(t, "shared")
 	w.do(evaluate("document.querySelector('[data-holder]:last-child button:last-of-type').click()"))

@@ -24,12 +24,10 @@ var allPages = []consolePage{
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},
 	{"history", "/history", "document.querySelectorAll('.history-list tbody tr').length > 1"},
-	{"live", "/live", "document.querySelectorAll('.event').length > 10"},
+	{"history-live", "/history?kind=live&q=stock", "document.querySelectorAll('.history-list tbody tr').length > 10"},
 	{"contention", "/contention", "document.querySelectorAll('.ranking').length === 3 && document.querySelector('.waiting i')"},
 	{"clients", "/clients", "document.querySelector('.connections tbody tr') && document.querySelector('.largest')"},
 	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.querySelectorAll('.gauge').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
-	{"traces", "/traces", "document.querySelectorAll('tbody tr').length > 0"},
-	{"audit", "/audit", "document.body.innerText.includes('the reason of a test')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},
 }
 
@@ -75,7 +73,7 @@ func TestAllPagesInAllThemes(t *testing.T) {
 	}
 	w.t = t
 	if *update { // now that the charts have data
-		savePictures(w, c)
+		savePictures(t, w, c)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 )
@@ -27,7 +29,7 @@ psycopg.errors.UndefinedTable: relation "ledger_2026" does not exist
 END`
 
 // savePictures renews the pictures of a cluster under load, with the example jobs.
-func savePictures(w *tab, c *cluster) {
+func savePictures(t *testing.T, w *tab, c *cluster) {
 	w.do(input.DispatchMouseEvent(input.MouseMoved, 0, 0)) // so that no row is highlighted
 	show := func(path, ready string, height int64) {
 		w.setTheme(theme{width: 1440, height: height})
@@ -42,10 +44,12 @@ func savePictures(w *tab, c *cluster) {
 		}
 	}
 
-	const wait = "[...document.querySelectorAll('.entries tbody tr')].slice(2).find((r) => r.textContent.includes(' for '))?.querySelector('a')"
-	show("/key?key=monthly-report", wait, 964)
-	w.do(evaluate(wait + ".click()"))
-	w.await("document.querySelector('.why')")
+	pileUp(t, c, 29, 8*time.Second)
+	const row = "document.querySelector('.entries tr:has(.badge.warn) [data-entry]')"
+	show("/key?key=shop/stock&since=15m", row, 964)
+	w.do(evaluate(row + ".click()"))
+	w.await("document.querySelector('.members tbody tr')")
+	w.do(evaluate("scrollTo(0, 0)"))
 	w.savePicture("key")
 
 	show("/job?key=search/reindex", "document.querySelector('.durations')", 720)

@@ -39,7 +39,7 @@ func TestEndCooldown(t *testing.T) {
 	w.awaitText("1 of 2 keys")
 	w.inspect("cooling-keys", "")
 	w.click("tr[data-key='nightly-report'] a")
-	w.await("document.querySelector('[data-cooldown] .who') && document.querySelector('.lane .cooling') && !/expir|Force release/i.test(document.body.innerText)")
+	w.await("document.querySelector('[data-cooldown] .who') && document.querySelector('.cooled') && !/expir|Force release/i.test(document.body.innerText)")
 	w.await(`/waiting .*\d s,/.test(document.querySelector('.queue').textContent)`) // only such a wait is explained
 	w.inspect("cooling-key", axe)
 	w.button("End cooldown…")
@@ -49,10 +49,10 @@ func TestEndCooldown(t *testing.T) {
 	if <-next == nil {
 		t.Error("the waiter got no grant")
 	}
-	w.awaitText("for the cooldown")
+	w.await("/because .*cool/.test(document.querySelector('.waited')?.textContent)")
 	w.inspect("cooling-ended", "")
 	w.to("/audit")
-	w.awaitText("end-cooldown")
+	w.awaitText("the-admin ended the cooldown")
 }
 
 func TestFinalizeUpgrade(t *testing.T) {
@@ -73,5 +73,5 @@ func TestFinalizeUpgrade(t *testing.T) {
 	w.awaitText("Upgrade finalized.")
 	w.await("!document.querySelector('.upgrade')")
 	w.to("/audit")
-	w.awaitText("finalize-upgrade")
+	w.awaitText("finalized the upgrade")
 }

@@ -70,7 +70,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.button("My namespaces")
 
 	// Events arrive in order, so the other team's would be there by the time of the own one.
-	w.to("/live")
+	w.to("/history?kind=live")
 	w.awaitText("No events yet")
 	round := 0
 	showsEvent := func(key string) bool {
@@ -83,12 +83,12 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 		}
 		return strings.Contains(eval[string](w, "document.querySelector('main').textContent"), key)
 	}
-	testenv.Await(t, "Live shows the team's events", func() bool { return showsEvent("billing/live-") })
+	testenv.Await(t, "History shows the team's events", func() bool { return showsEvent("billing/live-") })
 	if showsEvent("billing/eu/live-") {
-		t.Error("Live shows the events of another team")
+		t.Error("History shows the events of another team")
 	}
 	w.button("All")
-	testenv.Await(t, "Live shows all events", func() bool { return showsEvent("billing/eu/live-") })
+	testenv.Await(t, "History shows all events", func() bool { return showsEvent("billing/eu/live-") })
 	w.button("My namespaces")
 
 	// Links to the keys of another team work, but offer no actions.

@@ -65,3 +65,9 @@ test('a path has no empty parameters, and its ID is escaped', () => {
   assert.equal(pathOf('/traces/{id}', { id: '../x', span: '' }), '/traces/..%2Fx');
   assert.equal(pathOf('/traces/{id}', { id: 'a', span: 'b' }), '/traces/a?span=b');
 });
+
+test('the own node answers if the leader is too old to group waits', async () => {
+  globalThis.fetch = (url) => Promise.resolve(Response.json({ url }, { status: url.includes('local=1') ? 200 : 400 }));
+  assert.deepEqual(await get('/activity', { group: 1 }), { url: 'api/v1/activity?group=1&local=1' });
+  await assert.rejects(get('/activity', { kind: 'none' }), Problem);
+});

@@ -58,7 +58,7 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
 }
 
 /** Paths that every node can answer. Without a leader, the console asks its own node. */
-const copied = /^\/(overview|jobs?|run|cluster|history|timeline|audit)\b/;
+const copied = /^\/(overview|jobs?|run|cluster|history|timeline|activity|audit)\b/;
 
 /** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
 
@@ -87,7 +87,10 @@ export async function get(route, query = {}) {
   try {
     return await ask('GET', pathOf(route, query), (r) => r.json());
   } catch (err) {
-    if (!(err instanceof Problem) || err.status < 500 || !copied.test(route)) throw err;
+    if (!(err instanceof Problem)) throw err;
+    const leaderMayBeOlder = err.status === 400 && 'group' in query; // 0.3.0 rejects this parameter
+    const ownNodeMayKnow = copied.test(route) && (err.status >= 500 || leaderMayBeOlder);
+    if (!ownNodeMayKnow) throw err;
     return ask('GET', pathOf(route, { ...query, local: 1 }), (r) => r.json());
   }
 }

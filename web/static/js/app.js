@@ -58,7 +58,7 @@ function Help({ onClose = () => {} }) {
     ['j  k', 'Next and previous row'],
     ['Enter', 'Open the selected row'],
     ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'],
-    ['p', 'Pause live events'],
+    ['p', 'In History: follow new events, or pause'],
     ['Esc', 'Go back, or close'],
     ['?', 'Show this help'],
   ];

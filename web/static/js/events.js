@@ -23,6 +23,7 @@ export const kinds = {
   interrupted: '',
   cooldown_ended: 'accent',
   skipped: '',
+  paused: '',
   rejected: 'bad',
   started: 'accent',
   node_down: 'bad',
@@ -37,12 +38,12 @@ export const keptPerKind = 500;
 
 /**
  * Returns the newest events of each kind.
- * @template {{kind: string}} T
+ * @template {{event: {kind: string}}} T
  * @param {T[]} events the newest first
  * @returns {T[]}
  */
 export function newest(events) {
   /** @type {Record<string, number>} */
   const seen = {};
-  return events.filter((e) => (seen[e.kind] = (seen[e.kind] ?? 0) + 1) <= keptPerKind);
+  return events.filter(({ event: { kind } }) => (seen[kind] = (seen[kind] ?? 0) + 1) <= keptPerKind);
 }

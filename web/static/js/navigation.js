@@ -2,7 +2,6 @@
 import { useState } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
 import { currentPage, href, replaceParams, route } from './state.js';
-import { Audit } from './pages/audit.js';
 import { ClientPage } from './pages/client.js';
 import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';
@@ -13,10 +12,9 @@ import { JobPage } from './pages/job.js';
 import { Jobs } from './pages/jobs.js';
 import { KeyPage } from './pages/key.js';
 import { Keys } from './pages/keys.js';
-import { Live } from './pages/live.js';
 import { Overview } from './pages/overview.js';
 import { RunPage } from './pages/run.js';
-import { Traces } from './pages/traces.js';
+import { TracePage } from './pages/trace.js';
 
 /**
  * @typedef {object} Page
@@ -58,10 +56,8 @@ export const sections = [
     name: 'History',
     icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
     pages: [
-      { path: '/history', show: History, tab: 'Events', filtered: true, inOutage: true },
-      { path: '/live', show: Live, tab: 'Live', filtered: true },
-      { path: '/traces', show: Traces, tab: 'Traces', inOutage: true },
-      { path: '/audit', show: Audit, tab: 'Audit', inOutage: true },
+      { path: '/history', show: History, filtered: true, inOutage: true },
+      { path: '/trace', show: TracePage, subject: ['id', 'span'], inOutage: true },
     ],
   },
   {
@@ -98,6 +94,11 @@ const formerPages = new Map();
 formerPages.set('/connections', (params) => ['/clients', params]);
 formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);
+formerPages.set('/audit', (params) => ['/history', { since: '30d', ...params, kind: 'action' }]);
+formerPages.set('/live', ({ kind = '', ...params }) => ['/history', { ...params, kind: 'live', result: kind }]);
+formerPages.set('/traces', ({ outcome = '', ...params }) =>
+  params.id ? ['/trace', params] : ['/history', { since: '30d', ...params, kind: 'trace', result: outcome }],
+);
 
 /** Replaces a former address before any page sees it. The browser's history keeps only the new one. */
 function followOldLink() {

@@ -41,13 +41,25 @@ const rules = {
 export function resultOf(e) {
   const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
   const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reasonOf(e)];
-  const name = outcome === 'signalled' ? 'failed' : (outcome || e.kind).replace('_', ' ');
+  const name = outcome ? outcomeName(outcome) : kindName(e.kind);
   return { name, tone, means, code: codeOf(e) };
 }
 
-/** Returns why an acquire was skipped or rejected. @param {{kind: string, text?: string}} e */
+/** @param {string} outcome */
+function outcomeName(outcome) {
+  return outcome === 'signalled' ? 'failed' : outcome.replace('_', ' ');
+}
+
+/** The API calls the end of one attempt "interrupted", but that is the word for a stopped run. @param {string} kind */
+export function kindName(kind) {
+  return kind === 'interrupted' ? 'still waiting' : kind.replace('_', ' ');
+}
+
+/** Explains the results of an acquire that aren't obvious. @param {{kind: string, text?: string}} e */
 function reasonOf({ kind, text = '' }) {
   if (kind === 'skipped') return 'The job had already succeeded in this period.';
+  if (kind === 'paused') return 'An operator had paused the job.';
+  if (kind === 'interrupted') return 'One request ended, such as an HTTP poll. The wait goes on with the next one.';
   return kind === 'rejected' ? (rules[text] ?? '') : '';
 }
 

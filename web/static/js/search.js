@@ -29,7 +29,7 @@ function foundTrace({ id, key, token = '', run, in_memory }) {
   return html`<p class="clients found-trace">
     <span class="muted">In this trace:</span><${Key} of=${key} whole />
     ${run && html`<a class="badge" href=${href('/run', { key, token })}>its run</a>`}
-    ${in_memory && html`<a class="badge" href=${href('/traces', { id })}>its spans</a>`}
+    ${in_memory && html`<a class="badge" href=${href('/trace', { id })}>its spans</a>`}
   </p>`;
 }
 

@@ -123,6 +123,12 @@ export function Result({ of }) {
   return html`<span class=${css} title=${means || keyText(of.text ?? '')}>${name}</span>${detail}`;
 }
 
+/** Why a client is still waiting, as the server says. @param {{of: {cause?: Api.WaitCause, standby?: boolean}}} props */
+export function WaitCause({ of: { cause, standby } }) {
+  const parts = [standby && 'as a standby', cause && `because ${keyText(cause.text)}`].filter(Boolean);
+  return parts.length > 0 && html`<div class="muted detail cause">${parts.join(', ')}</div>`;
+}
+
 /** What is left of a key's lease or cooldown. @param {{of: Timed}} props */
 export function TimeLeft({ of }) {
   if (!of.cooldown_ms) return of.held ? html`<${Lease} of=${of}/>` : '–';

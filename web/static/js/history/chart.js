@@ -1,9 +1,10 @@
-// When the entries of History happened. A click or a drag narrows the page to that time.
+// The charts of a time range: History's entries, and the waits of a timeline. A click or a drag opens that time in History.
 import { html } from '../ui.js';
-import { axisLabels, count } from '../format.js';
+import { axisLabels, count, duration } from '../format.js';
 import { ticks } from '../past.js';
 import { Scrub } from '../parts/scrub.js';
-import { topics } from './words.js';
+import { entryOf, startOf } from './entry.js';
+import { describe, topics } from './words.js';
 
 /** The colours of a bar, from its bottom. */
 const tones = ['bad', 'accent', 'warn'];
@@ -11,39 +12,84 @@ const tones = ['bad', 'accent', 'warn'];
 /** How many times the axis names at most. */
 const mostTicks = 5;
 
+/**
+ * What all charts show behind their bars. Times are Unix milliseconds.
+ * @typedef {object} Ground
+ * @property {number} from
+ * @property {number} to
+ * @property {number} known the chart has no data before this time
+ * @property {number} [until] nor after this one
+ * @property {Api.Outage[]} outages
+ * @property {number} at a time to mark, or 0
+ * @property {Record<string, string>} query the filters that History keeps
+ */
+
+/** Returns the style of a part of a chart. @param {Ground} ground @param {number} start @param {number} end */
+function across({ from, to }, start, end) {
+  const place = (/** @type {number} */ time) => 100 * Math.max(0, Math.min(1, (time - from) / (to - from)));
+  return { left: `${place(start)}%`, width: `${place(end) - place(start)}%` };
+}
+
+/** @param {{of: Ground, label: string, scale: string, children: Content}} props scale: what the bars mean */
+function Frame({ of: ground, label, scale, children }) {
+  const { from, to, known, until = to, outages, at, query } = ground;
+  const unknown = [
+    [from, known],
+    [until, to],
+  ].filter(([start, end]) => end - start > (to - from) / 500);
+  const margin = (to - from) / 20;
+  const times = ticks(from + margin, to - margin, mostTicks);
+  const labels = axisLabels(times).map(
+    (text, i) => html`<span style=${{ left: across(ground, times[i], to).left }}>${text}</span>`,
+  );
+
+  return html`<div class="history-chart">
+    <p class="muted scale">
+      <span>${scale}</span>
+      ${outages.length > 0 && html`<span><b class="outage"></b>outage</span>`}
+      ${unknown.length > 0 && html`<span><b class="unknown"></b>not known or not loaded</span>`}
+    </p>
+    <${Scrub} label=${label} timeAt=${(/** @type {number} */ part) => from + part * (to - from)} query=${query}>
+      <div class="bars" aria-hidden="true">
+        ${unknown.map(([start, end]) => html`<b class="unknown" style=${across(ground, start, end)}></b>`)}
+        ${outages.map((outage) => html`<b class="outage" style=${across(ground, outage.from_ms, outage.to_ms)}></b>`)}
+        ${at >= from && at <= to && html`<b class="at" style=${across(ground, at, at)}></b>`}
+        ${children}
+      </div>
+    </${Scrub}>
+    <div class="axis muted" aria-hidden="true">${labels}</div>
+  </div>`;
+}
+
 /** Adds up the counts of a bucket, or only those of one colour. @param {Record<string, number>} bucket @param {string} [tone] */
 function sum(bucket, tone) {
   const chosen = Object.entries(topics).filter(([, topic]) => !tone || topic.tone === tone);
   return chosen.reduce((total, [name]) => total + (bucket[name] ?? 0), 0);
 }
 
-/** @param {{of: Api.Activity, at: number, query: Record<string, string>}} props query: the filters to keep */
-export function Chart({ of: { from_ms: from, to_ms: to, buckets, outages, complete_since_ms: known }, at, query }) {
-  const place = (/** @type {number} */ time) => 100 * Math.max(0, Math.min(1, (time - from) / (to - from)));
-  /** @param {number} start @param {number} end */
-  const span = (start, end) => ({ left: `${place(start)}%`, width: `${place(end) - place(start)}%` });
-
+/** When did something happen? @param {{of: Ground, buckets: Api.Activity['buckets']}} props */
+export function EventChart({ of: ground, buckets }) {
   const highest = Math.max(1, ...buckets.map((bucket) => sum(bucket)));
   const bars = buckets.map((bucket) => {
     const parts = tones.filter((tone) => sum(bucket, tone) > 0);
     const height = (/** @type {string} */ tone) => `${(100 * sum(bucket, tone)) / highest}%`;
     return html`<span>${parts.map((tone) => html`<i class=${tone} style=${{ height: height(tone) }}></i>`)}</span>`;
   });
-  const times = ticks(from, to, mostTicks).filter((time) => place(time) > 4 && place(time) < 96);
-  const labels = axisLabels(times).map(
-    (label, i) => html`<span style=${{ left: `${place(times[i])}%` }}>${label}</span>`,
-  );
+  return html`<${Frame} of=${ground} label="Events" scale="Up to ${count(highest)} per bar. Click or drag to zoom.">${bars}<//>`;
+}
 
-  return html`<div class="history-chart">
-    <p class="muted scale">Up to ${count(highest)} per bar.${known > from && ' Hatched: not known.'} Click or drag to zoom.</p>
-    <${Scrub} label="Events" timeAt=${(/** @type {number} */ part) => from + part * (to - from)} query=${query}>
-      <div class="bars" aria-hidden="true">
-        ${known > from && html`<b class="unknown" style=${span(from, known)}></b>`}
-        ${outages.map((outage) => html`<b class="outage" style=${span(outage.from_ms, outage.to_ms)}></b>`)}
-        ${at > 0 && html`<b class="at" style=${span(at, at)}></b>`}
-        ${bars}
-      </div>
-    </${Scrub}>
-    <div class="axis muted" aria-hidden="true">${labels}</div>
-  </div>`;
+/**
+ * When did clients wait longest? A bar covers the time of a wait, and is as high as the wait was long.
+ * @param {{of: Ground, waits: Api.PastEvent[], chosen: string, onOpen: (event: Api.PastEvent) => void}} props
+ */
+export function WaitChart({ of: ground, waits, chosen, onOpen }) {
+  const longestFirst = [...waits].sort((a, b) => b.waited_ms - a.waited_ms); // so that no bar hides a smaller one
+  const longest = longestFirst[0]?.waited_ms ?? 0;
+  const bars = longestFirst.map((event) => {
+    const place = across(ground, startOf(event), event.at_ms);
+    return html`<a key=${event.id} data-mark class="wait ${event.id === chosen ? 'chosen' : ''}" onClick=${() => onOpen(event)}
+      style=${{ ...place, height: `${(100 * event.waited_ms) / longest}%` }} title=${describe(entryOf(event))[0]}></a>`;
+  });
+  const scale = longest > 0 ? `Long waits, up to ${duration(longest)}` : 'No long wait is listed';
+  return html`<${Frame} of=${ground} label="Waits" scale=${scale}>${bars}<//>`;
 }

@@ -1,91 +1,96 @@
 // The entries of History.
 import { html, Key } from '../ui.js';
 import { duration } from '../format.js';
-import { href } from '../state.js';
+import { currentPage, href } from '../state.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
-import { describe, headingOf } from './words.js';
+import { describe, factsText, headingOf, joined } from './words.js';
 
-/** The kinds whose entries are about a time span that begins at at_ms. */
-const lastingKinds = ['outage', 'deadlock', 'node_down'];
+/** @typedef {import('./entry.js').Entry} Entry */
 
-/** Returns how far a time is from an entry, in ms. @param {Api.ActivityEntry} entry @param {number} at */
-function distance({ at_ms: time, event }, at) {
-  const last = time + (lastingKinds.includes(event.kind) ? event.held_for_ms : 0);
-  return Math.max(0, time - event.waited_ms - at, at - last);
+/** Returns the link that opens an entry on the current page. @param {string} id */
+export function openLink(id) {
+  const { path, query } = currentPage();
+  return href(path, { ...Object.fromEntries(query), id });
 }
 
-/**
- * Returns the entry that is nearest to a time. An outage wins a tie.
- * @param {Api.ActivityEntry[]} list
- * @param {number} at
- */
-export function nearest(list, at) {
-  const rank = (/** @type {Api.ActivityEntry} */ entry) => distance(entry, at) + (entry.topic === 'outage' ? 0 : 1);
-  return list.reduce((best, entry) => (rank(entry) < rank(best) ? entry : best), list[0]);
+/** Returns the link to the spans of an entry, or ''. @param {Entry} entry */
+export function traceLink({ event, trace }) {
+  if (trace) return href('/trace', { id: trace.id, span: trace.span ?? '' });
+  return event.trace_id ? href('/trace', { id: event.trace_id }) : '';
 }
 
-/** Returns the page that says more about an entry, and its name. @param {Api.ActivityEntry} entry */
-function linkOf({ event, run, at_ms: at }) {
-  if (run && event.kind !== 'granted') return ['Run', href('/run', { key: event.key, token: event.token })];
-  if (!event.key || event.kind === 'action') return null;
-  const began = event.kind === 'deadlock' ? at : at - event.held_for_ms;
-  return ['Timeline', href('/key', { key: event.key, at: String(began) })];
+/** Returns the link to the run of an entry, or ''. @param {Entry} entry */
+export function runLink({ event, run }) {
+  return run ? href('/run', { key: event.key, token: event.token }) : '';
 }
 
-/** The sentence of an entry, with its cause and its link. @param {{of: Api.ActivityEntry}} props */
+/** The sentence of an entry, with its details. @param {{of: Entry}} props */
 export function Story({ of: entry }) {
   const [sentence, detail] = describe(entry);
-  const outage = entry.topic === 'lost' && entry.event.outage;
+  const { outage, kind } = entry.event;
   const cause =
     outage &&
-    html`<a href=${href('/history', { at: String(outage.from_ms) })}>
+    kind !== 'outage' &&
+    html`<a href=${href('/history', { id: outage.id ?? '' })}>
       It could not renew in the outage of ${duration(outage.to_ms - outage.from_ms)} at <${Time} at=${outage.from_ms} />
     </a>`;
-  const below = cause || detail;
+  const below = cause || joined([detail, entry.seq && factsText(entry.event)]);
   return html`<div class="story">${sentence}</div>${below && html`<div class="muted detail">${below}</div>`}`;
 }
 
-/** @param {{of: Api.ActivityEntry}} props */
-function Heading({ of: entry }) {
+/** @param {{of: Entry}} props */
+export function Heading({ of: entry }) {
   const [name, tone] = headingOf(entry);
   return html`<span class="badge ${tone}">${name}</span>`;
 }
 
-/** @param {{of: Api.ActivityEntry}} props */
-function More({ of: entry }) {
-  const link = linkOf(entry);
-  return link && html`<a href=${link[1]}>${link[0]}</a>`;
+/** The time of an entry, which opens it. @param {Entry} entry */
+function timeCell(entry) {
+  const { id } = entry.event;
+  const time = html`<${Time} at=${entry.at_ms} fine=${Boolean(entry.seq)} />`;
+  const link = id ? openLink(id) : traceLink(entry);
+  return link ? html`<a href=${link} data-entry=${id}>${time}</a>` : time;
 }
 
-/** @param {Api.ActivityEntry} entry */
-function keyOf({ event }) {
-  return event.key && html`<${Key} of=${event.key} />`;
+/** The next step from an entry. @param {Entry} entry */
+function moreCell(entry) {
+  const { event } = entry;
+  if (event.pile_up) return html`<a href=${openLink(event.id)}>Waiters</a>`;
+  if (event.outage?.victim_count) return html`<a href=${openLink(event.id)}>Victims</a>`;
+  if (entry.run && event.kind !== 'granted') return html`<a href=${runLink(entry)}>Run</a>`;
+  return entry.trace && html`<a href=${traceLink(entry)}>Spans</a>`;
 }
 
-/** The columns of an entry beside its story, in one line. @param {{of: Api.ActivityEntry}} props */
-export function Byline({ of: entry }) {
-  return html`<div class="byline">
-    <${Time} at=${entry.at_ms} /><${Heading} of=${entry} />${keyOf(entry)}<${More} of=${entry} />
-  </div>`;
+/**
+ * Opens a row that was clicked beside its links, unless the user is selecting text.
+ * @param {MouseEvent & {target: Element}} event
+ */
+export function openRow({ target }) {
+  const link = /** @type {HTMLAnchorElement | null | undefined} */ (
+    target.closest('tr')?.querySelector('a[data-entry]')
+  );
+  const control = target.closest('a, button');
+  const isOpen = control === link && link?.hash === location.hash;
+  if (isOpen) document.getElementById('chosen-entry')?.focus();
+  if (!control && !getSelection()?.toString()) link?.click();
 }
 
-/** @param {{entries: Api.ActivityEntry[]}} props */
+/** @param {{entries: Entry[]}} props */
 export function List({ entries }) {
-  return table({
+  const chosen = currentPage().query.get('id');
+  const rows = table({
     label: 'Events',
     rows: entries,
-    rowKey: ({ event }) => event.id,
+    rowKey: ({ event, seq, trace }) => event.id || seq || `${trace?.id} ${trace?.span}`,
+    current: ({ event }) => event.id !== '' && event.id === chosen,
     columns: [
-      { name: 'Time', from: 'desktop', cell: (entry) => html`<${Time} at=${entry.at_ms} />` },
-      { name: 'Event', from: 'desktop', cell: (entry) => html`<${Heading} of=${entry} />` },
-      { name: 'Key', kind: 'name', from: 'desktop', cell: keyOf },
-      {
-        name: 'What happened',
-        kind: 'prose',
-        cell: (entry) => html`<${Byline} of=${entry} /><${Story} of=${entry} />`,
-      },
-      { name: 'Details', from: 'desktop', cell: (entry) => html`<${More} of=${entry} />` },
+      { name: 'Time', cell: timeCell },
+      { name: 'Event', cell: (entry) => html`<${Heading} of=${entry} />` },
+      { name: 'Key', kind: 'name', cell: ({ event }) => event.key && html`<${Key} of=${event.key} />` },
+      { name: 'What happened', kind: 'prose', cell: (entry) => html`<${Story} of=${entry} />` },
+      { name: 'Details', kind: 'actions', cell: moreCell },
     ],
   });
+  return html`<div onClick=${openRow}>${rows}</div>`;
 }

@@ -1,8 +1,12 @@
 // The names, colours and sentences of the entries of History. No side effects.
-import { duration, keyText, whoText } from '../format.js';
-import { resultOf } from '../outcome.js';
+import { count, duration, keyText, times, whoText } from '../format.js';
+import { modeOf, resultOf } from '../outcome.js';
 
+/** @typedef {import('./entry.js').Entry} Entry */
 /** @typedef {'bad' | 'warn' | 'accent' | 'ok' | ''} Tone */
+
+/** From this length on, a wait is unusual, in ms. */
+export const longWait = 1000;
 
 /** The filters, the most serious one first. @type {Record<Api.Topic, {label: string, tone: Tone}>} */
 export const topics = {
@@ -33,7 +37,7 @@ const headings = {
   expired: ['Lock lost', 'bad'],
   forced: ['Forced release', 'bad'],
   not_current: ['Stale token', 'warn'],
-  granted: ['Long wait', 'warn'],
+  pile_up: ['Pile-up', 'warn'],
   timeout: ['Gave up', 'warn'],
   cancelled: ['Gave up', 'warn'],
   disconnected: ['Gave up', 'warn'],
@@ -62,13 +66,36 @@ const deeds = {
   'finalize-upgrade': 'finalized the upgrade',
   snapshot: 'made a backup',
   'restore-snapshot': 'restored a backup',
+  'download-backup': 'downloaded a backup',
+  'waive-grace-period': 'waived the grace period',
+  generate: 'created a bundle',
+  'apply-bundle': 'applied a bundle',
+  'configure-appliance': 'configured the appliance',
+  'install-update': 'installed an update',
+  'restart-node': 'restarted a node',
 };
 
-/** Returns the short name of an entry and its colour. @param {Api.ActivityEntry} entry @returns {[string, Tone]} */
+/** Why a trace was recorded. @type {Record<string, string>} */
+const samplingReasons = {
+  ratio: 'Sampled',
+  caller: 'Sampled by the caller',
+  slow: 'Recorded because it was slow',
+  unknown: 'Recorded because its outcome is unknown',
+};
+
+/** Whether a holder reported something else than a success. @param {Api.PastEvent} event */
+function isFailure(event) {
+  return event.kind === 'released' && resultOf(event).tone === 'bad';
+}
+
+/** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
 export function headingOf({ event, topic }) {
-  if (topic === 'failure') return ['Run failed', 'bad'];
-  const name = event.kind.replaceAll('_', ' ');
-  return headings[event.kind] ?? [name[0].toUpperCase() + name.slice(1), topics[topic].tone];
+  if (event.standby) return ['Standby', ''];
+  if (topic === 'lost' && event.kind === 'released') return headings.expired;
+  if (isFailure(event)) return ['Run failed', 'bad'];
+  if (event.kind === 'granted') return event.waited_ms >= longWait ? ['Long wait', 'warn'] : ['Granted', ''];
+  const { name, tone } = resultOf(event);
+  return headings[event.kind] ?? [name[0].toUpperCase() + name.slice(1), /** @type {Tone} */ (tone)];
 }
 
 /** Returns a client's name, or its address. @param {{client: string, address: string}} who */
@@ -76,15 +103,51 @@ function nameOf(who) {
   return who.client ? keyText(who.client) : whoText(who);
 }
 
-/** Says how long a state lasted. @param {Api.ActivityEntry} entry */
-function lasting({ event, ongoing }) {
-  return `for ${duration(event.held_for_ms)}${ongoing ? ' so far' : ''}`;
+/** Formats a duration that is never split between two lines. @param {number} ms */
+function length(ms) {
+  return duration(ms).replaceAll(' ', '\u00a0');
 }
 
-/** Says what an acquire waited for. @param {Api.PastEvent} event */
-function obstacle({ holder, cooldown_after: cooled }) {
-  if (holder) return ` for ${nameOf(holder)}`;
-  return cooled ? ` for the cooldown after ${nameOf(cooled)}` : '';
+/** Says how long a state lasted. The feed doesn't know that yet. @param {Entry} entry */
+function lasting({ event, ongoing }) {
+  if (event.held_for_ms === 0) return '';
+  return ` for ${length(event.held_for_ms)}${ongoing ? ' so far' : ''}`;
+}
+
+/**
+ * Says how long an acquire waited, and why. Only the server decides the cause.
+ * @param {{waited_ms: number, cause?: Api.WaitCause, standby?: boolean}} wait
+ */
+export function waitText({ waited_ms: waited, cause, standby }) {
+  const text = `${length(waited)}${standby ? ' as a standby' : ''}`;
+  if (cause) return `${text} because ${keyText(cause.text)}`;
+  return waited >= longWait ? `${text}, for a cause that is not known` : text;
+}
+
+/** Names the first victims of an outage. @param {Api.PastEvent} event */
+function victimsText({ outage }) {
+  const { victim_count: total = 0, victims = [] } = outage ?? {};
+  if (total === 0) return '';
+  const named = victims.slice(0, 3).map(({ key }) => keyText(key));
+  const others = total > named.length ? ` and ${count(total - named.length)} more` : '';
+  return `${total === 1 ? 'Victim' : 'Victims'}: ${named.join(', ')}${others}`;
+}
+
+/** Lists the small facts of a grant, for an event that has no page. @param {Api.PastEvent} event */
+export function factsText(event) {
+  return joined([
+    event.client && event.address,
+    event.slots && modeOf(event.slots),
+    event.note && `note ${keyText(event.note)}`,
+    event.renewals && `renewed ${times(event.renewals)}`,
+    event.cooldown_ms && `cooling down for ${duration(event.cooldown_ms)}`,
+    event.token && `token ${event.token}`,
+  ]);
+}
+
+/** @param {(string | number | false | undefined)[]} parts */
+export function joined(parts) {
+  return parts.filter(Boolean).join(' · ');
 }
 
 /** Says how the work of a holder ended. @param {Api.PastEvent} event */
@@ -95,48 +158,68 @@ function ending({ outcome, exit_code: code, signal }) {
   return outcome === 'interrupted' ? 'was interrupted' : 'failed';
 }
 
-/** Says what an action changed beside the key. @param {NonNullable<Api.ActivityEntry['action']>} action */
+/** Says what an action changed beside the key. @param {import('./entry.js').Action} action */
 function targetText({ target = '', pause_ms: pause, token }) {
   if (!pause) return target;
   return token ? `pause of ${duration(pause)}, token ${token}` : `pause of ${duration(pause)}`;
 }
 
-/** @param {NonNullable<Api.ActivityEntry['action']>} action @returns {[string, string]} */
-function describeAction(action) {
+/** @param {import('./entry.js').Action} action @param {Api.AuditLine} [line] @returns {[string, string]} */
+function describeAction(action, line) {
   const { name, outcome, reason, user } = action;
   const who = user ? keyText(user) : 'An operator';
   const sentences = {
     done: `${who} ${deeds[name] ?? `used ${name}`}`,
     rejected: `${who} tried ${name}, which was rejected`,
     unknown: `${who} tried ${name}, with an unknown result`,
+    requested: `${who} began ${name}, and the audit log has no result`,
   };
-  const detail = [reason && `“${keyText(reason)}”`, keyText(targetText(action))].filter(Boolean).join(' · ');
-  return [sentences[outcome], detail];
+  const detail = [reason && `“${keyText(reason)}”`, keyText(targetText(action)), keyText(line?.error ?? '')];
+  return [sentences[outcome], joined(detail)];
+}
+
+/** @param {Api.TraceRow} trace @returns {[string, string]} */
+function describeTrace({ outcome, duration_ms: took, sampling_reason: reason }) {
+  const sentence = outcome ? `An acquire took ${length(took)}` : 'A grant ended';
+  return [sentence, samplingReasons[reason] ?? `Recorded because of: ${reason}`];
+}
+
+/** @param {Api.PastEvent} event @returns {[string, string]} */
+function describeRelease(event) {
+  const who = nameOf(event);
+  const held = length(event.held_for_ms);
+  if (event.outage) return [`${who} lost the lock after ${held}`, ''];
+  if (isFailure(event)) return [`${who} ${ending(event)} after ${held}`, ''];
+  if (event.released_by) return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
+  return [`${who} ${event.outcome ? 'succeeded' : 'released the lock'} after ${held}`, resultOf(event).means];
 }
 
 /**
  * Returns the sentence of an entry, and a detail that may be empty. Both are escaped.
- * @param {Api.ActivityEntry} entry
+ * @param {Entry} entry
  * @returns {[string, string]}
  */
 export function describe(entry) {
-  if (entry.action) return describeAction(entry.action);
+  if (entry.action) return describeAction(entry.action, entry.audit);
+  if (entry.trace) return describeTrace(entry.trace);
 
   const { event } = entry;
   const who = nameOf(event);
   const text = keyText(event.text);
-  const held = duration(event.held_for_ms).replaceAll(' ', '\u00a0'); // it ends many sentences
-  const waited = `${duration(event.waited_ms)}${obstacle(event)}`;
-  if (entry.topic === 'failure') return [`${who} ${ending(event)} after ${held}`, ''];
+  const held = length(event.held_for_ms);
+  const waited = waitText(event);
+  const afterWait = event.cause ? ` after waiting ${waited}` : '';
   switch (event.kind) {
+    case 'pile_up':
+      return [text, pileUpText(event)];
     case 'outage':
-      return [`No locks were granted ${lasting(entry)}`, text];
+      return [`No locks were granted${lasting(entry)}`, joined([text, victimsText(event)])];
     case 'deadlock':
-      return [`Clients waited for each other ${lasting(entry)}`, text.replace(/^deadlock: /, '')];
+      return [`Clients waited for each other${lasting(entry)}`, text.replace(/^deadlock: /, '')];
     case 'deadlock_ended':
       return [`A deadlock ended after ${held}`, ''];
     case 'node_down':
-      return [`${who} was down ${lasting(entry)}`, text];
+      return [`${who} was down${lasting(entry)}`, text];
     case 'node_up':
       return [`${who} is back after ${held}`, ''];
     case 'node_removed':
@@ -145,6 +228,8 @@ export function describe(entry) {
       return [`${event.client ? who : 'The server'} started`, ''];
     case 'leader':
       return [`${who} became the leader`, ''];
+    case 'action':
+      return ['An operator acted', text];
     case 'cooldown_ended':
       return ['An operator ended the cooldown', ''];
     case 'expired':
@@ -154,20 +239,39 @@ export function describe(entry) {
     case 'not_current':
       return [`${event.client || event.address ? who : 'An operator'} sent a ${text} for a grant that had ended`, ''];
     case 'released':
-      return [`${event.released_by ? nameOf(event.released_by) : 'Another client'} released the lock of ${who}`, ''];
+      return describeRelease(event);
+    case 'renewed':
+      return [`${who} renewed the lock, which it has held for ${held}`, ''];
     case 'granted':
-      return [`${who} waited ${waited}`, ''];
+      return [event.waited_ms > 0 ? `${who} waited ${waited}` : `${who} got the lock`, ''];
+    case 'reclaimed':
+      return [`${who} asked again, and received its grant${afterWait}`, ''];
+    case 'interrupted':
+      return [`${who} has waited ${waited}`, resultOf(event).means];
     case 'timeout':
     case 'cancelled':
-      return [`${who} gave up after waiting ${waited}`, text];
+      return [event.waited_ms > 0 ? `${who} gave up after waiting ${waited}` : `${who} found the key taken`, text];
     case 'disconnected':
       return [`${who} disconnected after waiting ${waited}`, ''];
+    case 'skipped':
+    case 'paused':
+      return [`${who} didn’t run${afterWait}`, resultOf(event).means];
+    case 'redirected':
+      return [`${who} was sent to the leader${afterWait}`, text];
     case 'busy':
     case 'rejected':
-      return [`${who} was rejected`, resultOf(event).means || `Reason: ${text.replaceAll('_', ' ')}`];
+      return [`${who} was rejected${afterWait}`, resultOf(event).means || `Reason: ${text.replaceAll('_', ' ')}`];
     case 'limit':
+    case 'dropped':
       return [text, ''];
     default:
-      return [`${who} got no clear result`, text];
+      return [`${who} got no clear result${afterWait}`, text];
   }
+}
+
+/** @param {Api.PastEvent} event */
+function pileUpText({ pile_up: pileUp }) {
+  if (!pileUp) return '';
+  const gaveUp = pileUp.timeouts > 0 && `${count(pileUp.timeouts)} gave up`;
+  return joined([`The longest wait was ${length(pileUp.longest_wait_ms)}`, gaveUp]);
 }

@@ -1,4 +1,4 @@
-import { html, Title, Name, Key, Empty, Lease } from '../ui.js';
+import { html, Title, Name, Key, Empty, Lease, WaitCause } from '../ui.js';
 import { useAction } from '../dialog.js';
 import { count, duration, keyText } from '../format.js';
 import { timed } from '../feed-rows.js';
@@ -6,7 +6,7 @@ import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
-import { Timeline } from '../timeline.js';
+import { Timeline, timelineRange } from '../timeline.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
 import { Open } from '../connections.js';
@@ -28,7 +28,7 @@ export function ClientPage() {
       ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} />`}
     </${Title}>
     ${answered(answer, (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`)}
-    <div class="grid below"><${Timeline} of=${{ client: name }} idle=${data ? idleTime(data) : 0} /></div>
+    <div class="grid below"><${Timeline} of=${{ client: name }} range=${timelineRange(data ? idleTime(data) : 0)} /></div>
     ${data && html`<${Connections} of=${data} onAct=${openDialog} />`}
     ${dialog}`;
 }
@@ -71,7 +71,7 @@ function waiting(rows) {
     rowKey: (w) => w.id,
     empty: html`<p class="muted none">No waits.</p>`,
     columns: [
-      { name: 'Key', kind: 'key', cell: (w) => html`<${Key} of=${w.key} />` },
+      { name: 'Key', kind: 'key', cell: (w) => html`<${Key} of=${w.key} /><${WaitCause} of=${w} />` },
       { name: 'Waiting for', kind: 'num', cell: (w) => duration(w.waited_ms) },
       { name: 'Position', kind: 'num', cell: (w) => w.position || '–' },
       {

@@ -1,139 +1,153 @@
 // What happened on the whole server, in a time range.
-import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Empty, Title } from '../ui.js';
-import { get, Problem } from '../api.js';
+import { useEffect, useRef } from '../../vendor/hooks.mjs';
+import { html, Title } from '../ui.js';
 import { count } from '../format.js';
-import { currentPage, href, notify, outage } from '../state.js';
-import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { rangeParams, rangeText } from '../parts/range.js';
+import { useKeys } from '../keyboard.js';
+import { changeParams, currentPage, href, outage } from '../state.js';
+import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
+import { usePaged } from '../parts/paged.js';
+import { fixedParams, rangeParams } from '../parts/range.js';
 import { pageRange, RangePicker } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { mineParameter } from '../team.js';
-import { Chart } from '../history/chart.js';
-import { change, pageFilters, Search, Topics } from '../history/filters.js';
-import { Byline, List, nearest, Story } from '../history/list.js';
+import { EventChart } from '../history/chart.js';
+import { Chosen, closeEntry } from '../history/chosen.js';
+import { nearest } from '../history/entry.js';
+import { pageFilters, Search, Topics } from '../history/filters.js';
+import { Gap } from '../history/gaps.js';
+import { openLink } from '../history/list.js';
+import { Stored, storedEntries, useAudit } from '../history/stored.js';
+import { Stream, StreamChoices } from '../history/stream.js';
+import { TraceChoices, Traces } from '../history/traces.js';
 import { topics } from '../history/words.js';
 
 /** @typedef {import('../api.js').Query} Query */
+/** @typedef {import('../history/entry.js').Entry} Entry */
 
-/** How often the live mode asks, in ms. */
-const liveInterval = 2000;
+/** How often the page asks while it follows, in ms. */
+const followInterval = 2000;
 
 /** How far from a linked time its entry is searched, in ms. */
 const reach = 60000;
 
-/** The page. Its live mode is called Follow, because the tab Live shows the stream of all events. */
 export function History() {
-  useNoFeed();
+  const params = currentPage().query;
+  const id = params.get('id') ?? '';
   const range = pageRange('24h');
-  const filters = { ...pageFilters(), ...mineParameter() };
-  const live = range.since !== '' && currentPage().query.get('live') !== '0';
+  const filters = pageFilters();
+  const isStored = filters.kind !== 'live' && filters.kind !== 'trace';
+  const kind = isStored ? filters.kind : '';
   const local = outage.value ? '1' : ''; // without a leader, this node's copy answers
-  const query = { ...filters, ...rangeParams(range), local };
-  const polled = useApi('/activity', query, live ? liveInterval : 0);
+  const search = { ...filters, kind, ...mineParameter(), local, group: '1' };
 
-  // The last answer stays while the next one loads, so that typing doesn't make the page flicker.
-  const last = useRef(polled.data);
-  if (polled.data || polled.problem) last.current = polled.data;
+  const mayFollow = range.since !== '' && params.get('live') !== '0';
+  const paged = usePaged('/activity', { ...search, ...rangeParams(range) }, mayFollow ? followInterval : 0);
+  const following = mayFollow && !(isStored && paged.frozen);
+  const every = following ? followInterval : 0;
+  const hasActions = isStored && (kind === '' || kind.split(',').includes('action'));
+  const logs = useAudit(hasActions ? range : null, 2 * every);
 
-  const goLive = () => change({ live: '', at: '', from: '', to: '' });
-  const stop = () => change({ live: '0' });
-  /** @param {Api.Activity} activity */
-  const show = (activity) => html`
-    ${range.at > 0 && html`<${Moment} at=${range.at} query=${{ ...filters, local }} listed=${activity.entries} />`}
-    <section class="card history-summary">
-      <${Topics} kind=${filters.kind} counts=${activity.counts} />
-      <${Chart} of=${activity} at=${range.at} query=${pageFilters()} />
-    </section>
-    <${Entries} key=${JSON.stringify(query)} of=${activity} query=${query} range=${range} onOlder=${stop} live=${live} />`;
+  const toggleFollow = () => {
+    if (!following) paged.showNewest();
+    changeParams(following ? { live: '0' } : { live: '', at: '', from: '', to: '' });
+  };
+  useKeys({ p: toggleFollow, Escape: () => id && closeEntry(id) });
 
-  return html`<${Title} title="History" question="What happened, and when" />
+  // The last entries stay, dimmed, while the next ones load, so that typing doesn't make the page flicker.
+  const last = useRef(paged.pages);
+  const loading = paged.pages.length === 0 && !paged.polled.problem;
+  if (!loading) last.current = paged.pages;
+  const activity = last.current.at(0);
+  const { entries, onlyLogged } = activity ? storedEntries(last.current, logs.data) : { entries: [], onlyLogged: [] };
+  const counts = { ...activity?.counts, action: (activity?.counts.action ?? 0) + onlyLogged.length };
+
+  /** @param {Api.Activity} shown */
+  const chart = ({ from_ms: from, to_ms: to, complete_since_ms: known, outages, buckets }) => {
+    const until = range.since || loading ? to : arrival(paged.polled.at);
+    const ground = { from, to, known, until, outages, at: range.at, query: filters };
+    return html`<${EventChart} of=${ground} buckets=${withActions(buckets, from, to, onlyLogged)} />`;
+  };
+  const paused = range.since && !following && html`<${Gap}>Paused: newer events are not loaded. Follow shows them.<//>`;
+  const stored = answered(
+    { ...paged.polled, data: loading && entries.length === 0 ? null : (activity ?? null) },
+    (first) =>
+      html`${paused}<${Stored} entries=${entries} of=${first} paged=${paged} logs=${hasActions ? logs : null} range=${range} />`,
+  );
+  const unstored =
+    filters.kind === 'live'
+      ? { choices: StreamChoices, list: html`<${Stream} following=${following} range=${range} />` }
+      : { choices: TraceChoices, list: html`${paused}<${Traces} every=${every} range=${range} />` };
+
+  return html`<${Title} title="History" question="What happened, when, and why" />
     <div class="toolbar history-tools">
       <${Search} of=${filters} />
-      <button type="button" class="follow" aria-pressed=${live} title="Show new events as they happen"
-        onClick=${live ? stop : goLive}><i></i>Follow</button>
+      <button type="button" class="follow" aria-pressed=${following} title="Show new events as they happen (p)"
+        onClick=${toggleFollow}><i></i>Follow</button>
       <${RangePicker} range=${range} />
     </div>
+    ${filters.kind !== 'live' && html`<${NoFeed} />`}
     ${/[0-9a-f]{32}/i.test(filters.q) && html`<${Spans} q=${filters.q} />`}
-    ${answered({ ...polled, data: last.current }, show)}`;
+    ${id && html`<${Chosen} key=${id} id=${id} from=${range.from} />`}
+    ${!id && range.at > 0 && html`<${Moment} at=${range.at} query=${search} listed=${loading ? [] : entries} />`}
+    <section class="card history-summary" aria-busy=${isStored && loading}>
+      <${Topics} kind=${filters.kind} counts=${counts} />
+      ${isStored ? activity && chart(activity) : html`<div class="toolbar"><${unstored.choices} /></div>`}
+    </section>
+    <section class="card flush history-list" aria-busy=${isStored && loading}>${isStored ? stored : unstored.list}</section>`;
+}
+
+function NoFeed() {
+  useNoFeed();
+  return null;
+}
+
+/**
+ * Adds the actions that only an audit log has to the bars of a range.
+ * @param {Api.Activity['buckets']} buckets @param {number} from @param {number} to @param {Entry[]} actions
+ */
+function withActions(buckets, from, to, actions) {
+  const places = actions.map(({ at_ms: at }) => Math.floor((buckets.length * (at - from)) / (to - from + 1)));
+  return buckets.map((bucket, i) => ({
+    ...bucket,
+    action: (bucket.action ?? 0) + places.filter((at) => at === i).length,
+  }));
 }
 
 /** Links to the spans of a trace, if the server still has them. @param {{q: string}} props */
 function Spans({ q }) {
   const found = useApi('/search', { q }, 0).data?.traces?.find((trace) => trace.in_memory);
   if (!found) return null;
-  return html`<p class="history-trace"><a href=${href('/traces', { id: found.id })}>Open the spans of this trace</a></p>`;
+  return html`<p class="history-trace"><a href=${href('/trace', { id: found.id })}>Open the spans of this trace</a></p>`;
 }
 
 /**
- * Says what happened at the time of a link. It asks by itself, because on a busy server the first page of the range can end
- * long after that time. A click on a chart of a day is not exact, so without an entry it names the nearest listed one.
- * @param {{at: number, query: Query, listed: Api.ActivityEntry[]}} props
+ * Opens the most serious entry around a time, by putting its ID into the address. It asks by itself, because on a busy server
+ * the first page of the range can end long after that time. A click on a chart of a day is not exact, so it also offers the
+ * nearest listed entry.
+ * @param {{at: number, query: Query, listed: Entry[]}} props
  */
 function Moment({ at, query, listed }) {
-  const around = useApi('/activity', { ...query, from: at - reach, to: at + reach, limit: 500 }, 0).data;
-  if (!around) return null;
-
-  const candidates = around.entries.length > 0 ? around.entries : listed;
-  const serious = candidates.filter(({ topic }) => topics[topic].tone === 'bad');
-  const entry = nearest(serious.length > 0 ? serious : candidates, at);
-  const nothing =
-    at < around.complete_since_ms ? 'The history doesn’t reach back that far.' : 'Nothing unusual happened.';
-  const others = Object.values(around.counts).reduce((a, b) => a + b, 0) - 1;
-  const closer = href('/history', { ...pageFilters(), from: String(at - reach), to: String(at + reach) });
-  return html`<section class="history-moment" role="status">
-    <header>
-      <h2>Around <${Time} at=${at} /></h2>
-      ${others > 0 && html`<a href=${closer}>${count(others)} more within a minute</a>`}
-    </header>
-    ${around.entries.length === 0 && html`<p>${nothing}${entry && ' Not far from it:'}</p>`}
-    ${entry && html`<${Byline} of=${entry} /><${Story} of=${entry} />`}
-  </section>`;
-}
-
-/**
- * The entries, with the older pages that were asked for. Those end the live mode, because new entries would move the gap.
- * @param {{of: Api.Activity, query: Query, range: import('../parts/range.js').Range, live: boolean, onOlder: () => void}} props
- */
-function Entries({ of: activity, query, range, live, onOlder }) {
-  const [pages, setPages] = useState(/** @type {Api.Activity[]} */ ([]));
+  const polled = useApi('/activity', { ...query, ...fixedParams(Math.max(0, at - reach), at + reach), limit: 500 }, 0);
+  const found = mostSerious(polled.data?.entries ?? [], at);
   useEffect(() => {
-    if (live) setPages([]);
-  }, [live]);
-  const shown = pages.length > 0 ? pages : [activity];
-  const entries = shown.flatMap((page) => page.entries);
-  const { next } = shown[shown.length - 1];
+    if (found) changeParams({ id: found.event.id });
+  }, [found?.event.id]);
+  if (found) return null;
 
-  const loadOlder = async () => {
-    onOlder();
-    try {
-      setPages([...shown, await get('/activity', { ...query, before: next })]);
-    } catch (err) {
-      if (!(err instanceof Problem)) throw err;
-      notify(err.message, true);
-    }
+  const near = mostSerious(listed, at);
+  const link =
+    near && html`<a href=${openLink(near.event.id)}>Open the nearest entry, at <${Time} at=${near.at_ms} /></a>`;
+  /** @param {Api.Activity} around */
+  const nothing = ({ complete_since_ms: known, omitted }) => {
+    const recorded = omitted > 0 ? `${count(omitted)} events were only counted` : 'Nothing unusual is recorded';
+    return html`<div class="story">${at < known ? 'Nothing is known' : recorded} around <${Time} at=${at} /></div>
+      <p class="links">${link}</p>`;
   };
-  const filtered = Object.values(pageFilters()).some(Boolean);
-  const clear = () => change({ kind: '', key: '', prefix: '', q: '' });
-  const empty = html`<${Empty} title=${filtered ? 'No event matches' : 'Nothing unusual happened'}>
-    <p>Outages, deadlocks, failed runs, long waits and operators’ actions of ${rangeText(range, Date.now())} appear here.</p>
-    ${filtered && html`<button type="button" onClick=${clear}>Clear the filters</button>`}
-  </${Empty}>`;
-
-  return html`<section class="card flush history-list">
-    ${entries.length === 0 ? empty : html`<${List} entries=${entries} />`}
-    <footer>
-      ${next && html`<button type="button" class="small" onClick=${loadOlder}>Show older</button>`}
-      <${Coverage} of=${activity} />
-    </footer>
-  </section>`;
+  return html`<section class="chosen-entry" role="status">${answered(polled, nothing)}</section>`;
 }
 
-/** Says what the list lacks. @param {{of: Api.Activity}} props */
-function Coverage({ of: { from_ms: from, complete_since_ms: known, omitted } }) {
-  return html`<span class="muted">
-    ${known > from && html`Events from before <${Time} at=${known} /> may be missing. `}
-    ${omitted > 0 && `${count(omitted)} more came too fast to be kept. `}
-    Ordinary grants are on the page of their key.
-  </span>`;
+/** @param {Entry[]} entries @param {number} at */
+function mostSerious(entries, at) {
+  const serious = entries.filter(({ topic = 'other' }) => topics[topic].tone === 'bad');
+  return nearest(serious.length > 0 ? serious : entries, at);
 }

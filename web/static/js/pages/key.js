@@ -1,5 +1,5 @@
 import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, RawJson } from '../ui.js';
+import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, RawJson, WaitCause } from '../ui.js';
 import { useAction } from '../dialog.js';
 import { count, duration, keyText, moment, running, times, whoText } from '../format.js';
 import { modeOf, obstacle, unlimited } from '../outcome.js';
@@ -10,7 +10,9 @@ import { answered, arrival, useApi } from '../parts/data.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
 import { mayOperate } from '../team.js';
 import { KeyUse } from '../contention/key-use.js';
-import { Timeline } from '../timeline.js';
+import { Chosen, closeEntry } from '../history/chosen.js';
+import { pastEvent } from '../history/entry.js';
+import { Timeline, timelineRange } from '../timeline.js';
 
 /** The shortest time between two renderings because of events, in ms. */
 const redrawTime = 200;
@@ -19,6 +21,7 @@ const holderRows = 100;
 
 export function KeyPage() {
   const key = currentPage().query.get('key') ?? '';
+  const id = currentPage().query.get('id') ?? '';
   const [happened, setHappened] = useState(0);
   const [skip, setSkip] = useState(0);
   const answer = useApi('/key', { key, skip_holders: skip || undefined }, 2000, `${happened} ${rowOf(key)}`);
@@ -57,7 +60,9 @@ export function KeyPage() {
   }, [key]);
   useKeys({
     Escape: () => {
-      if (!dialog) back('/keys');
+      if (dialog) return;
+      if (id) closeEntry(id);
+      else back('/keys');
     },
   });
   const { data, at, reload } = answer;
@@ -79,6 +84,7 @@ export function KeyPage() {
       <${KeyUse} of=${key} />`;
   });
 
+  const range = timelineRange(data ? idleTime(data) : 0);
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
   const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);
@@ -92,10 +98,11 @@ export function KeyPage() {
       ${mayRelease && button('Force release…', release(key, data))}
       ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
     </${Title}>
+    ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} from=${range.from} />`}
     <div class="grid aside">
       <div class="stack span-4">${content}</div>
       <div class="stack span-8">
-        <${Timeline} of=${{ key }} idle=${data ? idleTime(data) : 0} held=${data ? holding(data, at) : []} />
+        <${Timeline} of=${{ key }} range=${range} held=${data ? holding(data, at) : []} />
       </div>
       ${data && html`<${RawJson} of=${data} />`}
     </div>
@@ -108,23 +115,15 @@ function idleTime({ row, grants: [last] }) {
 }
 
 /**
- * Returns the current grants as entries of the timeline.
+ * Returns the current grants as events of the timeline.
  * @param {Api.Key} d
  * @param {number} at when the response arrived, by performance.now()
- * @returns {import('../past.js').Entry[]}
  */
 function holding(d, at) {
   const now = arrival(at);
-  return holdersOf(d).map((h) => ({
-    ...h,
-    id: h.token,
-    kind: 'held',
-    waited: 0,
-    at: now - h.held_for_ms,
-    until: null,
-    holder: null,
-    text: '',
-  }));
+  return holdersOf(d).map(({ key, token, client, address, slots, note, held_for_ms: held }) =>
+    pastEvent({ id: `granted-${token}`, kind: 'granted', at_ms: now - held, key, token, client, address, slots, note }),
+  );
 }
 
 /** Returns the current grants. An older leader sends no list. @param {Api.Key} d */
@@ -362,7 +361,9 @@ function Queue({ of: { row, queue, queue_total: total }, onDrop }) {
     const mayDrop = hasRole('admin') && !w.in_progress;
     return html`<li key=${w.id} data-waiter=${w.id}>
       <span class="place" aria-label="Position ${w.position}">${w.position}</span><${Who} of=${w} brief />
-      <span class="for">${waiterState(w)}${isShared && html`<div class="muted detail">${mode}</div>`}</span>
+      <span class="for">
+        ${waiterState(w)}<${WaitCause} of=${w} />${isShared && html`<div class="muted detail">${mode}</div>`}
+      </span>
       ${mayDrop && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}
     </li>`;
   });

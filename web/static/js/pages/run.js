@@ -96,7 +96,7 @@ function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace 
     ...historyFilter(key, run.watched),
     at: String(Date.parse(run.end ?? run.start)),
   });
-  const traceLink = trace && html`<a class="mono" href=${href('/traces', { id: trace })}>${trace}</a>`;
+  const traceLink = trace && html`<a class="mono" href=${href('/trace', { id: trace })}>${trace}</a>`;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [
     ['Host', run.host && html`<${Name} of=${run.host} whole />`],
@@ -121,7 +121,7 @@ function waitText(key, run, ms) {
   if (ms === undefined) return muted('not known');
   if (ms < 100) return 'less than 100 ms';
   if (ms < 1000) return duration(ms);
-  return html`${duration(ms)} <a href=${whyLink(key, Date.parse(run.start))}>Why?</a>`;
+  return html`${duration(ms)} <a href=${whyLink(key, run.token ?? '')}>Why?</a>`;
 }
 
 /** @param {string} text */

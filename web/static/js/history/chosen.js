@@ -1,0 +1,221 @@
+// The entry that the address names by its ID, with all that is known about it.
+import { useEffect, useRef } from '../../vendor/hooks.mjs';
+import { html, Key, Name, Result, Who } from '../ui.js';
+import { count, duration, keyText, times } from '../format.js';
+import { modeOf, resultOf } from '../outcome.js';
+import { isEnd } from '../past.js';
+import { changeParams, currentPage, hasRole, href, outage } from '../state.js';
+import { answered, useApi } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
+import { usePaged } from '../parts/paged.js';
+import { chosenRange, fixedParams } from '../parts/range.js';
+import { table } from '../parts/table.js';
+import { Time } from '../parts/time.js';
+import { loggedAt, withAudit } from './audit.js';
+import { entryOf, startOf } from './entry.js';
+import { Gap, Older } from './gaps.js';
+import { Heading, openLink, openRow, runLink, Story, traceLink } from './list.js';
+import { useAudit } from './stored.js';
+import { longWait, waitText } from './words.js';
+
+/** @typedef {import('./entry.js').Entry} Entry */
+
+/** How often an open entry is requested, in ms: a pile-up grows, and an outage ends. */
+const interval = 5000;
+
+/** How much a link to the time of an entry shows on each side of it, in ms. */
+const margin = 60000;
+
+/** The API's parameters for one entry or its waiters. Without a leader, this node's copy answers. */
+const common = () => ({ group: '1', local: outage.value ? '1' : '' });
+
+/**
+ * The event of a timeline that was clicked last. A busy key forgets an ordinary grant within seconds.
+ * @type {Api.PastEvent | null}
+ */
+let clicked = null;
+
+/** @param {Api.PastEvent} event */
+export function rememberClicked(event) {
+  clicked = event;
+}
+
+/**
+ * Finds an entry wherever it is in time. Its data is a list, which is empty if the entry is unknown.
+ * @param {string} id
+ * @param {string} key with it, ordinary grants are found too
+ * @returns {import('../parts/data.js').Polled<Entry[]>}
+ */
+function useEntry(id, key) {
+  const logged = loggedAt(id);
+  const activity = useApi('/activity', logged ? null : { ...common(), id }, interval);
+  const mayBeOrdinary = key !== '' && activity.data?.entries.length === 0;
+  const timeline = useApi('/timeline', mayBeOrdinary ? { ...common(), id, key } : null, 0);
+  const stored = activity.data?.entries ?? [];
+  const acted = logged || (stored[0]?.action ? stored[0].at_ms : 0);
+  const logs = useAudit(acted ? { from: acted, to: acted } : null, 0);
+  const merged = withAudit(stored, logs.data?.lines ?? []);
+
+  if (mayBeOrdinary) return { ...timeline, data: timeline.data && timeline.data.events.map(entryOf) };
+  if (!logged) return { ...activity, data: activity.data && merged.stored };
+  const isAnswered = logs.data !== null || !hasRole('operator');
+  return { ...logs, data: isAnswered ? merged.logged.filter(({ event }) => event.id === id) : null };
+}
+
+/** Closes the entry, and returns the focus to its row. @param {string} id */
+export function closeEntry(id) {
+  const row = document.querySelector(`main [data-entry="${CSS.escape(id)}"]`);
+  const { query } = currentPage();
+  changeParams({ ...chosenRange(query), id: '', at: '' });
+  /** @type {HTMLElement | null} */ (row ?? document.getElementById('main'))?.focus();
+}
+
+/**
+ * Give it the ID as its key. If the address names no range, and the page's own would miss the entry, it sets one.
+ * @param {{id: string, lockKey?: string, from: number}} props from: the start of the page's range
+ */
+export function Chosen({ id, lockKey = '', from }) {
+  const polled = useEntry(id, lockKey);
+  const last = useRef(clicked?.id === id ? entryOf(clicked) : undefined);
+  last.current = polled.data?.[0] ?? last.current;
+  const entry = last.current;
+
+  const card = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => card.current?.focus(), []);
+  useEffect(() => {
+    const hasRange = Object.keys(chosenRange(currentPage().query)).length > 0;
+    if (entry && entry.at_ms < from && !hasRange) changeParams({ at: String(entry.at_ms) });
+  }, [entry?.at_ms]);
+
+  const content = entry ? html`<${Opened} of=${entry} />` : answered(polled, () => html`<${Unknown} id=${id} />`);
+  return html`<section id="chosen-entry" class="chosen-entry" ref=${card} tabindex="-1" aria-label="The chosen entry">
+    <button type="button" class="quiet close" aria-label="Close this entry" onClick=${() => closeEntry(id)}>✕</button>
+    ${content}
+  </section>`;
+}
+
+/** @param {{id: string}} props */
+function Unknown({ id }) {
+  const needsRole = loggedAt(id) > 0 && !hasRole('operator');
+  const why = needsRole
+    ? 'Only the audit log has it, which needs the role operator.'
+    : 'It may be older than the history, or the link may be from another server. Of ordinary grants, a key keeps the last 16.';
+  return html`<div class="story">This entry is not known</div><p class="muted">${why}</p>`;
+}
+
+/** @param {{of: Entry}} props */
+function Opened({ of: entry }) {
+  const { event } = entry;
+  const grant = isEnd(event) ? { ...common(), key: event.key, id: `granted-${event.token}` } : null;
+  const acquire = useApi('/timeline', grant, 0).data?.events[0] ?? event;
+  return html`<div class="about">
+      <div class="byline">
+        <${Heading} of=${entry} /><${Time} at=${entry.at_ms} />${event.key && html`<${Key} of=${event.key} />`}
+      </div>
+      <${Story} of=${entry} />
+      <${Facts} of=${[...factsOf(event, acquire), ...auditFacts(entry.audit)]} />
+      <${Links} of=${entry} acquire=${acquire} />
+    </div>
+    ${event.pile_up && html`<${Waiters} id=${event.id} of=${event.pile_up} />`}
+    ${event.outage?.victims && html`<${Victims} of=${event.outage} />`}`;
+}
+
+/**
+ * @param {Api.PastEvent} event
+ * @param {Api.PastEvent} acquire the same, unless the event is the end of a grant
+ * @returns {import('../parts/facts.js').Fact[]}
+ */
+function factsOf(event, acquire) {
+  const { cause, waited_ms: waited, at_ms: at } = acquire;
+  const hasWaited = waited > 0 && !event.pile_up;
+  const span = html`<${Time} at=${startOf(acquire)} /> to <${Time} at=${at} />`;
+  const share = cause && `${duration(cause.explains_ms)} of ${duration(waited)}`;
+  return [
+    ['Client', event.key && event.address && !event.pile_up && html`<${Who} of=${event} />`],
+    ['Waited', waited > 0 && (acquire === event ? span : waitText(acquire))],
+    [cause?.kind === 'holder' ? 'Holder' : 'Last holder', cause?.address && html`<${Who} of=${cause} />`],
+    ['The cause explains', hasWaited && cause?.kind !== 'mixed' && share],
+    ['Result', event.outcome && !event.outage && html`<${Result} of=${event} /> ${resultOf(event).means}`],
+    ['Mode', event.slots && modeOf(event.slots)],
+    ['Note', acquire.note && html`<${Name} of=${acquire.note} whole />`],
+    ['Renewed', event.renewals > 0 && times(event.renewals)],
+    ['Cooldown', event.cooldown_ms && duration(event.cooldown_ms)],
+    [event.slots ? 'Token' : 'Fencing token', event.token && html`<span class="mono">${event.token}</span>`],
+  ];
+}
+
+/** @param {Api.AuditLine} [line] @returns {import('../parts/facts.js').Fact[]} */
+function auditFacts(line) {
+  if (!line) return [];
+  return [
+    ['Action', line.action],
+    ['User', `${keyText(line.user)}, role ${line.role}`],
+    ['From', `${line.address}, via ${line.via}${line.node ? ` and node ${line.node}` : ''}`],
+    ['Audit log', `entry ${line.seq}${line.log ? ` on node ${line.log}` : ''}`],
+  ];
+}
+
+/** @param {{of: Entry, acquire: Api.PastEvent}} props */
+function Links({ of: entry, acquire }) {
+  const { id, key, kind } = entry.event;
+  const onKeyPage = currentPage().path === '/key';
+  const around = fixedParams(startOf(acquire) - margin, entry.at_ms + margin);
+  const links = [
+    ['All who waited with it', acquire.pile_up_id && openLink(acquire.pile_up_id)],
+    ['Run', runLink(entry)],
+    ['Trace', traceLink(entry)],
+    ['Timeline of the key', key && !onKeyPage && !loggedAt(id) && href('/key', { key, id })],
+    ['What else happened then', href('/history', { ...around, id: entry.topic ? id : '' })],
+    ['Contention at that time', (acquire.waited_ms >= longWait || kind === 'deadlock') && href('/contention', around)],
+  ].filter(([, link]) => link);
+  return (
+    links.length > 0 && html`<p class="links">${links.map(([text, link]) => html`<a href=${link}>${text}</a>`)}</p>`
+  );
+}
+
+/** @param {{id: string, of: NonNullable<Api.PastEvent['pile_up']>}} props */
+function Waiters({ id, of: { waiters, listed } }) {
+  const paged = usePaged('/activity', { ...common(), in: id }, interval);
+  const list = () =>
+    table({
+      label: 'Waiters',
+      rows: paged.pages.flatMap((page) => page.entries.map(({ event }) => event)),
+      rowKey: (event) => event.id,
+      columns: [
+        { name: 'Waiter', kind: 'key', cell: (event) => html`<${Who} of=${event} brief />` },
+        { name: 'Waited', kind: 'num', cell: (event) => duration(event.waited_ms) },
+        {
+          name: 'Until',
+          from: 'tablet',
+          cell: (event) => html`<a href=${openLink(event.id)} data-entry=""><${Time} at=${event.at_ms} /></a>`,
+        },
+        { name: 'Result', cell: (event) => html`<${Result} of=${event} />${event.standby && ' (standby)'}` },
+      ],
+    });
+  return html`<div class="members" onClick=${openRow}>
+    ${answered(paged.polled, list)}
+    ${paged.next && html`<${Older} onClick=${paged.showOlder} />`}
+    ${waiters > listed && html`<${Gap}>${count(waiters - listed)} of the ${count(waiters)} waiters were only counted.<//>`}
+  </div>`;
+}
+
+/** @param {{of: Api.Outage}} props */
+function Victims({ of: { victims = [], victim_count: total = 0 } }) {
+  const list = table({
+    label: 'Victims',
+    rows: victims,
+    rowKey: ({ key, token }) => `${token} ${key}`,
+    columns: [
+      { name: 'Victim', kind: 'key', cell: ({ key }) => html`<${Key} of=${key} />` },
+      { name: 'Holder', kind: 'name', cell: (victim) => html`<${Who} of=${victim} brief />` },
+      {
+        name: 'Details',
+        kind: 'actions',
+        cell: ({ key, token, run }) => run && html`<a href=${href('/run', { key, token })}>Run</a>`,
+      },
+    ],
+  });
+  return html`<div class="members">
+    ${list}${total > victims.length && html`<${Gap}>${count(total - victims.length)} more victims are not listed.<//>`}
+  </div>`;
+}

@@ -1,0 +1,67 @@
+// The entries of History, whatever their source: the stored history, the audit logs, the feed or the traces. No side effects.
+
+/**
+ * @typedef {object} Entry
+ * @property {Api.PastEvent} event its id is empty if no link can lead to it
+ * @property {number} at_ms
+ * @property {Api.Topic} [topic]
+ * @property {boolean} [ongoing]
+ * @property {boolean} [run] it has a run's page
+ * @property {Action} [action]
+ * @property {Api.AuditLine} [audit] what the audit log says about the action
+ * @property {Api.TraceRow} [trace] only the trace is known
+ * @property {string} [seq] the number of an event from the feed
+ */
+
+/** @typedef {Omit<NonNullable<Api.ActivityEntry['action']>, 'outcome'> & {outcome: Api.AuditLine['outcome']}} Action */
+
+/** The kinds of events that begin a state. In the history, held_for_ms says how long it lasted. */
+const lastingKinds = ['outage', 'deadlock', 'node_down'];
+
+/** Returns an event whose other fields are empty. @param {Partial<Api.PastEvent>} fields @returns {Api.PastEvent} */
+export function pastEvent(fields) {
+  const texts = { id: '', kind: '', key: '', client: '', address: '', token: '', text: '' };
+  return { ...texts, at_ms: 0, ago_ms: 0, waited_ms: 0, held_for_ms: 0, renewals: 0, holder: null, ...fields };
+}
+
+/** @param {Api.PastEvent} event of a timeline @returns {Entry} */
+export function entryOf(event) {
+  return { event, at_ms: event.at_ms, ongoing: event.ongoing };
+}
+
+/** @param {Api.Event} live from the feed @param {number} now when it arrived @returns {Entry} */
+export function liveEntry(live, now) {
+  const event = pastEvent({ ...live, at_ms: now - (live.ago_ms ?? 0) });
+  return { ...entryOf(event), seq: live.seq };
+}
+
+/** @param {Api.TraceRow} trace @param {number} now when it arrived @returns {Entry} */
+export function traceEntry(trace, now) {
+  const event = pastEvent({ kind: trace.outcome || 'ended', key: trace.key, at_ms: now - trace.ago_ms });
+  return { ...entryOf(event), trace };
+}
+
+/** Returns when a wait began, or the first one of a pile-up. @param {Api.PastEvent} event */
+export function startOf(event) {
+  return event.pile_up?.from_ms ?? event.at_ms - event.waited_ms;
+}
+
+/** Returns how far a time is from an entry, in ms. @param {Entry} entry @param {number} at */
+function distance({ at_ms: time, event }, at) {
+  const last = time + (lastingKinds.includes(event.kind) ? event.held_for_ms : 0);
+  return Math.max(0, startOf(event) - at, at - last);
+}
+
+/**
+ * Returns the entry that is nearest to a time. An outage wins a tie, and then the longest wait.
+ * @param {Entry[]} list
+ * @param {number} at
+ * @returns {Entry | undefined}
+ */
+export function nearest(list, at) {
+  const isOutage = (/** @type {Entry} */ entry) => Number(entry.topic === 'outage');
+  /** @param {Entry} a @param {Entry} b */
+  const order = (a, b) =>
+    distance(a, at) - distance(b, at) || isOutage(b) - isOutage(a) || b.event.waited_ms - a.event.waited_ms;
+  return [...list].sort(order)[0];
+}

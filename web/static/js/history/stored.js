@@ -1,0 +1,106 @@
+// The list of History: what the server has stored, with the audit logs for those who may read them.
+import { html } from '../ui.js';
+import { hasRole } from '../state.js';
+import { useApi } from '../parts/data.js';
+import { rangeText } from '../parts/range.js';
+import { Time } from '../parts/time.js';
+import { auditReach, withAudit } from './audit.js';
+import { NoEntries, pageFilters, passesFilters } from './filters.js';
+import { Gap, ListEnd, Omitted } from './gaps.js';
+import { List } from './list.js';
+
+/** @typedef {import('./entry.js').Entry} Entry */
+/** @typedef {import('../parts/range.js').Range} Range */
+/** @typedef {import('../parts/data.js').Polled<Api.Audit>} Logs */
+
+/** How many lines of the audit logs are requested. An action has two. */
+const auditLines = 200;
+
+/**
+ * Polls the audit logs of all nodes, if the user may read them.
+ * @param {{from: number, to: number, since?: string} | null} range null sends no request
+ * @param {number} every milliseconds
+ */
+export function useAudit(range, every) {
+  // The request and the result of an action can be on both sides of the range's ends.
+  const times = range && !range.since && { from: Math.max(0, range.from - auditReach), to: range.to + auditReach };
+  return useApi('/audit', range && hasRole('operator') ? { limit: auditLines, ...times } : null, every);
+}
+
+/**
+ * Returns the loaded entries together with the actions that only an audit log has, the newest first.
+ * @param {Api.Activity[]} pages
+ * @param {Api.Audit | null} audit
+ */
+export function storedEntries(pages, audit) {
+  const loaded = pages.flatMap((page) => page.entries);
+  const { stored, logged } = withAudit(loaded, audit?.lines ?? []);
+  const from = pages[pages.length - 1].next ? loaded[loaded.length - 1].at_ms : pages[0].from_ms;
+  /** @param {Entry} entry */
+  const isListed = ({ at_ms: at, event, action, audit: line }) => {
+    const texts = [event.kind, line?.user, line?.action, line?.reason, line?.outcome, action?.target];
+    return at >= from && at <= pages[0].to_ms && passesFilters(event.key, texts);
+  };
+  const onlyLogged = logged.filter(isListed);
+  return { entries: [...stored, ...onlyLogged].sort((a, b) => b.at_ms - a.at_ms), onlyLogged };
+}
+
+/**
+ * @param {object} props
+ * @param {Entry[]} props.entries
+ * @param {Api.Activity} props.of the first page
+ * @param {{next: string, showOlder: () => void}} props.paged
+ * @param {Logs | null} props.logs null if the list has no actions
+ * @param {Range} props.range
+ */
+export function Stored({ entries, of: activity, paged, logs, range }) {
+  const { from_ms: from, to_ms: to, complete_since_ms: known } = activity;
+  const { kind, key, prefix, q } = pageFilters();
+  const ofActions = kind === 'action';
+  const scope = key ? ' of this key' : ' on this server';
+  const hasWaits = kind === '' || /wait|rejection|other/.test(kind);
+  const omitted = hasWaits ? activity.omitted : (activity.omitted_failures ?? 0);
+  const isComplete = known <= from && omitted === 0;
+  const nothing = isComplete ? 'Nothing unusual happened' : 'Nothing unusual is recorded';
+  const empty = html`<${NoEntries} title=${known >= to ? 'Nothing is known about this time' : nothing}>
+    <p>Outages, deadlocks, failed runs, long waits and operators’ actions of ${rangeText(range, Date.now())} appear here.</p>
+  <//>`;
+  return html`
+    ${logs && html`<${AuditGaps} of=${logs} from=${from} ofActions=${ofActions} />`}
+    <${Omitted} count=${omitted} scope=${kind || prefix || q ? scope : ''} />
+    ${entries.length === 0 ? empty : html`<${List} entries=${entries} />`}
+    <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${activity.failures_complete_since_ms} />
+    ${ofActions && html`<${AuditNote} file=${logs?.data?.file} />`}`;
+}
+
+/**
+ * Says which parts of the audit logs are missing. What lasts for good is said only above the list of actions.
+ * @param {{of: Logs, from: number, ofActions: boolean}} props
+ */
+function AuditGaps({ of: { data, problem }, from, ofActions }) {
+  if (!hasRole('operator')) return null;
+  if (problem) return html`<${Gap}>The audit log is not loaded, so actions may be missing: ${problem.message}.<//>`;
+  if (!data) return ofActions && html`<${Gap}>The audit log is still loading.<//>`;
+
+  const missing = data.nodes
+    .filter((node) => node.error && (ofActions || !node.removed))
+    .map(({ id, error }) => html`<${Gap}><b>The audit log of node ${id} is missing</b>: ${error}<//>`);
+  const known = data.complete_since_ms ?? 0;
+  const cutOff = html`<${Gap}>
+    Entries of the audit log from before <${Time} at=${known} /> may be missing. Try an earlier range, or the nodes’ files.
+  <//>`;
+  const disabled = html`<${Gap}>
+    <b class="late">Actions are disabled: the audit log cannot be opened.</b> See the server log, and check admin.audit_file.
+  <//>`;
+  return html`${!data.file && disabled}${missing}${ofActions && known > from && cutOff}`;
+}
+
+/** @param {{file?: string}} props */
+function AuditNote({ file }) {
+  if (!hasRole('operator'))
+    return html`<footer class="muted">Only the role operator sees who acted, and the rest of the audit log.</footer>`;
+  return (
+    file &&
+    html`<footer class="muted">To verify this node’s audit log, run <code>ticketing audit verify ${file}</code></footer>`
+  );
+}
