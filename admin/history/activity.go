@@ -135,7 +135,7 @@ func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Eve
 	var o Omissions
 	o.addMinutes(s.minutesOf(q.Key), q.From, q.To)
 	a.Omitted, a.OmittedFailures = o.Omitted, o.OmittedFailures
-	a.Since, a.FailuresSince = s.completeSince(q.Topics...), s.completeSince(TopicFailure)
+	a.Since, a.FailuresSince = s.completeSince(q.Key, q.Topics...), s.completeSince(q.Key, TopicFailure)
 	if k := s.keyOfID(q.ID); k != nil && q.hasKey(&Event{Key: k.name}) {
 		k.each(func(e *Event) { recent = append(recent, *e) })
 	}

@@ -106,14 +106,19 @@ func (l *eventLog) lose(at int64) {
 	}
 }
 
-// completeSince returns the Unix time in µs from which on no event of these topics was evicted or missed. No topic means all.
-func (s *Store) completeSince(topics ...Topic) int64 {
+// completeSince returns the Unix time in µs from which on each event of a key and of some topics is kept or counted.
+// No key and no topic mean all.
+func (s *Store) completeSince(key string, topics ...Topic) int64 {
 	if len(topics) == 0 {
 		topics = Topics
 	}
-	since := s.began
+	uncounted, uncountedFailures := s.uncountedUntil(key)
+	since := max(s.began, uncountedFailures)
 	for _, t := range topics {
 		since = max(since, s.log.lost[t.room()])
+		if t.room() != failureRoom {
+			since = max(since, uncounted)
+		}
 	}
 	return since
 }

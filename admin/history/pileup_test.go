@@ -303,6 +303,29 @@ func TestFailuresLeaveRoomForWaitsAndSayWhatIsMissing(t *testing.T) {
 	})
 }
 
+func TestOmissionsAreSaidAfterTheirCountsAreGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, began := locks{Store: New(mib)}, ago(0)
+		for range keyMinuteMax + 5 {
+			l.add(events.Event{Kind: events.Rejected, Key: "k", Unusual: true})
+		}
+		if got := l.Timeline(Query{Key: "k"}); got.Omitted != 5 || got.Since != began {
+			t.Errorf("got %+v", got)
+		}
+		for range keyMinutes + 1 {
+			time.Sleep(time.Minute)
+			l.run("k", "web")
+			l.run("calm", "web")
+		}
+		if got := l.Timeline(Query{Key: "k"}); got.Since != began+60e6 || got.FailuresSince != began {
+			t.Errorf("complete since %d and %d", got.Since-began, got.FailuresSince-began)
+		}
+		if got := l.Timeline(Query{Key: "calm"}); got.Since != began {
+			t.Errorf("another key is complete since %d", got.Since-began)
+		}
+	})
+}
+
 func TestAPartlyEvictedPileUpSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib / 8)}

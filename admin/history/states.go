@@ -102,5 +102,5 @@ func withLengths(changes []Event, now int64) (list []Event) {
 func (s *Store) Reach() (began, completeSince int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.began, s.completeSince(TopicAction)
+	return s.began, s.completeSince("", TopicAction)
 }

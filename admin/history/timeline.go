@@ -96,7 +96,7 @@ func (q *Query) isOfClient(e *Event) bool {
 func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.Began, t.Since, t.FailuresSince = s.began, s.completeSince(), s.completeSince(TopicFailure)
+	t.Began, t.Since, t.FailuresSince = s.began, s.completeSince(q.Key), s.completeSince(q.Key, TopicFailure)
 	r, log = s.read(q.View)
 
 	add := func(e *Event) {
@@ -126,17 +126,6 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 	}
 	t.Outages = slices.DeleteFunc(s.outages(q.Since), func(o Outage) bool { return o.From > q.Until })
 	return t, r, log, recent
-}
-
-// minutesOf returns the sums of a key, or of all keys for "".
-func (s *Store) minutesOf(name string) []Minute {
-	if name == "" {
-		return s.all.sums()
-	}
-	if k := s.keys[name]; k != nil {
-		return k.minutes.sums()
-	}
-	return nil
 }
 
 // Past returns the last grants of a key that have ended, the newest first.

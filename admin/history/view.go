@@ -224,32 +224,3 @@ func (e *Event) overlaps(from, to int64) bool {
 	}
 	return e.began() <= to && last >= from
 }
-
-// Omissions counts the unusual events of a range's minutes that exceeded the limits per minute.
-type Omissions struct {
-	Omitted         int
-	OmittedFailures int // of Omitted: all but waits, rejections and the topic "other"
-}
-
-func overlapsMinute(minute uint32, from, to int64) bool {
-	return startOf(minute+1) > from && startOf(minute) <= to
-}
-
-func (o *Omissions) addMinutes(list []Minute, from, to int64) {
-	for _, m := range list {
-		if overlapsMinute(m.Minute, from, to) {
-			o.Omitted += int(m.Omitted)
-			o.OmittedFailures += int(m.OmittedFailures)
-		}
-	}
-}
-
-// unlisted returns how many waits of a range's minutes are missing in a list without pile-ups. Call it before entries.
-func (r *reading) unlisted(from, to int64) (waits int) {
-	for i := range r.all {
-		if e := &r.all[i]; e.Tally != nil && !r.Group && overlapsMinute(minuteOf(e.At), from, to) {
-			waits += e.Tally.Waiters
-		}
-	}
-	return waits
-}
