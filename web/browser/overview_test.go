@@ -46,15 +46,13 @@ func startStoppableDeadlock(t *testing.T, s *testcluster.Node) {
 func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
-	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-1 reindex[7]"}), "shop/stock", 200*time.Second)
+	reindex := acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-1 reindex[7]"}), "shop/stock", 200*time.Second)
 	w, axe := openTab(t), loadAxe(t)
 	w.setTheme(themes[2])
 	w.signIn(s, tokens["viewer"])
 	w.awaitOnFirstScreen("Nothing is wrong.")
 
-	for i := range 3 {
-		wait(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: fmt.Sprintf("api-2 checkout[%d]", 31+i)}), "shop/stock", time.Minute)
-	}
+	runJob(t, s, "exit 4", "shop/stock", "--overdue", "1h")
 	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()
 	backup := []string{"data/backup", "--once-per", "24h", "--warn-after", "1s", "--lease", "200s"}
 	runJob(t, s, "sleep 600", backup...)
@@ -99,8 +97,19 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	confirm("Pause job")
 	w.await("!" + concern(failed))
 
+	// The run that has waited says why, and History opens its own entry.
+	w.click(".waiting .more")
+	w.await("document.querySelector('.rankings')?.textContent.includes('reindex')")
+	if err := reindex.Release(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.to("/")
+	w.actOn("failed with exit code 4", "Show the run")
+	w.await(fact("Waited") + "?.includes(" + js(waits) + ")")
+	w.click(".run-facts .more")
+	w.await("location.hash.includes('id=released-') && document.querySelector('.chosen-entry')?.textContent.includes('exit code 4')")
+
 	w.expects("/api/v1/run?")
 	w.to("/run?key=billing/invoices&token=5")
 	w.await("document.querySelector('.unknown-run') && document.querySelector('.job-runs') && document.querySelector('.pause-note')")
-	w.inspect("run-unknown", "")
 }

@@ -90,12 +90,25 @@ function JobNow({ of: job }) {
   </section>`;
 }
 
+/** The kind of History's entry for each outcome that it lists. @type {Record<string, string>} */
+const entryKinds = {
+  failed: 'released',
+  signalled: 'released',
+  timed_out: 'released',
+  interrupted: 'released',
+  lost: 'expired',
+  revoked: 'forced',
+};
+
+/** Returns the link to a run's entry in History, or to its time if it has none. @param {string} key @param {Api.JobRun} run */
+function historyLink(key, run) {
+  const kind = !run.watched && entryKinds[run.outcome];
+  if (kind) return href('/history', { id: `${kind}-${run.token}` });
+  return href('/history', { ...historyFilter(key, run.watched), at: String(Date.parse(run.end ?? run.start)) });
+}
+
 /** @param {{of: Api.RunDetails}} props */
 function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace } }) {
-  const history = href('/history', {
-    ...historyFilter(key, run.watched),
-    at: String(Date.parse(run.end ?? run.start)),
-  });
   const traceLink = trace && html`<a class="mono" href=${href('/trace', { id: trace })}>${trace}</a>`;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [
@@ -111,7 +124,7 @@ function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace 
     ['Trace', !run.watched && (traceLink || muted('none recorded'))],
   ];
   return html`<section class="card run-facts">
-    <header><h2>This run</h2><a class="more" href=${history}>Show this time in History</a></header>
+    <header><h2>This run</h2><a class="more" href=${historyLink(key, run)}>Show it in History</a></header>
     <${Facts} of=${facts} />
   </section>`;
 }
@@ -121,7 +134,14 @@ function waitText(key, run, ms) {
   if (ms === undefined) return muted('not known');
   if (ms < 100) return 'less than 100 ms';
   if (ms < 1000) return duration(ms);
-  return html`${duration(ms)} <a href=${whyLink(key, run.token ?? '')}>Why?</a>`;
+  return html`${duration(ms)}<${WaitCause} lock=${key} token=${run.token ?? ''} />`;
+}
+
+/** Says why a run waited, if the history still knows. @param {{lock: string, token: string}} props */
+function WaitCause({ lock: key, token }) {
+  const { data } = useApi('/timeline', { key, id: `granted-${token}` }, 0);
+  const cause = data?.events[0]?.cause;
+  return html`${cause && `, because ${keyText(cause.text)}.`} <a href=${whyLink(key, token)}>Show the wait</a>`;
 }
 
 /** @param {string} text */
