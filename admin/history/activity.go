@@ -92,11 +92,9 @@ type Activity struct {
 // never change.
 func (s *Store) Activity(q ActivityQuery) Activity {
 	a, r, log, recent := s.activityOf(&q)
-	for _, e := range withStates(log, time.Now().UnixMicro()) {
-		if q.hasKey(e) {
-			r.addLogged(e)
-		}
-	}
+	log = withStates(log, time.Now().UnixMicro())
+	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e) })
+	r.addLog(log, q.From, q.To)
 	for i := range recent {
 		r.add(&recent[i])
 	}

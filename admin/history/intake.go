@@ -93,9 +93,9 @@ func (r *recent[K, V]) set(k K, v V, most int) {
 	r.sets++
 }
 
-// turn starts a new minute if it is due.
+// turn starts the minute of an event if that is another one. A slightly late event doesn't turn it back.
 func (in *intake) turn(minute uint32) {
-	if minute == in.minute {
+	if minute == in.minute || minute+1 == in.minute {
 		return
 	}
 	in.minute, in.before = minute, in.now.crowds
@@ -134,6 +134,7 @@ type taken struct {
 
 // take stores or counts an unusual event of a key.
 func (s *Store) take(k *key, e *Event) fate {
+	s.intake.turn(minuteOf(e.At))
 	if e.canPileUp() {
 		return s.takeWait(k, e)
 	}

@@ -97,6 +97,11 @@ func BenchmarkActivity(b *testing.B) {
 			b.ReportMetric(float64(len(s.log.byTime)), "events")
 		})
 	}
+	b.Run("last hour", func(b *testing.B) {
+		for b.Loop() {
+			s.Activity(ActivityQuery{From: now.Add(-time.Hour).UnixMicro(), To: now.UnixMicro(), Limit: 100, View: View{Group: true}})
+		}
+	})
 	b.Run("timeline", func(b *testing.B) {
 		for b.Loop() {
 			s.Timeline(Query{Limit: 200})

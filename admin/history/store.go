@@ -100,7 +100,6 @@ func (s *Store) Add(batch []events.Event, lost uint64) {
 		s.missed = now.UnixMicro()
 	}
 	micros := now.UnixMicro()
-	s.intake.turn(minuteOf(micros))
 	for i := range batch {
 		e := &batch[i]
 		// The clock may have been adjusted since the event. Use the current one for all times.

@@ -50,9 +50,7 @@ func (s *Store) Timeline(q Query) Timeline {
 	if q.Group {
 		log = withStates(log, time.Now().UnixMicro())
 	}
-	for _, e := range log {
-		r.addLogged(e)
-	}
+	r.addLog(log, q.Since, q.Until)
 	for i := range recent {
 		r.add(&recent[i])
 	}

@@ -76,15 +76,30 @@ func (s *Store) read(v View) (r *reading, log []*Event) {
 	return r, s.log.clone()
 }
 
-// addLogged adds an event of the log. These must come before all others.
-func (r *reading) addLogged(stored *Event) {
-	if stored.Kind == kindHold {
-		r.holds[stored.Token] = stored
-		return
+// addLog adds events of the log, which must come before all others. It skips the keys without an event in a range of Unix times
+// in µs, to save time. Of the other keys, it needs all events, because a wait or a pile-up can reach far beyond the range.
+func (r *reading) addLog(log []*Event, from, to int64) {
+	if r.target() == "" {
+		inRange := map[string]bool{}
+		for _, e := range log {
+			isNear := e.ended()+queuePause >= from && e.began()-1000*e.Held-queuePause <= to
+			if isNear || e.overlaps(from, to) {
+				inRange[e.Key] = true
+			}
+		}
+		log = slices.DeleteFunc(log, func(e *Event) bool { return !inRange[e.Key] })
 	}
-	e := *stored
-	e.logged = e.At
-	r.add(&e)
+
+	r.all = slices.Grow(r.all, len(log))
+	for _, stored := range log {
+		if stored.Kind == kindHold {
+			r.holds[stored.Token] = stored
+			continue
+		}
+		e := *stored
+		e.logged = e.At
+		r.add(&e)
+	}
 }
 
 // add adds an event. A grant and its end can be known from several places, and are added once.
