@@ -69,7 +69,6 @@ func TestHistoryPages(t *testing.T) {
 // The server's clock is a minute behind.
 func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 	withCluster(t, func(t *testing.T, f *fakeCluster) {
-		time.Sleep(12 * time.Hour)
 		n, now := f.node("a"), time.Now().Add(-time.Minute).UnixMilli()
 		const sentence = "reindex held k for 22 s, and 300 waited"
 		at := now - 60_000
@@ -155,6 +154,13 @@ func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 	young := api.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
 	got := timelineText(&young, time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC))
 	if got != "The server has recorded its history since 12:00:00.\nno events\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestWatchDoesNotCallAPollInterrupted(t *testing.T) {
+	e := eventJSON{Form: events.Form{Kind: events.Interrupted, Key: "k", Waited: 20_000}}
+	if got := e.line(time.Now()); !strings.HasSuffix(got, "  waiting   k  waited 20s") {
 		t.Errorf("got %q", got)
 	}
 }
