@@ -40,7 +40,7 @@ var longest = []string{
 // waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"internal/schedule", "internal/test/mistakes", "core/internal/httpapi",
+	"internal/schedule", "internal/test/mistakes", "core/internal/httpapi", "internal/test/causes",
 	"cmd/ticketing/internal/server/webhook", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 
