@@ -50,28 +50,28 @@ test: ## run the quick tests, and list the skipped ones
 test-all: ## run the quick and the slow tests, including lint
 	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
-race: race-fake-time race-real-time ## run the tests with the race detector
-
 # By default, each process sleeps for a second before it exits.
-race-fake-time race-real-time: export GORACE ?= atexit_sleep_ms=50
+race race-fake-time race-real-time: export GORACE ?= atexit_sleep_ms=50
 
 # The race detector can crash if timers of testing/synctest fire on two processors at once
 # (golang/go#78156). So packages that use it get one processor.
 race-test = go test -race -vet=off -timeout 1h -parallel 4
-
-# The quick tests of these packages wait for nothing in real time, so CI can run them at the lowest priority.
-fake-time = admin/charts admin/events admin/feed admin/forward admin/history admin/share admin/table \
-	core/coretest core/internal/httpapi core/service internal/contention internal/period internal/schedule
-
-race-fake-time:
-	$(race-test) -cpu 1 $(addprefix ./,$(fake-time))
+test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
 
 # The packages that only check or render files, and the pure ones, have no concurrent code.
-test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -v $(patsubst %,-e '^[^ ]*/ticketing/% ',$(fake-time))
-
-race-real-time:
+race: ## run the tests with the race detector
 	$(race-test) -cpu 1 $$($(test-imports) | sed -n '/internal.test.compat /d; s| .*testing/synctest.*||p')
 	$(race-test) $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
+
+# CI has time only for the packages whose goroutines share the most. The quick tests of the first list wait for
+# nothing in real time, so CI can run them at the lowest priority.
+fake-time = admin/events admin/feed admin/forward admin/history admin/share admin/table \
+	core/internal/httpapi core/service internal/contention
+real-time = client core/link core/local core/node core/replica core/replica/internal/raftfix core/replica/internal/store core/server \
+	cmd/ticketing/internal/server/instance internal/kept internal/runs telemetry/metrics telemetry/trace
+
+race-fake-time race-real-time:
+	$(race-test) -cpu 1 $(addprefix ./,$($(@:race-%=%)))
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
