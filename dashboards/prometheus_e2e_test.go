@@ -67,7 +67,7 @@ func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...s
 		config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: %q}]}]}\n", alertmanagers)
 	}
 	rules := regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(read(t, rulesFile), "$1: "+tick)
-	save(t, dir, "ticketing.rules.yml", rules)
+	save(t, dir, "ticketing.rules.yml", strings.ReplaceAll(rules, "offset 30s", "offset 2s"))
 	p := &prometheus{t, testenv.FreeAddr(t)}
 	testcluster.Run(t, exec.Command("prometheus", "--config.file="+save(t, dir, "prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(dir, "data"),
 		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage,native-histograms", "--log.level=warn"))
