@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -22,12 +23,18 @@ func randomClusterID() string {
 // identify chooses the ID for new problems. The leader does that, and the other nodes take it from its ledger.
 func (s *sender) identify(v *view) {
 	id := s.notifier.fallbackID
-	if life := v.state.Identity.Life; life != 0 { // unlike the origin, it differs in a copy that was restored from a backup
+	life := v.state.Identity.Life // unlike the origin, it differs in a copy that was restored from a backup
+	if life != 0 {
 		id = fmt.Sprintf("%016x", life)
 	}
 	isNewLedger := s.cluster.Version == 0
 
 	if s.leads {
+		// Other nodes may have reported an outage with the previous leader's random ID. Its post must be the same incident.
+		isCalm := s.cluster.differences.lasted(subject{topicOutage, "calm"}, !s.cluster.reportsOutage(v), v.now, outageTime)
+		if life == 0 && !isCalm {
+			id = cmp.Or(s.cluster.ClusterID, id)
+		}
 		if mayGetOldLeader(v.members, !isNewLedger && s.cluster.ClusterID == "") {
 			id = ""
 		}

@@ -159,3 +159,18 @@ func TestIncidentsOfAReleaseCloseInARollingUpgrade(t *testing.T) {
 		}
 	})
 }
+
+func TestAnOutageIsOneIncidentWithoutAnIdentity(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.identity = lock.Identity{}
+		c.pass(time.Minute)
+		c.kill("a")
+		c.start("a") // with another random ID
+		c.pass(time.Minute)
+		c.stopServing()
+		c.pass(39 * time.Second)
+		c.serve("b")
+		c.pass(aWhile)
+		c.wantIncidents("has had no leader since")
+	})
+}
