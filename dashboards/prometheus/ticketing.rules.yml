@@ -382,7 +382,7 @@ groups:
             and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
             unless on (job) job:ticketing_jobs_known:count
           )
-      # The jobs for which somebody must act, each with one state: that with which its trouble began. The last result stays
+      # The jobs for which somebody must act, each with the state with which its trouble began. The last result stays
       # while a job is undecided, as during a retry or for a new leader, and while no leader can be scraped.
       # The last part is for servers up to 0.3.0. They can't tell a takeover from a failure, so a failure must last 4 minutes more.
       - record: job_key:ticketing_jobs_actionable:held
