@@ -30,6 +30,9 @@ type claim struct {
 	answer  jobAnswer
 }
 
+// lateAttempt is from which delay a first attempt says how long its acquire has waited, such as for a leader.
+const lateAttempt = 100 * time.Millisecond
+
 func (h *holder) newClaim(holding wire.Tokens) *claim {
 	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding, level: h.options.level()}
 	rand.Read(k.secret[:])

@@ -107,6 +107,23 @@ func TestResendHasAttemptStampAndWaitedTime(t *testing.T) {
 	})
 }
 
+// Otherwise the server would blame a holder for a wait that was mostly an outage.
+func TestAFirstAttemptSaysHowLongItHasWaitedForALeader(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, n, p := l.openExtended(wire.ClaimLevel)
+		p.c.Close()
+		l.sleep(time.Millisecond)
+		began := time.Now()
+		l.holdKeys(b, HoldOptions{}, "k")
+		l.sleep(time.Second)
+		x := n.extendedSession(wire.ClaimLevel).acquire("k").Ext
+		if x.Attempt != 1 {
+			l.Fatalf("got %+v", x)
+		}
+		wantBetween(l, "waited", x.Waited, time.Since(began), time.Since(began)+time.Millisecond)
+	})
+}
+
 // A release would end the grant of the later attempt, and the key would get a second holder.
 func TestGrantOfAnEarlierAttemptIsNeverReleased(t *testing.T) {
 	inLab(t, func(l *lab) {

@@ -112,8 +112,8 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 		if x.Start != 0 {
 			x.Clock = uint64(max(time.Now().UnixMilli(), 1))
 		}
-		if k.attempt > 1 {
-			x.Waited = min(now-k.began, wire.MaxLongWait)
+		if waited := now - k.began; k.attempt > 1 || waited >= lateAttempt {
+			x.Waited = min(waited, wire.MaxLongWait)
 		}
 	}
 	if c.op != wire.OpAcquire {

@@ -1,6 +1,9 @@
 //! Claims, which make an acquire safe to send again (docs/library-behavior.md, section 5).
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::{
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use ring::rand::{SecureRandom, SystemRandom};
 use tokio::time::Instant;
@@ -10,6 +13,9 @@ use crate::{
     terms::Terms,
     wire::extension::{Frame, MAX_HOLDING, MAX_LONG_WAIT, millis},
 };
+
+/// From this delay on, a first attempt says how long its acquire has waited, such as for a leader.
+const LATE_ATTEMPT: Duration = Duration::from_millis(100);
 
 /// What the attempts of a hold for one key have in common.
 pub(crate) struct Claim {
@@ -47,8 +53,9 @@ impl Claim {
     /// Makes an acquire the next attempt, right before it is sent.
     pub fn attach<'a>(&'a self, acquire: &mut Frame<'a>) {
         let mut progress = self.progress();
-        if progress.attempts > 0 {
-            acquire.waited = millis(self.began.elapsed().min(MAX_LONG_WAIT));
+        let waited = self.began.elapsed();
+        if progress.attempts > 0 || waited >= LATE_ATTEMPT {
+            acquire.waited = millis(waited.min(MAX_LONG_WAIT));
         }
         progress.attempts += 1;
         progress.earlier_may_hold |= progress.latest_may_hold;
