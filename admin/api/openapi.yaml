@@ -1260,7 +1260,7 @@ components:
         cause: {$ref: "#/components/schemas/WaitCause", description: "of a wait or a pile-up. It is missing if it is unknown, as for waits that 0.3.0 recorded"}
         standby: {$ref: "#/components/schemas/Standby"}
         pile_up: {$ref: "#/components/schemas/PileUp"}
-        pile_up_id: {type: string, description: "of a wait: the pile-up that it is in"}
+        pile_up_id: {type: string, description: "of a wait: the pile-up that it is in. With group=1, the end of its grant has it too"}
         ongoing: {type: boolean, description: "an outage, a deadlock or a node's absence has not ended"}
         ago_ms: {type: integer}
         kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage or pile_up"}

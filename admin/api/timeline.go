@@ -44,7 +44,7 @@ type TimelineEvent struct {
 	Cause    *events.ShownCause `json:"cause,omitempty"`
 	Standby  bool               `json:"standby,omitempty"`
 	PileUp   *PileUp            `json:"pile_up,omitempty"`
-	PileUpID string             `json:"pile_up_id,omitempty"` // of a wait
+	PileUpID string             `json:"pile_up_id,omitempty"` // of a wait, or of the end of its grant
 	Ongoing  bool               `json:"ongoing,omitempty"`
 }
 

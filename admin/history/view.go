@@ -150,12 +150,21 @@ func (r *reading) entries(inRange, matches func(*Event) bool) []Event {
 
 func grouped(all, piles []Event, inRange, matches func(*Event) bool) []Event {
 	hasMatch := map[*PileUp]bool{}
+	ofGrant := map[uint64]*PileUp{}
 	for i := range all {
 		if e := &all[i]; e.PileUp != nil && !hasMatch[e.PileUp] {
 			hasMatch[e.PileUp] = matches(e)
 		}
+		if e := &all[i]; e.PileUp != nil && e.Kind == events.Granted {
+			ofGrant[e.Token] = e.PileUp
+		}
 	}
 	all = slices.DeleteFunc(all, func(e Event) bool { return e.PileUp != nil || e.Tally != nil || !inRange(&e) || !matches(&e) })
+	for i := range all { // the end of a grant stays in the list, and must not look as if its client had not waited
+		if e := &all[i]; e.isOfGrant() {
+			e.PileUp = ofGrant[e.Token]
+		}
+	}
 	piles = slices.DeleteFunc(piles, func(e Event) bool { return !inRange(&e) || !hasMatch[e.PileUp] && !matches(&e) })
 	return append(all, piles...)
 }

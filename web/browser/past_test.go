@@ -78,7 +78,8 @@ func TestReasonForWait(t *testing.T) {
 	w.click(".members tbody tr:first-child [data-entry]") // the last in the queue
 	w.await(ofOne)
 	w.click(".chosen-entry .links a[href^='#/key?']")
-	w.await("location.hash.startsWith('#/key?') && location.hash.includes('since=15m') && document.querySelector('.timeline .wait') && " + ofOne)
+	w.await("location.hash.startsWith('#/key?') && location.hash.includes('since=15m') && " + ofOne)
+	w.await("document.querySelector('.timeline .bars .wait') && document.querySelectorAll('.entries .piled').length === 16")
 	w.review(t, "key-wait")
 	w.setTheme(themes[0])
 

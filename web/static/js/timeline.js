@@ -133,6 +133,7 @@ function subjectCell({ first, last }, ofClient) {
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';
   return html`${ofClient ? html`<${Key} of=${first.key} />` : actor}
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
+    ${first.pile_up_id && html`<div class="piled muted detail">waited in a pile-up</div>`}
     ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}
     ${
       releaser &&
