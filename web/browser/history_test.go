@@ -87,6 +87,7 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 		w.awaitText(text)
 	}
 	w.review(t, "history-at")
+	w.setTheme(themes[0])
 
 	const rows = "document.querySelectorAll('.history-list tbody tr').length"
 	w.press(escape)

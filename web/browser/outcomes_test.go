@@ -38,7 +38,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 	w.await("document.querySelector('[data-past=backup] .kind.ok')?.textContent === 'succeeded'")
 	w.review(t, "search")
 	w.click("[data-past=backup] a")
-	w.await("/2 succeeded1 failed1 lost/.test(document.querySelector('.totals')?.textContent)")
+	w.await("/2 succeeded1 failed1 expired/.test(document.querySelector('.totals')?.textContent)")
 	w.awaitText("exit code 3")
 	w.review(t, "outcomes")
 	w.await("[...document.querySelectorAll('.card:has(> .empty)')].filter((c) => c.offsetHeight < 48).length === 2")

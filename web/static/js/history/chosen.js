@@ -12,7 +12,7 @@ import { chosenRange, fixedParams } from '../parts/range.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { loggedAt, withAudit } from './audit.js';
-import { entryOf, startOf } from './entry.js';
+import { endOf, entryOf, startOf } from './entry.js';
 import { Gap, Older } from './gaps.js';
 import { Heading, openLink, openRow, runLink, Story, traceLink } from './list.js';
 import { useAudit } from './stored.js';
@@ -159,7 +159,7 @@ function auditFacts(line) {
 function Links({ of: entry, acquire }) {
   const { id, key, kind } = entry.event;
   const onKeyPage = currentPage().path === '/key';
-  const around = fixedParams(startOf(acquire) - margin, entry.at_ms + margin);
+  const around = fixedParams(startOf(acquire) - margin, endOf(entry.event) + margin);
   const links = [
     ['All who waited with it', acquire.pile_up_id && openLink(acquire.pile_up_id)],
     ['Run', runLink(entry)],
@@ -206,8 +206,11 @@ function Victims({ of: { victims = [], victim_count: total = 0 } }) {
     rows: victims,
     rowKey: ({ key, token }) => `${token} ${key}`,
     columns: [
-      { name: 'Victim', kind: 'key', cell: ({ key }) => html`<${Key} of=${key} />` },
-      { name: 'Holder', kind: 'name', cell: (victim) => html`<${Who} of=${victim} brief />` },
+      {
+        name: 'Victim',
+        kind: 'key',
+        cell: (v) => html`<${Key} of=${v.key} /><div class="detail"><${Who} of=${v} brief /></div>`,
+      },
       {
         name: 'Details',
         kind: 'actions',

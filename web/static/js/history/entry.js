@@ -46,10 +46,14 @@ export function startOf(event) {
   return event.pile_up?.from_ms ?? event.at_ms - event.waited_ms;
 }
 
+/** Returns when an event ended, or the state that it began. @param {Api.PastEvent} event */
+export function endOf(event) {
+  return event.at_ms + (lastingKinds.includes(event.kind) ? event.held_for_ms : 0);
+}
+
 /** Returns how far a time is from an entry, in ms. @param {Entry} entry @param {number} at */
-function distance({ at_ms: time, event }, at) {
-  const last = time + (lastingKinds.includes(event.kind) ? event.held_for_ms : 0);
-  return Math.max(0, startOf(event) - at, at - last);
+function distance({ event }, at) {
+  return Math.max(0, startOf(event) - at, at - endOf(event));
 }
 
 /**

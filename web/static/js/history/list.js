@@ -4,7 +4,7 @@ import { duration } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
-import { describe, factsText, headingOf, joined } from './words.js';
+import { describe, factsText, headingOf, joined, victimsText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
 
@@ -53,6 +53,12 @@ function timeCell(entry) {
   return link ? html`<a href=${link} data-entry=${id}>${time}</a>` : time;
 }
 
+/** @param {Entry} entry */
+function storyCell(entry) {
+  const victims = victimsText(entry.event);
+  return html`<${Story} of=${entry} />${victims && html`<div class="detail">${victims}</div>`}`;
+}
+
 /** The next step from an entry. @param {Entry} entry */
 function moreCell(entry) {
   const { event } = entry;
@@ -88,7 +94,7 @@ export function List({ entries }) {
       { name: 'Time', cell: timeCell },
       { name: 'Event', cell: (entry) => html`<${Heading} of=${entry} />` },
       { name: 'Key', kind: 'name', cell: ({ event }) => event.key && html`<${Key} of=${event.key} />` },
-      { name: 'What happened', kind: 'prose', cell: (entry) => html`<${Story} of=${entry} />` },
+      { name: 'What happened', kind: 'prose', cell: storyCell },
       { name: 'Details', kind: 'actions', cell: moreCell },
     ],
   });

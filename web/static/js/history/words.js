@@ -125,7 +125,7 @@ export function waitText({ waited_ms: waited, cause, standby }) {
 }
 
 /** Names the first victims of an outage. @param {Api.PastEvent} event */
-function victimsText({ outage }) {
+export function victimsText({ outage }) {
   const { victim_count: total = 0, victims = [] } = outage ?? {};
   if (total === 0) return '';
   const named = victims.slice(0, 3).map(({ key }) => keyText(key));
@@ -213,7 +213,7 @@ export function describe(entry) {
     case 'pile_up':
       return [text, pileUpText(event)];
     case 'outage':
-      return [`No locks were granted${lasting(entry)}`, joined([text, victimsText(event)])];
+      return [`No locks were granted${lasting(entry)}`, text];
     case 'deadlock':
       return [`Clients waited for each other${lasting(entry)}`, text.replace(/^deadlock: /, '')];
     case 'deadlock_ended':
