@@ -9,9 +9,14 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// renewalSlack is how long after an outage a renewal may arrive that was sent during it, in µs. It also covers the
-// inexact ends of terms.
-const renewalSlack = 2e6
+// These times are in µs.
+const (
+	// renewalSlack is how long after an outage a renewal may arrive that was sent during it. It also covers the inexact ends of terms.
+	renewalSlack = 2e6
+	// stopTime is how long after an outage a run may end that was interrupted during it. If a late renewal succeeds,
+	// "ticketing run" keeps the lock while its command ends, by default for up to 10 s.
+	stopTime = 15e6
+)
 
 // Victim is a grant that an outage has ended, or a watched run whose result it has lost.
 type Victim struct {
@@ -59,18 +64,20 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 // fatalOutage returns how long an outage must last to end a grant in this way, in µs. It is 0 for an end that no outage causes,
 // such as a signal, an exit code or an operator's stop.
 //
-// Holders renew after a third of their lease. "ticketing run" interrupts its command well before the lease ends. A library
-// works until then, and reports a failure.
+// Holders renew after a third of their lease. "ticketing run" interrupts its command after about four fifths of it. A library
+// works until its end, and reports a failure.
 func (e *Event) fatalOutage() int64 {
 	if e.Lease == 0 || e.Stopped {
 		return 0
 	}
-	third, d := 1000*e.Lease/3, e.Details.For(e.Kind)
+	lease, d := 1000*e.Lease, e.Details.For(e.Kind)
 	switch {
-	case e.Kind == events.Expired, d.Outcome == lock.Interrupted.String() && d.Signal == 0:
-		return third
+	case e.Kind == events.Expired:
+		return lease / 3
+	case d.Outcome == lock.Interrupted.String() && d.Signal == 0:
+		return 2 * lease / 5
 	case d.Outcome == lock.Failed.String() && d.ExitCode == 0:
-		return 2 * third
+		return 2 * lease / 3
 	}
 	return 0
 }
@@ -84,6 +91,11 @@ func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest
 	if e.Kind == events.Expired { // 0.3.0 has stored only the lease
 		unrenewed = max(unrenewed, e.Lease)
 	}
+	window := 1000*unrenewed + renewalSlack
+	if e.Details.For(e.Kind).Outcome == lock.Interrupted.String() {
+		window = max(window, stopTime)
+	}
+
 	at, elapsed := e.At, int64(0)
 	for i := len(outages) - 1; i >= 0; i-- {
 		o := &outages[i]
@@ -91,8 +103,8 @@ func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest
 			continue
 		}
 		sinceOutage := elapsed + max(0, at-o.To)
-		grantedSince, renewedSince := sinceOutage > 1000*e.Held, sinceOutage > 1000*unrenewed+renewalSlack
-		if grantedSince || renewedSince {
+		grantedSince, survived := sinceOutage > 1000*e.Held, sinceOutage > window
+		if grantedSince || survived {
 			break
 		}
 
@@ -108,10 +120,16 @@ func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest
 	return longest, total, 1000*unrenewed - elapsed
 }
 
-// Threatens reports whether a current grant becomes a victim of an outage unless it is renewed. left is the rest of its lease.
+// Threatens reports whether a current grant would be a victim of an outage if it expired, or were interrupted now.
+// left is the rest of its lease.
 func (c *Causes) Threatens(o Outage, held, lease, left time.Duration) bool {
-	expiry := Event{At: time.Now().Add(left).UnixMicro(), Kind: events.Expired, Held: (held + left).Milliseconds(), Lease: lease.Milliseconds()}
-	return o.is(expiry.lostIn(c.Outages()))
+	now := time.Now()
+	expiry := Event{At: now.Add(left).UnixMicro(), Kind: events.Expired, Held: (held + left).Milliseconds(), Lease: lease.Milliseconds()}
+	interruption := Event{
+		At: now.UnixMicro(), Kind: events.Released, Held: held.Milliseconds(), Lease: lease.Milliseconds(),
+		Unrenewed: (lease - left).Milliseconds(), Details: &events.Details{Outcome: lock.Interrupted.String()},
+	}
+	return o.is(expiry.lostIn(c.Outages())) || o.is(interruption.lostIn(c.Outages()))
 }
 
 // Victims is Store.Victims with the watched runs in the records of jobs.

@@ -64,6 +64,7 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 		"elected again after a stall":        {stall, 165 * s, expiry(60*s, 30*s), true},
 		"run gave up":                        {failOver, 141 * s, release(interrupted, 6*s), true},
 		"run gave up, and a renewal is late": {failOver, 142 * s, release(interrupted, 2*s), true},
+		"run gave up, and had to kill":       {failOver, 150 * s, release(interrupted, 0), true},
 		"interrupted long after it":          {failOver, 160 * s, release(interrupted, 5*s), false},
 		"a library gave up":                  {failOver, 150 * s, release(failed, 15*s), true},
 		"a library had lease left":           {twelve, 113 * s, release(failed, 5*s), false},
@@ -92,6 +93,24 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAGrantIsThreatenedUntilItHasClearlySurvived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(mib)
+		s.served(time.Now(), []term{{"a", 0, 100}, {"b", 140, 200}})
+		threatened := func(left time.Duration) bool {
+			return s.Causes().Threatens(s.Outages(0)[0], time.Minute, 30*time.Second, left)
+		}
+		time.Sleep(150 * time.Second)
+		if !threatened(30 * time.Second) {
+			t.Error("its command may still be ending")
+		}
+		time.Sleep(10 * time.Second)
+		if !threatened(5*time.Second) || threatened(30*time.Second) {
+			t.Error("only a grant without a renewal is still threatened")
+		}
+	})
 }
 
 func TestAWatchedRunIsAVictimIfItReportedUntilTheOutage(t *testing.T) {

@@ -181,6 +181,9 @@ func details(e *api.TimelineEvent) string {
 	if o := e.Outage; o != nil && e.Key != "" {
 		list = append(list, "because of an outage of "+measured(o.To-o.From))
 	}
+	if o := e.Outage; o != nil && o.OutageVictims != nil {
+		list = append(list, fmt.Sprintf("victims: %d", o.VictimCount))
+	}
 	if e.Cooldown > 0 {
 		list = append(list, "cooling down for "+measured(e.Cooldown))
 	}
