@@ -89,9 +89,8 @@ function isFailure(event) {
 }
 
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
-export function headingOf({ event, topic }) {
+export function headingOf({ event }) {
   if (event.standby) return ['Standby', ''];
-  if (topic === 'lost' && event.kind === 'released') return headings.expired;
   if (isFailure(event)) return ['Run failed', 'bad'];
   if (event.kind === 'granted') return event.waited_ms >= longWait ? ['Long wait', 'warn'] : ['Granted', ''];
   const { name, tone } = resultOf(event);
@@ -188,7 +187,7 @@ function describeTrace({ outcome, duration_ms: took, sampling_reason: reason }) 
 function describeRelease(event) {
   const who = nameOf(event);
   const held = length(event.held_for_ms);
-  if (event.outage) return [`${who} lost the lock after ${held}`, ''];
+  if (event.outage) return [`${who} had to give up its work after ${held}`, ''];
   if (isFailure(event)) return [`${who} ${ending(event)} after ${held}`, ''];
   if (event.released_by) return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
   return [`${who} ${event.outcome ? 'succeeded' : 'released the lock'} after ${held}`, resultOf(event).means];
