@@ -55,7 +55,7 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 	deadlockUntil(t, s, has("kind=deadlock"))
 	elected := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]})
 	var during time.Time
-	elected.Hold(t.Context(), []string{"election"}, client.HoldOptions{Lease: 5 * time.Second}, func(ctx context.Context, _ []*client.Ticket) error {
+	elected.Hold(t.Context(), []string{"election"}, client.HoldOptions{Lease: 5 * time.Second, Overdue: time.Hour}, func(ctx context.Context, _ []*client.Ticket) error {
 		s.Stop()
 		<-ctx.Done() // the lock is lost
 		during = time.Now()
@@ -104,4 +104,12 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 	w.to("/history?q=nothing+has+this")
 	w.button("Clear the filters")
 	w.await(rows + " > 5")
+
+	// The job that lost its lock, and its run, lead to the outage.
+	w.to("/job?key=election")
+	w.await("document.querySelector('.verdict a[href*=\"id=outage-\"]')")
+	w.click(".job-runs tbody a[href^='#/run']")
+	w.await("document.querySelector('.run-facts')")
+	w.click(`.verdict a[href*="id=outage-"]`)
+	w.await(headline + "?.startsWith('No locks were granted')")
 }
