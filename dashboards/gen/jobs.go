@@ -18,7 +18,7 @@ func jobs() []*dashboard.Panel {
 	return []*dashboard.Panel{
 		graph(panel{
 			title: "Jobs that need attention", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a machine asked, but no run started in time. conflict: machines have different schedules, or cron starts it more often than its schedule says. slow: a run lasts too long. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them.",
+			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a machine asked, but no run started in time. conflict: machines have different schedules, or cron starts it more often than its schedule says. slow: a run lasts too long. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them. A job raises an alert only when somebody must act, so not during a takeover.",
 			queries: byState(`state=~"impossible|overdue|late|failing|missed|conflict|slow|cut_short"`),
 		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "slow": "light-orange", "cut_short": "yellow"})),
 		graph(panel{

@@ -26,7 +26,7 @@ func problems(j *lock.Job, state State, now time.Time) (State, bool) {
 		return "", false
 	}
 	canBeTolerated := state == Late || state == Failing || state == Missed
-	tolerated := canBeTolerated && isTolerated(j, j.AlertAfter, now)
+	tolerated := canBeTolerated && isTolerated(j, tolerance{below: j.AlertAfter}, now)
 	switch {
 	case tolerated && inConflict(j, now):
 		state = Conflict

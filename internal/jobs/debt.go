@@ -108,8 +108,8 @@ func failureDue(j *lock.Job, r *lock.Run) time.Duration {
 func unaskedDebts(j *lock.Job, success *lock.Run, now time.Time) (list []debt) {
 	settled := max(success.For, j.Done().For)
 	wasLate := j.Plan.ID != 0 && j.Unasked > max(settled, j.Plan.Since)
-	late := isLate(j, now)
-	if !wasLate && !late {
+	late, skipped := isLate(j, now), hasUnaskedPause(j)
+	if !wasLate && !late && !skipped {
 		return nil
 	}
 
@@ -123,11 +123,14 @@ func unaskedDebts(j *lock.Job, success *lock.Run, now time.Time) (list []debt) {
 	if wasLate {
 		list = p.debts(j, success, Time(j.Unasked), p.before(firstAskedAfter(j, j.Unasked)))
 	}
-	if late {
-		asked := p.asked(j, now)
-		list = append(list, p.debts(j, success, asked[len(asked)-1].Next, p.lastDue(now))...)
+	if !late && !skipped {
+		return list
 	}
-	return list
+	asked, last := p.asked(j, now), unix(p.lastDue(now))
+	if skipped { // its last tick may not be late yet
+		last = max(last, j.Pause.Until)
+	}
+	return append(list, p.debts(j, success, asked[len(asked)-1].Next, Time(last))...)
 }
 
 // firstAskedAfter returns the first tick after an earlier one for which the record has a request.
@@ -156,10 +159,10 @@ func (p plan) debts(j *lock.Job, success *lock.Run, first, last time.Time) (list
 		list = append(list, d)
 
 		switch {
+		case d.Paused:
+			tick = p.ticks.Next(Time(max(at, j.Pause.Until)))
 		case at <= j.Pause.Since:
 			tick = p.ticks.Next(Time(j.Pause.Since))
-		case d.Paused:
-			tick = p.ticks.Next(Time(j.Pause.Until))
 		default:
 			return list
 		}

@@ -10,41 +10,57 @@ import (
 // nextTickSoon is how soon after a pause the next tick must come to make up for the skipped ones.
 const nextTickSoon = 24 * time.Hour
 
-// InPause reports whether the job's last pause contains a tick, which is a Unix time.
+// InPause reports whether the job's last pause contains a tick, or the end of the time to ask for it. tick is a Unix time.
 func InPause(j *lock.Job, tick time.Duration) bool {
-	return j.Pause.Since < tick && tick <= j.Pause.Until
+	return duringPause(j, tick) || duringPause(j, tick+min(j.Plan.LateAfter, j.Plan.Next-j.Plan.Tick))
 }
+
+func duringPause(j *lock.Job, t time.Duration) bool { return j.Pause.Since < t && t <= j.Pause.Until }
 
 // afterPause removes the debts that a planned pause explains, if the next tick follows soon. It reports whether it has.
 //
 // Those are the skipped periods, the run that an operator has stopped, and watched runs during the pause. Earlier debts
 // stay only if they have had no time for their incident: an operator who pauses a failing job knows about the failure.
 func afterPause(j *lock.Job, debts []debt) (rest []debt, forgiven bool) {
-	skipped := func(d debt) bool { return d.Paused || d.Watch != 0 && d.PeriodEnd != 0 && InPause(j, d.Start) }
-	last := -1
-	for i, d := range debts {
+	skipped := func(d debt) bool {
+		return d.Paused || d.Watch != 0 && d.PeriodEnd != 0 && duringPause(j, d.Start) && duringPause(j, d.End)
+	}
+	var last lock.Run
+	for _, d := range debts {
 		if skipped(d) {
-			last = i
+			last = d.Run
 		}
 	}
-	if last < 0 || nextAfterPause(j, &debts[last].Run)-j.Pause.Until > nextTickSoon {
+	if last.Start == 0 || nextAfterPause(j, &last)-j.Pause.Until > nextTickSoon {
 		return debts, false
 	}
 
-	hadIncident := hadIncidentBefore(debts, j.Pause.Since)
+	since, until := j.Pause.Since, j.Pause.Until
+	if last.PeriodEnd <= since { // an earlier pause has skipped it, and the record no longer has its times
+		since, until = last.Start, last.Start
+	}
+	hadIncident := hadIncidentBefore(j, debts, since)
 	return slices.DeleteFunc(debts, func(d debt) bool {
-		isKnown := hadIncident || d.Stopped.At != 0
-		return skipped(d) || isKnown && d.Start < j.Pause.Until
+		isKnown := hadIncident || d.Stopped.At != 0 || d.state == Late && d.due < since
+		return skipped(d) || isKnown && max(d.Start, d.End) <= until
 	}), true
 }
 
 // hadIncidentBefore reports whether somebody had to act for a debt by a Unix time, whatever has worked or waited then.
-func hadIncidentBefore(debts []debt, t time.Duration) bool {
-	return slices.ContainsFunc(debts, func(d debt) bool {
-		retried := func(later debt) bool { return later.PeriodEnd == d.PeriodEnd && later.due+startDelay >= t }
+// A tick without a request proves nothing: an earlier pause may have contained it.
+func hadIncidentBefore(j *lock.Job, debts []debt, t time.Duration) bool {
+	periods := map[time.Duration]bool{}
+	for _, d := range debts {
+		if d.cause(j) == Slow && d.Start+WarnAfter(j)+startDelay < t {
+			return true
+		}
+		isRecent := func(other debt) bool { return other.PeriodEnd == d.PeriodEnd && other.due+startDelay >= t }
 		periodEnded := d.PeriodEnd != 0 && max(d.due, d.PeriodEnd)+startDelay < t
-		return !d.Paused && (periodEnded || !slices.ContainsFunc(debts, retried))
-	})
+		if !d.Paused && d.state != Late && (periodEnded || !slices.ContainsFunc(debts, isRecent)) {
+			periods[d.PeriodEnd] = true
+		}
+	}
+	return len(periods) >= max(1, int(j.AlertAfter))
 }
 
 // nextAfterPause returns the Unix time at which the first period after the job's last pause begins.
@@ -63,6 +79,16 @@ func nextAfterPause(j *lock.Job, skipped *lock.Run) time.Duration {
 	return unix(p.ticks.Next(Time(end)))
 }
 
+// hasUnaskedPause reports whether the job's last pause contains a tick after the latest request.
+func hasUnaskedPause(j *lock.Job) bool {
+	hasTick := j.Plan.ID != 0 && j.Plan.Next <= j.Pause.Until && j.Done().For < j.Plan.Next
+	if !hasTick {
+		return false
+	}
+	p := parsePlan(&j.Plan)
+	return p.ticks != nil && InPause(j, unix(p.ticks.Latest(Time(j.Pause.Until))))
+}
+
 // SkippedByPause describes what the job's last pause has skipped, and what follows. It is "" while the pause lasts, and
 // if it has skipped nothing.
 func SkippedByPause(j *lock.Job, now time.Time) string {
@@ -70,7 +96,7 @@ func SkippedByPause(j *lock.Job, now time.Time) string {
 		return ""
 	}
 	wasSkipped := func(r lock.Run) bool { return r.Paused && r.PeriodEnd > j.Pause.Since }
-	unasked := j.Plan.ID != 0 && (InPause(j, j.Unasked) || InPause(j, j.Plan.Next) && isLate(j, now))
+	unasked := j.Plan.ID != 0 && (InPause(j, j.Unasked) || hasUnaskedPause(j))
 	if !unasked && !slices.ContainsFunc(j.Runs, wasSkipped) {
 		return ""
 	}

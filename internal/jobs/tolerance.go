@@ -8,12 +8,18 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// isTolerated reports whether a job has had fewer bad periods in a row than a limit, such as its AlertAfter.
+// tolerance says how many bad periods in a row raise no alert.
+type tolerance struct {
+	below    uint32 // such as the job's AlertAfter
+	forgiven bool   // the periods that a pause has skipped don't count
+}
+
+// isTolerated reports whether a job's series of bad periods is short enough.
 //
-// Failed, missed and late periods all count. A period that a pause has skipped is never tolerated, and neither is
-// a series that is too long to count.
-func isTolerated(j *lock.Job, limit uint32, now time.Time) bool {
-	if limit <= 1 {
+// Failed, missed and late periods all count. A period that a pause has skipped is not tolerated unless it is forgiven,
+// and neither is a series that is too long to count.
+func isTolerated(j *lock.Job, t tolerance, now time.Time) bool {
+	if t.below <= 1 {
 		return false
 	}
 	j = withStalledTicks(j, now)
@@ -27,7 +33,7 @@ func isTolerated(j *lock.Job, limit uint32, now time.Time) bool {
 	for i := range j.Runs {
 		r := &j.Runs[i]
 		counts := isMissed(r) && r.Start > since && !pending(r, now)
-		if !counts {
+		if !counts || r.Paused && t.forgiven {
 			continue
 		}
 		if r.Paused || mayBeDisplaced {
@@ -36,12 +42,12 @@ func isTolerated(j *lock.Job, limit uint32, now time.Time) bool {
 		periods++
 	}
 
-	ticks, counted := unaskedTicks(j, Time(since), now)
-	return counted && periods+ticks < int(limit)
+	ticks, counted := unaskedTicks(j, Time(since), t.forgiven, now)
+	return counted && periods+ticks < int(t.below)
 }
 
 // unaskedTicks counts the ticks without a request since a time. counted is false if there may be more.
-func unaskedTicks(j *lock.Job, since, now time.Time) (ticks int, counted bool) {
+func unaskedTicks(j *lock.Job, since time.Time, forgiven bool, now time.Time) (ticks int, counted bool) {
 	if j.Plan.ID == 0 {
 		return 0, true
 	}
@@ -54,8 +60,23 @@ func unaskedTicks(j *lock.Job, since, now time.Time) (ticks int, counted bool) {
 			return 0, false
 		}
 		ticks += series.Periods
+		if forgiven {
+			ticks -= p.ticksInPause(j, &series)
+		}
 	}
 	return ticks, true
+}
+
+// ticksInPause counts the ticks of a series without a request that the job's last pause contains.
+func (p plan) ticksInPause(j *lock.Job, series *Run) (n int) {
+	tick := series.Tick
+	for range series.Periods {
+		if InPause(j, unix(tick)) {
+			n++
+		}
+		tick = p.ticks.Next(tick)
+	}
+	return n
 }
 
 // Tolerates reports whether a LastSetback needs no report, now that a success has followed it: a pause has caused it,

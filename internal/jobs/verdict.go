@@ -61,8 +61,8 @@ func judge(j *lock.Job, waits bool, now time.Time) Verdict {
 
 	debts, forgiven := afterPause(j, debtsOf(j, now))
 	v := Verdict{Slow: IsSlow(j, now)}
-	s := situation{job: j, now: now, waits: waits, slow: v.Slow, crashes: keepsCrashing(debts)}
-	if isSteadyService(j, debts, now) || len(debts) > 0 && isTolerated(j, j.AlertAfter, now) {
+	s := situation{job: j, now: now, waits: waits, slow: v.Slow, crashes: keepsCrashing(debts), tolerance: tolerance{j.AlertAfter, forgiven}}
+	if isSteadyService(j, debts, now) || len(debts) > 0 && isTolerated(j, s.tolerance, now) {
 		debts = nil
 	}
 	due := s.due(debts)
@@ -95,6 +95,7 @@ type situation struct {
 	job                  *lock.Job
 	now                  time.Time
 	waits, slow, crashes bool
+	tolerance            tolerance
 }
 
 // due returns the debts for which somebody must act.
@@ -105,8 +106,8 @@ func (s *situation) due(debts []debt) []debt {
 	}
 
 	// A period that can still succeed doesn't count towards the job's AlertAfter.
-	limit := s.job.AlertAfter
-	if limit > 1 && isOpen(debts[len(debts)-1]) && isTolerated(s.job, limit+1, s.now) {
+	oneMore := tolerance{s.tolerance.below + 1, s.tolerance.forgiven}
+	if s.tolerance.below > 1 && isOpen(debts[len(debts)-1]) && isTolerated(s.job, oneMore, s.now) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(debts), isOpen)

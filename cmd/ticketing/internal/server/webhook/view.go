@@ -60,13 +60,17 @@ func look(c Config, settings *Settings) *view {
 
 	v.jobs = make([]jobView, len(records))
 	for i, j := range records {
-		prefix, _ := scope.NamespaceOf(settings.Prefixes, j.Key)
-		v.jobs[i] = jobView{
-			Job: j, label: jobs.Label(j.Key), prefix: prefix, causes: v.causes,
-			state: jobs.StateOf(j, v.now), verdict: jobs.Judge(j, waiters, v.now), setback: jobs.LastSetback(j, v.now),
-		}
+		v.jobs[i] = v.ofJob(j, waiters)
 	}
 	return v
+}
+
+func (v *view) ofJob(j *lock.Job, waiters jobs.Waiters) jobView {
+	prefix, _ := scope.NamespaceOf(v.Prefixes, j.Key)
+	return jobView{
+		Job: j, label: jobs.Label(j.Key), prefix: prefix, causes: v.causes,
+		state: jobs.StateOf(j, v.now), verdict: jobs.Judge(j, waiters, v.now), setback: jobs.LastSetback(j, v.now),
+	}
 }
 
 // follows reports whether another node is the leader.
