@@ -67,11 +67,7 @@ func (f *Run) explainUnasked(c Causes) {
 	if !hindered {
 		return
 	}
-	end := f.End
-	if end.IsZero() { // this node can't parse the schedule
-		end = f.Start
-	}
-	f.LostIn = outageOf(c.OutageDuring(unix(f.Start), unix(end)))
+	f.LostIn = outageOf(c.OutageDuring(unix(f.Start), f.lateAt)) // a later outage of the period has hindered nothing
 	if f.LostIn != nil {
 		f.Text = ticks + ": the server was unavailable in " + f.LostIn.String()
 	}

@@ -158,11 +158,16 @@ func (p plan) lastWithSameCause(tick time.Time, outages []lock.Outage) time.Time
 
 // hinders reports whether an outage overlaps the time to ask for a tick.
 func (p plan) hinders(outage lock.Outage, tick time.Time) bool {
+	return outage.To >= unix(tick) && outage.From <= p.endOfAsking(tick)
+}
+
+// endOfAsking returns the Unix time at which a tick without a request is late.
+func (p plan) endOfAsking(tick time.Time) time.Duration {
 	lateAt := unix(tick) + p.LateAfter
 	if p.ticks != nil {
 		lateAt = min(lateAt, unix(p.ticks.Next(tick)))
 	}
-	return outage.To >= unix(tick) && outage.From <= lateAt
+	return lateAt
 }
 
 // series describes the ticks from first to last, which had no request for the same cause.
@@ -187,7 +192,7 @@ func (p plan) series(first, last time.Time, outages []lock.Outage) Run {
 	cause := slices.IndexFunc(outages, func(o lock.Outage) bool { return p.hinders(o, first) })
 	if cause >= 0 {
 		outage := outages[cause]
-		r.Outage = true
+		r.Outage, r.lateAt = true, p.endOfAsking(first)
 		r.Text = "no request arrived for " + ticks + roughOutage + p.format(Time(outage.From)) + " to " + p.format(Time(outage.To))
 	}
 	return r

@@ -43,6 +43,8 @@ type Run struct {
 	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
 	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
 	LostIn    *Outage   `json:"lost_in,omitempty"` // the outage that it fell victim to; see Explain
+
+	lateAt time.Duration // with Outage: when the time to ask for its first tick ended
 }
 
 var endingTexts = map[lock.Ending]string{

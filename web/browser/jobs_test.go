@@ -155,7 +155,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 		t.Errorf("overdue, late and failing jobs must come first: %v", keys)
 	}
 	w.await(`/at 02:00 on Monday to Friday, in UTC.*\bin \d/s.test(document.querySelector('[data-job="nightly-report"]').innerText)`)
-	w.await(`/no machine asked for.*late/s.test(document.querySelector('[data-job="warehouse/export"]').innerText)`)
+	w.await(`/no (machine asked|request arrived) for.*late/s.test(document.querySelector('[data-job="warehouse/export"]').innerText)`)
 	w.inspect("jobs", axe)
 	if *update {
 		w.setTheme(theme{width: 1440, height: 780})

@@ -1,0 +1,40 @@
+package jobs
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/schedule"
+)
+
+// oneOutage is a history that knows a single outage.
+type oneOutage struct {
+	Causes
+	times lock.Outage
+}
+
+func (o oneOutage) OutageDuring(from, to time.Duration) (id string, times lock.Outage) {
+	if o.times.To <= from || o.times.From > to {
+		return "", lock.Outage{}
+	}
+	return "outage-1", o.times
+}
+
+func TestOnlyAnOutageInTheTimeToAskExplainsATick(t *testing.T) {
+	ticks, err := schedule.Parse("30 4 * * *", "UTC")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := parsePlan(&lock.Plan{ID: ticks.ID(), Text: "30 4 * * *", Zone: "UTC", LateAfter: 15 * time.Minute})
+	tick := time.Date(2027, 1, 1, 4, 30, 0, 0, time.UTC)
+	recorded := []lock.Outage{{From: unix(tick) - time.Minute, To: unix(tick) + 20*time.Minute}}
+	for after, explains := range map[time.Duration]bool{0: true, 14 * time.Minute: true, 10 * time.Hour: false} {
+		from := unix(tick) + after
+		run := p.series(tick, tick, recorded)
+		run.Explain("export", oneOutage{times: lock.Outage{From: from, To: from + time.Minute}})
+		if (run.LostIn != nil) != explains {
+			t.Errorf("an outage %v after the tick: got %q", after, run.Text)
+		}
+	}
+}
