@@ -127,7 +127,7 @@ func (s *survey) outageBehind(j badJob, now time.Time) *jobs.Outage {
 	switch {
 	case jobs.IsSlow(j.record, now):
 	case j.state == jobs.Failing && j.record.Failing():
-		return jobs.RunOf(j.record.LastFailure, now).Explain(j.record.Key, s.causes).LostIn
+		return jobs.Explain(jobs.RunOf(j.record.LastFailure, now), j.record.Key, s.causes).LostIn
 	case j.state == jobs.Late && len(j.record.Outages) > 0:
 		for _, run := range slices.Backward(jobs.Explained(j.record, now, s.causes).Runs) {
 			if run.Outcome == jobs.OutcomeNotAsked {
@@ -150,7 +150,7 @@ func victimsConcern(outage *jobs.Outage, victims []badJob) concern {
 	}
 	return concern{
 		Kind: "victims", Label: fmt.Sprintf("%d jobs hit by an outage", len(victims)), Severe: victims[0].alerting,
-		Lines: oneLine("%s lost a run in %s, and have not succeeded since", names, outage),
+		Lines: oneLine("%s lost a run in %s, and have not succeeded since", names, jobs.OutageText(outage)),
 		Links: []pageLink{{"Show the outage", "history?id=" + outage.ID}, showJobs},
 	}
 }

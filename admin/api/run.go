@@ -75,7 +75,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	}
 	f.LogURL = a.logURL(&f, now)
 	causes := a.Memory.History.Causes()
-	f.Run.Explain(key, causes)
+	jobs.Explain(&f.Run, key, causes)
 	if lostIn := f.Run.LostIn; lostIn != nil {
 		f.Outage = new(outageOf(*history.FindOutage(causes.Outages(), lostIn.ID)))
 	}

@@ -24,8 +24,8 @@ type Causes interface {
 	CauseOfWait(key string, from, to time.Duration) (text, holder string)
 }
 
-// Outage is a time in which no node served, in Unix ms.
-type Outage struct {
+// Outage is a time in which no node served, in Unix ms. It is an alias, because a release would freeze a named type.
+type Outage = struct {
 	ID   string `json:"id"`
 	From int64  `json:"from_ms"`
 	To   int64  `json:"to_ms"`
@@ -38,15 +38,15 @@ func outageOf(id string, times lock.Outage) *Outage {
 	return &Outage{ID: id, From: times.From.Milliseconds(), To: times.To.Milliseconds()}
 }
 
-// String returns a phrase such as "the outage of 39s at 2026-03-01 12:03:10 UTC".
-func (o *Outage) String() string {
+// OutageText returns a phrase such as "the outage of 39s at 2026-03-01 12:03:10 UTC".
+func OutageText(o *Outage) string {
 	length := duration.Flag((time.Duration(o.To-o.From) * time.Millisecond).Round(time.Second))
 	return fmt.Sprintf("the outage of %s at %s", length, time.UnixMilli(o.From).UTC().Format(time.DateTime+" MST"))
 }
 
 // Explain replaces the text of a run that Describe or RunOf has returned, if the history knows better. It returns f.
 // Both f and c may be nil.
-func (f *Run) Explain(key string, c Causes) *Run {
+func Explain(f *Run, key string, c Causes) *Run {
 	switch {
 	case f == nil || c == nil || f.Stopped != nil:
 	case f.Outcome == OutcomeNotAsked:
@@ -69,7 +69,7 @@ func (f *Run) explainUnasked(c Causes) {
 	}
 	f.LostIn = outageOf(c.OutageDuring(unix(f.Start), f.lateAt)) // a later outage of the period has hindered nothing
 	if f.LostIn != nil {
-		f.Text = ticks + ": the server was unavailable in " + f.LostIn.String()
+		f.Text = ticks + ": the server was unavailable in " + OutageText(f.LostIn)
 	}
 }
 
@@ -92,13 +92,13 @@ func (f *Run) explainLoss(c Causes) {
 	}
 	f.LostIn = outageOf(c.OutageOfGrant(token))
 	if f.LostIn != nil {
-		f.explain(endingTexts[lossEndings[at]], "it could not renew its lease in "+f.LostIn.String())
+		f.explain(endingTexts[lossEndings[at]], "it could not renew its lease in "+OutageText(f.LostIn))
 	}
 }
 
 func (f *Run) explainSilence(c Causes) {
 	f.LostIn = outageOf(c.OutageOfReports(unix(f.End)))
 	if f.LostIn != nil {
-		f.explain(endingTexts[lock.Finished], "its reports ended in "+f.LostIn.String())
+		f.explain(endingTexts[lock.Finished], "its reports ended in "+OutageText(f.LostIn))
 	}
 }

@@ -32,7 +32,7 @@ func TestOnlyAnOutageInTheTimeToAskExplainsATick(t *testing.T) {
 	for after, explains := range map[time.Duration]bool{0: true, 14 * time.Minute: true, 10 * time.Hour: false} {
 		from := unix(tick) + after
 		run := p.series(tick, tick, recorded)
-		run.Explain("export", oneOutage{times: lock.Outage{From: from, To: from + time.Minute}})
+		Explain(&run, "export", oneOutage{times: lock.Outage{From: from, To: from + time.Minute}})
 		if (run.LostIn != nil) != explains {
 			t.Errorf("an outage %v after the tick: got %q", after, run.Text)
 		}

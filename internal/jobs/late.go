@@ -35,10 +35,10 @@ func UnaskedReason(j *lock.Job, now time.Time, c Causes) string {
 	p, first := parsePlan(&j.Plan), Time(j.Unasked)
 	for _, series := range p.unasked(j, now) {
 		if series.Tick.Equal(first) {
-			return series.Explain(j.Key, c).Text
+			return Explain(&series, j.Key, c).Text
 		}
 	}
-	return new(p.series(first, first, j.Outages)).Explain(j.Key, c).Text // the runs no longer show where it ends
+	return Explain(new(p.series(first, first, j.Outages)), j.Key, c).Text // the runs no longer show where it ends
 }
 
 // lastDue returns the latest tick for which the time to ask has passed.

@@ -51,7 +51,7 @@ func pauseReason(j *lock.Job) string {
 
 // describeEntry is RunOf with the cause of a skipped period. The record has only that of its last pause.
 func describeEntry(j *lock.Job, r lock.Run, now time.Time, c Causes) *Run {
-	f := RunOf(r, now).Explain(j.Key, c)
+	f := Explain(RunOf(r, now), j.Key, c)
 	if r.Paused && r.PeriodEnd > j.Pause.Since {
 		f.Text += fmt.Sprintf(" by %s (%s)", j.Pause.By, j.Pause.Reason)
 	}

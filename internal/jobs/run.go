@@ -165,7 +165,7 @@ func entries(j *lock.Job) []lock.Run {
 // unasked are those of its schedule.
 func runsOf(j *lock.Job, unasked []Run, now time.Time, c Causes) []Run {
 	for i := range unasked {
-		unasked[i].Explain(j.Key, c)
+		Explain(&unasked[i], j.Key, c)
 	}
 	list, all := []Run{}, entries(j)
 	for i, r := range all {

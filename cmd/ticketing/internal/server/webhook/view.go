@@ -38,7 +38,7 @@ type jobView struct {
 }
 
 // explain names the outage that a run fell victim to, or the decided cause of its wait. It returns the run, which may be nil.
-func (j *jobView) explain(run *jobs.Run) *jobs.Run { return run.Explain(j.Key, j.causes) }
+func (j *jobView) explain(run *jobs.Run) *jobs.Run { return jobs.Explain(run, j.Key, j.causes) }
 
 // describe returns the job with all its runs explained.
 func (j *jobView) describe(now time.Time) jobs.Job { return jobs.Explained(j.Job, now, j.causes) }
