@@ -112,4 +112,13 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 	w.await("document.querySelector('.run-facts')")
 	w.click(`.verdict a[href*="id=outage-"]`)
 	w.await(headline + "?.startsWith('No locks were granted')")
+
+	// With short pages and without the audit log, the list says what it lacks.
+	w.do(evaluate(`window.realFetch = fetch; window.fetch = (url, init) =>
+		url.includes('/audit') ? Promise.reject(new TypeError()) : realFetch(url.includes('/activity') ? url + '&limit=2' : url, init); true`))
+	w.to("/history?since=1h")
+	w.awaitText("The audit log is not loaded")
+	w.await(rows + " === 2 && document.querySelector('.gap button')")
+	w.button("Show older")
+	w.await(rows + " > 2 && document.body.innerText.includes('newer events are not loaded')")
 }

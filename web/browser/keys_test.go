@@ -166,6 +166,16 @@ func TestForcedRelease(t *testing.T) {
 	w.click(".history-list [data-entry]")
 	w.await(headline + " === 'the-admin released the lock by force' && /its job is dead.*role admin/s.test(document.querySelector('.chosen-entry').innerText)")
 	w.review(t, "audit")
+
+	// A server without a data directory forgets its history, but not its audit log.
+	w.open("about:blank")
+	s.Stop()
+	s.Start()
+	s.AwaitReady()
+	w.signIn(s, tokens["operator"])
+	w.to("/history?q=dead")
+	w.click(".history-list [data-entry^=audit-]")
+	w.await(headline + " === 'the-admin released the lock by force'")
 }
 
 func TestDroppedWaiterGetsBusy(t *testing.T) {

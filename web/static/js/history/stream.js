@@ -55,7 +55,6 @@ function useEvents(key, renewals) {
       droppedListeners.delete(skip);
       unsubscribe();
       clearInterval(flush);
-      feed.subscribe({ query: null, events: false, event_key: '' });
     };
   }, [key, renewals]);
   return state;
