@@ -39,28 +39,41 @@ func afterPause(j *lock.Job, debts []debt) (rest []debt, forgiven bool) {
 	if last.PeriodEnd <= since { // an earlier pause has skipped it, and the record no longer has its times
 		since, until = last.Start, last.Start
 	}
-	hadIncident := hadIncidentBefore(j, debts, since)
-	return slices.DeleteFunc(debts, func(d debt) bool {
-		isKnown := hadIncident || d.Stopped.At != 0 || d.state == Late && d.due < since
-		return skipped(d) || isKnown && max(d.Start, d.End) <= until
-	}), true
+	wasOpen := hadIncidentAt(j, debts, since)
+	for _, d := range debts {
+		isKnown := wasOpen || d.Stopped.At != 0 || wasDueAt(j, &d, debts, since)
+		isExplained := skipped(d) || isKnown && max(d.Start, d.End) <= until
+		if !isExplained {
+			rest = append(rest, d)
+		}
+	}
+	return rest, true
 }
 
-// hadIncidentBefore reports whether somebody had to act for a debt by a Unix time, whatever has worked or waited then.
-// A tick without a request proves nothing: an earlier pause may have contained it.
-func hadIncidentBefore(j *lock.Job, debts []debt, t time.Duration) bool {
+// hadIncidentAt reports whether the job certainly had an open incident at a Unix time. An earlier pause has closed
+// those before it, and a tick without a request or a watched run may have been in such a pause.
+func hadIncidentAt(j *lock.Job, debts []debt, t time.Duration) bool {
 	periods := map[time.Duration]bool{}
 	for _, d := range debts {
-		if d.cause(j) == Slow && d.Start+WarnAfter(j)+startDelay < t {
-			return true
-		}
-		isRecent := func(other debt) bool { return other.PeriodEnd == d.PeriodEnd && other.due+startDelay >= t }
-		periodEnded := d.PeriodEnd != 0 && max(d.due, d.PeriodEnd)+startDelay < t
-		if !d.Paused && d.state != Late && (periodEnded || !slices.ContainsFunc(debts, isRecent)) {
+		switch {
+		case d.Start > t:
+		case d.Paused || d.state == Late || d.Watch != 0:
+			clear(periods)
+		case wasDueAt(j, &d, debts, t):
 			periods[d.PeriodEnd] = true
 		}
 	}
 	return len(periods) >= max(1, int(j.AlertAfter))
+}
+
+// wasDueAt reports whether somebody had to act for one of the debts by a Unix time.
+func wasDueAt(j *lock.Job, d *debt, debts []debt, t time.Duration) bool {
+	wasSlow := d.cause(j) == Slow && d.Start+WarnAfter(j)+startDelay < t
+	periodEnded := d.PeriodEnd != 0 && max(d.due, d.PeriodEnd)+startDelay < t
+	isRecent := func(other debt) bool { return other.PeriodEnd == d.PeriodEnd && other.due+startDelay >= t }
+	isRetry := func(r lock.Run) bool { return r.PeriodEnd == d.PeriodEnd && r.Start <= t }
+	wasRetried := slices.ContainsFunc(debts, isRecent) || slices.ContainsFunc(j.Current(), isRetry)
+	return wasSlow || periodEnded || !wasRetried
 }
 
 // nextAfterPause returns the Unix time at which the first period after the job's last pause begins.

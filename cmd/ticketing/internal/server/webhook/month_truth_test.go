@@ -232,14 +232,15 @@ func (t *truth) periodDeadline(p *truePeriod) time.Duration {
 	since := p.to
 	switch {
 	case p.skipped && t.schedule == "":
-		since = p.asked
+		first := slices.IndexFunc(t.pauses, func(pause span) bool { return pause.to >= p.asked })
+		since = max(p.asked, t.pauses[first].from)
 	case t.schedule != "" && p.asked != never:
 		since = min(p.to, p.asked+t.lateAfter)
 	case t.schedule != "":
 		since = min(p.to, p.from+t.lateAfter)
 	}
 	for _, r := range t.nearRuns(p) {
-		excuses = append(excuses, span{r.from, t.working(r).to + moment})
+		excuses = append(excuses, t.working(r), span{r.to, r.to + moment})
 	}
 	return t.deadline(since+moment, excuses)
 }
@@ -282,6 +283,14 @@ func (t *truth) plannedAway(p *truePeriod, at time.Duration) bool {
 	return false
 }
 
+// isPausedAfterOutage reports whether a period meets an outage that a pause follows before anything can be posted.
+func (t *truth) isPausedAfterOutage(p *truePeriod) bool {
+	return slices.ContainsFunc(t.outages, func(o span) bool {
+		follows := func(pause span) bool { return span{o.to, o.to + moment + patience}.has(pause.from) }
+		return o.from < p.to && p.from < o.to && slices.ContainsFunc(t.pauses, follows)
+	})
+}
+
 // badPeriods counts the periods in a row without a success, up to the one with an index. A planned pause doesn't count.
 func (t *truth) badPeriods(last int) (n int) {
 	for i := last; i >= 0 && t.periods[i].successAt() == never; i-- {
@@ -315,7 +324,7 @@ func (t *truth) checkPeriod(i int) {
 		if !succeeded {
 			t.paged++
 		}
-	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, isSilenced):
+	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, isSilenced), t.isPausedAfterOutage(p):
 		t.byPause++
 	case t.alertAfter > 1 && t.badPeriods(i-1)+1 < int(t.alertAfter):
 		t.byAlertAfter++
@@ -452,11 +461,11 @@ func (t *truth) isDue(p *truePeriod, at time.Duration, anyRunWorks bool) bool {
 }
 
 // mayClose reports whether an incident has ended for a reason: a success, a pause, or a service that has kept working.
-// A slow run can also end in a failure that is tolerated, or that another machine has made up for.
+// A run can also end in a failure that another machine has made up for, or a slow one in a failure that is tolerated.
 func (t *truth) mayClose(incident span) bool {
 	ends := func(r *trueRun) bool {
 		isSteady := t.gap == 0 && min(r.to, incident.to)-r.from >= 5*time.Minute && r.to > incident.from
-		isHarmless := t.working(r).to < r.to && (t.alertAfter > 1 || r.period.successAt() <= incident.to)
+		isHarmless := t.working(r).to < r.to && t.alertAfter > 1 || r.period.successAt() <= incident.to
 		return isSteady || incident.has(r.to) && (r.succeeded || isHarmless)
 	}
 	pausedIn := func(pause span) bool { return incident.has(pause.from) }
