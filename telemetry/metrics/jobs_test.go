@@ -99,7 +99,9 @@ func TestJobsAreNamedUpToTheCapAndCountedBeyondIt(t *testing.T) {
 }
 
 func TestAFailedJobIsUndecidedWhileARunWaitsOrMayReturn(t *testing.T) {
-	for name, waiters := range map[string]service.JobWaiters{"a waiter": {Keys: map[string]bool{"a": true}}, "a new leader": {Since: time.Now().Add(time.Hour)}} {
+	for name, waiters := range map[string]service.JobWaiters{
+		"a waiter": {Keys: map[string]bool{"a": true}}, "a new leader": {Since: time.Now().Add(time.Hour)},
+	} {
 		m := New(Config{})
 		st := Jobs{Known: true, MaxKeys: 1, Records: []*lock.Job{endedJob("a", 1, lock.Failed)}, Waiters: waiters}
 		m.Watch(Sources{Jobs: func() Jobs { return st }})

@@ -16,7 +16,10 @@ import (
 const usualLateAfter = 5 * time.Minute
 
 var jobKinds = []jobKind{
-	{name: "minutely", schedule: "* * * * *", gap: time.Minute, lateAfter: usualLateAfter, takes: 20 * time.Second, warnAfter: 3 * time.Minute, hosts: 2},
+	{
+		name: "minutely", schedule: "* * * * *", gap: time.Minute, lateAfter: usualLateAfter, takes: 20 * time.Second,
+		warnAfter: 3 * time.Minute, hosts: 2,
+	},
 	{
 		name: "tolerant", schedule: "*/30 * * * *", gap: 30 * time.Minute, lateAfter: usualLateAfter, takes: time.Minute,
 		warnAfter: 75 * time.Minute, hosts: 2, alertAfter: 3,
