@@ -214,3 +214,52 @@ func TestTheProfileAndTheViewsAgreeOnStandbys(t *testing.T) {
 		})
 	}
 }
+
+// A new leader parks the acquires that waited for its election before its profile has looked up the outage.
+func TestAWaiterThatReturnsAtOnceIsChargedTheOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeader(t, DefaultLimits(), nil)
+		w.named("restock").acquire(1, "k", 0, time.Hour)
+		w.commitAll()
+		w.sleep(30 * time.Second)
+		w.commitAll()
+		lastServed := time.Now()
+		w.changeState(false, func() { w.s.Follow("") })
+		w.sleep(20 * time.Second)
+		w.s.Lead("self")
+		w.named("checkout").claim(2, 2, wire.Fields{Wait: time.Hour, Waited: 21 * time.Second})
+		w.wantCauses("unknown")
+		w.s.AttendContention(lastServed)
+		w.sleep(time.Second)
+		w.wantCauses("no_leader 20s")
+	})
+}
+
+func TestRunsThatAnotherProgramHeldUpAreNoStandbys(t *testing.T) {
+	for holder, want := range map[string]bool{"web-0 reindex": false, "web-0 backup": true} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newWorld(t, DefaultLimits(), &rec)
+			w.s.durable = true
+			job := wire.Fields{Options: wire.Options{Job: true}, Wait: time.Hour}
+			c := w.named(holder)
+			c.send(1, "k", job)
+			const waiters = 3
+			for i := range uint64(waiters) {
+				w.named(fmt.Sprintf("web-%d backup", i+1)).send(2+i, "k", job)
+			}
+			w.sleep(5 * time.Second)
+			for token := range uint64(waiters) {
+				c.release("k", token+1)
+				w.sleep(200 * time.Millisecond)
+			}
+
+			for i := range uint64(waiters) {
+				e := rec.acquires[2+i]
+				if why(e.Cause) != "holder "+holder+" 5s" || e.StoodBy != want {
+					t.Errorf("waiter %d behind %s: got %q, and the standby %v", i+1, holder, why(e.Cause), e.StoodBy)
+				}
+			}
+		})
+	}
+}

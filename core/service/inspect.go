@@ -134,7 +134,7 @@ func (s *Service) viewWaiter(w *waiter, position int) Waiter {
 	return Waiter{
 		ID: w.id, Position: position, Owner: w.owner, Holder: w.session.holder, Lease: w.lease,
 		Waited: now - w.waitStart, Left: max(0, w.waitEnd-now), InProgress: w.state == proposed, Slots: w.share().Slots,
-		Cause: s.profile.causeOf(w, 0), Standby: w.profiled.StandsBy(),
+		Cause: waitCauseOf(s.profile.explain(w, 0)), Standby: w.profiled.StandsBy(),
 	}
 }
 

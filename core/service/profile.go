@@ -152,7 +152,9 @@ func (p *profiler) cooldown(key string) (g lock.Grant) {
 
 // finished ends the wait of an acquire, and adds its grant to the holders. It returns why the acquire has waited.
 func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool) {
-	cause, stoodBy = p.causeOf(w, v.token), w.profiled.StandsBy()
+	why := p.explain(w, v.token)
+	cause, stoodBy = waitCauseOf(why), w.profiled.StoodBy(&why)
+
 	a := w.profiled.Account()
 	mayReturn := v.result == AcquireGone || eventResult(w, v) == AcquireInterrupted
 	if a != nil && w.claimed() && mayReturn {

@@ -75,24 +75,24 @@ func (p *profiler) markOf(w *waiter, a *contention.Account) (m contention.Mark) 
 	return m
 }
 
-// causeOf returns why an acquire has waited until now. own is the token of its grant, or 0.
-func (p *profiler) causeOf(w *waiter, own uint64) WaitCause {
+// explain returns why an acquire has waited until now. own is the token of its grant, or 0.
+func (p *profiler) explain(w *waiter, own uint64) contention.Verdict {
 	waited := p.clock.now - w.parsedAt
 	if a := w.profiled.Account(); a != nil {
-		return waitCauseOf(a.Explain(p.clock.now, &w.mark, waited, own))
+		return a.Explain(p.clock.now, &w.mark, waited, own)
 	}
 
 	// This attempt hasn't been in the queue, but the wait can have begun before it.
 	beganEarlier := w.waited > 0 || p.ledger.Expects(p.clock.now, w.parsedAt)
 	if p.ledger == nil || !beganEarlier {
-		return WaitCause{}
+		return contention.Verdict{}
 	}
 	a := p.ledger.Find(w.key)
 	m := p.markOf(w, a)
 	if a == nil {
-		return waitCauseOf(m.Explain(waited))
+		return p.ledger.Explain(&m, waited)
 	}
-	return waitCauseOf(a.Explain(p.clock.now, &m, waited, own))
+	return a.Explain(p.clock.now, &m, waited, own)
 }
 
 var causeKinds = [...]CauseKind{

@@ -382,7 +382,7 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	a.advance(now)
 	h := a.first
 	if token == a.firstToken {
-		a.remember(pastGrant{token, h.client, h.from, a.sums.share, now, held})
+		a.remember(pastGrant{token, h.client, h.from, a.sums.share, now, held, h.debtor.debtorID})
 		a.firstToken, a.first = 0, holding{}
 	} else {
 		h = a.others[token]

@@ -37,6 +37,23 @@ func (p Place) StandsBy() bool {
 	return a != nil && a.laneStandsBy(&a.lanes[p.lane])
 }
 
+// StoodBy reports whether a wait that ends now was that of a standby. A waiter that something else has held up was none,
+// even if its last predecessor is its own kind.
+func (p Place) StoodBy(v *Verdict) bool {
+	if !p.StandsBy() {
+		return false
+	}
+	a := p.account
+	l := &a.lanes[p.lane]
+	switch v.Reason {
+	case OneHolder:
+		return standsBy(l.program, l.patience, v.behind, a.waiting)
+	case Paused:
+		return standsBy(l.program, l.patience, debtorID{cause: Pause}, a.waiting)
+	}
+	return true
+}
+
 // OnlyStandbys reports whether a key has waiters, and all of them are standbys.
 func (a *Account) OnlyStandbys() bool {
 	for i := range a.lanes {

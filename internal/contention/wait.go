@@ -30,6 +30,8 @@ type Verdict struct {
 	Token  uint64
 	Client lock.Holder
 	Held   time.Duration
+
+	behind debtorID // of OneHolder
 }
 
 // sums are what an account would have charged one waiter since it was opened. They only grow, so the charges of a wait
@@ -56,6 +58,12 @@ func (s *sums) addVacancy(why Cause, passed time.Duration) {
 type Mark struct {
 	sums
 	opening uint64 // of the account; 0 for a wait that has met none
+
+	// The part of the wait before the term. It is divided only when the wait is explained, because the first waiters return
+	// before the ledger knows the outage.
+	beforeTerm time.Duration
+	age        time.Duration // at the start of the term, of the grant or the cooldown that the waiter found
+	cooling    bool
 }
 
 // pastGrant is an ended grant that may yet explain a wait.
@@ -64,6 +72,7 @@ type pastGrant struct {
 	client      lock.Holder
 	from, to    time.Duration // in sums.share
 	ended, held time.Duration
+	debtor      debtorID
 }
 
 // lastCooldown names the cooldown that began last.
@@ -95,39 +104,48 @@ func (a *Account) Mark(now time.Duration, earlier Mark) (m Mark, continued bool)
 		return earlier, true
 	}
 	a.advance(now)
-	return Mark{a.sums, a.opening}, false
+	return Mark{sums: a.sums, opening: a.opening}, false
 }
 
 // Backdate adds what a returning waiter has waited before it reached this node, like Ledger.Return does for the profile.
 // began is the start of its wait. behind is the grant or the cooldown that it finds, or nil.
 func (l *Ledger) Backdate(now time.Duration, m *Mark, began time.Duration, behind *lock.Grant) {
-	outage := l.term
-	if l.knowsLastServed {
-		outage = min(l.lastServed, l.term)
+	m.election -= now - l.term
+	m.beforeTerm = l.term - began
+	if behind != nil && behind.Holders <= 1 {
+		// The table's clock stands still between two leaders.
+		m.age, m.cooling = max(0, l.term-behind.Since), behind.Cooling
 	}
-	m.election -= now - max(began, outage)
-	if behind == nil || behind.Holders > 1 {
-		return
-	}
+}
 
-	// The table's clock stands still between two leaders.
-	age := l.term - behind.Since
-	before := max(0, min(outage-began, age))
-	if behind.Cooling {
-		m.cooldown -= before
-		return
+// start returns the sums at the start of a wait. While the outage is unknown, the time before the term counts as unseen.
+func (l *Ledger) start(m *Mark) sums {
+	start := m.sums
+	if !l.knowsLastServed {
+		return start
 	}
-	m.share -= before
-	m.queue -= before
+	inOutage := min(m.beforeTerm, max(0, l.term-l.lastServed))
+	start.election -= inOutage
+
+	before := min(m.beforeTerm-inOutage, m.age)
+	if m.cooling {
+		start.cooldown -= before
+		return start
+	}
+	start.share -= before
+	start.queue -= before
+	return start
 }
 
 // Explain returns the reason of a wait that has taken waited until now. It never names the waiter's own grant.
 func (a *Account) Explain(now time.Duration, m *Mark, waited time.Duration, own uint64) Verdict {
 	a.advance(now)
-	v := m.judge(&a.sums, waited)
+	start := a.ledger.start(m)
+	v := judge(&start, &a.sums, waited)
 	switch v.Reason {
 	case Queue:
-		if g := a.mostCharged(now, m, own); g.Part > v.whole/2 {
+		g := a.mostCharged(now, &start, own)
+		if g.Part > v.whole/2 {
 			g.Part = min(g.Part, waited)
 			return g
 		}
@@ -141,7 +159,10 @@ func (a *Account) Explain(now time.Duration, m *Mark, waited time.Duration, own 
 }
 
 // Explain is like Account.Explain, for a wait that has met no account.
-func (m *Mark) Explain(waited time.Duration) Verdict { return m.judge(&sums{}, waited).Verdict }
+func (l *Ledger) Explain(m *Mark, waited time.Duration) Verdict {
+	start := l.start(m)
+	return judge(&start, &sums{}, waited).Verdict
+}
 
 // judgement is a Verdict that doesn't tell one holder from a queue yet.
 type judgement struct {
@@ -149,9 +170,10 @@ type judgement struct {
 	whole time.Duration // of the wait; a client's figure can be a little too small
 }
 
-func (m *Mark) judge(now *sums, waited time.Duration) judgement {
+func judge(start, now *sums, waited time.Duration) judgement {
 	parts := [...]time.Duration{
-		Queue: now.queue - m.queue, Cooled: now.cooldown - m.cooldown, Paused: now.pause - m.pause, NoLeader: now.election - m.election,
+		Queue: now.queue - start.queue, Cooled: now.cooldown - start.cooldown,
+		Paused: now.pause - start.pause, NoLeader: now.election - start.election,
 	}
 	var seen time.Duration
 	most := Unknown
@@ -174,18 +196,18 @@ func (m *Mark) judge(now *sums, waited time.Duration) judgement {
 }
 
 // mostCharged returns the grant that has been charged most for a wait, if that can be more than half.
-func (a *Account) mostCharged(now time.Duration, m *Mark, own uint64) (most Verdict) {
+func (a *Account) mostCharged(now time.Duration, start *sums, own uint64) (most Verdict) {
 	consider := func(g *pastGrant) {
-		part := g.to - max(g.from, m.share)
+		part := g.to - max(g.from, start.share)
 		if part > most.Part && g.token != own {
-			most = Verdict{OneHolder, part, g.token, g.client, g.held}
+			most = Verdict{OneHolder, part, g.token, g.client, g.held, g.debtor}
 		}
 	}
 	for i := range a.past {
 		consider(&a.past[i])
 	}
 	if h := &a.first; h.debtor != nil {
-		consider(&pastGrant{token: a.firstToken, client: h.client, from: h.from, to: a.sums.share, held: now - h.began})
+		consider(&pastGrant{token: a.firstToken, client: h.client, from: h.from, to: a.sums.share, held: now - h.began, debtor: h.debtor.debtorID})
 	}
 	return most
 }
