@@ -57,7 +57,7 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 56
+	minuteSize  = 52
 	waitSize    = 24
 )
 

@@ -34,11 +34,14 @@ type Minute struct {
 	Busy      uint32 `json:"busy,omitempty"`
 	Rejected  uint32 `json:"rejected,omitempty"`
 	MaxWait   uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
-	Kept      uint32 `json:"kept,omitempty"`     // unusual events that were stored
-	Omitted   uint32 `json:"omitted,omitempty"`  // and those that were not, unless a Tally counts them
+	Omitted   uint32 `json:"omitted,omitempty"`  // unusual events that were not stored, unless a Tally counts them
 
-	OmittedFailures uint32 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
+	// These stop at their maximum. Wider ones would exceed minuteSize.
+	Kept            uint16 `json:"kept,omitempty"`             // unusual events that were stored
+	OmittedFailures uint16 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
 }
+
+func cappedSum(a, b uint16) uint16 { return a + min(b, math.MaxUint16-a) }
 
 // minuteOf returns the number of the minute of a Unix time in µs.
 func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
@@ -47,11 +50,11 @@ func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
 func (m *Minute) count(e *events.Event, t taken) {
 	switch t.fate {
 	case stored:
-		m.Kept++
+		m.Kept = cappedSum(m.Kept, 1)
 	case omitted:
 		m.Omitted++
 		if t.room == failureRoom {
-			m.OmittedFailures++
+			m.OmittedFailures = cappedSum(m.OmittedFailures, 1)
 		}
 	}
 
@@ -90,10 +93,8 @@ func isFailure(d *events.Details) bool {
 	return d != nil && d.Outcome != "" && d.Outcome != lock.Succeeded.String() && d.Outcome != lock.CutShort.String()
 }
 
-func (m *Minute) counts() [11]*uint32 {
-	return [...]*uint32{
-		&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Kept, &m.Omitted, &m.OmittedFailures,
-	}
+func (m *Minute) counts() [9]*uint32 {
+	return [...]*uint32{&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Omitted}
 }
 
 // merge combines two copies of a row. Counts only rise, so the greater one is right.
@@ -102,6 +103,7 @@ func (m *Minute) merge(o *Minute) {
 	for i, n := range m.counts() {
 		*n = max(*n, *others[i])
 	}
+	m.Kept, m.OmittedFailures = max(m.Kept, o.Kept), max(m.OmittedFailures, o.OmittedFailures)
 	m.MaxWait = max(m.MaxWait, o.MaxWait)
 }
 
@@ -111,6 +113,7 @@ func (m *Minute) add(o *Minute) {
 	for i, n := range m.counts() {
 		*n += *others[i]
 	}
+	m.Kept, m.OmittedFailures = cappedSum(m.Kept, o.Kept), cappedSum(m.OmittedFailures, o.OmittedFailures)
 	m.MaxWait = max(m.MaxWait, o.MaxWait)
 }
 

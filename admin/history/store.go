@@ -190,9 +190,9 @@ func eventOf(e *events.Event, at int64) *Event {
 	}
 }
 
-// Estimated memory in bytes.
+// Estimated memory in bytes. What a release has stored must not count more here than it did there, or a full file would lose a part.
 const (
-	eventSize   = 224 + 32 // with its entries in the log
+	eventSize   = 224 + 28 // with its entries in the log
 	textSize    = 16       // of a string, in addition to its characters
 	detailsSize = 96 + 2*textSize
 	causeSize   = 80 + textSize

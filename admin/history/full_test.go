@@ -1,0 +1,44 @@
+package history
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"unsafe"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+)
+
+func TestAFullHistoryOf030OpensWhole(t *testing.T) {
+	// What 0.3.0 counts for the events and the keys below. Don't change it.
+	const limit, rows, perEvent, perKey = mib, 17, 252 + 1 + 3*16, 320 + 4 + 17*52
+	full := Part{Began: 1}
+	for i := range int64(limit / 4 / perEvent) {
+		full.Events = append(full.Events, Event{At: 1 + i, Kind: events.Timeout, Key: "k"})
+	}
+	for i := range (limit - limit/4) / perKey {
+		k := KeyPart{Key: fmt.Sprintf("%04d", i)}
+		for minute := range uint32(rows) {
+			k.Minutes = append(k.Minutes, Minute{Minute: minute, Writer: 3, Granted: 1})
+		}
+		full.Keys = append(full.Keys, k)
+	}
+
+	s := New(limit)
+	s.Merge(&full)
+	if len(s.log.byTime) != len(full.Events) || len(s.keys) != len(full.Keys) {
+		t.Errorf("got %d of %d events, and %d of %d keys", len(s.log.byTime), len(full.Events), len(s.keys), len(full.Keys))
+	}
+	if size := unsafe.Sizeof(Minute{}); size != minuteSize {
+		t.Errorf("a minute takes %d bytes", size)
+	}
+}
+
+func TestOmittedFailuresNeverWrapAround(t *testing.T) {
+	m := Minute{OmittedFailures: math.MaxUint16 - 1}
+	m.add(&Minute{OmittedFailures: 2})
+	m.count(&events.Event{Kind: events.Expired}, taken{omitted, failureRoom})
+	if m.OmittedFailures != math.MaxUint16 {
+		t.Errorf("got %d", m.OmittedFailures)
+	}
+}
