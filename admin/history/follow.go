@@ -10,7 +10,7 @@ import (
 const (
 	// followedMax is how many unfinished waits are remembered at least.
 	followedMax = 16384
-	// longAttempt is the wait from which a timeout is remembered. Shorter ones are loops, whose attempts would fill the log.
+	// longAttempt is how long a loop of timeouts must last for another entry beyond the limits. Each attempt would fill the log.
 	longAttempt = time.Minute
 	// comparedMax limits the search among the attempts of one client.
 	comparedMax = 8
@@ -31,15 +31,16 @@ type attempt struct {
 	began, ended int64 // Unix times in µs
 	timedOut     bool
 	cause        *events.Cause
-	counter      *counter // nil if it was kept
+	kept         bool
+	counter      *counter // nil if the log has its waiter, by this attempt or an earlier one
 }
 
 // add remembers a wait if its client may continue it.
-func (f *follower) add(e *Event, counted *counter) {
-	a := attempt{began: e.began(), ended: e.At, timedOut: e.Kind == events.Timeout, cause: e.Cause, counter: counted}
+func (f *follower) add(e *Event, kept bool, counted *counter) {
+	a := attempt{began: e.began(), ended: e.At, timedOut: e.Kind == events.Timeout, cause: e.Cause, kept: kept, counter: counted}
 	var at meeting
 	switch {
-	case a.timedOut && e.Waited >= longAttempt.Milliseconds():
+	case a.timedOut:
 		at = meeting{waiter{e.Key, e.Client, e.Address}, a.ended / retryPause}
 	case e.leftClaimOpen():
 		at = meeting{waiter{key: e.Key, client: e.Client}, a.began / retryPause}

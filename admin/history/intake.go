@@ -161,7 +161,8 @@ func (s *Store) takeWait(k *key, e *Event) fate {
 
 	// A search must find each program that waited, and a query joins only the attempts that are kept.
 	program := crowdProgram{who, events.Program(e.Client)}
-	wanted := c.kept < listedMax || !in.now.programs[program] || continuesKept
+	loops := e.Kind == events.Timeout && e.Waited < longAttempt.Milliseconds()
+	wanted := c.kept < listedMax || !in.now.programs[program] || continuesKept && !loops
 	kept := in.now.admit(e.Key, waitRoom, false)
 	if !kept && wanted && in.now.listed < listedMinuteMax {
 		in.now.listed++
@@ -173,12 +174,15 @@ func (s *Store) takeWait(k *key, e *Event) fate {
 	case kept:
 		c.kept++
 		in.now.programs[program] = true
-		in.followed.add(e, nil)
+		in.followed.add(e, true, nil)
 		s.keep(e)
 		result = stored
+	case continuesKept: // a tally would count its waiter a second time
+		in.followed.add(e, false, nil)
+		return omitted
 	case c.kept > 0 || c.counter != nil || in.now.tallies < tallyMinuteMax:
 		in.count(c, e)
-		in.followed.add(e, c.counter)
+		in.followed.add(e, false, c.counter)
 	default:
 		return omitted
 	}
@@ -214,11 +218,11 @@ func (in *intake) count(c *crowd, e *Event) {
 	in.changed(t)
 }
 
-// continueWait looks for an earlier attempt of a wait. If a tally has counted that, the wait takes its place, with the length and
+// continueWait looks for an earlier attempt of a wait. Unless that was kept, the wait takes its place, with the length and
 // the cause of both.
-func (in *intake) continueWait(e *Event) (earlierWasKept bool) {
+func (in *intake) continueWait(e *Event) (waiterIsKept bool) {
 	a, found := in.followed.take(e)
-	if !found || a.counter == nil {
+	if !found || a.kept {
 		return found
 	}
 	if a.timedOut {
@@ -227,6 +231,12 @@ func (in *intake) continueWait(e *Event) (earlierWasKept bool) {
 			return false
 		}
 		e.Waited, e.Cause = (e.At-a.began)/1000, cause
+	}
+	if a.counter == nil {
+		return true
+	}
+
+	if a.timedOut {
 		a.counter.Timeouts--
 	}
 	a.counter.Waiters--

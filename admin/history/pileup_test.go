@@ -169,6 +169,33 @@ func TestAttemptsCountAsOneWaiter(t *testing.T) {
 	}
 }
 
+func TestAClientThatTimesOutInALoopIsOneWaiter(t *testing.T) {
+	for _, waiters := range []int{29, 300} {
+		synctest.Test(t, func(t *testing.T) {
+			l := locks{Store: New(16 * mib), token: 1}
+			name := func(i int) string { return fmt.Sprintf("web[%d]", i) }
+			for range 90 {
+				time.Sleep(2 * time.Second)
+				for i := range waiters {
+					l.timeoutAfter("k", name(i), 2*time.Second, heldBy("backup", 1, 2*time.Second))
+				}
+			}
+			wantTexts(t, groupedActivity(l.Store), fmt.Sprintf("backup held k for at least 2 s, and %d waited", waiters))
+
+			time.Sleep(time.Second)
+			l.end(events.Released, "k", "backup", 1, 181*time.Second)
+			for i := range waiters {
+				l.grantAfter("k", name(i), time.Second, heldBy("backup", 1, time.Second))
+			}
+			all := groupedActivity(l.Store)
+			wantTexts(t, all, fmt.Sprintf("backup held k for 3 min 1 s, and %d waited", waiters))
+			if p := all.Events[0].PileUp; p.Timeouts != 0 || p.Longest/1000 != 181 || len(l.log.byTime) > 6*listedMax {
+				t.Errorf("got %+v from %d stored events", p, len(l.log.byTime))
+			}
+		})
+	}
+}
+
 func TestCauseOfJoinedAttempts(t *testing.T) {
 	holder := func(token uint64, explains int64) attemptCause {
 		return attemptCause{100, &events.Cause{Kind: events.CauseHolder, Token: token, Explains: explains}}
