@@ -191,7 +191,7 @@ func (s *survey) addQueues() {
 	s.addRest("queue", total, false, "keys with a long wait", link)
 }
 
-// queueConcern describes a queue by its first waiter, with the cause that the ledger has decided for it.
+// queueConcern describes a queue by its longest wait, with the cause that the ledger has decided for it.
 func (a *API) queueConcern(w *service.LongWait) concern {
 	k := a.Locks.Key(w.Key)
 	text := fmt.Sprintf("%s has waited %s", nameOf(w.Holder), age(w.Waited))

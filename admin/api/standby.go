@@ -1,6 +1,8 @@
 package api
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/table"
@@ -8,21 +10,36 @@ import (
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
-// maxExamined is how many keys a search for waiters examines, if the first ones have only standbys.
+// maxExamined is how many keys, and waiters of a key, a search examines if the first ones are standbys.
 const maxExamined = table.MaxRows
 
-// longestWaits returns the first waiter of each key without standbys, the longest wait first.
+// longestWaits returns the first waiter of each key that is not a standby, the longest wait first.
 func (a *API) longestWaits(limit int) []service.LongWait {
 	var list []service.LongWait
 	for _, w := range a.Locks.Longest(maxExamined) {
-		if len(list) == limit {
-			break
+		if w.Standby {
+			w.Waiter = a.behindStandbys(w.Key)
 		}
-		if !a.Locks.Key(w.Key).OnlyStandbys {
+		if w.Position != 0 {
 			list = append(list, w)
 		}
 	}
-	return list
+	slices.SortStableFunc(list, func(x, y service.LongWait) int { return cmp.Compare(y.Waited, x.Waited) })
+	return list[:min(len(list), limit)]
+}
+
+// behindStandbys returns the first waiter of a key that is not a standby, or the zero Waiter.
+func (a *API) behindStandbys(key string) service.Waiter {
+	if a.Locks.Key(key).OnlyStandbys {
+		return service.Waiter{}
+	}
+	queue, _ := a.Locks.Queue(key, 0, maxExamined)
+	for _, w := range queue {
+		if !w.Standby {
+			return w
+		}
+	}
+	return service.Waiter{}
 }
 
 // longestWait returns the age of the oldest waiter that is not a standby, or 0.

@@ -56,5 +56,17 @@ func TestStandbysAreNotContention(t *testing.T) {
 		if o.Locks.OldestWait != 23_000 || o.Locks.LongestWait != 3000 || len(o.LongestWaits) != 4 || o.LongestWaits[0].Key != "hot" {
 			t.Errorf("got %+v and %+v", o.Locks, o.LongestWaits)
 		}
+
+		// Another waiter doesn't turn the wait of a standby into a long one.
+		wait("election", time.Hour)
+		time.Sleep(time.Second)
+		var later Overview
+		w.get("/overview", &later)
+		if later.Locks.LongestWait != 4000 || len(later.LongestWaits) != 5 || later.LongestWaits[4].Key != "election" {
+			t.Errorf("got %+v and %+v", later.Locks, later.LongestWaits)
+		}
+		if i := slices.IndexFunc(later.Attention.Items, func(c concern) bool { return c.Kind == "queue" }); i >= 0 {
+			t.Errorf("got %+v", later.Attention.Items[i])
+		}
 	})
 }
