@@ -158,6 +158,14 @@ func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 	}
 }
 
+func TestCountsThatAreGoneAreNotZero(t *testing.T) {
+	past := api.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: api.TotalsOf(nil, 7200_000, 1800_000)}
+	got := timelineText(&past, time.Date(2030, 5, 1, 14, 0, 0, 0, time.UTC))
+	if got != "no events\n\nThe server has counts only since 13:30:00, so it doesn't know how many ordinary grants this range had.\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestWatchDoesNotCallAPollInterrupted(t *testing.T) {
 	e := eventJSON{Form: events.Form{Kind: events.Interrupted, Key: "k", Waited: 20_000}}
 	if got := e.line(time.Now()); !strings.HasSuffix(got, "  waiting   k  waited 20s") {

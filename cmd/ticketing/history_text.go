@@ -38,7 +38,11 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		}
 		w.Flush()
 	}
-	if t.Totals != nil {
+	switch {
+	case t.Totals == nil:
+	case t.Totals.Since < t.To:
+		fmt.Fprintf(&b, "\nThe server has counts only since %s, so it doesn't know how many ordinary grants this range had.\n", at(t.Totals.Since))
+	default:
 		covered := at(t.Totals.Since)
 		if t.To > 0 {
 			covered += " until " + at(endOfMinute(t.To, now))
