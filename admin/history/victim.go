@@ -16,6 +16,8 @@ const (
 	// stopTime is how long after an outage a run may end that was interrupted during it. If a late renewal succeeds,
 	// "ticketing run" keeps the lock while its command ends, by default for up to 10 s.
 	stopTime = 15e6
+	// answerSlack is how much earlier than the server a holder may count its lease from.
+	answerSlack = 0.5e6
 )
 
 // Victim is a grant that an outage has ended, or a watched run whose result it has lost.
@@ -52,13 +54,20 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 	// Leases stand still between two leaders, but not while the process of one is stalled. The terms don't say whether
 	// a stalled leader was elected again.
 	for _, leasesRan := range []bool{false, true} {
-		longest, total, silentBefore := e.outagesWithoutRenewal(outages, leasesRan)
-		crashedBefore := silentBefore > 1000*e.Lease/2+shortestOutage
-		if total >= fatal && !crashedBefore {
-			return longest
+		s := e.silenceBeforeEnd(outages, leasesRan)
+		crashedBefore := s.before > 1000*e.Lease/2+shortestOutage
+		if s.outages >= fatal && !crashedBefore && !e.failedWithLeaseLeft(s) {
+			return s.longest
 		}
 	}
 	return nil
+}
+
+// failedWithLeaseLeft reports whether a failure was the work's own, because it arrived before a library gives up. That is after
+// 19/20 of the lease. A late renewal hides when the holder last had an answer.
+func (e *Event) failedWithLeaseLeft(s silence) bool {
+	failed, renewedLate := e.Details.For(e.Kind).Outcome == lock.Failed.String(), s.before < 0
+	return failed && !renewedLate && s.before+s.since < 1000*e.Lease*19/20-answerSlack
 }
 
 // fatalOutage returns how long an outage must last to end a grant in this way, in µs. It is 0 for an end that no outage causes,
@@ -82,11 +91,18 @@ func (e *Event) fatalOutage() int64 {
 	return 0
 }
 
-// outagesWithoutRenewal goes back from the end of a grant to its last renewal. It returns the longest outage on the way,
-// the length of all, and how long a server had waited for a renewal before the first one. Times are in µs.
+// silence is the time from the last renewal of a grant to its end. Its times are in µs.
+type silence struct {
+	longest *Outage
+	outages int64 // the length of all
+	before  int64 // how long a server had waited for a renewal before the first outage
+	since   int64 // from the beginning of that outage to the end of the grant
+}
+
+// silenceBeforeEnd goes back from the end of a grant to its last renewal.
 //
 // Held and Unrenewed are times of the lock table, so they leave out the outages in which leases stood still.
-func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest *Outage, total, silentBefore int64) {
+func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 	unrenewed := e.Unrenewed
 	if e.Kind == events.Expired { // 0.3.0 has stored only the lease
 		unrenewed = max(unrenewed, e.Lease)
@@ -112,12 +128,13 @@ func (e *Event) outagesWithoutRenewal(outages []Outage, leasesRan bool) (longest
 		if leasesRan && o.sameProcess {
 			elapsed += min(at, o.To) - o.From
 		}
-		at, total = o.From, total+o.length()
-		if longest == nil || o.length() > longest.length() {
-			longest = o
+		at, s.outages = o.From, s.outages+o.length()
+		if s.longest == nil || o.length() > s.longest.length() {
+			s.longest = o
 		}
 	}
-	return longest, total, 1000*unrenewed - elapsed
+	s.before, s.since = 1000*unrenewed-elapsed, e.At-at
+	return s
 }
 
 // Threatens reports whether a current grant would be a victim of an outage if it expired, or were interrupted now.

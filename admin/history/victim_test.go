@@ -29,6 +29,8 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 		stall    = []term{{"a", 0, 100}, {"a", 140, 200}}
 		brief    = []term{{"a", 0, 100}, {"b", 104, 200}}
 		twelve   = []term{{"a", 0, 100}, {"b", 112, 200}}
+		long     = []term{{"a", 0, 100}, {"b", 122, 200}}
+		stalled  = []term{{"a", 0, 100}, {"a", 122, 200}}
 		flapping = []term{{"a", 0, 100}, {"b", 140, 143}, {"c", 149, 200}}
 		many     = []term{{"a", 0, 100}, {"b", 107, 108}, {"c", 114, 200}}
 	)
@@ -68,6 +70,11 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 		"interrupted long after it":          {failOver, 160 * s, release(interrupted, 5*s), false},
 		"a library gave up":                  {failOver, 150 * s, release(failed, 15*s), true},
 		"a library had lease left":           {twelve, 113 * s, release(failed, 5*s), false},
+		"a library failed as it began":       {long, 123 * s, release(failed, 4*s), false},
+		"a library failed in a stall":        {stalled, 123 * s, release(failed, 26*s), false},
+		"a library's lease ended in it":      {long, 123 * s, release(failed, 9*s), true},
+		"a library's lease ended in a stall": {stalled, 122 * s, release(failed, 29*s), true},
+		"a library's renewal is late":        {long, 123 * s, release(failed, 0), true},
 		"an operator's stop":                 {failOver, 141 * s, stopped, false},
 		"a signal to run":                    {failOver, 141 * s, release(events.Details{Outcome: "interrupted", Signal: 15}, 6*s), false},
 		"a signal to the command":            {failOver, 141 * s, release(events.Details{Outcome: "signalled", Signal: 9}, 6*s), false},

@@ -91,9 +91,14 @@ func (f *Run) explainLoss(c Causes) {
 		return
 	}
 	f.LostIn = outageOf(c.OutageOfGrant(token))
-	if f.LostIn != nil {
-		f.explain(endingTexts[lossEndings[at]], "it could not renew its lease in "+OutageText(f.LostIn))
+	if f.LostIn == nil {
+		return
 	}
+	detail := "it could not renew its lease in " + OutageText(f.LostIn)
+	if lossEndings[at] == lock.Failed { // a library reports both alike, and an outage holds back either report
+		detail = "it had an error of its own, or " + detail
+	}
+	f.explain(endingTexts[lossEndings[at]], detail)
 }
 
 func (f *Run) explainSilence(c Causes) {

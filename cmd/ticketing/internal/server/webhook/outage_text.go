@@ -47,7 +47,11 @@ func (l loss) text() string {
 	case l.Watched:
 		return fmt.Sprintf("job %q: the result of the watched run on %s is unknown", l.Key, lock.Holder{Name: l.Client}.Host())
 	}
-	text := fmt.Sprintf("job %q: the run on %s lost its lock", l.Key, lock.Holder{Name: l.Client}.Host())
+	end := "lost its lock"
+	if run, _ := l.job.EndedRun(l.Token); run.Ending == lock.Failed {
+		end = "had an error of its own, or lost its lock"
+	}
+	text := fmt.Sprintf("job %q: the run on %s %s", l.Key, lock.Holder{Name: l.Client}.Host(), end)
 	switch {
 	case l.job.LastSuccess.Token > l.Token:
 		text += "; a later run has succeeded"
