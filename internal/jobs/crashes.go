@@ -19,19 +19,22 @@ const (
 	steadyFactor = 3
 )
 
-// keepsCrashing reports whether runs without a period have failed again and again.
+// keepsCrashing reports whether runs without a period have failed again and again. The crashes are over if a run has
+// since worked steadily until it was interrupted. They count again with the next one.
 func keepsCrashing(debts []debt) bool {
-	crashes, failures := 0, 0
+	crashes, failures, hasRecovered := 0, 0, false
 	for _, d := range debts {
 		if d.PeriodEnd != 0 || d.End < debts[len(debts)-1].End-crashWindow {
 			continue
 		}
 		failures++
 		if d.Ending != lock.Interrupted {
-			crashes++
+			crashes, hasRecovered = crashes+1, false
+		} else if d.End-d.Start >= minSteady {
+			hasRecovered = true
 		}
 	}
-	return crashes >= maxCrashes || failures >= maxFailures
+	return crashes >= maxCrashes && !hasRecovered || failures >= maxFailures
 }
 
 // isSteadyService reports whether a job that is not expected to end has worked for long enough after its failures.

@@ -238,6 +238,30 @@ func TestOneCrashOrARolloutOfAServiceIsNoPage(t *testing.T) {
 	})
 }
 
+func TestARolloutAfterAServiceHasRecoveredIsNoPage(t *testing.T) {
+	withCronJob(t, "", 0, func(c *cronJob) {
+		c.waits(true)
+		for range 3 {
+			c.end(c.start(), lock.Failed)
+		}
+		token := c.start()
+		c.pass(aWhile)
+		c.wantPosts(each("failed", "has recovered"), each("trigger", "resolve"))
+
+		for range 2 {
+			c.end(token, lock.Interrupted)
+			token = c.start()
+			c.pass(10 * time.Second)
+		}
+		c.pass(aWhile)
+		c.wantPosts(each("another run has taken over"), nil)
+
+		c.end(token, lock.Failed)
+		c.start()
+		c.wantBoth("failed")
+	})
+}
+
 func TestALateJobsIncidentStaysOpenThroughATakeoverUntilTheSuccess(t *testing.T) {
 	withCronJob(t, "@hourly", time.Hour, func(c *cronJob) {
 		c.end(c.start(), lock.Succeeded)
