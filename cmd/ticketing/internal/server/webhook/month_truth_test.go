@@ -271,16 +271,28 @@ func (t *truth) plannedAway(p *truePeriod, at time.Duration) bool {
 		within := span{pause.from + time.Second, pause.to + time.Second}
 		unasked := p.asked > at && (within.has(p.from) || t.schedule != "" && within.has(min(p.to, p.from+t.lateAfter)))
 		overlaps := pause.from < min(p.to, at) && p.from <= pause.to
-		nextTick := pause.to + t.gap - (pause.to-monthStart)%t.gap
 		hasRun := len(p.runs) > 0 && p.runs[0].from <= at
 
 		// The server remembers only the last pause. So it may page for the ticks of an earlier one.
 		isForgotten := at < t.end && i+1 < len(t.pauses) && t.pauses[i+1].from <= at
-		if !hasRun && overlaps && nextTick-pause.to <= day && (p.skipped || unasked) && !isForgotten {
+		if !hasRun && overlaps && t.endsBeforeATick(pause) && (p.skipped || unasked) && !isForgotten {
 			return true
 		}
 	}
 	return false
+}
+
+// endsBeforeATick reports whether the next tick is within 24 hours of the end of a pause.
+func (t *truth) endsBeforeATick(pause span) bool {
+	return t.gap-(pause.to-monthStart)%t.gap <= day
+}
+
+// isPartOfPause reports whether a run was stopped for a pause, or only watched in it, and the next tick follows within 24 hours.
+func (t *truth) isPartOfPause(r *trueRun) bool {
+	return slices.ContainsFunc(t.pauses, func(pause span) bool {
+		belongs := r.stopped && pause.has(r.to) || t.watched && pause.has(r.from)
+		return belongs && t.endsBeforeATick(pause)
+	})
 }
 
 // isPausedAfterOutage reports whether a period meets an outage that a pause follows before anything can be posted.
@@ -312,7 +324,6 @@ func (t *truth) checkPeriod(i int) {
 		t.unsuccessful++
 	}
 	deadline := t.periodDeadline(p)
-	isSilenced := func(r *trueRun) bool { return r.stopped || t.watched && anyHas(t.pauses, r.from) }
 	since := min(p.failureAt(), p.from+patience) // the end of the last period's run may close an earlier incident
 	if anyHas(t.pauses, since) {
 		since = p.from
@@ -324,7 +335,7 @@ func (t *truth) checkPeriod(i int) {
 		if !succeeded {
 			t.paged++
 		}
-	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, isSilenced), t.isPausedAfterOutage(p):
+	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, t.isPartOfPause), t.isPausedAfterOutage(p):
 		t.byPause++
 	case t.alertAfter > 1 && t.badPeriods(i-1)+1 < int(t.alertAfter):
 		t.byAlertAfter++
