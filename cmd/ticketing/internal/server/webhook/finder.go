@@ -20,12 +20,16 @@ type finder struct {
 	counts *eventCounts
 
 	differences differences
+	setbacks    map[string]sighting
 
 	jobEvents int // in the outbox
 }
 
 func newFinder(j *journal, v *view, pages bool, counts *eventCounts) *finder {
-	return &finder{ledger: &j.ledger, view: v, pages: pages, counts: counts, differences: j.differences, jobEvents: j.Outbox.size(true)}
+	return &finder{
+		ledger: &j.ledger, view: v, pages: pages, counts: counts,
+		differences: j.differences, setbacks: j.setbacks, jobEvents: j.Outbox.size(true),
+	}
 }
 
 // reportJob adds an event about a job, and reports whether that is done. If not, a later view must try again.

@@ -33,7 +33,12 @@ func (d differences) lasted(s subject, differs bool, now time.Time, atLeast time
 	if d[s].IsZero() {
 		d[s] = now
 	}
-	return now.Sub(d[s]) >= atLeast-pollInterval/2 // polls are not exactly on time
+	return hasLasted(d[s], now, atLeast)
+}
+
+// hasLasted compares the times of two views. Polls are not exactly on time.
+func hasLasted(since, now time.Time, atLeast time.Duration) bool {
+	return now.Sub(since) >= atLeast-pollInterval/2
 }
 
 // ofHealth reports the whole health to a chat when it changes.

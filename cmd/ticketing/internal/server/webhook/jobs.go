@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -55,11 +56,13 @@ func (f *finder) ofJobs(namespaces []string) jobs.Counts {
 			f.changed = true
 		}
 	}
+	maps.DeleteFunc(f.setbacks, func(label string, _ sighting) bool { return !routed[label] })
 	return counts
 }
 
 func (f *finder) ofJob(j *jobView) {
-	if f.leavesToOutage(j) {
+	isRecorded := f.isRecorded(j)
+	if !isRecorded || f.leavesToOutage(j) {
 		return
 	}
 	before, known := f.Jobs[j.label]

@@ -3,6 +3,7 @@ package webhook
 import (
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -41,11 +42,13 @@ func (m outageMarks) pending(v *view) []history.Outage {
 	}
 	all := v.causes.Outages()
 	since := max(m.Decided, v.now.Add(-oldestSetback).UnixMicro()) // a receiver that was removed and added again has its old file
-	first := slices.IndexFunc(all, func(o history.Outage) bool { return o.To > since })
-	if first < 0 {
-		return nil
-	}
-	return all[first:]
+	until := v.now.Add(lock.MaxSkew).UnixMicro()                   // a clock that was ahead has recorded the later ones
+	return all[endedBy(all, since):endedBy(all, max(since, until))]
+}
+
+// endedBy counts the outages that have ended by a Unix time in µs. They must be sorted, the oldest first.
+func endedBy(outages []history.Outage, t int64) int {
+	return sort.Search(len(outages), func(i int) bool { return outages[i].To > t })
 }
 
 // reportsOutage reports whether the leader's ledger has an outage that is open, or is still to be posted.
@@ -66,7 +69,8 @@ func (f *finder) ofMissingLeader(cluster *ledger) {
 
 	switch {
 	case open == nil:
-		if d.lasted(clusterOutage, lacksLeader, v.now, outageTime) {
+		isLong := d.lasted(clusterOutage, lacksLeader, v.now, outageTime)
+		if isLong {
 			f.reportHealth(clusterOutage, opens, missingLeaderEvent(v, d[clusterOutage]))
 			delete(d, clusterOutage)
 		}
@@ -75,8 +79,11 @@ func (f *finder) ofMissingLeader(cluster *ledger) {
 		if open.Stale {
 			f.reportHealth(open.Last.Subject, opens, missingLeaderEvent(v, open.Last.Since))
 		}
-	case d.lasted(clusterOutage, !isJoining, v.now, recordTime):
-		f.endMissingLeader(&open.Last, d[clusterOutage], cluster)
+	default:
+		isRecorded := d.lasted(clusterOutage, !isJoining, v.now, recordTime)
+		if isRecorded {
+			f.endMissingLeader(&open.Last, d[clusterOutage], cluster)
+		}
 	}
 }
 
@@ -90,10 +97,16 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 
 	delete(f.differences, clusterOutage)
 	isPosted := cluster.Outages.Posted >= report.Since.UnixMicro()
-	if isPosted && !f.pages {
+	isDelivered := f.Outbox.size(false) == 0
+	if isPosted && isDelivered && !f.pages {
 		delete(f.Open, report.Subject.String())
 		f.changed = true
 		return
+	}
+
+	// A network that has caused the outage may have held the report back too. After the leader's post, it would be a new outage.
+	if isPosted {
+		f.Outbox.withdrawOpening()
 	}
 	healthState := cluster.HealthState
 	if healthState == "" || v.leads {
@@ -118,7 +131,8 @@ func (f *finder) ofOutages() {
 	// The incident stays for a while after its delivery, because Alertmanager notifies of no alert that ends at once.
 	open := f.Open[clusterOutage.String()]
 	isDelivered := open != nil && len(pending) == 0 && f.Outbox.size(false) == 0
-	if f.differences.lasted(clusterOutage, isDelivered, now, pageTime) {
+	isOver := f.differences.lasted(clusterOutage, isDelivered, now, pageTime)
+	if isOver {
 		f.reportHealth(clusterOutage, closes, event{State: f.view.health.State, Text: open.Last.Text, Page: open.Last.Page})
 	}
 }
@@ -191,16 +205,33 @@ func (f *finder) markReported(losses []loss) {
 	}
 }
 
-// leavesToOutage reports whether a job gets no event now, because an outage has ended its last run, or may have.
+// isRecorded reports whether the history has had the time to learn if an outage has ended a job's last setback. It learns
+// of an end after the record does.
+func (f *finder) isRecorded(j *jobView) bool {
+	mayBeVictim := j.setback.Ending == lock.Lost || j.setback.Ending == lock.Interrupted
+	if !mayBeVictim {
+		return true
+	}
+	seen := f.setbacks[j.label]
+	if seen.token != j.setback.Token {
+		seen = sighting{j.setback.Token, f.view.now}
+		f.setbacks[j.label] = seen
+	}
+	return hasLasted(seen.at, f.view.now, settleTime)
+}
+
+// sighting says when a view first had the end of a run.
+type sighting struct {
+	token uint64
+	at    time.Time
+}
+
+// leavesToOutage reports whether a job gets no event now, because an outage has ended its last run.
 //
 // A chat learns of that run from the post of the outage. So it gets nothing before that post, and nothing afterwards until
 // there is other news.
 func (f *finder) leavesToOutage(j *jobView) bool {
-	mayBeVictim := j.setback.Ending == lock.Lost || j.setback.Ending == lock.Interrupted
-	isRecorded := f.differences.lasted(subject{topicJob, j.label}, mayBeVictim, f.view.now, settleTime)
 	switch {
-	case mayBeVictim && !isRecorded: // the history learns of an end after the record
-		return true
 	case f.pages || j.setback.Token == 0:
 		return false
 	case f.Jobs[j.label].Victim == j.setback.Token:
@@ -228,7 +259,8 @@ func (f *finder) ofRemovedMembers() {
 	}
 	ids := f.memberIDs()
 	isUnchanged := maps.Equal(current, f.Members) && maps.Equal(ids, f.MemberIDs)
-	if isUnchanged || f.reportsOutage(f.view) {
+	hasRoom := f.Outbox.size(false)+2*len(f.Members) <= maxPagerEvents
+	if isUnchanged || !hasRoom || f.reportsOutage(f.view) {
 		return
 	}
 	for id, cluster := range f.Members {

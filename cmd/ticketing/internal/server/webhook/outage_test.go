@@ -3,6 +3,7 @@ package webhook
 import (
 	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -282,5 +285,83 @@ func TestTheLeaderClosesTheOutageOfARemovedNode(t *testing.T) {
 		if len(c.open) > 0 {
 			t.Errorf("still open: %+v", c.open)
 		}
+	})
+}
+
+func TestAReportThatTheNetworkHeldBackDoesNotFollowThePostOfItsOutage(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.kill("a")
+		c.kill("c")
+		c.stopServing()
+		c.status["chat"], c.status["pager"] = http.StatusBadGateway, http.StatusBadGateway
+		c.during(2 * time.Minute) // the next attempt is four minutes away
+		clear(c.status)
+		c.serve("b")
+		c.pass(aWhile)
+		c.wantChat("chat", "no locks were granted for 2m0s", "the outage is over: node b had no leader")
+		c.wantIncidents("no locks were granted")
+	})
+}
+
+func TestATermInTheFutureKeepsNoIncidentOpen(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.killAll(time.Minute)
+		c.serve("a")
+		wrong := time.Now().Add(365 * day).UnixMicro()
+		c.history.Served(history.Term{Node: "c", From: wrong, Until: wrong})
+		c.pass(aWhile)
+		c.wantIncidents("no locks were granted for 1m0s")
+	})
+}
+
+func TestEachVictimOfAJobWaitsForTheHistory(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for range 2 {
+			r := c.newRun()
+			c.edit("billing/a").Running = r
+			c.killAll(time.Minute)
+			c.serve("a")
+			c.pass(testLease)
+			r.Ending, r.End = lock.Lost, unix(time.Now())
+			j := c.edit("billing/a")
+			j.Runs, j.LastFailure, j.Running = []lock.Run{r}, r, lock.Run{}
+			c.pass(pollInterval)
+			c.recordExpiry("billing/a", r, testLease)
+			c.pass(aWhile)
+			c.run("billing/a", lock.Succeeded)
+			c.pass(aWhile)
+			c.wantChat("team", "could not renew its lease in the outage", "has recovered")
+		}
+	})
+}
+
+func TestAFullOutboxOnlyDelaysTheEndOfARemovedNodesOutage(t *testing.T) {
+	var j journal
+	j.restart()
+	j.prepare(config.FormatPagerDuty, "", time.Now())
+	j.Members, j.Outbox.Waiting = map[string]string{"b": "orders"}, make([]event, maxPagerEvents)
+	v := &view{Settings: &Settings{}, now: time.Now()}
+	newFinder(&j, v, true, &eventCounts{}).ofRemovedMembers()
+	j.Outbox.Waiting = nil
+	newFinder(&j, v, true, &eventCounts{}).ofRemovedMembers()
+	if len(j.Outbox.Waiting) == 0 || j.Outbox.Waiting[0].Phase != closes {
+		t.Errorf("got %+v", j.Outbox.Waiting)
+	}
+}
+
+// A library reports an error and a lost lock alike, and tries to release for minutes.
+func TestAFailureThatAnOutageHeldBackMayBeTheRunsOwn(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.killAll(time.Minute)
+		c.serve("a")
+		c.pass(time.Second)
+		r := c.run("billing/a", lock.Failed).LastFailure
+		c.history.Add([]events.Event{{
+			At: time.Now(), Kind: events.Released, Key: "billing/a", Token: r.Token, Holder: lock.Holder{Name: r.Holder}, Unusual: true,
+			Held: time.Minute, Lease: testLease, Unrenewed: 3 * time.Second, Details: &events.Details{Outcome: lock.Failed.String()},
+		}}, 0)
+		c.pass(aWhile)
+		c.wantChat("chat", "the run on db-1 had an error of its own, or lost its lock")
+		c.wantChat("team", "failed: it had an error of its own, or it could not renew its lease in the outage of 1m")
 	})
 }

@@ -72,6 +72,19 @@ func (o *outbox) delivered(n int) {
 	}
 }
 
+// withdrawOpening removes the events that open or update a problem. The receiver may have got the one that is being sent.
+func (o *outbox) withdrawOpening() {
+	isOpening := func(e event) bool { return e.Phase == opens }
+	o.Waiting = slices.DeleteFunc(o.Waiting, isOpening)
+	if o.Sending == nil {
+		return
+	}
+	o.Sending.Events = slices.DeleteFunc(o.Sending.Events, isOpening)
+	if len(o.Sending.Events) == 0 {
+		o.Sending = nil
+	}
+}
+
 // drop gives up the batch. It keeps the last event of each problem for a later message, because the receiver must
 // learn how things stand. It returns the number of the other events, which are lost.
 func (o *outbox) drop() (lost int) {

@@ -47,6 +47,7 @@ type sender struct {
 type journal struct {
 	ledger
 	differences differences
+	setbacks    map[string]sighting // by the job's label
 	attempts    int
 	retryAt     time.Time
 	repeatAt    time.Time
@@ -54,7 +55,9 @@ type journal struct {
 }
 
 // restart forgets all but the ledger.
-func (j *journal) restart() { *j = journal{ledger: j.ledger, differences: differences{}} }
+func (j *journal) restart() {
+	*j = journal{ledger: j.ledger, differences: differences{}, setbacks: map[string]sighting{}}
+}
 
 // eventCounts are numbers of events.
 type eventCounts struct{ delivered, omitted, undelivered atomic.Uint64 }
