@@ -42,8 +42,8 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// toolTimeout bounds one run of promtool, which takes seconds.
-const toolTimeout = 2 * time.Minute
+// toolTimeout bounds one run of promtool. The tests of the rules need about a minute of processor time.
+const toolTimeout = 6 * time.Minute
 
 // promtool runs Prometheus' promtool and returns its output. If it is missing, the test is
 // skipped, or fails if CI is set.
