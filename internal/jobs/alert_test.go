@@ -211,7 +211,7 @@ func TestAlertAfterDoesNotHideAHungRetry(t *testing.T) {
 	w.end(w.start(nightly, "1 02:00", alerts), "1 02:00", lock.Failed)
 	w.start(nightly, "1 02:01", alerts)
 	w.wantProblems("1 02:03", "", true)
-	w.want("1 02:03", Failing, "failed running", "still running for 2m, with no earlier success to compare; before that: failed")
+	w.want("1 02:03", Failing, "failed running", "still running for 2m, longer than its limit of 1m; before that: failed")
 	_, sum := Survey([]*lock.Job{w.record(), daily(on(1, lock.Failed))}, w.time("1 02:03"))
 	if sum.Message != "2 jobs need attention (1 failing, 1 slow)" {
 		t.Errorf("got %+v", sum)

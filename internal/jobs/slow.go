@@ -92,8 +92,11 @@ func periodLength(j *lock.Job) time.Duration {
 func SlowReason(j *lock.Job, now time.Time) string {
 	text := "still running for " + duration.Measured(unix(now)-OldestRun(j).Start)
 	longest, known := longestSuccess(j)
-	if !known {
-		return text + ", with no earlier success to compare"
+	switch {
+	case known:
+		return text + ", normally " + duration.Measured(longest)
+	case j.WarnAfter != 0:
+		return text + ", longer than its limit of " + duration.Flag(j.WarnAfter)
 	}
-	return text + ", normally " + duration.Measured(longest)
+	return text + ", with no earlier success to compare"
 }
