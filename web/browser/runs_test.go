@@ -195,6 +195,7 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	w.await(`/the-admin paused the job until/.test(document.querySelector('.pause-note')?.innerText)`)
 	w.await("!document.querySelector('.job-alerts, dialog[open]')")
 
+	stoppedRun := eval[string](w, "location.hash.slice(1)")
 	w.click(".job-now a")
 	w.await("document.querySelector('.job-runs')")
 	w.inspect("job-paused", "")
@@ -231,4 +232,9 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	w.await(fact("Client") + " === 'web-1 legacy'")
 	w.button("Stop…")
 	w.awaitText("This holder can't be asked to stop")
+
+	// The old link now leads on to the run that did the work.
+	w.to(stoppedRun)
+	w.click(".last-success a")
+	w.await("document.querySelector('.job-verdict')?.innerText.includes('succeeded') && !document.querySelector('.last-success')")
 }

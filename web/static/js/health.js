@@ -85,7 +85,8 @@ function Deadlocks({ list, attention }) {
   }));
   const items = withActions ?? ofOlderLeader;
   const more = list.length - shownProblems;
-  return html`<${Banner} label="Deadlocks" title="Clients wait for each other" gist=${list.map(({ key }) => key).join(', ')}>
+  const title = list.length === 1 ? 'Deadlock' : 'Deadlocks';
+  return html`<${Banner} label="Deadlocks" title=${title} gist=${list.map(({ key }) => key).join(', ')}>
     <${Concerns} list=${items.slice(0, shownProblems)} />
     ${more > 0 && html`<small>${more} more: see <code>ticketing status</code></small>`}
   </${Banner}>`;

@@ -29,7 +29,7 @@ export function WaitingChart({ of }) {
     (i) => html`<span>${moment(new Date(of.from + i * of.step_ms), now).replace(/(\d:\d\d):00/, '$1')}</span>`,
   );
   return html`<figure class="waiting">
-    <figcaption class="muted">Clients waiting at once, on average: up to ${most < 0.1 ? '0.1' : rate(most)}</figcaption>
+    <figcaption class="muted">Waiting clients, averaged over each bar: up to ${most < 0.1 ? '0.1' : rate(most)}</figcaption>
     <${Scrub} label="Waiting" timeAt=${timeAt} steps=${steps.length}><div class="steps">${bars}</div><//>
     <div class="times muted">${labels}</div>
   </figure>`;

@@ -7,7 +7,7 @@ import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
-import { OutageLink, RunClient, historyFilter, runText, toneOf } from '../runs.js';
+import { OutageLink, RunClient, historyFilter, runLink, runText, toneOf } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
@@ -43,7 +43,10 @@ export function RunPage() {
     ${answered(
       details,
       (data) => html`<div class="grid aside">
-        <div class="stack span-8"><${Verdict} of=${data} job=${job} />${job && html`<${JobNow} of=${job} />`}</div>
+        <div class="stack span-8">
+          <${Verdict} of=${data} job=${job} />
+          ${job && html`<${JobNow} of=${job} run=${data.run} />`}
+        </div>
         <div class="stack span-4"><${RunFacts} of=${data} /></div>
       </div>`,
     )}`;
@@ -81,13 +84,25 @@ function Verdict({ of: details, job }) {
   </section>`;
 }
 
-/** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job}} props */
-function JobNow({ of: job }) {
+/** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
+function JobNow({ of: job, run }) {
   return html`<section class="card verdict job-now">
     <header><h2>The job now</h2><a class="more" href=${href('/job', { key: job.key })}>Show all its runs</a></header>
     <p class="job-states"><${JobState} of=${job.state} />${headline(job)}</p>
     <${PauseNote} of=${job.pause} />
+    <${LastSuccess} of=${job} besides=${run} />
   </section>`;
+}
+
+/**
+ * Names the machine that took over, or else since when the work has not been done.
+ * @param {{of: Api.Job, besides: Api.JobRun}} props
+ */
+function LastSuccess({ of: { key, last_success: success }, besides: run }) {
+  if (!success?.token || success.token === run.token) return null;
+  const time = html`<${Time} at=${success.end ?? success.start} />`;
+  const where = success.host && ` on ${keyText(success.host)}`;
+  return html`<p class="last-success">Last success: <a href=${runLink(key, success.token)}>${time}${where}</a></p>`;
 }
 
 /** The kind of History's entry for each outcome that it lists. @type {Record<string, string>} */
