@@ -52,6 +52,8 @@ type Bundle struct {
 	Allowed  bool               `json:"allowed"`            // cluster.allow_apply
 	Revision *revision.Revision `json:"revision,omitempty"` // nil for files that no bundle has installed
 	Source   string             `json:"source"`
+	// TakenRevision is the number of the later revision whose credentials the node has taken from another node, or 0.
+	TakenRevision int `json:"taken_revision,omitempty"`
 	// NeedRestart are the settings that differ from those with which the node has started.
 	NeedRestart []string `json:"need_restart"`
 	// Returned says why the node could not start with the settings of Revision, and uses its previous ones.

@@ -909,6 +909,7 @@ components:
                 required: [name, through]
                 properties: {name: {type: string}, through: {type: string, format: date-time}}
         source: {type: string, enum: [installed, received]}
+        taken_revision: {type: integer, description: "number of the later revision whose credentials the node has taken from another node"}
         need_restart: {type: array, items: {type: string}, description: "settings that wait for a restart"}
         returned: {type: string, description: "why the node has returned to its previous settings"}
         unconfirmed: {type: string, description: "why the node may accept credentials that were revoked"}

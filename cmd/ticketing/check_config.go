@@ -100,6 +100,9 @@ func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) erro
 	if l.Received() {
 		fmt.Fprintf(t, "\nRevision %s from ticketing apply is in effect.\n", l.Revision)
 	}
+	if taken := l.CredentialRevision(); taken.ID != l.Revision.ID {
+		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", taken)
+	}
 	for _, edit := range l.Kept {
 		fmt.Fprintf(t, "Edited on this machine: %s\n", printable(edit))
 	}

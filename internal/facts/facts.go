@@ -14,10 +14,39 @@ type Facts struct {
 	Certificates []certs.Term `json:"certificates,omitempty"`
 	// Revision is that of the node's bundle, without its ancestors. It is nil if no bundle has installed the files.
 	Revision *revision.Revision `json:"revision,omitempty"`
+	// Taken is the revision of credentials that the node has taken from another one, or nil. It follows Revision.
+	Taken *revision.Revision `json:"taken,omitempty"`
+	// CatchingUp means that the node knows of newer credentials, and has not yet been able to use them.
+	CatchingUp bool `json:"catching_up,omitempty"`
+	// Credentials is a hash of the credentials as the bundle delivered them, and Tokens one of the client tokens in
+	// effect. Releases before 0.4.0 send neither, and a node without a Revision has only Tokens.
+	Credentials string `json:"credentials,omitempty"`
+	Tokens      string `json:"tokens,omitempty"`
 	// Returned says why the node could not start with the settings of its revision.
 	Returned string `json:"returned,omitempty"`
 	// Unconfirmed says why the node may accept credentials that were revoked.
 	Unconfirmed string `json:"unconfirmed,omitempty"`
 	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
 	ClusterIDs bool `json:"cluster_ids,omitempty"`
+}
+
+// CredentialRevision returns the revision of the node's credentials. It is zero if that is unknown, also for nil.
+func (f *Facts) CredentialRevision() revision.Revision {
+	switch {
+	case f == nil || f.Revision == nil:
+		return revision.Revision{}
+	case f.Taken != nil:
+		return *f.Taken
+	}
+	return *f.Revision
+}
+
+// Disagrees reports whether two nodes are known to have different credentials. Edits on a machine don't count if both
+// nodes have a bundle. Otherwise only client tokens count, because each node can have users of its own.
+func (f *Facts) Disagrees(other *Facts) bool {
+	if f.Revision == nil || other.Revision == nil {
+		return f.Tokens != "" && other.Tokens != "" && f.Tokens != other.Tokens
+	}
+	sameContent := f.Credentials != "" && f.Credentials == other.Credentials
+	return !sameContent && f.CredentialRevision().ID != other.CredentialRevision().ID
 }

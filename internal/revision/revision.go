@@ -82,6 +82,15 @@ func (r Revision) Descends(from Revision) bool {
 	return r.ID == from.ID || slices.Contains(r.Ancestors, from.ID)
 }
 
+// Follows reports whether r descends from another revision, and is not the same.
+func (r Revision) Follows(from Revision) bool { return r.ID != from.ID && r.Descends(from) }
+
+// Short returns the revision without its lists, for reports.
+func (r Revision) Short() *Revision {
+	r.Ancestors, r.Withdrawn = nil, nil
+	return &r
+}
+
 // String returns the number and the start of the ID, such as "7 (3fa85f64)".
 func (r Revision) String() string {
 	if r.IsZero() {

@@ -78,7 +78,7 @@ func (m *Manager) prepare(request map[string][]byte, operator []*x509.Certificat
 	if stored.record == nil {
 		return nil, cmp.Or[error](err, FixedError{"this node, because its installed files no longer allow that"})
 	}
-	if err := cmp.Or(checkDescent(running.Revision, sent), checkDescent(stored.Revision, sent)); err != nil {
+	if err := cmp.Or(checkDescent(running.CredentialRevision(), sent), checkDescent(stored.CredentialRevision(), sent)); err != nil {
 		return nil, err
 	}
 
@@ -140,6 +140,9 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 		r = in.newRecord()
 	}
 
+	if !next.Received() && !next.hasCopies {
+		r.Sent = next.credentialDigest()
+	}
 	r.Previous = m.startedValues(m.needRestart(next))
 	if err := next.store.writeRecord(r); err != nil {
 		return Unfinished(fmt.Errorf("store the configuration: %w", err))

@@ -163,7 +163,7 @@ func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {
 }
 
 func (l *Loaded) withdraws(operator *x509.Certificate) bool {
-	return l.Revision.Withdrawn.Covers(operatorName(operator), operator.NotBefore)
+	return l.CredentialRevision().Withdrawn.Covers(operatorName(operator), operator.NotBefore)
 }
 
 func operatorName(c *x509.Certificate) string {

@@ -105,6 +105,12 @@ func (in installation) original(name string) ([]byte, error) {
 	return data, err
 }
 
+// hasCopies reports whether original knows the merged files without their edits.
+func (in installation) hasCopies() bool {
+	hasCopy := func(name string) bool { return exists(in.path(filepath.Join(CopiesDir, name))) }
+	return hasCopy(SettingsFile) && hasCopy(tokensFile) && hasCopy(credentialsFile)
+}
+
 // uninstalled returns the units and variables among the files that differ from those that install.sh has installed.
 func (in installation) uninstalled(files map[string][]byte) []string {
 	names := []string{}

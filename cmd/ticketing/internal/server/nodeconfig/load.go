@@ -28,6 +28,7 @@ type Loaded struct {
 	received     map[string][]byte // the files of the record
 	overlay      *overlay          // nil if only the installed files count
 	contents     map[string][]byte // of the files in use, by their names; see remember
+	hasCopies    bool              // contents has the merged files as install.sh copied them
 }
 
 // Load returns the configuration in effect. It is config.Load for the installed files, the received files and
@@ -74,10 +75,19 @@ func load(sources config.Sources) (*Loaded, error) {
 		l.record.Unconfirmed = filesLost
 		l.warn("using only the installed files, because those from ticketing apply cannot be read: %v", unreadable)
 	}
-	if len(l.record.Files) == 0 && l.record.Fallback == noFallback {
+	if l.record.changesFiles() {
+		return l.with(l.record)
+	}
+	if installedErr != nil {
 		return l, installedErr
 	}
-	return l.with(l.record)
+
+	l, err = l.keeping(found)
+	if err != nil { // the new installation must be able to start
+		l.record.Unconfirmed = takenUnusable
+		l.warn("%v", err)
+	}
+	return l, nil
 }
 
 // LoadInstalled is Load without anything in the data directory.
@@ -184,10 +194,15 @@ func (l *Loaded) remember() {
 	for _, name := range []string{SettingsFile, tokensFile, credentialsFile} {
 		l.contents[name], _ = l.delivered(name) // stage reports the error
 	}
+	l.hasCopies = l.installation.hasCopies()
 }
 
-// delivered returns a file as the last apply or installation has delivered it, without edits on the machine.
+// delivered returns a file as another node, the last apply or the installation has delivered it, without edits on
+// the machine.
 func (l *Loaded) delivered(name string) ([]byte, error) {
+	if data, ok := l.takenList(name); ok {
+		return data, nil
+	}
 	if data, ok := l.received[name]; ok {
 		return data, nil
 	}

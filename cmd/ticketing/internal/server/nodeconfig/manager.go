@@ -92,14 +92,23 @@ func (m *Manager) Reload(ctx context.Context) (needRestart []string, err error) 
 	}
 	defer m.release()
 
-	l, err := load(m.sources)
-	if err == nil && m.hasLostFiles(l) {
-		err = errors.New("the files from ticketing apply are missing or damaged: apply the bundle again")
-	}
+	l, err := m.loadAgain()
 	if err := m.use(l, err); err != nil {
 		return nil, err
 	}
 	return m.needRestart(l), nil
+}
+
+// loadAgain is load for a running server, which must not lose what it has received.
+func (m *Manager) loadAgain() (*Loaded, error) {
+	l, err := load(m.sources)
+	if err != nil {
+		return l, err
+	}
+	if m.hasLostFiles(l) {
+		return l, errors.New("the files from ticketing apply are missing or damaged: apply the bundle again")
+	}
+	return l.keeping(m.running.Load().record)
 }
 
 // hasLostFiles reports whether a configuration lacks the received files without a new installation. The running
@@ -122,9 +131,9 @@ func (m *Manager) use(l *Loaded, err error) error {
 	}
 
 	before := m.running.Swap(l)
-	if before.Revision.ID != l.Revision.ID && before.Revision.Descends(l.Revision) {
+	if before.CredentialRevision().Follows(l.CredentialRevision()) {
 		m.log.Warn("an older revision was installed: credentials that were revoked since then work again",
-			"revision", l.Revision.String(), "before", before.Revision.String())
+			"revision", l.CredentialRevision().String(), "before", before.CredentialRevision().String())
 	}
 	m.settle(l)
 	return nil
@@ -177,7 +186,7 @@ func save(l *Loaded) error {
 		}
 	}
 
-	err := errors.Join(l.store.sweep(l.record), l.store.markReceived(l.Received()))
+	err := errors.Join(l.store.sweep(l.record), l.store.markReceived(l.Received() || l.taken() != nil))
 	if l.installation.hasTwin(l.store) {
 		err = errors.Join(err, os.Remove(filepath.Join(string(l.store), twinFile)))
 	}
@@ -206,6 +215,9 @@ func (m *Manager) Status() api.Bundle {
 	if !l.Revision.IsZero() {
 		status.Revision = &l.Revision
 	}
+	if c := l.taken(); c != nil {
+		status.TakenRevision = c.Revision.Number
+	}
 
 	next, err := load(m.sources)
 	if err != nil {
@@ -219,10 +231,12 @@ func (m *Manager) Status() api.Bundle {
 func (m *Manager) Describe(f *facts.Facts) {
 	l := m.running.Load()
 	f.Returned, f.Unconfirmed = l.Returned(), l.Unconfirmed()
+	f.Credentials, f.Tokens = l.credentialDigest(), l.tokenDigest()
 	if !l.Revision.IsZero() {
-		short := l.Revision
-		short.Ancestors, short.Withdrawn = nil, nil
-		f.Revision = &short
+		f.Revision = l.Revision.Short()
+	}
+	if c := l.taken(); c != nil {
+		f.Taken = c.Revision.Short()
 	}
 }
 

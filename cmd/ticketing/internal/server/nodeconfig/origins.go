@@ -36,9 +36,13 @@ func (l *Loaded) originInList(name, path string) func(ids ...string) string {
 	}
 
 	inEffect, _ := parseList(name, merged) // both were valid when they were merged
-	received, _ := parseList(name, l.received[name])
+	delivered, _ := l.delivered(name)
+	received, _ := parseList(name, delivered)
 	ours, theirs := textsOf(inEffect), textsOf(received)
 	file, _ := l.record.file(name)
+	if l.taken() != nil {
+		file.Stored = recordFile
+	}
 	return func(ids ...string) string {
 		isReceived := func(id string) bool { return ours[id] != "" && ours[id] == theirs[id] }
 		if slices.ContainsFunc(ids, isReceived) {

@@ -103,9 +103,11 @@ func (l *Loaded) mergeSettings() ([]byte, error) {
 	file, isReceived := l.record.file(SettingsFile)
 	if isReceived && l.record.Fallback != installedSettings {
 		settings, err = l.addReceived(settings, l.store.path(file.Stored))
-		if err != nil {
-			return nil, err
-		}
+	} else if l.taken() != nil {
+		settings, err = l.addTaken(settings)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if l.record.Fallback == previousSettings {
 		settings = withValues(settings, l.record.Previous, "previous value, in "+l.store.path(recordFile))
@@ -119,6 +121,10 @@ func (l *Loaded) mergeSettings() ([]byte, error) {
 // addReceived returns the received settings with the edits in the installed ones.
 func (l *Loaded) addReceived(installed []entry, path string) ([]entry, error) {
 	received, err := parseSettings(path, l.received[SettingsFile])
+	if err != nil {
+		return nil, err
+	}
+	received, err = l.withTakenRules(received)
 	if err != nil {
 		return nil, err
 	}
@@ -137,6 +143,20 @@ func (l *Loaded) addReceived(installed []entry, path string) ([]entry, error) {
 	return merged, nil
 }
 
+// addTaken returns the installed settings with the rules from another node. As after an apply, edits win.
+func (l *Loaded) addTaken(installed []entry) ([]entry, error) {
+	data, err := l.installation.original(SettingsFile)
+	if err != nil {
+		return nil, err
+	}
+	original, err := parseSettings(l.sources.File, data)
+	if err != nil {
+		return nil, err
+	}
+	bundle, err := l.withTakenRules(original)
+	return merge(bundle, original, installed), err
+}
+
 // mergeLists adds the edits since the last apply to the tokens and the admin credentials of that time.
 func (l *Loaded) mergeLists() {
 	for _, name := range []string{tokensFile, credentialsFile} {
@@ -151,7 +171,8 @@ func (l *Loaded) mergeLists() {
 		l.overlay.lists[absolute(l.installation.path(name))] = merged
 
 		ours, _ := parseList(name, merged)
-		theirs, _ := parseList(name, l.received[name])
+		delivered, _ := l.delivered(name) // a list in the record was received or taken
+		theirs, _ := parseList(name, delivered)
 		l.Kept = append(l.Kept, differences(theirs, ours)...)
 	}
 }

@@ -41,8 +41,8 @@ func planOf(old, next *Loaded) api.BundlePlan {
 
 // withdrawnSince returns the operators who have a certificate that only the second configuration withdraws.
 func withdrawnSince(first, second *Loaded) (list []api.BundleCredential) {
-	for _, w := range second.Revision.Withdrawn {
-		if !first.Revision.Withdrawn.Covers(w.Name, w.Through) {
+	for _, w := range second.CredentialRevision().Withdrawn {
+		if !first.CredentialRevision().Withdrawn.Covers(w.Name, w.Through) {
 			list = append(list, api.BundleCredential{Kind: api.OperatorCredential, Name: w.Name})
 		}
 	}

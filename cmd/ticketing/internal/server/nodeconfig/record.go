@@ -14,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // Paths in the data directory. They are hidden, so that no version takes them for the files of another program.
@@ -22,14 +23,16 @@ const (
 	recordFile = "state.json" // in storeDir
 	// twinFile is install.sh's copy of its stamp. The server deletes it when its record has the stamp.
 	twinFile = ".installed"
-	// receivedFile exists while received files are in effect. It shows the loss of the whole storeDir.
+	// receivedFile exists while received files or taken credentials are in effect. It shows the loss of the whole storeDir.
 	receivedFile = ".received"
 )
 
 const (
 	recordFormat = 1
-	// maxRecord has room for five files of maxFile in base64.
-	maxRecord = 8 * maxFile
+	// takenFormat is that of a record with Taken, which 0.3.0 must not ignore in silence.
+	takenFormat = 2
+	// maxRecord has room for eight files of maxFile in base64.
+	maxRecord = 12 * maxFile
 )
 
 // record is what a node remembers about its configuration. Replacing its file is the only step that changes
@@ -50,6 +53,10 @@ type record struct {
 	Original []byte `json:"original,omitempty"`
 	// Lists has the tokens and the admin credentials, by the name of their file.
 	Lists map[string]storedList `json:"lists,omitempty"`
+	// Taken are credentials from another node, of a revision that follows that of the files. Lists includes them.
+	Taken *revision.Credentials `json:"taken,omitempty"`
+	// Sent is the credentialDigest of an apply that found its files installed already.
+	Sent string `json:"sent,omitempty"`
 
 	// Previous has the values with which the node last started, for the settings that an apply has changed
 	// since and that need a restart.
@@ -80,7 +87,7 @@ type storedFile struct {
 	Replaces string `json:"replaces"`
 }
 
-// storedList is a list of credentials at the time of the last apply.
+// storedList is a list of credentials at the time of the last apply, or when the node took it from another.
 type storedList struct {
 	Merged    []byte `json:"merged"`    // as install.sh would have left the installed file
 	Installed []byte `json:"installed"` // the installed file, to recognize later edits
@@ -96,7 +103,7 @@ func parseRecord(data []byte) (record, error) {
 	if err := bounded.Settings.JSON(data, &r); err != nil {
 		return record{}, err
 	}
-	if r.Format != recordFormat {
+	if r.Format != recordFormat && r.Format != takenFormat {
 		return record{}, fmt.Errorf("unsupported format %d", r.Format)
 	}
 	if len(r.Files) > maxFiles {
@@ -109,6 +116,9 @@ func parseRecord(data []byte) (record, error) {
 	}
 	return r, nil
 }
+
+// changesFiles reports whether the configuration differs from the installed one.
+func (r *record) changesFiles() bool { return len(r.Files) > 0 || r.Fallback != noFallback || r.Taken != nil }
 
 // file returns the received file with a name.
 func (r *record) file(name string) (storedFile, bool) {

@@ -7,6 +7,7 @@ const (
 	dataDiscarded  = "its data directory was emptied or replaced"
 	backupRestored = "a backup was restored into its new data directory"
 	filesLost      = "it cannot read the files that it has received"
+	takenUnusable  = "its files don't fit the credentials that it has taken from another node"
 )
 
 // newRecord returns the record of a node that has received nothing since its installation.
