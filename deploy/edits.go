@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 // savedSuffix marks the copy of an edited file that Render replaced or removed. The manifest doesn't
@@ -115,7 +115,7 @@ func (m *maker) putConfig(name string, i int) error {
 			before.Target = m.s.Target
 		}
 		had := func(file string) bool { return m.before.hash(file) != "" }
-		applyChanges(merged, withOIDCFiles(withWebhook(before.settings(j), had(webhookFile), before.Name), had), settings)
+		merged = withChanges(merged, withOIDCFiles(withWebhook(before.settings(j), had(webhookFile), before.Name), had), settings)
 	}
 	if m.before.lacksRevision() && merged[applySetting] == nil && settings[applySetting] != nil {
 		merged[applySetting] = settings[applySetting]
@@ -134,21 +134,47 @@ func (m *maker) putConfig(name string, i int) error {
 	return nil
 }
 
-// applyChanges applies to set what differs between before and after.
-func applyChanges(set, before, after map[string]any) {
-	maps.DeleteFunc(set, func(name string, _ any) bool { return before[name] != nil && after[name] == nil })
-	for name, value := range after {
-		if !sameValue(value, before[name]) {
-			set[name] = value
+// namedValue is a setting. It implements threeway.Entry.
+type namedValue struct {
+	name  string
+	value any
+}
+
+func (v namedValue) ID() string   { return v.name }
+func (v namedValue) Text() string { return meaningOf(v.value) }
+
+func namedValues(set map[string]any) (list []namedValue) {
+	for name, value := range set {
+		if value != nil {
+			list = append(list, namedValue{name, value})
 		}
 	}
+	return list
+}
+
+// withChanges returns set with what differs between before and after.
+func withChanges(set, before, after map[string]any) map[string]any {
+	merged := map[string]any{}
+	for _, v := range threeway.Merge(namedValues(set), namedValues(before), namedValues(after)) {
+		merged[v.name] = v.value
+	}
+	return merged
 }
 
 // sameValue reports whether two values mean the same in TOML, whatever their types in Go.
-func sameValue(a, b any) bool {
-	var both struct{ A, B any }
-	text, err := toml.Marshal(struct{ A, B any }{a, b})
-	return err == nil && bounded.Settings.TOML(text, &both) == nil && reflect.DeepEqual(both.A, both.B)
+func sameValue(a, b any) bool { return meaningOf(a) == meaningOf(b) }
+
+// meaningOf returns the same text for values that mean the same in TOML.
+func meaningOf(value any) string {
+	var read struct{ Value any }
+	text, err := toml.Marshal(struct{ Value any }{value})
+	if err == nil {
+		err = bounded.Settings.TOML(text, &read)
+	}
+	if err != nil {
+		return fmt.Sprintf("%#v", value)
+	}
+	return fmt.Sprintf("%#v", read.Value)
 }
 
 // saveEdits adds a copy of each edited file that the new bundle replaces or removes.

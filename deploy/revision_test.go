@@ -2,8 +2,6 @@ package deploy
 
 import (
 	"bytes"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
@@ -76,49 +74,5 @@ func TestAnAppliancesVolumeHasItsRevision(t *testing.T) {
 	b := render(t, specOf("a", TargetAppliance), Options{})
 	if !bytes.Contains(b.File("nodes/a/"+volumeFile), revisionOf(t, b).Encode()) {
 		t.Error("the volume lacks revision.json")
-	}
-}
-
-func TestInstallingAnOlderRevisionNamesWhatComesBack(t *testing.T) {
-	o := Options{Now: testTime}
-	e := editBundle(t, specOf("a", TargetSystemd))
-	older := writeBundle(t, e.b)
-	e.apply(RemoveClient(e.load(), "batch", o))
-	e.apply(RemoveAdmin(e.load(), "viktor", o))
-
-	machine := &editedBundle{t: t, dir: t.TempDir()}
-	stamps := map[string]bool{}
-	install := func(dir string) string {
-		t.Helper()
-		out, err := run(t, filepath.Join(dir, "nodes/a"), []string{"DESTDIR=" + machine.dir}, "sh", "./install.sh")
-		stamp := readFile(t, machine.dir, "etc/ticketing", revision.StampFile)
-		if err != nil || stamps[stamp] || readFile(t, machine.dir, "etc/ticketing", revision.File) != readFile(t, dir, "nodes/a", revision.File) {
-			t.Fatalf("got error %v and stamp %q\n%s", err, stamp, out)
-		}
-		stamps[stamp] = true
-		return out
-	}
-	wantWarning := func(out string) {
-		t.Helper()
-		for _, want := range []string{
-			"has revision 3 from a newer copy of this bundle. Revision 1 replaces it", `run "ticketing apply"`,
-			"the client batch\n", "user 'viktor' with the role 'viewer'",
-		} {
-			if !strings.Contains(out, want) || strings.Count(out, "becomes valid") != 2 || strings.Contains(out, "tkc_") {
-				t.Errorf("want %q and two credentials in\n%s", want, out)
-			}
-		}
-	}
-
-	if out := install(older) + install(e.dir) + install(e.dir); strings.Contains(out, "WARNING") {
-		t.Errorf("a warning for a newer revision:\n%s", out)
-	}
-	wantWarning(install(older))
-
-	diverged := &editedBundle{t: t, dir: older}
-	diverged.apply(AddClient(diverged.load(), Client{Name: "other"}, nil, o))
-	install(diverged.dir)
-	if out := install(e.dir); !strings.Contains(out, "a copy with other changes") || strings.Contains(out, `run "ticketing apply"`) {
-		t.Errorf("after a diverged copy:\n%s", out)
 	}
 }

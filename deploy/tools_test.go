@@ -8,11 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -165,100 +162,6 @@ func TestInstallOnTopOfThePackage(t *testing.T) {
 				t.Errorf("%v\n%s", err, out)
 			}
 		})
-	}
-}
-
-// install.sh applies changes of the bundle and keeps manual changes on the machine. For example, a
-// raised timeout and an added credential must survive the yearly renewal of certificates.
-func TestInstallScriptKeepsManualChanges(t *testing.T) {
-	s := specOf("abc", TargetSystemd)
-	s.Clients = append(s.Clients, Client{"disabled"})
-	b := render(t, s, Options{})
-	dir, root := writeBundle(t, b), t.TempDir()
-	install := func() string {
-		t.Helper()
-		out, err := run(t, filepath.Join(dir, "nodes/a"), []string{"DESTDIR=" + root}, "sh", "./install.sh", "--replace-keys")
-		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-		return out
-	}
-	read := func(name string) string {
-		t.Helper()
-		text, err := os.ReadFile(filepath.Join(root, "etc/ticketing", name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
-	}
-	edit := func(name, old, new string) {
-		t.Helper()
-		text := read(name)
-		if !strings.Contains(text, old) {
-			t.Fatalf("%s has no %q", name, old)
-		}
-		if err := os.WriteFile(filepath.Join(root, "etc/ticketing", name), []byte(strings.Replace(text, old, new, 1)), 0o640); err != nil {
-			t.Fatal(err)
-		}
-	}
-	install()
-	edit("ticketing.toml", "[cluster]\n", "[cluster]\nheartbeat_timeout = '2s'\nelection_timeout = '2s'\n")
-	edit("tokens", "web ", "legacy 0123456789abcdef\nweb ")
-	edit("tokens", "disabled "+b.tokenOf("disabled")+"\n", "")
-	var file credentialFile
-	if err := toml.Unmarshal([]byte(read("admin-credentials")), &file); err != nil {
-		t.Fatal(err)
-	}
-	file.Credentials = append(file.Credentials, credential{"oncall", "viewer", []string{"ops/"}, hashOf("x"), &testTime})
-	text, err := toml.Marshal(file) // as "ticketing admin credential add" does
-	if err != nil {
-		t.Fatal(err)
-	}
-	edit("admin-credentials", read("admin-credentials"), string(text))
-
-	s.Clients = []Client{{"web"}, {"disabled"}, {"new"}}
-	s.Admins = []Admin{{Name: "alice", Role: "admin"}, {Name: "victor", Role: "viewer", Manages: &[]string{"web/"}}}
-	s.Settings = map[string]any{"log_level": "debug", "namespace": []any{map[string]any{"prefix": "web/"}}}
-	s.Nodes = nodesOf("abcde")
-	changed := render(t, s, Options{Keep: b})
-	renewed, err := Renew(changed, Options{Now: testTime})
-	if err := errors.Join(err, changed.Write(dir), renewed.Bundle.Write(dir)); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		out := install()
-		for _, want := range []string{"edited on this machine", "on this machine: [cluster] heartbeat_timeout = '2s'", "in the bundle:   log_level = 'debug'"} {
-			if !strings.Contains(out, want) {
-				t.Errorf("missing %q in\n%s", want, out)
-			}
-		}
-		if !strings.Contains(read("ticketing.toml"), "heartbeat_timeout = '2s'") {
-			t.Error("an edited setting is lost")
-		}
-		var installed struct{ Cluster struct{ Members []member } }
-		if err := toml.Unmarshal([]byte(read("ticketing.toml")), &installed); err != nil || len(installed.Cluster.Members) != len(s.Nodes) {
-			t.Errorf("the edited configuration lacks the new members: %v\n%s", err, read("ticketing.toml"))
-		}
-		tokens := read("tokens")
-		for text, want := range map[string]bool{"legacy 0123456789abcdef\n": true, "web " + b.tokenOf("web") + "\n": true, "new " + changed.tokenOf("new") + "\n": true, "batch": false, "disabled": false} {
-			if strings.Contains(tokens, text) != want {
-				t.Errorf("contains %q: got %v, want %v in\n%s", text, !want, want, tokens)
-			}
-		}
-		var got credentialFile
-		if err := toml.Unmarshal([]byte(read("admin-credentials")), &got); err != nil {
-			t.Fatal(err)
-		}
-		var names []string
-		for _, c := range got.Credentials {
-			names = append(names, strings.Join(append([]string{c.Name}, c.Manages...), " "))
-		}
-		if slices.Sort(names); !slices.Equal(names, []string{"alice", "oncall ops/", "prometheus", "victor web/"}) {
-			t.Errorf("unexpected credentials: %v", names)
-		}
-		if read(nodeCert) != string(renewed.Bundle.File("nodes/a/"+nodeCert)) {
-			t.Error("the certificate is not renewed")
-		}
 	}
 }
 

@@ -1,13 +1,16 @@
 package api
 
+import "strings"
+
 // The values of Notice.Kind for a node that doesn't use all of its bundle.
 const (
 	KindReturned    = "settings_returned"
 	KindUnconfirmed = "credentials_unconfirmed"
+	KindRestartDue  = "restart_due"
 )
 
 // addBundleProblems adds a problem for each node that has returned to its previous settings, or that can't know
-// which credentials were revoked.
+// which credentials were revoked. A restart that is due is only a warning, because restarts wait for health.
 func (a *API) addBundleProblems(h *Health) {
 	for _, n := range a.knownFacts() {
 		if n.Returned != "" {
@@ -17,6 +20,13 @@ func (a *API) addBundleProblems(h *Health) {
 				Hint:    "Correct the setting or its cause, and run ticketing apply again. The node does use its new tokens and certificates.",
 				// An error in the settings can name the prefix of a namespace.
 				WithoutKeys: &Notice{Kind: KindReturned, Message: "node " + n.id + " could not start with its new settings", Hint: "Read its log."},
+			})
+		}
+		if len(n.NeedRestart) > 0 {
+			h.Warnings = append(h.Warnings, Notice{
+				Kind:    KindRestartDue,
+				Message: "node " + n.id + " waits for a restart, for " + strings.Join(n.NeedRestart, ", "),
+				Hint:    "If ticketing apply was interrupted, run it again. Otherwise restart one node after the other.",
 			})
 		}
 		if n.Unconfirmed != "" {

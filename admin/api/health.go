@@ -162,6 +162,12 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 			if m.Health == Unreachable && s.Node.Ready { // without a leader, no member can be replaced
 				hint += " If its data is lost, replace it: remove this node, then add one with a new ID."
 			}
+			isEmptyVoter := m.Health == NotJoined && m.Votes() && s.Node.Ready
+			if isEmptyVoter {
+				hint = "It has no data. Unless the cluster is starting for the first time, it can never join under this ID. " +
+					"Replace it: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + m.ID +
+					". Without a bundle, remove it, then add a node with a new ID."
+			}
 			h.add(StateDegraded, hint, "%s", memberProblem(&m))
 		}
 		if m.Health == Healthy && !m.Votes() {

@@ -75,3 +75,13 @@ func TestEachFailingReceiverIsAWarning(t *testing.T) {
 		t.Errorf("without keys: got %+v", n.WithoutKeys)
 	}
 }
+
+func TestAVoterWithoutDataIsToBeReplaced(t *testing.T) {
+	s := Stats{Node: nodeForm{ID: "a", Ready: true}}
+	for role, want := range map[string]string{RoleVoter: "--replace c", RoleNonvoter: "Wait."} {
+		got := healthOf(&s, []Member{{ID: "c", Role: role, Health: NotJoined}}, 0)
+		if !strings.Contains(got.Problems[0].Hint, want) {
+			t.Errorf("%s: got %+v, want %q", role, got.Problems, want)
+		}
+	}
+}

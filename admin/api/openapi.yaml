@@ -1638,7 +1638,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, limit_reached, settings_returned, stranger, credentials_unconfirmed"}
+        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, limit_reached, restart_due, settings_returned, stranger, credentials_unconfirmed"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/durable"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
@@ -144,16 +145,16 @@ func parseExpiry(text string, now time.Time) (time.Time, error) {
 	return now.Add(d).UTC().Truncate(time.Second), nil
 }
 
-func addCredential(file string, c access.Credential) error {
-	list, err := readCredentials(file)
+func addCredential(name string, c access.Credential) error {
+	file, err := readCredentials(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if slices.ContainsFunc(list, func(other access.Credential) bool { return other.Name == c.Name }) {
+	if file.has(c.Name) {
 		next := advice{"Nothing was changed.", "Use another name, or remove the old credential first."}
-		return &fault{exitError, fmt.Errorf("credential %q already exists in %s", c.Name, file), next}
+		return &fault{exitError, fmt.Errorf("credential %q already exists in %s", c.Name, name), next}
 	}
-	return writeCredentials(file, append(list, c))
+	return writeCredentials(name, append(file.without(c.Name), c))
 }
 
 // credentialJSON is a credential in the output of add --json and list --json.
@@ -175,9 +176,11 @@ func newCredentialList(p *program) *cobra.Command {
 		asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List credentials",
-		Long:    "List the names, roles, expiry times and managed namespaces of all credentials in a file.\n",
+		Use:   "list",
+		Short: "List credentials",
+		Long: `List the names, roles, expiry times and managed namespaces of all credentials in a file. For the
+file of a node, it lists those in effect, with the changes that the node has received.
+`,
 		Example: "  ticketing admin credential list --file credentials",
 		Args:    exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -185,11 +188,11 @@ func newCredentialList(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, err := readCredentials(name)
+			file, err := readCredentials(name)
 			if err != nil {
 				return err
 			}
-			return printed(printCredentials(p, list, asJSON, time.Now()))
+			return printed(printCredentials(p, file.inEffect, asJSON, time.Now()))
 		},
 	}
 	flags.add(cmd)
@@ -236,6 +239,9 @@ func newCredentialRemove(p *program) *cobra.Command {
 		Short: "Remove a credential",
 		Long: `Remove a credential from the file. When a running server reloads the file on SIGHUP, it also
 ends all sessions of this credential.
+
+On a node, it also removes a credential that the node has received. The credential stays removed
+on this node until the bundle changes it.
 `,
 		Example: "  ticketing admin credential remove alice --file credentials && systemctl reload ticketing",
 		Args:    exactArgs("NAME"),
@@ -244,13 +250,16 @@ ends all sessions of this credential.
 			if err != nil {
 				return err
 			}
-			list, err := readCredentials(name)
+			file, err := readCredentials(name)
 			if err != nil {
 				return err
 			}
-			rest := slices.DeleteFunc(slices.Clone(list), func(c access.Credential) bool { return c.Name == args[0] })
-			if len(rest) == len(list) {
+			if !file.has(args[0]) {
 				return &fault{exitError, fmt.Errorf("credential %q not found in %s", args[0], name), advice{"Nothing was changed.", `See "ticketing admin credential list".`}}
+			}
+			rest := file.without(args[0])
+			if file.isMerged {
+				rest = append(rest, nodeconfig.Removal(args[0]))
 			}
 			if err := writeCredentials(name, rest); err != nil {
 				return err
@@ -262,15 +271,40 @@ ends all sessions of this credential.
 	return cmd
 }
 
-func readCredentials(name string) ([]access.Credential, error) {
-	list, err := access.ReadFile(name)
+// credentialsFile is a file of admin credentials.
+type credentialsFile struct {
+	stored   []access.Credential
+	inEffect []access.Credential
+	isMerged bool // a node merges it with the credentials that it has received
+}
+
+func (f credentialsFile) has(name string) bool {
+	return slices.ContainsFunc(f.inEffect, func(c access.Credential) bool { return c.Name == name })
+}
+
+// without returns the stored entries, except that with a name.
+func (f credentialsFile) without(name string) []access.Credential {
+	return slices.DeleteFunc(slices.Clone(f.stored), func(c access.Credential) bool { return c.Name == name })
+}
+
+func readCredentials(name string) (credentialsFile, error) {
+	stored, err := access.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &fault{exitError, err, advice{"Nothing was changed.", "Check --file. \"ticketing admin credential add\" creates the file."}}
+		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", "Check --file. \"ticketing admin credential add\" creates the file."}}
 	}
 	if err != nil {
-		return nil, &fault{exitError, err, advice{"Nothing was changed.", "Correct the file."}}
+		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", "Correct the file."}}
 	}
-	return list, nil
+
+	inEffect, isMerged, err := nodeconfig.MergedUsers(name)
+	if err != nil {
+		err = fmt.Errorf("read the credentials that the node has received: %w", err)
+		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", "Run the command as root."}}
+	}
+	if !isMerged {
+		inEffect = slices.DeleteFunc(slices.Clone(stored), nodeconfig.IsRemoval)
+	}
+	return credentialsFile{stored, inEffect, isMerged}, nil
 }
 
 // writeCredentials replaces a credentials file atomically, because a server may read it at any time.

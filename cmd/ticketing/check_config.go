@@ -82,7 +82,7 @@ func (c *configCheck) printText(p *program) error {
 
 // origins returns the values with their sources, unless all come from the named file and nobody has asked.
 func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
-	if !c.withOrigins && !l.Received() && l.Returned() == "" {
+	if !c.withOrigins && !l.Received() && !hasTaken(l) && l.Returned() == "" {
 		return nil
 	}
 	var list []api.Setting
@@ -91,6 +91,9 @@ func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
 	}
 	return list
 }
+
+// hasTaken reports whether the node uses credentials from another node.
+func hasTaken(l *nodeconfig.Loaded) bool { return l.CredentialRevision().ID != l.Revision.ID }
 
 func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) error {
 	if origins == nil {
@@ -102,6 +105,9 @@ func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) erro
 	}
 	if taken := l.CredentialRevision(); taken.ID != l.Revision.ID {
 		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", taken)
+	}
+	if hasTaken(l) {
+		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", l.CredentialRevision())
 	}
 	for _, edit := range l.Kept {
 		fmt.Fprintf(t, "Edited on this machine: %s\n", printable(edit))

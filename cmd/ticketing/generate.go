@@ -28,7 +28,7 @@ The other commands change a bundle, and "ticketing apply" brings the change to t
 `, newGenerateInit(p), newGenerateRender(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
 		newGenerateAddClient(p), newGenerateRemoveClient(p), newGenerateAddAdmin(p), newGenerateRemoveAdmin(p),
 		newGenerateAddNode(p), newGenerateRemoveNode(p), newGenerateRenew(p), newGenerateRotateToken(p), newGenerateRotateCA(p),
-		newGenerateRequest(p))
+		newGenerateRequest(p), newGenerateMerge(p))
 	below := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if flags.web && len(args) == 0 {

@@ -198,11 +198,18 @@ func withdrawRecovery(p *program, cfg config.Config) error {
 	return printText(p.stdout, "withdrew the recovery of node %q\nDo the same on all other nodes of the peers file, then start them.", o.NodeID)
 }
 
+// replaceTodo says how to replace a node that can't vote again.
+func replaceTodo(id string) string {
+	return "Replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id + ", which prints the next steps. " +
+		"Without a bundle, remove it (ticketing members remove " + id + "), set a new cluster.node_id and an empty cluster.data_dir, " +
+		"and add it again (ticketing members add)."
+}
+
 // damageAdvice says how to bring back a server whose data is damaged.
 func damageAdvice(cfg config.Config) advice {
 	if cfg.Clustered() {
 		return advice{"This node's data is damaged. If it voted again, a lock could be granted twice.",
-			"Check the disk. Remove the node (ticketing members remove " + cfg.Cluster.NodeID + "), set a new cluster.node_id and an empty cluster.data_dir, and add it again (ticketing members add)."}
+			"Check the disk. " + replaceTodo(cfg.Cluster.NodeID)}
 	}
 	return advice{"Locks may be missing from its data, and new fencing tokens could repeat old ones.",
 		"Check that the disk is mounted and healthy. To continue with higher tokens after a grace period, run: ticketing recover --data-dir " + display.ShellWord(cfg.DataDir)}

@@ -26,6 +26,8 @@ type Facts struct {
 	Returned string `json:"returned,omitempty"`
 	// Unconfirmed says why the node may accept credentials that were revoked.
 	Unconfirmed string `json:"unconfirmed,omitempty"`
+	// NeedRestart are the settings that the node has reloaded, and that take effect only after a restart.
+	NeedRestart []string `json:"need_restart,omitempty"`
 	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
 	ClusterIDs bool `json:"cluster_ids,omitempty"`
 }

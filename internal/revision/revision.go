@@ -99,7 +99,7 @@ func (r Revision) String() string {
 	return fmt.Sprintf("%d (%.8s)", r.Number, r.ID)
 }
 
-// Encode returns the content of File. It is one line, in which install.sh finds the fields.
+// Encode returns the content of File. It is one line, in which installers find the fields.
 func (r Revision) Encode() []byte {
 	data, _ := json.Marshal(r) // strings and numbers can't fail
 	return append(data, '\n')

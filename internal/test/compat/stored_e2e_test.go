@@ -22,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // withFiles runs a test in a copy of the files that a release stored. The time is the day after, so
@@ -29,6 +30,7 @@ import (
 func withFiles(t *testing.T, release string, test func(t *testing.T)) {
 	dir := t.TempDir()
 	execute(t, ".", "tar", "-xpzf", filepath.Join("testdata", release, "stored.tar.gz"), "-C", dir)
+	t.Setenv("PATH", filepath.Dir(testenv.Program(t))+string(os.PathListSeparator)+os.Getenv("PATH")) // install.sh merges with it
 	t.Chdir(dir)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(must(os.Stat("credentials")).ModTime().AddDate(0, 0, 1)))
@@ -228,6 +230,33 @@ func TestEditedConfigurationsAllowApplyToo(t *testing.T) {
 		install(t)
 		for _, text := range []string{"# machine", "allow_apply = true"} {
 			contains(t, "machine/etc/ticketing/ticketing.toml", text, true)
+		}
+	})
+}
+
+func TestEditedInstallationsGetNewSettingsAndKeepTheirEdits(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		const etc = "machine/etc/ticketing/"
+		check(t, os.WriteFile(etc+"ticketing.toml", []byte("log_level = 'debug'\n"+read(t, etc+"ticketing.toml")), 0o644))
+		check(t, os.WriteFile(etc+"tokens", []byte(read(t, etc+"tokens")+"mine 0123456789abcdef\n"), 0o640))
+		edited := strings.Replace(read(t, "changing/cluster.toml"), "max_waiters = 77", "max_waiters = 78", 1)
+		check(t, os.WriteFile("changing/cluster.toml", []byte(edited), 0o644))
+		change(t, "changing", render)
+
+		// An installer that has left no copy can't tell an edit from a revoked entry.
+		keptIn := func(name string) string {
+			if _, err := os.Stat(etc + ".installed/" + name); err != nil {
+				return etc + ".installed/" + name + ".replaced"
+			}
+			return etc + name
+		}
+		settings, tokens := keptIn("ticketing.toml"), keptIn("tokens")
+		install(t)
+		contains(t, settings, "log_level = 'debug'", true)
+		contains(t, tokens, "\nmine ", true)
+		c, _, err := config.Load(config.Sources{File: etc + "ticketing.toml"})
+		if err != nil || c.MaxWaiters != 78 || len(c.ClientTokens) < 3 || !c.Cluster.AllowApply {
+			t.Errorf("got %+v, %v", c, err)
 		}
 	})
 }

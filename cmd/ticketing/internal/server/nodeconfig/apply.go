@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -143,7 +142,7 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 	if !next.Received() && !next.hasCopies {
 		r.Sent = next.credentialDigest()
 	}
-	r.Previous = m.startedValues(m.needRestart(next))
+	r.Previous = valuesOf(&m.started.Load().Config, m.needRestart(next))
 	if err := next.store.writeRecord(r); err != nil {
 		return Unfinished(fmt.Errorf("store the configuration: %w", err))
 	}
@@ -152,17 +151,6 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 		return Unfinished(fmt.Errorf("the configuration is stored, but not in effect: %w", err))
 	}
 	return nil
-}
-
-// startedValues returns the values with which the server has started, for some keys.
-func (m *Manager) startedValues(keys []string) map[string]string {
-	values := map[string]string{}
-	for _, s := range m.started.Load().Config.Settings() {
-		if slices.Contains(keys, s.Key) {
-			values[s.Key] = s.Value
-		}
-	}
-	return values
 }
 
 // sweep deletes staged files that have not come into effect.

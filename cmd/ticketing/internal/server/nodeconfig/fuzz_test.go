@@ -4,6 +4,8 @@ import (
 	"maps"
 	"path/filepath"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 func FuzzRecord(f *testing.F) {
@@ -33,12 +35,12 @@ func FuzzMerge(f *testing.F) {
 			if errA != nil || errB != nil {
 				continue
 			}
-			for _, merged := range [][]entry{merge(a, a, b), merge(b, a, a)} {
-				if !maps.Equal(textsOf(merged), textsOf(b)) {
+			for _, merged := range [][]entry{threeway.Merge(a, a, b), threeway.Merge(b, a, a)} {
+				if !maps.Equal(threeway.Texts(merged), threeway.Texts(b)) {
 					t.Errorf("got %v, want %v", merged, b)
 				}
 			}
-			if both := merge(a, nil, b); len(both) > 0 && both[0].setting != nil {
+			if both := threeway.Merge(a, nil, b); len(both) > 0 && both[0].setting != nil {
 				formatSettings(both, filepath.Clean) // it may fail, but not panic
 			}
 		}

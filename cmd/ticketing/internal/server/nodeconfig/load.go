@@ -53,6 +53,9 @@ func load(sources config.Sources) (*Loaded, error) {
 	}
 	found, unreadable := l.store.readRecord()
 	if found == nil && !l.Config.Cluster.AllowApply {
+		if len(l.installation.previous()) > 0 { // the node needs a record only to return to these
+			l.record = l.installation.newRecord()
+		}
 		return l, installedErr
 	}
 

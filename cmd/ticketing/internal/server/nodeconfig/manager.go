@@ -232,6 +232,7 @@ func (m *Manager) Describe(f *facts.Facts) {
 	l := m.running.Load()
 	f.Returned, f.Unconfirmed = l.Returned(), l.Unconfirmed()
 	f.Credentials, f.Tokens = l.credentialDigest(), l.tokenDigest()
+	f.NeedRestart = config.NeedRestart(m.started.Load().Config, l.Config)
 	if !l.Revision.IsZero() {
 		f.Revision = l.Revision.Short()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 // entry is a part of a file that is merged as a whole: a token, an admin credential, or a setting.
@@ -16,48 +17,19 @@ type entry struct {
 	label string // for people; never a secret
 	text  string // differs if the entry differs; never empty
 
-	setting *setting // only in SettingsFile
+	setting    *setting          // only in SettingsFile
+	credential access.Credential // only in credentialsFile
 }
 
-func textsOf(list []entry) map[string]string {
-	texts := make(map[string]string, len(list))
-	for _, e := range list {
-		texts[e.id] += e.text
-	}
-	return texts
-}
+// ID implements threeway.Entry.
+func (e entry) ID() string { return e.id }
 
-// merge returns onto with the changes that lead from before to after. These changes win over others to the
-// same entry, as in install.sh. Entries keep their places, and new ones come last.
-func merge(onto, before, after []entry) []entry {
-	was, is := textsOf(before), textsOf(after)
-	pending := map[string][]entry{} // an invalid file can have an ID twice, which config.Load must see
-	for _, e := range after {
-		if was[e.id] != is[e.id] {
-			pending[e.id] = append(pending[e.id], e)
-		}
-	}
-
-	var merged []entry
-	takePending := func(id string) {
-		merged = append(merged, pending[id]...)
-		delete(pending, id)
-	}
-	for _, e := range onto {
-		if was[e.id] == is[e.id] {
-			merged = append(merged, e)
-		}
-		takePending(e.id)
-	}
-	for _, e := range after {
-		takePending(e.id)
-	}
-	return merged
-}
+// Text implements threeway.Entry.
+func (e entry) Text() string { return e.text }
 
 // differences describes how the entries in effect differ from those of the bundle.
 func differences(bundle, inEffect []entry) []string {
-	theirs, ours := textsOf(bundle), textsOf(inEffect)
+	theirs, ours := threeway.Texts(bundle), threeway.Texts(inEffect)
 	var list []string
 	for _, e := range inEffect {
 		switch theirs[e.id] {
@@ -116,12 +88,12 @@ func parseCredentials(data []byte) ([]entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entry{id: c.Name, label: api.AdminCredential + " " + c.Name, text: string(text)})
+		list = append(list, entry{id: c.Name, label: api.AdminCredential + " " + c.Name, text: string(text), credential: c})
 	}
 	return list, nil
 }
 
-// mergeList is merge for three versions of tokensFile or credentialsFile.
+// mergeList is threeway.Merge for three versions of tokensFile or credentialsFile. The result has no Removal.
 func mergeList(name string, onto, before, after []byte) ([]byte, error) {
 	var versions [3][]entry
 	for i, data := range [][]byte{onto, before, after} {
@@ -132,9 +104,14 @@ func mergeList(name string, onto, before, after []byte) ([]byte, error) {
 		versions[i] = list
 	}
 
+	merged := threeway.Merge(versions[0], versions[1], versions[2])
+	return formatList(slices.DeleteFunc(merged, func(e entry) bool { return IsRemoval(e.credential) })), nil
+}
+
+func formatList(list []entry) []byte {
 	var text bytes.Buffer
-	for _, e := range merge(versions[0], versions[1], versions[2]) {
+	for _, e := range list {
 		text.WriteString(e.text)
 	}
-	return text.Bytes(), nil
+	return text.Bytes()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 // Origins returns the settings that are set, the client tokens and the admin credentials, each with the file or
@@ -38,7 +39,7 @@ func (l *Loaded) originInList(name, path string) func(ids ...string) string {
 	inEffect, _ := parseList(name, merged) // both were valid when they were merged
 	delivered, _ := l.delivered(name)
 	received, _ := parseList(name, delivered)
-	ours, theirs := textsOf(inEffect), textsOf(received)
+	ours, theirs := threeway.Texts(inEffect), threeway.Texts(received)
 	file, _ := l.record.file(name)
 	if l.taken() != nil {
 		file.Stored = recordFile

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 const allowKey = "cluster.allow_apply"
@@ -154,7 +155,7 @@ func (l *Loaded) addTaken(installed []entry) ([]entry, error) {
 		return nil, err
 	}
 	bundle, err := l.withTakenRules(original)
-	return merge(bundle, original, installed), err
+	return threeway.Merge(bundle, original, installed), err
 }
 
 // mergeLists adds the edits since the last apply to the tokens and the admin credentials of that time.

@@ -58,8 +58,8 @@ type record struct {
 	// Sent is the credentialDigest of an apply that found its files installed already.
 	Sent string `json:"sent,omitempty"`
 
-	// Previous has the values with which the node last started, for the settings that an apply has changed
-	// since and that need a restart.
+	// Previous has the values with which the node last started, for the settings that an apply or an installation
+	// has changed since and that need a restart.
 	Previous map[string]string `json:"previous,omitempty"`
 	// Starting is true while the node tries to start with these changes.
 	Starting bool `json:"starting,omitempty"`
@@ -81,7 +81,7 @@ const (
 // storedFile is a received file. It is never changed.
 type storedFile struct {
 	Name   string `json:"name"`   // in the bundle
-	Stored string `json:"stored"` // in storeDir; install.sh reads this field
+	Stored string `json:"stored"` // in storeDir; the install.sh of 0.3.0 reads this field
 	Sum    string `json:"sum"`
 	// Replaces is the sum that the installed file had when this one arrived.
 	Replaces string `json:"replaces"`
@@ -118,7 +118,9 @@ func parseRecord(data []byte) (record, error) {
 }
 
 // changesFiles reports whether the configuration differs from the installed one.
-func (r *record) changesFiles() bool { return len(r.Files) > 0 || r.Fallback != noFallback || r.Taken != nil }
+func (r *record) changesFiles() bool {
+	return len(r.Files) > 0 || r.Fallback != noFallback || r.Taken != nil
+}
 
 // file returns the received file with a name.
 func (r *record) file(name string) (storedFile, bool) {

@@ -12,10 +12,13 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
-// membersKey is one value, and always that of the bundle, as in install.sh.
+// membersKey is one value, and always that of the bundle.
 const membersKey = "cluster.members"
+
+const nodeIDKey = "cluster.node_id"
 
 // setting is a value in SettingsFile, or one section of a list such as [[namespace]].
 type setting struct {
@@ -113,7 +116,7 @@ func mergeSettings(received, original, installed []entry) []entry {
 	withoutMembers := func(list []entry) []entry {
 		return slices.DeleteFunc(slices.Clone(list), func(e entry) bool { return e.id == membersKey })
 	}
-	return merge(received, withoutMembers(original), withoutMembers(installed))
+	return threeway.Merge(received, withoutMembers(original), withoutMembers(installed))
 }
 
 // withValues returns settings in which some keys have other values.
@@ -122,7 +125,7 @@ func withValues(settings []entry, values map[string]string, origin string) []ent
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		changes = append(changes, entryOf(setting{path: strings.Split(key, "."), value: values[key], origin: origin}))
 	}
-	return merge(settings, nil, changes)
+	return threeway.Merge(settings, nil, changes)
 }
 
 // formatSettings returns settings as a document, and the origin of each key. locate returns the path to use

@@ -82,19 +82,36 @@ func (l *Loaded) stageLists(files map[string][]byte) (map[string]storedList, err
 		if err := l.checkList(name); err != nil {
 			return nil, fmt.Errorf("correct %s on the machine: %w", l.installation.path(name), err)
 		}
-		installed := l.installation.content(name)
-		inEffect := installed
-		if earlier, ok := l.record.Lists[name]; ok {
-			inEffect, _ = mergeList(name, earlier.Merged, earlier.Installed, installed) // checkList has parsed the new part
-		}
-
-		merged, err := mergeList(name, inEffect, l.contents[name], files[name])
+		merged, err := l.nextList(name, l.contents[name], files[name])
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+			return nil, err
 		}
-		lists[name] = storedList{Merged: merged, Installed: installed}
+		lists[name] = storedList{Merged: merged, Installed: l.installation.content(name)}
 	}
 	return lists, nil
+}
+
+// nextList applies the changes between two of the bundle's versions of a list to the one in effect.
+func (l *Loaded) nextList(name string, delivered, next []byte) ([]byte, error) {
+	merged, err := mergeList(name, l.listInEffect(name), delivered, next)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return merged, nil
+}
+
+// listInEffect returns the tokens or the admin credentials with all edits. The installed file must be valid.
+func (l *Loaded) listInEffect(name string) []byte {
+	installed := l.installation.content(name)
+	if l.record == nil {
+		return installed
+	}
+	earlier, ok := l.record.Lists[name]
+	if !ok {
+		return installed
+	}
+	inEffect, _ := mergeList(name, earlier.Merged, earlier.Installed, installed)
+	return inEffect
 }
 
 // stageFiles stores the files that the node has not received before. A file that was replaced on the machine

@@ -12,7 +12,7 @@ const (
 
 // newRecord returns the record of a node that has received nothing since its installation.
 func (in installation) newRecord() *record {
-	return &record{Format: recordFormat, Stamp: in.stamp, Installed: in.revision.ID}
+	return &record{Format: recordFormat, Stamp: in.stamp, Installed: in.revision.ID, Previous: in.previous()}
 }
 
 // supersedes reports whether the files were installed after a record was written. A stamp or a revision that

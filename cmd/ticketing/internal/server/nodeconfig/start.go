@@ -16,7 +16,7 @@ var errEnded = errors.New("the process ended while it was starting")
 // released everything, because it may be called again.
 type StartFunc func(*Loaded) (Server, *slog.Logger, error)
 
-// Start loads the configuration and starts the server. If that fails with received settings, it tries the
+// Start loads the configuration and starts the server. If that fails with new settings, it tries the
 // previous and then the installed ones. If all fail, it returns the first error: config.Faults, or that of start.
 func (m *Manager) Start(start StartFunc) error {
 	m.busy <- struct{}{}

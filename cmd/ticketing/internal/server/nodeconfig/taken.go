@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
 // The settings that belong to revision.Credentials.
@@ -108,8 +109,8 @@ func (l *Loaded) withTakenRules(settings []entry) ([]entry, error) {
 		return nil, err
 	}
 
-	issuer := textsOf(settings)[issuerKey]
-	if issuer == "" || issuer != textsOf(rules)[issuerKey] {
+	issuer := threeway.Texts(settings)[issuerKey]
+	if issuer == "" || issuer != threeway.Texts(rules)[issuerKey] {
 		rules = slices.DeleteFunc(rules, isGrant)
 	}
 	rules = slices.DeleteFunc(rules, func(e entry) bool { return !isRule(e) })

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
+)
+
+// newGenerateMerge returns the command behind install.sh. Scripts call it in earlier and later versions of the
+// program, so its arguments and the paths that it writes are frozen.
+func newGenerateMerge(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:    "merge DIR ROOT OUT",
+		Short:  "Merge a node's new files with the installed ones",
+		Hidden: true,
+		Long: `Merges the node's directory DIR of a bundle with the edits and the received credentials on the
+machine at ROOT. It writes the files to install into OUT, and changes nothing else. install.sh runs
+this command.`,
+		Example: "  ticketing generate merge locks/nodes/a / merged",
+		Args:    exactArgs("DIR", "ROOT", "OUT"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			dir, root, out := args[0], args[1], args[2]
+			plan, err := nodeconfig.PlanInstall(dir, filepath.Join(root, installedConfig), root)
+			if err == nil {
+				err = writeMerged(out, plan.Files)
+			}
+			if err != nil {
+				return configFault(err, advice{"Nothing was changed.", "Correct the file, and install again."})
+			}
+
+			fmt.Fprint(p.stderr, plan.Warning)
+			for _, note := range plan.Notes {
+				fmt.Fprintln(p.stdout, printable(note))
+			}
+			return nil
+		},
+	}
+}
+
+func writeMerged(dir string, files map[string][]byte) error {
+	if err := os.MkdirAll(filepath.Join(dir, nodeconfig.CopiesDir), 0o700); err != nil {
+		return err
+	}
+	for name, data := range files {
+		if err := writeNew(filepath.Join(dir, name), data, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}

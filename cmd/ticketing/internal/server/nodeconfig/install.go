@@ -1,0 +1,282 @@
+package nodeconfig
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/threeway"
+)
+
+// replacedSuffix marks the copy of an installed file from which an installation couldn't keep everything.
+const replacedSuffix = ".replaced"
+
+// Install is what install.sh must write, and tell the operator.
+type Install struct {
+	// Files has the merged files, and additions to CopiesDir, by their paths in the installed directory.
+	Files map[string][]byte
+	// Notes describe the edits on the machine.
+	Notes []string
+	// Warning is empty unless the bundle doesn't descend from the node's revision.
+	Warning string
+}
+
+// PlanInstall merges a node's directory in a bundle with the machine's files, by the rules of an apply. file is the
+// installed SettingsFile, which need not exist. The data directory that it names is below root. PlanInstall changes nothing on disk.
+func PlanInstall(dir, file, root string) (*Install, error) {
+	bundle, err := readInstallation(filepath.Join(dir, SettingsFile))
+	if err != nil {
+		return nil, err
+	}
+	l := loadBelow(root, file, bundle)
+
+	plan := &Install{Files: map[string][]byte{}}
+	for _, name := range []string{SettingsFile, tokensFile, credentialsFile} {
+		if err := plan.addFile(l, bundle, name); err != nil {
+			return nil, err
+		}
+	}
+	if !l.Config.Clustered() {
+		return plan, nil
+	}
+
+	plan.Warning = l.olderWarning(bundle, plan.Files)
+	previous := l.previousFor(plan.Files[SettingsFile])
+	if len(previous) > 0 {
+		plan.Files[previousFile] = encodePrevious(bundle.revision, previous)
+	}
+	return plan, nil
+}
+
+// loadBelow returns what is valid of the configuration in effect. An installation may be the cure for its errors.
+func loadBelow(root, file string, bundle installation) *Loaded {
+	sources := config.Sources{File: file}
+	if !exists(file) { // the data directory may still know what was revoked
+		sources.Data = bundle.content(SettingsFile)
+	}
+	if filepath.Clean(root) != "/" {
+		installed, _ := LoadInstalled(sources)
+		if installed.store != "" {
+			sources.Flags = map[string]string{"cluster-data-dir": filepath.Join(root, string(installed.store))}
+		}
+	}
+	l, _ := load(sources)
+	return l
+}
+
+// addFile adds one of the merged files.
+func (plan *Install) addFile(l *Loaded, bundle installation, name string) error {
+	path := l.installation.path(name)
+	next, err := input.ReadBytes(bundle.path(name), maxFile)
+	if err != nil {
+		return err
+	}
+	theirs, err := parseEntries(name, bundle.path(name), next)
+	if err != nil {
+		return err
+	}
+	installed, err := readOptional(path)
+	if err != nil {
+		return err
+	}
+	ours, err := parseEntries(name, path, installed)
+	if err != nil {
+		return fmt.Errorf("correct or delete the installed file: %w", err)
+	}
+
+	isNodeID := func(e entry) bool { return e.id == nodeIDKey }
+	isOfPackage := name == SettingsFile && !slices.ContainsFunc(ours, isNodeID) // install.sh replaces no other single server
+	if installed == nil || isOfPackage {
+		plan.Files[name] = next
+		return nil
+	}
+
+	original, err := l.installation.original(name)
+	if err != nil {
+		return err
+	}
+	merged, err := l.mergeInstalled(name, original, next, theirs, ours)
+	if err != nil {
+		return err
+	}
+	text, err := formatMerged(name, merged, version{next, theirs}, version{installed, ours}, original)
+	if err != nil {
+		return err
+	}
+	plan.Files[name] = text
+
+	for _, edit := range differences(theirs, merged) {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("kept in %s, because it was edited on this machine: %s", path, edit))
+	}
+	hasCopy := exists(l.installation.path(filepath.Join(CopiesDir, name)))
+	switch {
+	case !hasCopy && !bytes.Equal(text, installed):
+		plan.save(l, name, installed, "no installer has recorded what it installed there")
+	case hasOwnComments(installed, original, text):
+		plan.save(l, name, installed, "it had to be written again, without some of its comments")
+	}
+	return nil
+}
+
+// save keeps an installed file for the operator.
+func (plan *Install) save(l *Loaded, name string, installed []byte, why string) {
+	saved := CopiesDir + "/" + name + replacedSuffix
+	for n := 2; exists(l.installation.path(saved)) && !bytes.Equal(l.installation.content(saved), installed); n++ {
+		saved = fmt.Sprintf("%s/%s%s-%d", CopiesDir, name, replacedSuffix, n)
+	}
+	plan.Files[saved] = installed
+	plan.Notes = append(plan.Notes, fmt.Sprintf("saved %s as %s, because %s. Copy what you have added, and delete it",
+		l.installation.path(name), l.installation.path(saved), why))
+}
+
+// parseEntries returns the entries of a merged file, which is at path.
+func parseEntries(name, path string, data []byte) ([]entry, error) {
+	if name == SettingsFile {
+		return parseSettings(path, data)
+	}
+	list, err := parseList(name, data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return list, nil
+}
+
+// mergeInstalled returns the entries that an apply of the bundle's file, next, would put into effect.
+func (l *Loaded) mergeInstalled(name string, original, next []byte, theirs, ours []entry) ([]entry, error) {
+	if name == SettingsFile {
+		unedited, err := parseSettings(l.installation.path(filepath.Join(CopiesDir, name)), original)
+		return mergeSettings(theirs, unedited, ours), err
+	}
+
+	delivered, err := l.delivered(name)
+	if err != nil {
+		return nil, err
+	}
+	merged, err := l.nextList(name, delivered, next)
+	if err != nil {
+		return nil, err
+	}
+	return parseList(name, merged)
+}
+
+// version is one version of a merged file.
+type version struct {
+	text    []byte
+	entries []entry
+}
+
+func (v version) has(entries []entry) bool {
+	return maps.Equal(threeway.Texts(v.entries), threeway.Texts(entries))
+}
+
+// formatMerged returns the text of a merged file. If one of the versions has its entries, it keeps that layout.
+func formatMerged(name string, merged []entry, bundle, installed version, original []byte) ([]byte, error) {
+	switch {
+	case bundle.has(merged) && !hasOwnComments(installed.text, original, bundle.text):
+		return bundle.text, nil
+	case installed.has(merged):
+		return installed.text, nil
+	case name != SettingsFile:
+		return append(headingOf(installed.text), formatList(merged)...), nil
+	}
+	text, _, err := formatSettings(merged, func(file string) string { return file })
+	return append(headingOf(installed.text), text...), err
+}
+
+// linesOf returns the lines of a file that has been parsed, without surrounding spaces.
+func linesOf(data []byte) []string {
+	text, _ := input.Decode(data)
+	var lines []string
+	for line := range bytes.Lines(text) {
+		lines = append(lines, strings.TrimSpace(string(line)))
+	}
+	return lines
+}
+
+// headingOf returns the comments at the start of a file.
+func headingOf(data []byte) []byte {
+	var heading []byte
+	for _, line := range linesOf(data) {
+		if !strings.HasPrefix(line, "#") {
+			break
+		}
+		heading = append(heading, line+"\n"...)
+	}
+	return heading
+}
+
+// hasOwnComments reports whether an installed file has a comment that neither its original nor its successor has.
+func hasOwnComments(installed, original, next []byte) bool {
+	known := map[string]bool{}
+	for _, line := range slices.Concat(linesOf(original), linesOf(next)) {
+		known[line] = true
+	}
+	isOwnComment := func(line string) bool { return strings.Contains(line, "#") && !known[line] }
+	return slices.ContainsFunc(linesOf(installed), isOwnComment)
+}
+
+// olderWarning names the credentials that come back if a bundle doesn't descend from the node's revision.
+func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) string {
+	own, next := l.CredentialRevision(), bundle.revision
+	if own.IsZero() || next.Descends(own) {
+		return ""
+	}
+
+	origin := "another bundle, or a copy with other changes"
+	cure := `install the node again from the right bundle: "ticketing apply" would be refused`
+	if own.Descends(next) {
+		origin = "a newer copy of this bundle"
+		cure = `run "ticketing apply" with the current bundle, or install the node again from it`
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "WARNING: the node has revision %d from %s. Revision %d replaces it.\n", own.Number, origin, next.Number)
+	for _, what := range l.revived(bundle, merged) {
+		fmt.Fprintf(&text, "  becomes valid: %s\n", what)
+	}
+	if l.taken() != nil && own.Follows(next) {
+		text.WriteString("The node keeps the newer credentials that it has taken from another node, unless it runs a release before 0.4.0.\n")
+	}
+	fmt.Fprintf(&text, "Clients and users that this bundle lacks lose their access. If this was a mistake, %s.\n", cure)
+	return text.String()
+}
+
+// revived describes what gives access after an installation, and doesn't now.
+func (l *Loaded) revived(bundle installation, merged map[string][]byte) (list []string) {
+	tokens, _ := parseTokens(merged[tokensFile]) // both lists are results of a merge
+	users, _ := parseCredentials(merged[credentialsFile])
+	tokensNow, _ := parseTokens(l.listInEffect(tokensFile))
+	usersNow, _ := parseCredentials(l.listInEffect(credentialsFile))
+
+	for _, t := range tokens {
+		fields := strings.Fields(t.text)
+		hasSecret := func(e entry) bool { return slices.Contains(strings.Fields(e.text), fields[len(fields)-1]) }
+		if !slices.ContainsFunc(tokensNow, hasSecret) {
+			list = append(list, "the token of the client "+strings.TrimPrefix(t.label, api.ClientCredential+" "))
+		}
+	}
+	known := threeway.Texts(usersNow)
+	for _, u := range users {
+		if known[u.id] != u.text {
+			list = append(list, fmt.Sprintf("the console user '%s' with the role '%s'", u.id, u.credential.Role))
+		}
+	}
+	for _, w := range l.CredentialRevision().Withdrawn {
+		if !bundle.revision.Withdrawn.Covers(w.Name, w.Through) {
+			list = append(list, "the operator certificate of "+w.Name)
+		}
+	}
+
+	const clusterCA = "tls/cluster-ca.pem"
+	trusted, _ := l.delivered(clusterCA) // only a merged file can fail
+	if !bytes.Equal(bundle.content(clusterCA), trusted) {
+		list = append(list, "another cluster CA, with its operators. The node may lose contact with its cluster")
+	}
+	return list
+}
