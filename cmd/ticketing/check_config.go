@@ -103,9 +103,6 @@ func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) erro
 	if l.Received() {
 		fmt.Fprintf(t, "\nRevision %s from ticketing apply is in effect.\n", l.Revision)
 	}
-	if taken := l.CredentialRevision(); taken.ID != l.Revision.ID {
-		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", taken)
-	}
 	if hasTaken(l) {
 		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", l.CredentialRevision())
 	}
