@@ -113,6 +113,10 @@ func (cfg Config) withDefaults() (Config, error) {
 	if err := cfg.useClientFile(); err != nil {
 		return cfg, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
+	if len(cfg.Addrs) > maxNodes {
+		fault("too many addresses: %d; the maximum is %d", len(cfg.Addrs), maxNodes)
+		cfg.Addrs = cfg.Addrs[:maxNodes] // each of the others could add a fault
+	}
 	addrs := make([]string, 0, len(cfg.Addrs))
 	for _, addr := range cfg.Addrs {
 		full, err := parseAddress(addr)
@@ -127,9 +131,6 @@ func (cfg Config) withDefaults() (Config, error) {
 	}
 	if len(cfg.Addrs) == 0 {
 		fault("no address: set Addrs, ClientFile or %s", clientfile.Env)
-	}
-	if len(cfg.Addrs) > maxNodes {
-		fault("too many addresses: %d; the maximum is %d", len(cfg.Addrs), maxNodes)
 	}
 	cfg.Addrs = addrs
 

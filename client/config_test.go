@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -65,6 +66,9 @@ func TestNewFailsOnlyForInvalidConfiguration(t *testing.T) {
 			}
 			wantText(t, err, test.says)
 		})
+	}
+	if _, err := New(Config{Addrs: slices.Repeat([]string{"a"}, 70000)}); err == nil || len(err.Error()) > 4096 {
+		t.Errorf("70,000 equal addresses: got an error of %d bytes", len(fmt.Sprint(err)))
 	}
 	// Other problems don't make New fail.
 	synctest.Test(t, func(t *testing.T) {

@@ -2,7 +2,9 @@ package deploy
 
 import (
 	"errors"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -22,6 +24,11 @@ type Contents struct {
 	ClusterCA string
 	// ServiceCA has the CAs that clients trust, in PEM form. It is nil unless the bundle signs the servers' certificates.
 	ServiceCA []byte
+	// Tokens are the names of the client tokens, sorted.
+	Tokens     []string
+	Namespaces []config.Namespace
+	// ClientsHaveCA is set if the clients' files have a CA, with which they can verify a node that the file doesn't list.
+	ClientsHaveCA bool
 }
 
 // Operator is a user with the paths of a certificate and its key in the bundle.
@@ -42,10 +49,10 @@ func (b *Bundle) Contents() (*Contents, error) {
 		Name: s.Name, Target: s.Target, Removed: m.Removed,
 		Files: map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
 	}
+	tokens, _ := b.tokens() // without a file of tokens, the nodes reject the bundle
+	c.Tokens, c.Namespaces, c.ClientsHaveCA = slices.Sorted(maps.Keys(tokens)), s.keyNamespaces(), s.clientsHaveCA()
 	if s.ClientTLS.Mode == TLSGenerated {
-		for _, suffix := range []string{"", "-next", "-old"} {
-			c.ServiceCA = append(c.ServiceCA, b.text(caFile(ServiceCA, suffix))...)
-		}
+		c.ServiceCA = b.serviceCAs()
 	}
 	for i, n := range s.Nodes {
 		raft, client, admin := s.addresses(i)
@@ -59,6 +66,14 @@ func (b *Bundle) Contents() (*Contents, error) {
 		}
 	}
 	return c, nil
+}
+
+// serviceCAs returns the service CA in PEM form, and the other one during its rotation.
+func (b *Bundle) serviceCAs() (all []byte) {
+	for _, suffix := range []string{"", "-next", "-old"} {
+		all = append(all, b.text(caFile(ServiceCA, suffix))...)
+	}
+	return all
 }
 
 // filesToSend returns the rendered files of a node. It leaves out cloud-init.yaml, which repeats the others.

@@ -1,12 +1,11 @@
 package deploy
 
 import (
-	"bytes"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // Change is a changed bundle and what the operator must do to roll it out.
@@ -37,11 +36,6 @@ func (s *Spec) applyStep() string {
 	}
 	const inNetwork = `docker compose -f DIR/compose.yaml run --rm --no-deps -v "$(realpath DIR):/bundle:ro" %s apply /bundle`
 	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, s.Nodes[0].ID)
-}
-
-// clientsStep returns the step after a change of what all clients have.
-func (s *Spec) clientsStep() string {
-	return "Give the clients their new " + clientfile.Name + "." + s.installerHint("NAME")
 }
 
 // installerHint returns a sentence on installing a client, unless the clients are likely to be containers.
@@ -118,43 +112,58 @@ func withInstallStep(b *Bundle, err error, keys bool, steps ...string) (Change, 
 
 // Update renders a bundle again with a changed Spec.
 func Update(b *Bundle, s Spec, o Options) (Change, error) {
-	c, err := updateSpec(b, s, o)
+	o.Keep = b
+	out, err := Render(s, o)
 	if err != nil {
 		return Change{}, err
 	}
 
 	before, _ := b.Revision() // a bundle without one differs from every revision
-	after, err := c.Bundle.Revision()
+	after, err := out.Revision()
 	nodesStay := before.ID == after.ID && !s.inPods()
 	if nodesStay {
-		c.Steps = nil
+		return Change{Bundle: out, Steps: s.clientsSteps(b.compareClientFiles(out))}, err
 	}
-	if b.clientFilesDiffer(c.Bundle) {
-		c.Steps = append(c.Steps, s.clientsStep())
-	}
-	return c, err
+	return s.withClientsInOrder(b, out, nil)
 }
 
 // updateSpec renders a bundle again with a changed Spec. The steps follow the one for the nodes.
 func updateSpec(b *Bundle, s Spec, o Options, steps ...string) (Change, error) {
 	o.Keep = b
 	out, err := Render(s, o)
-	return withInstallStep(out, err, false, steps...)
-}
-
-// clientFilesDiffer reports whether a client of the bundle has another client.json in a later one.
-func (b *Bundle) clientFilesDiffer(later *Bundle) bool {
-	return slices.ContainsFunc(b.below("clients"), func(name string) bool {
-		file := clientDir(name) + "/" + clientfile.Name
-		was, is := b.File(file), later.File(file)
-		return was != nil && is != nil && !bytes.Equal(was, is)
-	})
+	if err != nil {
+		return Change{}, err
+	}
+	return s.withClientsInOrder(b, out, steps)
 }
 
 // Renew replaces the certificates and keys of nodes, clients and operators, but not the CAs.
 func Renew(b *Bundle, o Options) (Change, error) {
 	out, err := rerender(b, o, change{renew: true})
-	return withInstallStep(out, err, true, "Give the other operators their directories again, and the clients that have a certificate their client.json.")
+	c, err := withInstallStep(out, err, true, "Give the other operators their directories again, and the clients that have a certificate their client.json.")
+	if err != nil {
+		return Change{}, err
+	}
+
+	s, err := out.Spec()
+	if b.hasExpiredNode(o.Now) && out.canApply(&s) {
+		c.Steps[0] = "A node's certificate has expired, so apply can't connect. " + s.installStep(true)
+	}
+	return c, err
+}
+
+// hasExpiredNode reports whether the certificate of a node has expired. The zero time stands for now.
+func (b *Bundle) hasExpiredNode(now time.Time) bool {
+	if now.IsZero() {
+		now = time.Now()
+	}
+	for _, id := range b.below("nodes") {
+		series, err := certs.Parse(b.text(nodeDir(id) + "/" + nodeCert))
+		if err == nil && now.After(series.At(now).NotAfter) {
+			return true
+		}
+	}
+	return false
 }
 
 // RotateToken adds a second token for a client to the nodes. The client uses its old token until

@@ -27,7 +27,7 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 	if i == 1 {
 		first = append(first, s.growSteps()...)
 	}
-	return withNodes(b, s, o, first, nil, slices.Concat(first, s.joinSteps(i)))
+	return withNodes(b, s, o, nodeSteps{before: first, byHand: first, join: s.joinSteps(i)})
 }
 
 // growSteps returns what the only node needs before others join. If it lost its data while its installed files
@@ -70,7 +70,7 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 	}
 	byHand := s.removeSteps(i)
 	s.Nodes = slices.Delete(s.Nodes, i, i+1)
-	return withNodes(b, s, o, nil, []string{stopStep(id)}, byHand)
+	return withNodes(b, s, o, nodeSteps{after: []string{stopStep(id)}, byHand: byHand})
 }
 
 // ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
@@ -100,7 +100,12 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 	if !s.has(TargetKubernetes) {
 		byHand = append(byHand, s.startStep(i))
 	}
-	return withNodes(b, s, o, before, after, append(byHand, s.joinSteps(i)...))
+	if !s.clientsHaveCA() && after != nil {
+		const step = "If node %s runs and leads, move the leadership, because clients without a CA can't follow it after the next step. " +
+			"On a node: ticketing members transfer-leader"
+		before = append(before, fmt.Sprintf(step, id))
+	}
+	return withNodes(b, s, o, nodeSteps{before: before, after: after, byHand: byHand, join: s.joinSteps(i)})
 }
 
 // startStep returns the step that starts the new node i.
@@ -157,20 +162,37 @@ func (s *Spec) removeSteps(i int) []string {
 	return append(steps, stopStep(id))
 }
 
-// withNodes renders a bundle again with other nodes. The steps for the running cluster depend on whether
-// "ticketing apply" can change its members: those before and after that command, or else those by hand.
-func withNodes(b *Bundle, s Spec, o Options, before, after, byHand []string) (Change, error) {
+// nodeSteps are the steps of a change of nodes. They depend on whether "ticketing apply" can change the members.
+type nodeSteps struct {
+	before, after []string // that command
+	byHand, join  []string // without it; join is nil unless a node is new
+}
+
+// withNodes renders a bundle again with other nodes.
+//
+// Clients learn of a node before it joins, because it may lead or be the last one left. They forget a node only after it has left.
+func withNodes(b *Bundle, s Spec, o Options, n nodeSteps) (Change, error) {
 	o.Keep = b
 	out, err := Render(s, o)
 	if err != nil {
 		return Change{}, err
 	}
 
-	steps := slices.Concat(before, []string{s.applyStep()}, after)
-	if !out.canApply(&s) {
-		steps = append(byHand, "When it suits you, give the other nodes the new list of members. "+s.installStep(false))
+	var check, early, late []string
+	clients := s.clientsSteps(clientsChange{differs: true, newAddress: n.join != nil})
+	switch {
+	case slices.Equal(b.renderedSpec().clientAddresses(), s.clientAddresses()) && !b.compareClientFiles(out).differs:
+	case n.join != nil:
+		early = clients
+	default:
+		check, late = []string{checkAddressesStep}, clients
 	}
-	steps = append(steps, s.clientsStep())
+
+	steps := slices.Concat(check, n.before, early, []string{s.applyStep()}, n.after, late)
+	if !out.canApply(&s) {
+		members := "When it suits you, give the other nodes the new list of members. " + s.installStep(false)
+		steps = slices.Concat(check, n.byHand, early, n.join, []string{members}, late)
+	}
 	if s.metrics() && !s.has(TargetKubernetes) {
 		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, and reload it.")
 	}

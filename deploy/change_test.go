@@ -76,7 +76,7 @@ func TestAddAndRemoveNodeUpdateAllMemberLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !c.StartsWithApply() {
+	if !slices.Contains(c.Steps, applyCommand) {
 		t.Errorf("want a step that removes node a from the cluster, got %v", c.Steps)
 	}
 	for _, id := range []string{"b", "c", "d"} {
@@ -170,7 +170,7 @@ func TestStepsSayWhatTheyBeginAndEndWith(t *testing.T) {
 	}{
 		"renew":       {func() (Change, error) { return Renew(b, o) }, true, false},
 		"rotate a CA": {func() (Change, error) { return RotateCA(b, ServiceCA, CABegin, o) }, true, true},
-		"remove node": {func() (Change, error) { return RemoveNode(b, "c", o) }, true, false},
+		"remove node": {func() (Change, error) { return RemoveNode(b, "c", o) }, false, false},
 		"add node":    {func() (Change, error) { return AddNode(b, Node{ID: "d", Hosts: []string{"d.example.com"}}, o) }, false, false},
 	} {
 		got, err := c.change()

@@ -21,13 +21,15 @@ func AddClient(b *Bundle, c Client, prefixes []string, o Options) (Change, error
 		return Change{}, fmt.Errorf("the bundle already has the client %q: to replace its token, use rotate-token", c.Name)
 	}
 
+	var steps []string
 	if !slices.Contains(s.Clients, c) {
 		s.Clients = append(s.Clients, c)
+		steps = []string{s.deliverStep(c.Name)}
 	}
 	for _, prefix := range prefixes {
 		s.admit(c.Name, prefix)
 	}
-	change, err := updateSpec(b, s, o, s.deliverStep(c.Name))
+	change, err := updateSpec(b, s, o, steps...)
 	if err != nil {
 		return Change{}, err
 	}
@@ -104,6 +106,33 @@ func RemoveClient(b *Bundle, name string, o Options) (Change, error) {
 	for _, table := range s.namespaceTables() {
 		removeName(table, "clients", name)
 		removeName(table, "observers", name)
+	}
+	return updateSpec(b, s, o)
+}
+
+// RemoveFromNamespaces removes a client from the namespaces with some prefixes. It keeps its token.
+func RemoveFromNamespaces(b *Bundle, client string, prefixes []string, o Options) (Change, error) {
+	s, err := b.Spec()
+	if err != nil {
+		return Change{}, err
+	}
+	tables := s.namespaceTables()
+	for _, prefix := range prefixes {
+		i := slices.IndexFunc(tables, func(table map[string]any) bool { return table["prefix"] == prefix })
+		if i < 0 {
+			return Change{}, fmt.Errorf("no namespace with the prefix %q in the bundle", prefix)
+		}
+		clients, _ := tables[i]["clients"].([]any)
+		if !slices.Contains(clients, any(client)) {
+			return Change{}, fmt.Errorf("the namespace %q doesn't list the client %q: see its line \"clients\" in %s", prefix, client, SpecFile)
+		}
+	}
+
+	for _, table := range tables {
+		prefix, _ := table["prefix"].(string)
+		if slices.Contains(prefixes, prefix) {
+			removeName(table, "clients", client)
+		}
 	}
 	return updateSpec(b, s, o)
 }

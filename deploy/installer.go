@@ -52,6 +52,7 @@ type installer struct {
 	Program            string // name of the file with the program, or ""
 	Machine            string // the program runs there; "" if unknown
 	Sum, Mark          string
+	Revision           revision.Revision
 
 	files []File
 }
@@ -114,7 +115,30 @@ func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, err
 	namespaces := s.keyNamespaces()
 	in.Client, in.User, in.Key = name, user, jobKey(namespaces, name)
 	in.files = append(in.files, File{path.Base(file.Path), modeSecret, file.Data})
+	in.files = append(in.files, File{"signs", modeSecret, b.signsOfCluster(&s, file.Data)}, File{revision.File, modeOpen, in.Revision.Encode()})
 	return in.script()
+}
+
+// signsOfCluster returns texts that only the client files of this cluster contain, one per line. They identify a
+// file that no installer has recorded. An operator's own CA is not among them, because clusters can share it.
+func (b *Bundle) signsOfCluster(s *Spec, file []byte) []byte {
+	var signs []string
+	if f, err := clientfile.Parse(file); err == nil && f.Token != "" {
+		signs = append(signs, f.Token)
+	}
+	if s.ClientTLS.Mode != TLSGenerated {
+		for _, address := range s.clientAddresses() {
+			signs = append(signs, `"`+address+`"`)
+		}
+	}
+
+	lines := strings.Split(string(onlyCertificates(b.serviceCAs())), "\n")
+	for i, line := range lines {
+		if strings.HasPrefix(line, "-----END") && i >= 2 {
+			signs = append(signs, lines[i-2]) // the last full line, which is part of the signature
+		}
+	}
+	return []byte(strings.Join(signs, "\n") + "\n")
 }
 
 func (b *Bundle) newInstaller(program []byte) (*installer, Spec, error) {
@@ -133,7 +157,7 @@ func (b *Bundle) newInstaller(program []byte) (*installer, Spec, error) {
 		return nil, Spec{}, errors.New("the bundle was edited after it was rendered: run ticketing generate render first")
 	}
 
-	in := &installer{Cluster: s.Name, ClusterID: r.Cluster, Mark: installerMark}
+	in := &installer{Cluster: s.Name, ClusterID: r.Cluster, Mark: installerMark, Revision: r}
 	if program != nil {
 		err = in.addProgram(program)
 	}

@@ -53,7 +53,7 @@ func TestNodesKeepTheirPods(t *testing.T) {
 		t.Errorf("reordered nodes: got error %v", err)
 	}
 	c, err := ReplaceNode(b, "a", Node{ID: "d"}, Options{Now: testTime})
-	order := regexp.MustCompile(`members remove a.*apply -k.*pvc/data-orders-0 pod/orders-0.*members add d --raft orders-0\..*promote d.*restart.sh`)
+	order := regexp.MustCompile(`(?s)members remove a.*apply -k.*pvc/data-orders-0 pod/orders-0.*members add d --raft orders-0\..*promote d.*restart.sh`)
 	if err != nil || !order.MatchString(strings.Join(c.Steps, " ")) {
 		t.Errorf("got steps %q and error %v", c.Steps, err)
 	}

@@ -65,7 +65,7 @@ func specIn(t *testing.T, b *Bundle) Spec {
 
 func TestTheOnlyNodeIsInstalledAgainBeforeOthersJoin(t *testing.T) {
 	c, err := AddNode(render(t, specOf("a", TargetSystemd), Options{}), Node{ID: "b", Hosts: []string{"b.example.com"}}, Options{Now: testTime})
-	if err != nil || !strings.Contains(c.Steps[1], "installer DIR a ") || c.Steps[2] != applyCommand {
+	if err != nil || !strings.Contains(c.Steps[1], "installer DIR a ") || c.Steps[3] != applyCommand {
 		t.Errorf("got %q, %v", c.Steps, err)
 	}
 }

@@ -35,6 +35,7 @@ type applyFlags struct {
 	reason                    string
 	timeout                   time.Duration
 	mayRevoke                 func(token string) bool // see rollout.Rollout
+	spareHolders              bool                    // the same
 }
 
 func newApply(p *program) *cobra.Command {
@@ -44,7 +45,8 @@ func newApply(p *program) *cobra.Command {
 		Short:   "Bring a bundle to all running nodes",
 		GroupID: groupCluster,
 		Long: `Bring the bundle in DIR to its running cluster: tokens, users, certificates, settings and members.
-Locks stay held. The command shows what will change, and lets all reachable nodes validate it first.
+The command shows what will change, and lets all reachable nodes validate it first. It names the
+holders, waiters and jobs that the change shuts out. All other locks stay held.
 
 It restarts nodes only for settings that need it, one at a time. It adds the bundle's new nodes
 when they run, and removes those that were removed from the bundle. Repeating it is harmless:
@@ -86,8 +88,8 @@ Exit codes:
 }
 
 // applyChange is "ticketing apply DIR" for the flag --apply. It revokes no other client tokens than the removed ones.
-func applyChange(ctx context.Context, p *program, dir string, removed []string) error {
-	f := applyFlags{timeout: defaultApplyTimeout}
+func applyChange(ctx context.Context, p *program, dir string, removed []string, spareHolders bool) error {
+	f := applyFlags{timeout: defaultApplyTimeout, spareHolders: spareHolders}
 	f.mayRevoke = func(token string) bool { return slices.Contains(removed, token) }
 	return f.apply(ctx, p, dir)
 }
@@ -111,7 +113,7 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 
 	out := newApplyOutput(p, f, &bundle, contents.Name, cluster.operator)
 	r := &rollout.Rollout{
-		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, MayRevoke: f.mayRevoke,
+		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, MayRevoke: f.mayRevoke, SpareHolders: f.spareHolders,
 		Timeout: f.timeout, Done: out.step, Waiting: out.waiting,
 	}
 	plan := r.Prepare(ctx)
@@ -167,7 +169,11 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 	}
 	return contents, rollout.Bundle{
 		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
-		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n) },
+		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n, "") },
+		Upgrade: func(n config.Member) string {
+			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
+		},
+		Tokens: contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
 	}, nil
 }
 
@@ -182,12 +188,12 @@ func addNodeFlags(b *deploy.Bundle, target string) (flags string) {
 	return flags
 }
 
-// installAdvice returns how a node of a target gets its files without apply.
-func installAdvice(target, dir string, n config.Member) string {
+// installAdvice returns how a node of a target gets its files without apply. options are for the shell of an installer.
+func installAdvice(target, dir string, n config.Member, options string) string {
 	switch target {
 	case deploy.TargetSystemd, deploy.TargetDeb:
 		host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
-		return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh", dir, n.ID, host)
+		return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh%s", dir, n.ID, host, options)
 	case deploy.TargetAppliance:
 		return fmt.Sprintf("attach %s/nodes/%s/appliance.iso to its machine, and start or restart that", dir, n.ID)
 	case deploy.TargetCompose:

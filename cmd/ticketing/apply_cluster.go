@@ -1,11 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -20,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/certs"
 )
 
 // stateTimeout limits a request for a node's state. It is longer than the link's handshake.
@@ -119,20 +122,47 @@ func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan 
 
 // HasForeignCA begins a TLS handshake as a client would. A port that it can't reach proves nothing.
 func (c *bundleCluster) HasForeignCA(ctx context.Context, id string) bool {
-	trusted := x509.NewCertPool()
-	if !trusted.AppendCertsFromPEM(c.bundle.ServiceCA) {
+	if c.bundle.ServiceCA == nil {
 		return false
 	}
+	_, err := c.handshake(ctx, id)
+	return errors.As(err, new(x509.UnknownAuthorityError))
+}
+
+// KeepsIssuer compares the certificate in a handshake with the bundle's. A firewall can keep an operator from the
+// clients' port. The issuer then stays if it is the bundle's own CA, and that isn't being replaced.
+func (c *bundleCluster) KeepsIssuer(ctx context.Context, id string) bool {
+	current, _ := c.handshake(ctx, id) // an untrusted certificate has an issuer too
+	if current == nil {
+		return len(certs.Authorities(c.bundle.ServiceCA)) == 1
+	}
+	block, _ := pem.Decode(c.bundle.Files[id][rollout.ServerCertificate])
+	if block == nil {
+		return false
+	}
+	next, err := x509.ParseCertificate(block.Bytes)
+	return err == nil && bytes.Equal(current.RawIssuer, next.RawIssuer) && bytes.Equal(current.AuthorityKeyId, next.AuthorityKeyId)
+}
+
+// handshake connects to a node as a client that trusts the bundle's CA. It returns the node's certificate if it has
+// seen one, also with an error.
+func (c *bundleCluster) handshake(ctx context.Context, id string) (*x509.Certificate, error) {
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(c.bundle.ServiceCA)
 	i := slices.IndexFunc(c.bundle.Members, func(m config.Member) bool { return m.ID == id })
 
 	ctx, cancel := context.WithTimeout(ctx, link.HandshakeTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}}
 	conn, err := dialer.DialContext(ctx, "tcp", c.bundle.Members[i].Client)
-	if err == nil {
-		conn.Close()
+	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return failure.UnverifiedCertificates[0], err
 	}
-	return errors.As(err, new(x509.UnknownAuthorityError))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
 // Restart asks a node to restart.
@@ -147,22 +177,6 @@ func (c *bundleCluster) Members(ctx context.Context) ([]api.Member, error) {
 		return nil, err
 	}
 	return cluster.Members, nil
-}
-
-// Connections returns the leader's open client connections. A failure only makes the list incomplete, because it
-// must not keep a token from being revoked.
-func (c *bundleCluster) Connections(ctx context.Context) (open []rollout.Connection, complete bool) {
-	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
-	defer cancel()
-	var list api.ConnectionList
-	if err := c.leader.Get(ctx, "/connections", nil, &list); err != nil {
-		return nil, false
-	}
-
-	for _, o := range list.Open {
-		open = append(open, rollout.Connection{Token: o.Token, Client: o.Client, Address: o.Address})
-	}
-	return open, len(open) == list.Total
 }
 
 // TakeTurn takes the same turn as "drain --in-turn".

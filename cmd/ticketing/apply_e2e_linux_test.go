@@ -192,7 +192,7 @@ func TestTasksOfAnOperator(t *testing.T) {
 	h.await(status, "healthy voters: 3 of 3")
 
 	h.powerOff("c.example.com")
-	wantParts(t, h.task(operateGuide, "Replace a node", 3), "removed node c", "promoted node d")
+	wantParts(t, h.task(operateGuide, "Replace a node", 4), "removed node c", "promoted node d")
 	wantParts(t, h.await(status, "healthy voters: 3 of 3"), "d.example.com:5226")
 
 	finishJob("a.example.com")

@@ -34,6 +34,9 @@ type applyReport struct {
 	Problems []rollout.Problem `json:"problems"`
 	// Affected are the connections whose token the bundle revokes.
 	Affected []rollout.Connection `json:"affected_connections,omitempty"`
+	// ShutOut has the parts of the change that shut out clients. With ShutOutIncomplete, it may lack clients.
+	ShutOut           []rollout.Exclusion `json:"shut_out,omitempty"`
+	ShutOutIncomplete bool                `json:"shut_out_incomplete,omitempty"`
 }
 
 type applyRevision struct {
@@ -85,7 +88,7 @@ func (o *applyOutput) plan(plan *rollout.Plan) {
 		}
 		o.report.Nodes = append(o.report.Nodes, node)
 	}
-	o.report.Affected = plan.Affected
+	o.report.Affected, o.report.ShutOut, o.report.ShutOutIncomplete = plan.Affected, plan.ShutOut, plan.AffectedUnknown
 	for _, step := range plan.Steps {
 		o.report.Steps = append(o.report.Steps, applyStep{Step: step})
 	}

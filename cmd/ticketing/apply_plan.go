@@ -17,14 +17,17 @@ import (
 // maxShownValue is the width in characters of a setting's value in a plan.
 const maxShownValue = 60
 
-// maxShownConnections is the number of connections that a plan lists.
-const maxShownConnections = 10
+// maxShownClients is the length of each list of clients in a plan. --json has all.
+const maxShownClients = 10
 
 // planText returns the nodes of a plan with their steps, and what changes on them.
 func planText(plan *rollout.Plan) string {
 	var b strings.Builder
 	printPlanNodes(&b, plan)
 	printPlanChanges(&b, plan)
+	for _, e := range plan.ShutOut {
+		printExclusion(&b, &e)
+	}
 	printAffected(&b, plan)
 
 	restarts := slices.ContainsFunc(plan.Steps, func(s rollout.Step) bool { return s.Action == rollout.Restart })
@@ -131,20 +134,56 @@ func printPlanChanges(b *strings.Builder, plan *rollout.Plan) {
 	}
 }
 
+// printExclusion prints a part of the change with the holders, waiters and jobs that it shuts out.
+func printExclusion(b *strings.Builder, e *rollout.Exclusion) {
+	fmt.Fprintf(b, "\nSHUTS OUT by %s: %s\n", e.Cause, e.Message)
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	defer t.Flush()
+	for _, u := range e.Uses[:min(len(e.Uses), maxShownClients)] {
+		fmt.Fprintf(t, "  %s\t%s\t%s\n", u.Kind, u.Key, useText(&u))
+	}
+	if more := len(e.Uses) - maxShownClients; more > 0 {
+		fmt.Fprintf(t, "  and %d more: --json lists all\n", more)
+	}
+	if len(e.Uses) == 0 {
+		fmt.Fprintln(t, "  no such holder, waiter or job is known")
+	}
+}
+
+// useText says who uses a key, and what is known about its token.
+func useText(u *rollout.Use) string {
+	text := shortened(u.Client, maxClient) + " from " + u.Address
+	if u.Kind == rollout.Job {
+		text = "on " + cmp.Or(shortened(strings.Join(u.Hosts, ", "), maxShownValue), "unknown machines")
+	}
+
+	switch {
+	case u.Token != "":
+		return text + ", with the token " + u.Token
+	case u.IfToken == nil:
+		return text
+	}
+	text += ", if it has the token " + shortened(strings.Join(u.IfToken, " or "), maxShownValue)
+	if u.LastToken != "" {
+		text += " (last seen with " + u.LastToken + ")"
+	}
+	return text
+}
+
 // printAffected prints the connections that end because their token is revoked.
 func printAffected(b *strings.Builder, plan *rollout.Plan) {
 	if len(plan.Affected) > 0 {
 		b.WriteString("\nThese clients are connected with a token to be revoked. Each loses its locks, unless its file has a new token:\n")
 	}
 	for i, c := range plan.Affected {
-		if i == maxShownConnections {
+		if i == maxShownClients {
 			fmt.Fprintf(b, "  and %d more\n", len(plan.Affected)-i)
 			break
 		}
 		fmt.Fprintf(b, "  %s from %s, with the token %s\n", shortened(c.Client, maxClient), c.Address, c.Token)
 	}
 	if plan.AffectedUnknown {
-		b.WriteString("\nThe leader has not listed all connections. Clients that are not named here may use a token to be revoked.\n")
+		b.WriteString("\nNo leader has listed all clients. The change can also shut out some that are not named here.\n")
 	}
 }
 

@@ -151,6 +151,11 @@ func TestPlanOfApply(t *testing.T) {
 		},
 		Steps:    []rollout.Step{{Action: rollout.Update, Node: "a"}, {Action: rollout.Update, Node: "b"}, {Action: rollout.Restart, Node: "b"}},
 		Affected: []rollout.Connection{{Token: "app", Client: "web1:4711", Address: "192.0.2.7:40112"}},
+		ShutOut: []rollout.Exclusion{{Cause: rollout.ByNamespace, Message: `"billing/" no longer allows the token app.`, Uses: []rollout.Use{
+			{Kind: rollout.Holder, Key: "billing/nightly", Client: "web1 nightly.sh[7]", Address: "192.0.2.7:40113", Token: "app"},
+			{Kind: rollout.Job, Key: "billing/report", Hosts: []string{"web1", "web2"}, IfToken: []string{"app"}, LastToken: "app"},
+		}}},
+		AffectedUnknown: true,
 	}
 	golden(t, "apply-plan", planText(plan))
 }

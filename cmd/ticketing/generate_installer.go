@@ -32,7 +32,9 @@ For a node, it installs and starts the service. With the target deb, it contains
 the package first, or name it with --program.
 
 For a client, it installs /usr/local/bin/ticketing and /etc/ticketing-client/NAME.json, and prints the
-lines for a crontab. For a user other than root, these are in ~/.local/bin and ~/.config/ticketing.`,
+lines for a crontab. For a user other than root, these are in ~/.local/bin and ~/.config/ticketing.
+It refuses to replace a newer file, or that of another cluster. With "sh -s -- --name OTHER", it installs
+OTHER.json beside that file. With "sh -s -- --replace", it replaces it.`,
 		Example: `  ticketing generate installer orders a | ssh root@a.example.com sh
   ticketing generate installer orders --client web | ssh web1.example.com sudo sh
   ticketing generate installer orders b --program build/ticketing-arm64 --out install-b.sh`,

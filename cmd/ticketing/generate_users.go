@@ -16,7 +16,8 @@ func newGenerateAddClient(p *program) *cobra.Command {
 		Long: `Adds a client to the bundle's cluster.toml, and creates its token and its client.json.
 
 With --prefix, the client may use the namespace with that prefix. If there is none, it is created,
-and then no other client can acquire these keys. This also works for a client that exists.`,
+and then no other client can acquire these keys. This also works for a client that exists.
+If jobs already use the keys with another token, follow the printed steps: they end no job.`,
 		Example: `  ticketing generate add-client orders billing --prefix billing/
   ticketing apply orders`,
 		Args: exactArgs("DIR", "NAME"),
@@ -28,15 +29,22 @@ and then no other client can acquire these keys. This also works for a client th
 }
 
 func newGenerateRemoveClient(p *program) *cobra.Command {
+	var prefixes []string
 	cmd := &cobra.Command{
-		Use:   "remove-client DIR NAME",
+		Use:   "remove-client DIR NAME [--prefix PREFIX]",
 		Short: "Remove a client from a bundle",
 		Long: `Removes a client from the bundle's cluster.toml, and deletes its token. Its namespaces stay, so that
-their keys don't open to other clients.`,
+their keys don't open to other clients.
+
+With --prefix, the client only leaves the namespace with that prefix, and keeps its token.`,
 		Example: "  ticketing generate remove-client orders billing",
 		Args:    exactArgs("DIR", "NAME"),
 	}
+	cmd.Flags().Var(listFlag{&prefixes, "PREFIX"}, "prefix", "only remove the client from the namespace with this prefix; repeatable")
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+		if cmd.Flags().Changed("prefix") {
+			return deploy.RemoveFromNamespaces(b, args[0], prefixes, o)
+		}
 		return deploy.RemoveClient(b, args[0], o)
 	})
 }

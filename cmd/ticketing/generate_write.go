@@ -19,8 +19,9 @@ const maxListedChanges = 12
 
 // changeFlags are the flags of all commands that change a bundle.
 type changeFlags struct {
-	caKeys string
-	apply  bool
+	caKeys       string
+	apply        bool
+	spareHolders bool // see rollout.Rollout; only an edit of cluster.toml shows that the operator means to shut them out
 }
 
 func (f *changeFlags) register(cmd *cobra.Command) {
@@ -66,7 +67,7 @@ type bundleChange func(b *deploy.Bundle, args []string, o deploy.Options) (deplo
 
 // bundleCommand completes a command that changes the bundle in its first argument.
 func bundleCommand(p *program, cmd *cobra.Command, change bundleChange) *cobra.Command {
-	var f changeFlags
+	f := changeFlags{spareHolders: true}
 	f.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return generateFault(args[0], f.change(cmd.Context(), p, args[0], args[1:], change))
@@ -96,7 +97,8 @@ func (f *changeFlags) change(ctx context.Context, p *program, dir string, args [
 
 // write writes a changed bundle, and prints the changed files and the next steps.
 func (f *changeFlags) write(ctx context.Context, p *program, dir string, before *deploy.Bundle, c deploy.Change) error {
-	if f.apply && len(c.Steps) > 0 && !c.StartsWithApply() {
+	afterApply, canApply := c.StepsAfterApply()
+	if f.apply && !canApply {
 		return &fault{exitError, errors.New("--apply is not possible, because this change begins with another step"),
 			advice{"Nothing was changed.", "Leave it out, and follow the steps that the command prints."}}
 	}
@@ -112,16 +114,16 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 	}
 
 	steps := c.Steps
-	if len(list) == 0 {
-		steps = nil
-	}
 	if f.apply {
 		fmt.Fprintln(p.stdout)
-		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle)); err != nil {
+		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle), f.spareHolders); err != nil {
 			fmt.Fprintln(p.stderr, afterFailedApply(dir, err))
 			return err
 		}
-		steps = steps[min(1, len(steps)):]
+		steps = afterApply
+	}
+	if len(list) == 0 {
+		steps = nil
 	}
 	f.printSteps(p, dir, steps, c.EndsWithRotation)
 	return nil

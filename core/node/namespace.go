@@ -14,16 +14,25 @@ func (n *Node) setNamespaces(cfg *config.Config) {
 	for _, t := range cfg.ClientTokens {
 		names[sha256.Sum256(t.Secret())] = t.Name()
 	}
-	var rules []service.Namespace
-	for _, r := range cfg.Namespaces {
-		r.Clients, r.Observers = withNextTokens(r.Clients), withNextTokens(r.Observers)
-		rules = append(rules, service.Namespace(r))
-	}
+	rules := rulesOf(cfg.Namespaces)
 	n.service.SetAccess(rules, names)
 	if digest := cfg.NamespaceDigest(); digest != n.namespaceDigest() {
 		n.namespaces.Store(digest)
 		n.log.Info("namespaces loaded", "namespaces", len(rules), "digest", digest)
 	}
+}
+
+// MayLock returns a function that reports whether a node with these namespaces lets the client token with a name lock a key.
+func MayLock(namespaces []config.Namespace) func(token, key string) bool {
+	return service.MayLock(rulesOf(namespaces))
+}
+
+func rulesOf(namespaces []config.Namespace) (rules []service.Namespace) {
+	for _, r := range namespaces {
+		r.Clients, r.Observers = withNextTokens(r.Clients), withNextTokens(r.Observers)
+		rules = append(rules, service.Namespace(r))
+	}
+	return rules
 }
 
 // namespaceDigest identifies the rules in force.

@@ -106,6 +106,13 @@ func (p *space) mayLock(c *Session) bool {
 	return p.rules == nil || c.exempt || p.rules.hasClient(c.identity)
 }
 
+// MayLock returns a function that reports whether a service with these rules lets a client acquire, renew and release
+// a key. It answers for rules that are not in force.
+func MayLock(rules []Namespace) func(identity, key string) bool {
+	all := newSpaces(rules, nil)
+	return func(identity, key string) bool { return all.search(key).mayLock(&Session{identity: identity}) }
+}
+
 func (n *Namespace) hasClient(identity string) bool {
 	if n.Clients == nil {
 		return !slices.Contains(n.Observers, identity)

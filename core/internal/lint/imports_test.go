@@ -22,7 +22,7 @@ var layers = map[string][]string{
 	"cmd":               {"cmd", "client", "core", "telemetry", "admin", "web", "deploy"},
 	"admin":             {"admin", "core", "web"},
 	"telemetry":         {"core", "telemetry"},
-	"deploy":            {"core/config", "core/link", "core/loopback", "core/wire", "dashboards"},
+	"deploy":            {"core/config", "core/display", "core/link", "core/loopback", "core/service", "core/wire", "dashboards"},
 	"deploy/packaging":  {"deploy"},
 	"deploy/appliance":  {"deploy", "core/lock"},
 	"web":               {},

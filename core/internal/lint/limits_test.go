@@ -103,6 +103,8 @@ var limitRows = map[string]string{
 	"the configuration of an appliance, appliance.iso":     "volume.MaxSize",
 	"the request with which apply sends a node its files":  "api.MaxBundleRequest",
 
+	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "main.clientsTimeout, main.maxShownClients",
+
 	"a crontab; a command in it; wrap --prefix": "crontab.MaxSize, crontab.MaxLines, crontab.MaxCommand, crontab.MaxPrefix",
 
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",

@@ -38,7 +38,9 @@ type Plan struct {
 	// Obstacles allow the steps, but the cluster won't match the bundle afterwards. An unreachable node must not
 	// keep the others from revoking a token.
 	Obstacles []Problem
-	// Affected are the connections whose token the bundle revokes. With AffectedUnknown, there may be more.
+	// ShutOut has the parts of the change that shut out clients, and Affected the connections whose token it revokes.
+	// With AffectedUnknown, both may lack clients.
+	ShutOut         []Exclusion
 	Affected        []Connection
 	AffectedUnknown bool
 

@@ -35,6 +35,8 @@ type Rollout struct {
 	SkipSteps bool
 	// MayRevoke reports whether the client token with a name may be revoked. If it is nil, all may.
 	MayRevoke func(token string) bool
+	// SpareHolders forbids a change of namespaces that is known to shut out a holder or waiter.
+	SpareHolders bool
 	// Timeout limits each wait for a node that restarts or catches up.
 	Timeout time.Duration
 	// Done is called after each step. skipped means that a restart has turned out to be unnecessary.
@@ -96,6 +98,9 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 	if p.Refusals == nil {
 		p.Refusals = r.unintendedRevocations(p)
 	}
+	if p.Refusals == nil && r.SpareHolders {
+		p.Refusals = r.deniedHolders(p)
+	}
 	if p.Refusals == nil {
 		p.chooseSteps(&r.Bundle)
 	}
@@ -156,7 +161,7 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	switch {
 	case errors.Is(n.Err, ErrOldRelease):
 		return "runs a release before 0.3.0, which can't receive a bundle",
-			"Upgrade and install each such node once, one at a time:\n" + b.Install(n.Member)
+			"Upgrade and install each such node once, one at a time:\n" + b.Upgrade(n.Member)
 	case n.Forbidden() != nil:
 		return "refuses: " + n.Forbidden().Message, n.Forbidden().Hint
 	case n.Err != nil:

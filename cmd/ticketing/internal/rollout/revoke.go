@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"context"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -50,28 +49,4 @@ func (r *Rollout) unintendedRevocations(p *Plan) (refusals []Problem) {
 		})
 	}
 	return refusals
-}
-
-// findAffected fills in Affected and AffectedUnknown.
-//
-// They are a warning, and never a refusal: a connection keeps the token with which it was opened, also when its
-// client has a new file and will reconnect with that.
-func (r *Rollout) findAffected(ctx context.Context, p *Plan) {
-	// Clients are connected to the leader. On a node that is behind, the same name can stand for an older token.
-	nodes := p.validated()
-	leads := func(n Node) bool {
-		m := members(p.Members).find(n.ID)
-		return m != nil && m.Role == api.RoleLeader
-	}
-	if i := slices.IndexFunc(nodes, leads); i >= 0 {
-		nodes = nodes[i : i+1]
-	}
-	revoked := revokedOnAll(nodes)
-	if revoked == nil || p.Members == nil {
-		return
-	}
-
-	open, complete := r.Cluster.Connections(ctx)
-	p.Affected = slices.DeleteFunc(open, func(c Connection) bool { return !slices.Contains(revoked, c.Token) })
-	p.AffectedUnknown = !complete
 }

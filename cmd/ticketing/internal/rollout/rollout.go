@@ -20,8 +20,13 @@ type Bundle struct {
 	Revision revision.Revision
 	Nodes    []config.Member
 	Removed  []string // IDs of former nodes
-	// Install returns how to give a node its files without apply, for advice.
-	Install func(config.Member) string
+	// Tokens are the names of the client tokens.
+	Tokens     []string
+	Namespaces []config.Namespace
+	// Unverified is set if the clients' files have no CA. Such clients connect only to the addresses in their file.
+	Unverified bool
+	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
+	Install, Upgrade func(config.Member) string
 	// AddNodeFlags are the further flags that "generate add-node" needs, each after a space, for advice.
 	AddNodeFlags string
 }
@@ -39,13 +44,16 @@ type Cluster interface {
 	Send(ctx context.Context, id string, dryRun bool) (api.BundlePlan, error)
 	// HasForeignCA reports whether a node is known to serve clients with a certificate of a CA that the bundle lacks.
 	HasForeignCA(ctx context.Context, id string) bool
+	// KeepsIssuer reports whether a node is known to serve clients with a certificate from the same CA as that in the bundle.
+	KeepsIssuer(ctx context.Context, id string) bool
 	// Restart asks a node to restart. It doesn't wait for that.
 	Restart(ctx context.Context, id string) error
 
 	// Members returns the members as the leader sees them.
 	Members(ctx context.Context) ([]api.Member, error)
-	// Connections returns the leader's open client connections, and whether these are all of them.
-	Connections(ctx context.Context) (open []Connection, complete bool)
+	// Clients returns what the leader knows about its clients. It doesn't fail, and takes a few seconds at most,
+	// because it must not keep a token from being revoked.
+	Clients(ctx context.Context) Clients
 	// TakeTurn returns nil if the cluster can do without a node, and no other node may restart for some seconds.
 	TakeTurn(ctx context.Context, id string) error
 	// Act requests an action from the leader.

@@ -7,8 +7,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 )
 
-// serverCertificate is the file with the certificate that clients verify.
-const serverCertificate = "tls/server.pem"
+// ServerCertificate is the file with the certificate that clients verify.
+const ServerCertificate = "tls/server.pem"
 
 // skippedSteps returns a refusal for each secret that would be replaced without a time in which the old and the new
 // one are valid. If only some members lack the new one, they have missed a step, and the bundle lets them catch up.
@@ -33,7 +33,7 @@ func (r *Rollout) skippedSteps(ctx context.Context, p *Plan) (refusals []Problem
 	}
 
 	keepsCA := func(n Node) bool {
-		return !slices.Contains(n.Changes.Files, serverCertificate) || !r.Cluster.HasForeignCA(ctx, n.ID)
+		return !slices.Contains(n.Changes.Files, ServerCertificate) || !r.Cluster.HasForeignCA(ctx, n.ID)
 	}
 	if !slices.ContainsFunc(nodes, keepsCA) {
 		refusals = append(refusals, Problem{

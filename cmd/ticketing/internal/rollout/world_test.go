@@ -36,7 +36,9 @@ type world struct {
 	turnUntil time.Time
 	changes   []string // such as "update a", in their order
 	// open are the leader's client connections.
-	open []Connection
+	open       []Connection
+	uses       []Use
+	namespaces []config.Namespace
 	// after is called after each request. Its error replaces the answer.
 	after func() error
 }
@@ -63,9 +65,10 @@ type fakeMember struct {
 // files stands for the files of a bundle.
 type files struct {
 	Bundle
-	setting string // "bad" lets no node start
-	token   string // of the client app
-	revokes bool   // the token with the name old
+	setting  string // "bad" lets no node start
+	token    string // of the client app
+	revokes  bool   // the token with the name old
+	settings []api.SettingChange
 }
 
 var errDown = errors.New("connection refused")
@@ -97,8 +100,9 @@ func (w *world) install(id string, r revision.Revision) {
 func (w *world) bundle(ids, removed string) *files {
 	f := &files{Bundle: Bundle{Dir: "locks", Revision: w.base.Next(), Removed: strings.Fields(removed)}}
 	f.Install = func(n config.Member) string { return "install " + n.ID }
+	f.Upgrade = func(n config.Member) string { return "install " + n.ID + " --restart" }
 	for id := range strings.FieldsSeq(ids) {
-		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226"})
+		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226", Client: id + ":5225"})
 		if w.nodes[id] == nil {
 			w.install(id, f.Revision)
 		}
@@ -134,7 +138,7 @@ func (w *world) up(id string) bool {
 
 func (w *world) view() (list members) {
 	for _, m := range w.members {
-		one := api.Member{ID: m.id, Raft: m.raft, Role: api.RoleNonvoter, Health: api.Healthy}
+		one := api.Member{ID: m.id, Raft: m.raft, Client: m.id + ":5225", Role: api.RoleNonvoter, Health: api.Healthy}
 		if m.votes {
 			one.Role = api.RoleVoter
 		}
@@ -230,8 +234,9 @@ func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan api.Bu
 		if f.revokes && !n.revoked {
 			plan.Revoked = []api.BundleCredential{{Kind: api.ClientCredential, Name: "old"}}
 		}
+		plan.Settings = f.settings
 		if n.oldCA {
-			plan.Files = []string{serverCertificate}
+			plan.Files = []string{ServerCertificate}
 		}
 		if dryRun {
 			return nil
@@ -272,8 +277,10 @@ func (o operator) Members(ctx context.Context) ([]api.Member, error) {
 	return list, nil
 }
 
-func (o operator) Connections(context.Context) ([]Connection, bool) {
-	return slices.Clone(o.open), true
+func (o operator) KeepsIssuer(_ context.Context, id string) bool { return !o.nodes[id].oldCA }
+
+func (o operator) Clients(context.Context) Clients {
+	return Clients{Open: slices.Clone(o.open), Uses: o.uses, Namespaces: o.namespaces}
 }
 
 func (o operator) TakeTurn(ctx context.Context, id string) error {
