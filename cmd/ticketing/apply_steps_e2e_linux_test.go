@@ -24,6 +24,20 @@ func (h *hosts) printedCommands(generate string) (commands []string) {
 	return commands
 }
 
+// wantInGuide fails the test unless a section of the guide has the commands, in this order.
+func wantInGuide(t *testing.T, heading string, commands []string) {
+	t.Helper()
+	names := strings.NewReplacer("web1.example.com", "web", ".example.com", "", "billing/", "job", "--client app", "--client billing")
+	rest := names.Replace(sectionOf(document(t, operateGuide), "## "+heading+"\n"))
+	for _, command := range commands {
+		_, after, found := strings.Cut(rest, strings.Replace(command, " --no-program", "", 1))
+		if !found {
+			t.Fatalf("%s: %q is missing, or out of order", heading, command)
+		}
+		rest = after
+	}
+}
+
 // Follows the printed steps of the changes that could shut out a client. A job keeps its lock, and new runs succeed after each step.
 func TestThePrintedStepsEndNoJob(t *testing.T) {
 	t.Parallel()
@@ -52,6 +66,7 @@ func TestThePrintedStepsEndNoJob(t *testing.T) {
 	t.Log("a team leaves the shared token")
 	steps := h.printedCommands("ticketing generate add-client locks billing --prefix job")
 	h.exits(0, dryRun, `SHUTS OUT by namespace: "job" no longer allows the token app`, ", with the token app\n", "job-daily  on web, if it has the token app")
+	wantInGuide(t, "Add a team beside running jobs", steps)
 	last := len(steps) - 1
 	follow(steps[:last], asApp)
 	h.exits(exitRefused, steps[last]+" --apply", "would shut out the holder of job,")
@@ -69,6 +84,7 @@ func TestThePrintedStepsEndNoJob(t *testing.T) {
 	t.Log("one node grows to three, and the first one leaves")
 	h.run("ticketing generate add-node locks --id b --host b")
 	steps = h.printedCommands("ticketing generate add-node locks --id c --host c")
+	wantInGuide(t, "Grow from one node to three", steps)
 	h.run("for id in b a; do ticketing generate installer locks $id --no-program | ssh root@$id sh; done")
 	follow(steps, asBilling)
 	steps = h.printedCommands("ticketing generate remove-node locks a --confirm-members")
