@@ -34,7 +34,17 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("/api/v1/", withOldParameter(c.API))
 	c.Access.Routes(mux)
 	mux.Handle("/", newFiles(c.Files))
-	return c.Access.Handler(limitBody(limitUnauthenticated(mux)))
+	return s.delayed(c.Access.Handler(limitBody(limitUnauthenticated(mux))))
+}
+
+func (s *Server) delayed(next http.Handler) http.Handler {
+	if s.config.Delay == nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.config.Delay(r)
+		next.ServeHTTP(w, r)
+	})
 }
 
 // uploads receive files that are larger than bodyMax. Their handlers limit the size.

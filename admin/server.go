@@ -38,6 +38,8 @@ type Config struct {
 	Caveat func() string
 	// Access authenticates the requests.
 	Access *access.Access
+	// Delay is called before Access, and returns when the credentials can decide about a request. It may be nil.
+	Delay func(*http.Request)
 	// API handles all paths below /api/v1 except the session requests.
 	API http.Handler
 	// Support handles all paths below /debug/support/, for the role admin; nil if there are none.

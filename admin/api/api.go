@@ -111,6 +111,8 @@ type Config struct {
 	Waive func() error
 	// RemovedMembers returns the IDs of former nodes (node.Node.RemovedMembers). It may be nil.
 	RemovedMembers func() []string
+	// Disagreement returns the members whose credentials differ from this node's, and for how long any have. It may be nil.
+	Disagreement func() (members []string, lasted time.Duration)
 	// Feed handles the WebSocket.
 	Feed http.Handler
 	// Generator renders bundles; nil if the server can't.

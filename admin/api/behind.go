@@ -38,6 +38,9 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 			Hint: "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE. " +
 				"If that finds a node with files from another copy of the bundle, install that node again from the right one.",
 		}
+		if n.CredentialRevision().ID == newest.ID {
+			w.Hint = "It has taken the newest credentials from another node, but lacks the other changes. Run: ticketing apply BUNDLE"
+		}
 		if has.Number == newest.Number {
 			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
 				newestNode, n.id, newest, has)

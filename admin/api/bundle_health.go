@@ -1,6 +1,10 @@
 package api
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
 
 // The values of Notice.Kind for a node that doesn't use all of its bundle.
 const (
@@ -8,6 +12,10 @@ const (
 	KindUnconfirmed = "credentials_unconfirmed"
 	KindRestartDue  = "restart_due"
 )
+
+// maxDisagreement is how long nodes can have different credentials before that is a problem. They do during every
+// installation.
+const maxDisagreement = 3 * time.Minute
 
 // addBundleProblems adds a problem for each node that has returned to its previous settings, or that can't know
 // which credentials were revoked. A restart that is due is only a warning, because restarts wait for health.
@@ -37,6 +45,25 @@ func (a *API) addBundleProblems(h *Health) {
 			})
 		}
 	}
+}
+
+// addDisagreement adds a problem if nodes have had different credentials for too long. Its kind is one that
+// "status --can-restart" of 0.3.0 tolerates too: in Kubernetes, a restart is the cure.
+func (a *API) addDisagreement(h *Health) {
+	if a.Disagreement == nil {
+		return
+	}
+	members, lasted := a.Disagreement()
+	if lasted < maxDisagreement {
+		return
+	}
+	h.addNotice(StateDegraded, Notice{
+		Kind: KindUnconfirmed,
+		Message: fmt.Sprintf("the credentials of node %s have differed from those of %s for %s: a fail-over can bring back revoked ones",
+			a.Node.State().ID, strings.Join(members, ", "), lasted.Round(time.Second)),
+		Hint: "Give all nodes the newest files: ticketing apply BUNDLE, their installers, or restart.sh in Kubernetes. " +
+			"Without a bundle, give them the same client tokens, and reload each. See the runbook: TicketingCredentialsDiffer.",
+	})
 }
 
 func (n Notice) isAboutBundle() bool { return n.Kind == KindReturned || n.Kind == KindUnconfirmed }

@@ -69,6 +69,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	a.addCertificates(&h)
 	a.addBundleProblems(&h)
+	a.addDisagreement(&h)
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
 	h.Warnings = append(h.Warnings, behindWarnings(a.knownFacts())...)

@@ -92,8 +92,11 @@ func addDifferentRules(h *Health, self string, members []replica.MemberState) {
 	}
 	for _, m := range members {
 		if m.Health != replica.Unreachable && m.Health != replica.HealthUnknown && m.Namespaces != members[i].Namespaces {
-			h.add(StateDegraded, "Give all nodes the same [[namespace]] sections, and reload each: ticketing reload",
-				"node %s has other namespaces than the leader %s: a fail-over would change the rules", m.ID, self)
+			h.addNotice(StateDegraded, Notice{
+				Kind:    KindUnconfirmed, // it must not stop the restarts that bring the new rules
+				Message: "node " + m.ID + " has other namespaces than the leader " + self + ": a fail-over would change the rules",
+				Hint:    "Give all nodes the same [[namespace]] sections, and reload each: ticketing reload",
+			})
 		}
 	}
 }

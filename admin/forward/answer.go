@@ -92,6 +92,9 @@ func (f *Forwarder) streamHandler(local http.Handler) http.Handler {
 			panic(http.ErrAbortHandler) // no answer: the connection is closing anyway
 		}
 		defer f.wg.Done()
+		if f.config.DelayOperator != nil && Operator(r.Context()) != nil {
+			f.config.DelayOperator(r.Context())
+		}
 		st := f.config.Node.State()
 		k := kindOf(r)
 		who, problem := f.userOf(r)

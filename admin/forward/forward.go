@@ -87,7 +87,9 @@ type Config struct {
 	Ended func(*http.Request) <-chan struct{}
 	// Withdrawn reports whether the certificate of the operator who sent a request no longer counts. It may be nil.
 	Withdrawn func(context.Context) bool
-	Logger    *slog.Logger // nil discards the log
+	// DelayOperator returns when Withdrawn can decide about a new request of an operator. It may be nil.
+	DelayOperator func(context.Context)
+	Logger        *slog.Logger // nil discards the log
 }
 
 // Forwarder forwards requests to the leader, and answers those of other nodes.

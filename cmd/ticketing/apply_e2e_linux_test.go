@@ -248,8 +248,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	h.run("cp -a locks outdated; ssh root@c systemctl stop ticketing")
 	h.exits(exitDegraded, "ticketing generate add-client locks web --apply", "updated node b", "INCOMPLETE", "node c at c:5226 is unreachable")
 	h.run("ssh root@c systemctl start ticketing")
-	h.await("ssh root@a ticketing status", "WARNING: node c is behind")
-	h.exits(0, "ticketing apply locks --dry-run", "add      client token web (on c)")
+	wantParts(t, h.await("ssh root@a ticketing status", "It has taken the newest credentials"), "WARNING: node c is behind")
 	h.exits(0, "ticketing apply locks --json", `"result":"done"`, `"steps":[{"action":"update","node":"c","done":true}]`)
 
 	t.Log("an unrelated change doesn't end a rotation")

@@ -1,5 +1,5 @@
-// Package control lets the nodes of a cluster request each other's status. Client sends
-// GET /status to a Server, over the authenticated streams of core/link. Operators use the
+// Package control lets the nodes of a cluster request each other's status and credentials. Client sends
+// GET /status or /credentials to a Server, over the authenticated streams of core/link. Operators use the
 // admin API (admin/api) instead.
 package control
 

@@ -13,7 +13,10 @@ import (
 )
 
 // Server answers the status requests of other nodes.
-type Server struct{ http http.Server }
+type Server struct {
+	http http.Server
+	mux  *http.ServeMux
+}
 
 // NewServer returns a server that answers each request with the result of status.
 func NewServer(status func() replica.Status, log *slog.Logger) *Server {
@@ -22,8 +25,9 @@ func NewServer(status func() replica.Status, log *slog.Logger) *Server {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(status()) // the client notices a broken connection
 	})
-	return &Server{http.Server{
+	return &Server{mux: mux, http: http.Server{
 		Handler:        mux,
+		ConnContext:    withConn,
 		ReadTimeout:    requestTimeout,
 		WriteTimeout:   requestTimeout,
 		IdleTimeout:    idleTimeout,

@@ -70,6 +70,9 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 		return nil, errors.Join(err, c.link.Close())
 	}
 	c.control = control.NewServer(c.status, log)
+	if given.Credentials != nil {
+		c.control.HandleCredentials(given.Credentials.Offer)
+	}
 	return c, nil
 }
 

@@ -46,6 +46,8 @@ type Options struct {
 	Profile bool
 	// Signs may be nil.
 	Signs *Signs
+	// Credentials may be nil.
+	Credentials Credentials
 }
 
 // Signs reads and leaves the signs, outside the data directory, that a node has served.
@@ -135,6 +137,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Logger:         n.log,
 		Observer:       o.Server,
 		Durable:        cfg.Durable(),
+		Gate:           o.Credentials,
 		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
 	})
 	n.startHTTP(cfg, o, listenerTLS)

@@ -300,8 +300,12 @@ func (r *Replica) TransferLeadership(ctx context.Context, id string) error {
 		if !r.isHealthy(id) { // raft would accept no entries while it waits for the member
 			return refuse("%q is unreachable or too far behind", id)
 		}
-		if p, _ := r.lastSeen(id); p.status.Draining {
+		p, _ := r.lastSeen(id)
+		if p.status.Draining {
 			return refuse("%q is draining", id)
+		}
+		if p.status.Facts != nil && p.status.Facts.CatchingUp {
+			return refuse("%q has not yet taken the newest credentials: try again, or read its log", id)
 		}
 		return g.transfer(ctx, s)
 	}
@@ -345,14 +349,18 @@ func (r *Replica) HandOver(ctx context.Context) {
 	}
 }
 
-// transferTargets returns the other voters that respond and aren't draining, most up to
-// date first. Raft's own choice considers only the log index, and may be a node that is
-// down.
+// transferTargets returns the other voters that respond and aren't draining: those with the newest
+// credentials first, and then by their log. Raft's own choice considers only the log index, and may be a
+// node that is down.
 func (g *generation) transferTargets() []raft.Server {
 	var list []raft.Server
 	applied := func(s raft.Server) uint64 {
 		p, _ := g.r.lastSeen(string(s.ID))
 		return p.status.Applied
+	}
+	credentials := func(s raft.Server) int {
+		p, _ := g.r.lastSeen(string(s.ID))
+		return p.status.Facts.CredentialRevision().Number
 	}
 	anyFresh := slices.ContainsFunc(g.servers(), func(s raft.Server) bool {
 		_, fresh := g.r.lastSeen(string(s.ID))
@@ -365,7 +373,9 @@ func (g *generation) transferTargets() []raft.Server {
 			list = append(list, s)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b raft.Server) int { return cmp.Compare(applied(b), applied(a)) })
+	slices.SortStableFunc(list, func(a, b raft.Server) int {
+		return cmp.Or(cmp.Compare(credentials(b), credentials(a)), cmp.Compare(applied(b), applied(a)))
+	})
 	return list
 }
 

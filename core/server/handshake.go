@@ -33,11 +33,13 @@ func (c *conn) handshake() (rest []byte, ok bool) {
 // authenticate compares the digest with the current client tokens. It returns false and
 // records the reason if none matches.
 func (c *conn) authenticate(nonce wire.Nonce, line []byte) bool {
+	refusal := time.Now().Add(wire.RefusalDelay)
+	c.server.passGate(nonce, line)
 	for {
 		set := c.server.tokens.Load()
 		t := set.match(nonce, line)
 		if t == nil {
-			c.rejectToken()
+			c.rejectToken(refusal)
 			return false
 		}
 		switch displaced, stale := c.server.markAuthenticated(c, set, t); {
@@ -107,9 +109,9 @@ func (c *conn) readLine() (line, rest []byte, err error) {
 // rejectToken delays the answer to an invalid token, to slow down clients that reconnect at
 // once. In the meantime it reads nothing, and the connection still counts towards the
 // limits. The delay ends early if the connection ends.
-func (c *conn) rejectToken() {
+func (c *conn) rejectToken(at time.Time) {
 	over := false
-	timer := time.AfterFunc(wire.RefusalDelay, func() {
+	timer := time.AfterFunc(time.Until(at), func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		over = true

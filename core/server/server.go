@@ -47,6 +47,7 @@ type Config struct {
 	Durable bool
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error
+	Gate       Gate // optional
 }
 
 // Server accepts and serves connections.
@@ -63,6 +64,7 @@ type Server struct {
 	answered atomic.Uint64            // number of reads after which the reader sent replies
 
 	explainTLS func(error) error
+	gate       Gate // may be nil
 
 	processors uint64 // that Go uses; see conn.yield
 
@@ -83,7 +85,7 @@ type Server struct {
 func New(service Service, cfg Config) *Server {
 	s := &Server{
 		service: service, max: cfg.MaxConnections, durable: cfg.Durable, tls: cfg.TLS,
-		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS,
+		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS, gate: cfg.Gate,
 		listeners: make(map[*net.Listener]struct{}),
 		conns:     make(map[*conn]struct{}),
 		displaced: make(map[*conn]struct{}),

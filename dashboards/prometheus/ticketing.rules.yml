@@ -331,6 +331,16 @@ groups:
           description: "The {{ $labels.use }} certificate of {{ $labels.instance }} ({{ $labels.job }}) {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}.{{ else }}has expired.{{ end }} Connections that verify an expired certificate fail."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificateexpiring
 
+      - alert: TicketingCredentialsDiffer
+        expr: max by (job) (ticketing_credentials_differing_members) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The nodes of {{ $labels.job }} have different credentials"
+          description: "After a fail-over, {{ $labels.job }} may accept revoked tokens and reject current ones."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcredentialsdiffer
+
       - alert: TicketingTelemetryDropped
         expr: |
           sum by (job, instance) (increase(ticketing_telemetry_dropped_total[5m]))

@@ -411,6 +411,22 @@ tests:
               description: "The cluster certificate of b (ticketing) has expired. Connections that verify an expired certificate fail."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificateexpiring
 
+  - name: credentials that differ during an installation, and for good
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_credentials_differing_members{job="ticketing", instance="a"}', values: 0 1 1 1 0x6 1x20}
+      - {series: 'ticketing_credentials_differing_members{job="ticketing", instance="c"}', values: 0 2 2 2 0x6 2x20}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: TicketingCredentialsDiffer, exp_alerts: []}
+      - eval_time: 20m
+        alertname: TicketingCredentialsDiffer
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: warning}
+            exp_annotations:
+              summary: "The nodes of ticketing have different credentials"
+              description: "After a fail-over, ticketing may accept revoked tokens and reject current ones."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcredentialsdiffer
+
   - name: a collector that is gone for a moment, and for good
     interval: 1m
     input_series:

@@ -64,6 +64,7 @@ type Sources struct {
 	Certificates func() []Certificate
 	Jobs         func() Jobs
 	ConfigHash   func() string
+	Disagreeing  func() int // members with other credentials
 	Namespaces   func() []service.NamespaceUse
 	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
 	OutOfService func() bool

@@ -14,12 +14,14 @@ type nodeState struct {
 
 	build, config, ready, notAfter, lifetime sendFunc
 	recorded, limited, dropped, failures     sendFunc
+	disagreeing                              sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
 	s := &nodeState{metrics: m, version: c.Version, revision: c.Revision}
 	s.build = s.gauge("ticketing_build_info", "Always 1, labeled with the program's version, its revision and the Go version that built it.", "version", "revision", "goversion")
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
+	s.disagreeing = s.gauge("ticketing_credentials_differing_members", "Number of reachable members whose credentials differ from this node's.")
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")
 	s.lifetime = s.gauge("ticketing_certificate_lifetime_seconds", "Time from the start of a configured certificate to its expiration in seconds.", "use")
@@ -41,9 +43,14 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	if from.Ready != nil {
 		ready = from.Ready() == nil
 	}
+	disagreeing := 0
+	if from.Disagreeing != nil {
+		disagreeing = from.Disagreeing()
+	}
 	s.build(ch, 1, s.version, s.revision, runtime.Version())
 	s.config(ch, 1, hash)
 	s.ready(ch, boolValue(ready))
+	s.disagreeing(ch, float64(disagreeing))
 	if from.Certificates != nil {
 		for _, c := range from.Certificates() {
 			s.notAfter(ch, float64(c.NotAfter.Unix()), c.Use)

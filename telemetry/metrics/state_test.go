@@ -46,7 +46,8 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		Certificates: func() []Certificate {
 			return []Certificate{{Use: "admin", NotBefore: time.Unix(4, 0), NotAfter: time.Unix(34, 0)}}
 		},
-		ConfigHash: func() string { return "f00" },
+		ConfigHash:  func() string { return "f00" },
+		Disagreeing: func() int { return 2 },
 	})
 	for _, want := range []struct {
 		name   string
@@ -102,6 +103,7 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		{"ticketing_telemetry_export_failures_total", nil, 33},
 		{"ticketing_certificate_expiration_timestamp_seconds", []string{"admin"}, 34},
 		{"ticketing_certificate_lifetime_seconds", []string{"admin"}, 30},
+		{"ticketing_credentials_differing_members", nil, 2},
 		{"ticketing_config_info", []string{"f00"}, 1},
 		{"ticketing_ready", nil, 0},
 	} {

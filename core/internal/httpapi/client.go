@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
@@ -81,6 +82,26 @@ func (s *Server) client(digest string) (c client, ok bool) {
 	defer s.mu.Unlock()
 	c, ok = s.clients[digest]
 	return c, ok
+}
+
+// maxGateDelay is how long the Gate can delay one call. That leaves time for the answer.
+const maxGateDelay = 2 * time.Second
+
+// passGate waits until the client tokens can decide about a call. With a valid token, renewals, releases and cancels
+// never wait.
+func (s *Server) passGate(ctx context.Context, c *call) {
+	if s.Gate == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxGateDelay)
+	defer cancel()
+	_, known := s.client(c.Client)
+	switch op := operations[c.Operation].op; {
+	case !known:
+		s.Gate.Recheck(ctx)
+	case op == wire.OpAcquire || op == wire.OpObserve:
+		s.Gate.Wait(ctx)
+	}
 }
 
 // interruptible calls answer with a context that ends at the request's answerLimit. For a request that waits, it also

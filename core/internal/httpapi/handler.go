@@ -84,10 +84,12 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (a reply, forwarded bool) {
 	c := &call{Operation: name, Client: bearer(req.Header.Get("Authorization")), Addr: req.RemoteAddr}
 	c.Trace, c.TraceState = req.Header.Get("Traceparent"), traceStateOf(req.Header["Tracestate"])
+	refusal := time.Now().Add(wire.RefusalDelay)
+	s.passGate(req.Context(), c)
 	from, ok := s.client(c.Client)
 	if !ok {
 		s.Logger.Debug("HTTP request rejected: invalid client token", "remote", req.RemoteAddr)
-		pause(req.Context(), wire.RefusalDelay)
+		pause(req.Context(), time.Until(refusal))
 		return unauthorized.reply(), false
 	}
 	if p := s.checkHeaders(req, c.Client == noToken); p != nil {

@@ -63,7 +63,8 @@ type Config struct {
 	TLS            *tls.Config // nil means plain HTTP
 	MaxConnections int
 	Logger         *slog.Logger
-	Observer       Observer // optional
+	Observer       Observer    // optional
+	Gate           server.Gate // optional
 }
 
 // Server answers HTTP clients, and the calls that other nodes forward.

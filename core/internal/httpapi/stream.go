@@ -239,6 +239,7 @@ func (s *Server) startWorkers() chan<- func() {
 // answerNode answers a forwarded call. It never forwards it again. As on the lock port, the leader's own client
 // tokens decide who the caller is.
 func (s *Server) answerNode(ctx context.Context, c *call) reply {
+	s.passGate(ctx, c)
 	from, valid := s.client(c.Client)
 	o, known := operations[c.Operation]
 	switch {

@@ -61,6 +61,9 @@ var limitRows = map[string]string{
 	"the output in a release":                                          "wire.MaxOutput",
 	"clock difference for --once-per":                                  "lock.MaxSkew",
 
+	"delay of new clients while a node takes newer credentials": "catchup.maxDelay, httpapi.maxGateDelay, server.maxHolderDelay == instance.maxOperatorDelay",
+	"different credentials on two nodes":                        "api.maxDisagreement",
+
 	"members of a cluster":                                  "lock.MaxMembers, config.maxMembers, deploy.maxNodes",
 	"a node's ID, or the name of a client token":            "link.MaxID",
 	"hosts of a node in cluster.toml, and its sans":         "deploy.maxHosts",
@@ -123,7 +126,7 @@ var limitRows = map[string]string{
 	"a message from the console over its WebSocket": "feed.maxRequest",
 	"keys or jobs in one page of the admin API":     "table.MaxRows",
 	"a JSON answer that a command reads":            "adminclient.maxResponse, main.maxEventLine",
-	"an answer from another node":                   "control.maxResponse, forward.maxAnswer",
+	"an answer from another node":                   "control.maxResponse, control.maxCredentials, forward.maxAnswer",
 	"a line of the audit log":                       "audit.maxLine",
 	"a record in the history file":                  "kept.recordMax",
 

@@ -103,6 +103,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
 		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(tlsConfig), Logger: i.Logger,
+		Delay: i.delayUser,
 	})
 	c.running.Go(func() {
 		if err := c.admin.Serve(ln); err != nil {
@@ -145,7 +146,7 @@ func (c *console) build(i *Instance) {
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
-		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers,
+		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}
@@ -178,7 +179,7 @@ func (c *console) build(i *Instance) {
 	c.api.Feed = c.hub
 	c.forward = forward.New(forward.Config{
 		Node: n, User: forwardedUser, WithUser: withForwardedUser, LocalUser: access.LocalUser, CheckOrigin: c.access.CheckOrigin, Logger: i.Logger,
-		Withdrawn: i.isWithdrawn,
+		Withdrawn: i.isWithdrawn, DelayOperator: i.delayOperator,
 		Ended: func(r *http.Request) <-chan struct{} {
 			ended, leave := c.access.Attend(r.Context())
 			context.AfterFunc(r.Context(), leave)

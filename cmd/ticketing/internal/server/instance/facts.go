@@ -6,9 +6,12 @@ import (
 
 // PublishFacts tells the health report of all nodes about the configuration in effect.
 func (i *Instance) PublishFacts() {
+	i.publishing.Lock()
+	defer i.publishing.Unlock()
 	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms(), ClusterIDs: true}
 	if i.Files != nil {
 		i.Files.Describe(own)
 	}
+	own.CatchingUp = i.catchUp != nil && i.catchUp.CatchingUp()
 	i.node.SetFacts(own)
 }

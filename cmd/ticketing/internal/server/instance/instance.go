@@ -8,12 +8,14 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/catchup"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -57,6 +59,7 @@ type Config struct {
 // Files is the part of nodeconfig.Manager that an Instance uses.
 type Files interface {
 	api.Bundles
+	catchup.Files
 	Describe(*facts.Facts)
 	Withdrawn(operator *x509.Certificate) bool
 }
@@ -80,6 +83,10 @@ type Instance struct {
 	console   *console
 	notifier  notifier
 	config    atomic.Pointer[config.Config]
+
+	catchUp     *catchup.CatchUp // nil outside a cluster
+	stopCatchUp func()
+	publishing  sync.Mutex // keeps the facts of a reload and of the catch-up in order
 }
 
 // Start starts a server. It fails with an EnvironmentError, or as node.Start does.
@@ -94,11 +101,12 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.config.Store(&c.Node)
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: &node.Signs{EarlierLife: c.EarlierLife, Serving: c.Serving}}
-	if i.node, err = node.Start(ctx, c.Node, i.observe(options)); err != nil {
+	if i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options))); err != nil {
 		i.stopWatching(ctx)
 		return nil, err
 	}
 	i.PublishFacts()
+	i.stopCatchUp = i.startCatchUp()
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.openFiles(dir)
@@ -123,6 +131,10 @@ func (i *Instance) watch(ctx context.Context) error {
 		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: i.certificateMetrics,
+	}
+	sources.Disagreeing = func() int {
+		members, _ := i.disagreement()
+		return len(members)
 	}
 	if i.Node.Clustered() || i.Node.Durable() {
 		sources.Replica = n.ReplicaStats
@@ -183,6 +195,7 @@ func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed)
 
 // Close stops the server. The context limits how long that takes.
 func (i *Instance) Close(ctx context.Context) error {
+	i.stopCatchUp()
 	i.notifier.stop()
 	err := i.node.Close(ctx)
 	i.stopWatching(ctx)

@@ -228,6 +228,11 @@ func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) str
 		return ""
 	}
 
+	if l.taken() != nil && own.Descends(next) {
+		return fmt.Sprintf("WARNING: this bundle has revision %d. The node keeps the newer credentials of revision %d, which it has taken "+
+			"from another node.\nRun \"ticketing apply\" with the current bundle.\n", next.Number, own.Number)
+	}
+
 	origin := "another bundle, or a copy with other changes"
 	cure := `install the node again from the right bundle: "ticketing apply" would be refused`
 	if own.Descends(next) {

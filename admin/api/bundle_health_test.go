@@ -1,0 +1,34 @@
+package api
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+type nodeA struct{ Node }
+
+func (nodeA) State() node.State { return node.State{ID: "a"} }
+
+func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
+	for lasted, want := range map[time.Duration]string{maxDisagreement - time.Second: StateHealthy, maxDisagreement: StateDegraded} {
+		a := API{Config: Config{Node: nodeA{}, Disagreement: func() ([]string, time.Duration) { return []string{"c"}, lasted }}}
+		h := Health{State: StateHealthy}
+		a.addDisagreement(&h)
+		if h.State != want || !h.AllowsRestart() {
+			t.Errorf("after %v: got %+v, want %s", lasted, h, want)
+		}
+		if want == StateDegraded && !strings.Contains(h.Problems[0].Message, "node a have differed from those of c for 3m0s") {
+			t.Errorf("got %+v", h.Problems)
+		}
+	}
+
+	h := Health{State: StateHealthy}
+	addDifferentRules(&h, "a", []replica.MemberState{{Member: replica.Member{ID: "a"}, Leader: true}, {Namespaces: "other"}})
+	if h.State != StateDegraded || !h.AllowsRestart() {
+		t.Errorf("with other namespaces: got %+v", h)
+	}
+}

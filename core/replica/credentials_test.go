@@ -1,0 +1,54 @@
+package replica
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/revision"
+)
+
+func TestANodeWithOlderCredentialsIsTheLastToTakeOver(t *testing.T) {
+	aIsBehind := func(o *Options) {
+		ask := o.Ask
+		o.Ask = func(ctx context.Context, m Member) (Status, error) {
+			st, err := ask(ctx, m)
+			st.Facts = &facts.Facts{Revision: &revision.Revision{Number: 2}}
+			if m.ID == "a" {
+				st.Facts = &facts.Facts{Revision: &revision.Revision{Number: 1}, CatchingUp: true}
+			}
+			return st, err
+		}
+	}
+	inMesh(t, 3, aIsBehind, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		for range 2 {
+			<-time.After(3 * time.Second)
+			leader.HandOver(t.Context())
+			leader = m.leader(t, leader)
+			if leader.opts.NodeID == "a" {
+				t.Fatal("a has taken over, although another voter could")
+			}
+		}
+		<-time.After(3 * time.Second)
+		if err := leader.TransferLeadership(t.Context(), "a"); !isRefusal(err) {
+			t.Errorf("got %v, want a refusal", err)
+		}
+
+		for _, n := range m.others(leader) {
+			if n.opts.NodeID != "a" {
+				m.isolate(n)
+			}
+		}
+		<-time.After(10 * time.Second)
+		leader = m.leader(t)
+		if leader.opts.NodeID != "a" {
+			leader.HandOver(t.Context())
+			leader = m.leader(t, leader)
+		}
+		if leader.opts.NodeID != "a" {
+			t.Errorf("got the leader %s, want the only other voter", leader.opts.NodeID)
+		}
+	})
+}
