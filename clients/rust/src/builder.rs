@@ -217,7 +217,7 @@ impl Builder {
     /// Fills in the defaults, and returns everything that is wrong.
     fn complete(&mut self) -> Vec<String> {
         let mut faults = Vec::new();
-        for addr in &self.addrs {
+        for addr in self.addrs.iter().take(MAX_NODES) {
             match parse_address(addr) {
                 Err(why) => faults.push(format!("invalid address {addr:?}: {why}")),
                 Ok(full) if self.config.addrs.iter().any(|a| **a == *full) => {
