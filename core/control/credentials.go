@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 )
@@ -26,17 +25,18 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// HandleCredentials makes the server answer Client.Credentials with the result of offer, as JSON. peer is the node that
-// the link has authenticated. Call it before Serve.
-func (s *Server) HandleCredentials(offer func(peer string, query url.Values) any) {
+// HandleCredentials makes the server answer Client.Credentials with the result of offer, as JSON. If that is nil, the
+// server rejects the request. Call it before Serve.
+func (s *Server) HandleCredentials(offer func(stream net.Conn, query url.Values) any) {
 	s.mux.HandleFunc("GET "+credentialsPath, func(w http.ResponseWriter, r *http.Request) {
-		c, ok := r.Context().Value(connKey{}).(*link.Conn)
-		if !ok || c.Peer().Operator {
+		stream, _ := r.Context().Value(connKey{}).(net.Conn)
+		answer := offer(stream, r.URL.Query())
+		if answer == nil {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(offer(c.Peer().ID, r.URL.Query())) // the client notices a broken connection
+		_ = json.NewEncoder(w).Encode(answer) // the client notices a broken connection
 	})
 }
 

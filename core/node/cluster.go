@@ -71,7 +71,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	}
 	c.control = control.NewServer(c.status, log)
 	if given.Credentials != nil {
-		c.control.HandleCredentials(given.Credentials.Offer)
+		c.control.HandleCredentials(onlyForNodes(given.Credentials))
 	}
 	return c, nil
 }

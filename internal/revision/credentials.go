@@ -14,4 +14,6 @@ type Credentials struct {
 }
 
 // Format keeps the tokens out of any print.
-func (c Credentials) Format(w fmt.State, _ rune) { fmt.Fprint(w, "credentials of revision ", c.Revision) }
+func (c Credentials) Format(w fmt.State, _ rune) {
+	fmt.Fprint(w, "credentials of revision ", c.Revision)
+}
