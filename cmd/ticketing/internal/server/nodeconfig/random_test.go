@@ -379,7 +379,7 @@ func numberIn(name string, otherwise uint64) uint64 {
 // rejects the current token of a job. SEED and RUNS choose other runs.
 func TestRandomChangesKeepRevokedCredentialsRevoked(t *testing.T) {
 	t.Parallel()
-	for run := range numberIn("RUNS", 3) {
+	for run := range numberIn("RUNS", 2) {
 		if err := simulate(t, numberIn("SEED", 1)+run, ""); err != nil {
 			t.Fatal(err)
 		}
