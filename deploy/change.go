@@ -38,6 +38,18 @@ func (s *Spec) applyStep() string {
 	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, s.Nodes[0].ID)
 }
 
+// operatorCommand returns the line that runs a command such as "status" against the cluster of the bundle in dir.
+// Only a container reaches the cluster ports of containers.
+func (s *Spec) operatorCommand(dir, command string) string {
+	switch s.Target {
+	case TargetCompose:
+		return fmt.Sprintf("docker compose -f %s/compose.yaml run --rm --no-deps -T %s %s", dir, s.Nodes[0].ID, command)
+	case TargetKubernetes:
+		return fmt.Sprintf("kubectl -n %s exec -i statefulset/%s -- ticketing %s", s.Namespace, s.Name, command)
+	}
+	return fmt.Sprintf("ticketing %s --bundle %s", command, dir)
+}
+
 // installerHint returns a sentence on installing a client, unless the clients are likely to be containers.
 func (s *Spec) installerHint(client string) string {
 	if s.has(TargetCompose, TargetKubernetes) {
@@ -168,7 +180,13 @@ func (b *Bundle) hasExpiredNode(now time.Time) bool {
 
 // RotateToken adds a second token for a client to the nodes. The client uses its old token until
 // FinishToken, because a node rejects the new one until it has reloaded its files.
+//
+// The name can also be that of a console user, or "prometheus". Their tokens are replaced in one step.
+// If a client has the same name, "admins/NAME" means the user.
 func RotateToken(b *Bundle, client string, o Options) (Change, error) {
+	if user := b.userNamed(client); user != "" {
+		return rotateUser(b, user, o)
+	}
 	out, err := rerender(b, o, change{token: client})
 	return withInstallStep(out, err, false,
 		fmt.Sprintf("When all nodes have it, switch the client to the new token: ticketing generate rotate-token DIR %s --finish", client))
@@ -177,6 +195,9 @@ func RotateToken(b *Bundle, client string, o Options) (Change, error) {
 // FinishToken gives a client the token that RotateToken added, and removes the old one from the
 // nodes.
 func FinishToken(b *Bundle, client string, o Options) (Change, error) {
+	if user := b.userNamed(client); user != "" {
+		return Change{}, fmt.Errorf("the token of the user %q is replaced in one step: leave out --finish", user)
+	}
 	out, err := rerender(b, o, change{finish: client})
 	if err != nil {
 		return Change{}, err

@@ -128,11 +128,11 @@ func (s *Spec) startStep(i int) string {
 func (s *Spec) joinSteps(i int) []string {
 	id := s.Nodes[i].ID
 	raft, client, admin := s.addresses(i)
-	add := fmt.Sprintf("cluster members add %s --raft %s --client %s --admin %s",
+	add := fmt.Sprintf("members add %s --raft %s --client %s --admin %s",
 		id, shellQuoted(raft), shellQuoted(client), shellQuoted(admin))
 	return []string{
-		fmt.Sprintf("When node %s runs, add it: %s", id, add),
-		fmt.Sprintf("When \"cluster status\" says that it has no vote yet: cluster members promote %s", id),
+		fmt.Sprintf("When node %s runs, add it: %s", id, s.operatorCommand("DIR", add)),
+		fmt.Sprintf("When \"status\" says that it has no vote yet: %s", s.operatorCommand("DIR", "members promote "+id)),
 	}
 }
 
@@ -153,9 +153,9 @@ func (b *Bundle) specWith(id string) (Spec, int, error) {
 // removeSteps returns the steps that remove node i from the running cluster.
 func (s *Spec) removeSteps(i int) []string {
 	id := s.Nodes[i].ID
-	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: cluster members remove %[1]s. "+
-		"Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\". "+
-		"DIR/%[2]s defines \"cluster\" under \"Check the cluster\".", id, guideFile)}
+	steps := []string{fmt.Sprintf("Remove node %[1]s from the cluster for good: %[2]s"+nextLine+
+		"Continue only after that has succeeded, or says that %[1]s is not a member, as after \"ticketing recover\".",
+		id, s.operatorCommand("DIR", "members remove "+id))}
 	if s.has(TargetKubernetes) {
 		return append(steps, s.podSteps(i)...)
 	}

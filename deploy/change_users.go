@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -196,11 +197,45 @@ func (s Spec) userSteps(a Admin, hasCA bool) []string {
 	}
 }
 
-// RemoveAdmin removes a user of the console from a bundle.
+// userNamed returns the console user or the metricsUser that RotateToken means by a name, or "".
+func (b *Bundle) userNamed(name string) string {
+	s, _ := b.Spec() // rendering reports the error
+	tokens, _ := b.tokens()
+	user := strings.TrimPrefix(name, adminDir(""))
+	isUser := s.adminIndex(user) >= 0 || s.isMetricsUser(user)
+	if !isUser || tokens[name] != "" {
+		return ""
+	}
+	return user
+}
+
+func (s *Spec) isMetricsUser(name string) bool { return name == metricsUser && s.metrics() }
+
+// rotateUser replaces the credentials of a console user or of Prometheus. No job depends on them, so the old ones end at once.
+func rotateUser(b *Bundle, name string, o Options) (Change, error) {
+	out, err := rerender(b, o, change{user: name})
+	if err != nil {
+		return Change{}, err
+	}
+	s, err := out.Spec()
+	switch {
+	case !s.isMetricsUser(name):
+		return withInstallStep(out, err, false, fmt.Sprintf("Give %s the directory DIR/%s again. The old token no longer works.", name, adminDir(name)))
+	case s.has(TargetKubernetes): // kubectl also replaces the Secret of Prometheus
+		return withInstallStep(out, err, false)
+	}
+	return withInstallStep(out, err, false, "Copy DIR/"+metricsToken+" to Prometheus. Its scrapes fail until then.")
+}
+
+// RemoveAdmin removes a user of the console from a bundle. For "prometheus", it sets metrics = false.
 func RemoveAdmin(b *Bundle, name string, o Options) (Change, error) {
 	s, err := b.Spec()
 	if err != nil {
 		return Change{}, err
+	}
+	if s.isMetricsUser(name) {
+		s.Metrics = new(false)
+		return updateSpec(b, s, o, "To let Prometheus scrape again, with a new token, delete metrics = false in DIR/"+SpecFile+", and render it.")
 	}
 	i := s.adminIndex(name)
 	if i < 0 {

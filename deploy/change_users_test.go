@@ -105,3 +105,79 @@ func TestAMissingDriveLeavesTheCAKeysInTheBundle(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestRotateTheTokensOfUsers(t *testing.T) {
+	o, s := Options{Now: testTime}, specOf("ab")
+	s.Admins = append(s.Admins, Admin{Name: "web", Role: "viewer"})
+	e := editBundle(t, s)
+	for name, file := range map[string]string{
+		"viktor": "admins/viktor/admin-token", "admins/web": "admins/web/admin-token", "prometheus": metricsToken,
+	} {
+		old := strings.TrimSpace(string(e.b.File(file)))
+		if err := os.Remove(filepath.Join(e.dir, file)); err != nil { // it was handed out
+			t.Fatal(err)
+		}
+		e.apply(RotateToken(e.load(), name, o))
+		hashes := string(e.b.File("nodes/b/admin-credentials"))
+		if strings.Contains(hashes, hashOf(old)) || !strings.Contains(hashes, hashOf(strings.TrimSpace(string(e.b.File(file))))) {
+			t.Errorf("%s: the nodes don't have only the new token", name)
+		}
+		if _, err := FinishToken(e.load(), name, o); err == nil || !strings.Contains(err.Error(), "one step") {
+			t.Errorf("%s with --finish: got %v", name, err)
+		}
+	}
+
+	e.apply(RotateToken(e.load(), "web", o))
+	if !strings.Contains(string(e.b.File("nodes/a/tokens")), "web.new ") {
+		t.Error("a name of both a client and a user doesn't mean the client")
+	}
+	e.apply(RemoveAdmin(e.load(), "prometheus", o))
+	if strings.Contains(string(e.b.File("nodes/a/admin-credentials")), "prometheus") {
+		t.Error("Prometheus is not revoked")
+	}
+}
+
+func TestRotateAnOperatorCertificateOnlyWithTheCAKey(t *testing.T) {
+	online := Options{Now: testTime, CAKeys: filepath.Join(t.TempDir(), "keys")}
+	b := render(t, specOf("a"), online)
+	e := &editedBundle{t, writeBundle(t, b), b}
+	isWithdrawn := func(of *Bundle) bool {
+		r, _ := e.b.Revision()
+		list, _ := parseCertificates(of.File("admins/alice/operator.pem"))
+		return r.Withdrawn.Covers("alice", list[0].NotBefore)
+	}
+
+	e.apply(RotateToken(e.load(), "alice", Options{Now: testTime}))
+	if isWithdrawn(b) || !strings.Contains(fmt.Sprint(e.b.Notes), "stays valid") {
+		t.Errorf("without the key: got the notes %v", e.b.Notes)
+	}
+	e.apply(RotateToken(e.load(), "alice", online))
+	if !isWithdrawn(b) || isWithdrawn(e.b) {
+		t.Error("with the key: want only the old certificate withdrawn")
+	}
+}
+
+func TestARollbackNamesTheOperatorsThatItRevives(t *testing.T) {
+	o, s := Options{Now: testTime}, specOf("a")
+	s.Admins = append(s.Admins, Admin{Name: "bob", Role: "admin"})
+	e := editBundle(t, s)
+	e.apply(RemoveAdmin(e.load(), "bob", o))
+	wantNote := func(want bool) {
+		t.Helper()
+		notes := fmt.Sprint(e.b.Notes)
+		if got := strings.Contains(notes, "certificates of bob") && strings.Contains(notes, "rotate-ca DIR cluster"); got != want {
+			t.Errorf("got the notes %s", notes)
+		}
+	}
+	wantNote(false)
+
+	s, _ = e.b.Spec()
+	s.Settings = map[string]any{"cluster": map[string]any{"allow_apply": false}}
+	e.apply(Update(e.load(), s, o))
+	o.Now = testTime.Add(day)
+	for _, step := range []CAStep{CABegin, CASwitch, CAFinish} {
+		wantNote(true)
+		e.apply(RotateCA(e.load(), ClusterCA, step, o))
+	}
+	wantNote(false)
+}

@@ -16,11 +16,17 @@ import (
 // A bundle has one cluster.toml, but an operator may keep a copy outside and render that. This file
 // keeps such a copy from undoing what was changed in the bundle.
 
-// BundleMark is a line in the cluster.toml of a bundle. A file with it must not start another cluster.
-const BundleMark = "# This cluster has a bundle. Only a file without this line can create a new one."
+// BundleMark is the line with which 0.3.0 marks the cluster.toml of a bundle.
+const BundleMark = markStart + " Only a file without this line can create a new one."
+
+const (
+	markStart = "# This cluster has a bundle."
+	// markLine is in the cluster.toml of a bundle, so that rendering a copy can warn about a second cluster.
+	markLine = markStart + " Rendering this file into a new directory creates a second cluster.\n"
+)
 
 // HasBundleMark reports whether the text of a cluster.toml comes from a bundle.
-func HasBundleMark(text []byte) bool { return bytes.Contains(text, []byte(BundleMark)) }
+func HasBundleMark(text []byte) bool { return bytes.Contains(text, []byte(markStart)) }
 
 // removedDir has the secrets of clients and users that a copy of cluster.toml has removed.
 const removedDir = "removed"

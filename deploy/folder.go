@@ -8,7 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Limits of Load.
@@ -152,8 +155,8 @@ func IsBundle(dir string) bool {
 }
 
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes
-// files that were added manually, but not the data directories of nodes. An empty directory is an
-// empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
+// files that were added manually, but not large ones or the data directories of nodes. An empty directory
+// is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
 // if there is no directory.
 func Load(dir string) (*Bundle, error) {
 	// The directory itself may be a symbolic link, but its parts may not: see checkLinks.
@@ -193,8 +196,11 @@ func Load(dir string) (*Bundle, error) {
 		if err != nil {
 			return err
 		}
-		if len(files) == maxFiles || info.Size() > maxFileSize {
-			return fmt.Errorf("%s %w: it has too many files, or too large ones; the limit is %d files of %d bytes each", dir, ErrNotABundle, maxFiles, maxFileSize)
+		if info.Size() > maxFileSize {
+			return checkLargeFile(dir, rel)
+		}
+		if len(files) == maxFiles {
+			return fmt.Errorf("%s %w: it has too many files; the limit is %d", dir, ErrNotABundle, maxFiles)
 		}
 		size += info.Size()
 		if size > maxBundleSize {
@@ -217,6 +223,19 @@ func Load(dir string) (*Bundle, error) {
 		return nil, fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)
 	}
 	return b, b.checkLinks(dir, links)
+}
+
+// checkLargeFile returns an error unless a file above maxFileSize is no part of the bundle in dir, as a backup is.
+func checkLargeFile(dir, name string) error {
+	if !IsBundle(dir) {
+		return fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)
+	}
+	manifest, _ := input.ReadBytes(filepath.Join(dir, manifestFile), maxFileSize) // the walk reports its error
+	parts := append(manifestFiles(manifest), manifestFile, SpecFile, webhookFile, oidcSecretFile, oidcCAFile)
+	if slices.Contains(parts, name) || strings.HasSuffix(name, ".pem") {
+		return fmt.Errorf("%s is too large: the limit is %d bytes; correct it, or move it out of the bundle", filepath.Join(dir, name), maxFileSize)
+	}
+	return nil
 }
 
 // checkLinks returns an error if a part of the bundle is a symbolic link. Render would treat the

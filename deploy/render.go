@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
@@ -43,6 +44,7 @@ type change struct {
 	renew  bool   // all leaf certificates
 	token  string // name of a client that gets a second token
 	finish string // name of a client whose old token is removed
+	user   string // name of a console user, or metricsUser, whose credentials are replaced
 	ca     string // clusterCA or serviceCA
 	step   CAStep
 	remove string // ID of a node that leaves the bundle
@@ -96,6 +98,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		}
 	}
 	m.noteOldForms()
+	m.noteRevivedOperators()
 	err = m.manifest(version)
 	m.saveEdits()
 	m.saveRemovedSecrets()
@@ -200,8 +203,12 @@ func (m *maker) tokens() error {
 	m.continueOldRotations(existing)
 	for _, name := range []string{m.change.token, m.change.finish} {
 		if _, ok := existing[name]; name != "" && !ok {
-			return fmt.Errorf("no token for client %q in the bundle", name)
+			return fmt.Errorf("no client or user %q with a token in the bundle", name)
 		}
+	}
+	if name := m.change.token; len(name+newSuffix) > link.MaxID {
+		return fmt.Errorf("the name %q is too long for a second token: the limit is %d bytes; "+
+			"add a client with a shorter name, move the jobs to it, and remove this one", name, link.MaxID-len(newSuffix))
 	}
 	if name := m.change.token; name != "" && existing[name+newSuffix] != "" {
 		return fmt.Errorf("client %q already has a new token: finish that first with --finish", name)
@@ -246,7 +253,7 @@ func (m *maker) token(client string) string {
 
 // spec adds cluster.toml. A file that the operator has edited keeps its form and comments.
 func (m *maker) spec() error {
-	data, err := m.s.format(BundleMark + "\n")
+	data, err := m.s.format(markLine)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package deploy
 
 import (
 	"errors"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -65,4 +67,39 @@ func inSection(section, key string) bool {
 func (c *checker) section(name string) {
 	c.faults = append(c.faults, notesAbout(name, c.shared.faults)...)
 	c.notes = append(c.notes, notesAbout(name, c.shared.warnings)...)
+}
+
+// settingsExample ends a cluster.toml without settings. It is a comment, because scripts append a [settings] of their own.
+const settingsExample = `
+# Settings of all nodes, as in ticketing.toml. To add one, remove the # before [settings].
+# [settings]
+# log_level = 'info'
+`
+
+// serverKeys is computed once, because a file can have thousands of unknown keys.
+var serverKeys = sync.OnceValue(config.Keys)
+
+// settingHint returns where an unknown key of cluster.toml belongs, or "" if the server doesn't know it either.
+func settingHint(key string) string {
+	keys := serverKeys()
+	isSection := func(name string) bool {
+		prefix := name + "."
+		return slices.ContainsFunc(keys, func(k config.Key) bool { return strings.HasPrefix(k.Name, prefix) })
+	}
+	isSetting := func(name string) bool {
+		return slices.ContainsFunc(keys, func(k config.Key) bool { return k.Name == name })
+	}
+	_, belowTable, _ := strings.Cut(key, ".") // a line at the end of the file belongs to the last table
+
+	switch {
+	case key == receiverSetting || key == oidcSection+".grant":
+		return ": write [[settings." + key + "]]"
+	case isSection(key):
+		return ": write [settings." + key + "]"
+	case isSetting(key):
+		return ": write " + key + " below a line [settings]"
+	case isSetting(belowTable):
+		return ": write " + belowTable + " below a line [settings]"
+	}
+	return ""
 }

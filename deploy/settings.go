@@ -221,7 +221,7 @@ func (c *checker) settings() {
 			if slices.ContainsFunc(names, func(name string) bool {
 				return legacy.Current(legacy.Keys, name) == f.Key || strings.HasPrefix(name, f.Key+".")
 			}) {
-				fault(f.Key, "%s", f.Text)
+				fault(f.Key, "%s", headersInSpec.Replace(f.Text))
 			}
 		}
 	}

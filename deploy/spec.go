@@ -172,7 +172,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	if len(unknown) > 0 {
 		var faults Faults
 		for _, key := range unknown {
-			faults = append(faults, Fault{line(key.Line), "unknown key " + strconv.Quote(key.Name)})
+			faults = append(faults, Fault{line(key.Line), "unknown key " + strconv.Quote(key.Name) + settingHint(key.Name)})
 		}
 		// Report the other errors too.
 		_, err := s.current().Check()
@@ -216,6 +216,9 @@ func (s Spec) format(comments string) ([]byte, error) {
 	e.SetArraysMultiline(false)
 	if err := e.Encode(s.withoutDefaults()); err != nil {
 		return nil, fmt.Errorf("write %s: %w", SpecFile, err)
+	}
+	if len(s.Settings) == 0 {
+		b.WriteString(settingsExample)
 	}
 	return b.Bytes(), nil
 }

@@ -70,6 +70,8 @@ func (m *maker) credentials() error {
 		c, known := existing[user.Name]
 		token := input.Trim(string(m.keep.text(file)))
 		switch {
+		case user.Name == m.change.user:
+			token = newToken(adminTokenPrefix)
 		case token != "":
 		case known: // the token was handed out
 			m.credentialList = append(m.credentialList, credential{user.Name, user.Role, user.managed(), c.Hash, c.Expires})
@@ -93,7 +95,11 @@ func (m *maker) credentialsFile() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append([]byte("# Users of the console, with the hashes of their tokens. The server reloads this file on SIGHUP.\n\n"), text...), nil
+	text = append([]byte("# Users of the console, with the hashes of their tokens. The server reloads this file on SIGHUP.\n\n"), text...)
+	if len(text) > maxCredentialsFile {
+		return nil, fmt.Errorf("the users' credentials have %d bytes, the limit is %d: shorten their lists manages", len(text), maxCredentialsFile)
+	}
+	return text, nil
 }
 
 // serverCA returns the CA with which clients and browsers verify the servers. It is nil if they

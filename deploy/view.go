@@ -222,3 +222,6 @@ func (m *maker) dashboards() error {
 	}
 	return nil
 }
+
+// Command returns the line that runs an operator's command in the bundle's parent directory.
+func (v view) Command(command string) string { return v.operatorCommand(v.Name, command) }

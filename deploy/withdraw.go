@@ -16,12 +16,11 @@ import (
 func (m *maker) withdrawOperators() error {
 	m.withdrawn = slices.Clone(m.revision.Withdrawn)
 	for _, name := range m.formerAdmins() {
-		w := revision.Withdrawal{Name: name, Through: m.lastOperatorStart(name)}
-		m.withdrawn = slices.DeleteFunc(m.withdrawn, func(earlier revision.Withdrawal) bool { return earlier.Name == name })
-		m.withdrawn = append(m.withdrawn, w)
+		m.withdraw(name)
 		m.out.Notes = append(m.out.Notes, Note{"admin", name + " no longer has the role admin: " +
 			"the nodes reject that user's operator certificates as soon as they have their new files"})
 	}
+	m.replaceOperator()
 
 	if len(m.withdrawn) > revision.MaxWithdrawn {
 		m.withdrawn = slices.DeleteFunc(m.withdrawn, m.predatesClusterCAs)
@@ -31,6 +30,43 @@ func (m *maker) withdrawOperators() error {
 			revision.MaxWithdrawn)
 	}
 	return nil
+}
+
+// withdraw withdraws all operator certificates that were issued for a name so far.
+func (m *maker) withdraw(name string) {
+	w := revision.Withdrawal{Name: name, Through: m.lastOperatorStart(name)}
+	m.withdrawn = slices.DeleteFunc(m.withdrawn, func(earlier revision.Withdrawal) bool { return earlier.Name == name })
+	m.withdrawn = append(m.withdrawn, w)
+}
+
+// replaceOperator withdraws the certificates of an admin whose credentials are replaced, if a new one can be signed.
+func (m *maker) replaceOperator() {
+	name := m.change.user
+	switch {
+	case !m.s.isAdmin(name):
+	case m.cluster.signer == nil:
+		m.out.Notes = append(m.out.Notes, Note{"admin", "the operator certificate of " + name + " stays valid, " +
+			"because a new one needs the CA key. To replace it too, repeat this with --ca-keys"})
+	default:
+		m.withdraw(name)
+	}
+}
+
+// noteRevivedOperators names the operators whom a rollback would let in again. Turning allow_apply off is its first step.
+func (m *maker) noteRevivedOperators() {
+	if m.s.chosen(&m.s.Nodes[0])[applySetting] != false {
+		return
+	}
+	var names []string
+	for _, w := range m.withdrawn {
+		if !m.predatesClusterCAs(w) {
+			names = append(names, w.Name)
+		}
+	}
+	if names != nil {
+		m.out.Notes = append(m.out.Notes, Note{"admin", "a rollback to a release before 0.3.0 revives the withdrawn operator certificates of " +
+			strings.Join(names, ", ") + ", with the role admin. To prevent that, first run all steps of: ticketing generate rotate-ca DIR cluster"})
+	}
 }
 
 // formerAdmins returns the users who have the role admin only in the earlier bundle. Their directories

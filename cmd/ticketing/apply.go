@@ -142,14 +142,7 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 
 // loadRendered reads a bundle. It returns an error if the nodes' files don't have all edits.
 func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
-	b, err := deploy.Load(dir)
-	if err != nil {
-		return nil, rollout.Bundle{}, err
-	}
-	if len(b.Files) == 0 {
-		return nil, rollout.Bundle{}, fmt.Errorf("%s %w: it is empty", dir, deploy.ErrNotABundle)
-	}
-	contents, err := b.Contents()
+	b, contents, err := loadContents(dir)
 	if err != nil {
 		return nil, rollout.Bundle{}, err
 	}

@@ -9,10 +9,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
-	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -38,49 +35,12 @@ type bundleCluster struct {
 
 // connect returns the cluster of a bundle. It doesn't send a request yet.
 func (f *applyFlags) connect(ctx context.Context, p *program, dir string, c *deploy.Contents) (*bundleCluster, error) {
-	operator := deploy.Operator{Name: f.cert, Cert: f.cert, Key: f.key}
-	if f.cert == "" {
-		chosen, err := chooseOperator(c.Operators, f.operator, userName(p))
-		if err != nil {
-			return nil, err
-		}
-		operator = deploy.Operator{Name: chosen.Name, Cert: filepath.Join(dir, chosen.Cert), Key: filepath.Join(dir, chosen.Key)}
-	}
-
-	var nodes []target
-	for _, m := range c.Members {
-		nodes = append(nodes, target{m.Raft, m.ID})
-	}
-	files := link.Files{Cert: operator.Cert, Key: operator.Key, CA: cmp.Or(f.ca, filepath.Join(dir, c.ClusterCA))}
-	r, err := overLink(ctx, p, link.Config{TLS: files}, nodes)
+	r, operator, err := overBundle(ctx, p, dir, c, f.operator, link.Files{Cert: f.cert, Key: f.key, CA: f.ca})
 	if err != nil {
 		return nil, err
 	}
 	r.Once = true // the rollout repeats requests itself
-	return &bundleCluster{r, operator.Name, c, cmp.Or(f.reason, "ticketing apply")}, nil
-}
-
-// chooseOperator returns the operator with the wanted name. Without one, it prefers the user's login name.
-func chooseOperator(operators []deploy.Operator, wanted, login string) (deploy.Operator, error) {
-	var names []string
-	for _, o := range operators {
-		names = append(names, o.Name)
-	}
-
-	i := slices.Index(names, cmp.Or(wanted, login))
-	switch {
-	case i >= 0:
-		return operators[i], nil
-	case len(operators) == 0:
-		return deploy.Operator{}, &fault{exitError, errors.New("the bundle has no operator's certificate with its key"), advice{
-			"Nothing was changed.",
-			"If yours was handed out, name it with --cert and --key.\nTo create one: ticketing generate add-admin DIR NAME --role admin",
-		}}
-	case wanted != "":
-		return deploy.Operator{}, &fault{exitError, fmt.Errorf("the bundle has no certificate and key of the operator %q", wanted),
-			advice{"Nothing was changed.", "Use --cert and --key, or one of: " + strings.Join(names, ", ")}}
-	}
-	return operators[0], nil
+	return &bundleCluster{r, operator, c, cmp.Or(f.reason, "ticketing apply")}, nil
 }
 
 func (c *bundleCluster) close() {

@@ -24,6 +24,7 @@ succeeds: then only one node at a time is down, even if all nodes run the comman
 A server that keeps its locks in memory is not drained then, because a restart would lose them.
 One of only two voters waits for a third, because the other cannot grant locks alone.`,
 		Example: `  ticketing drain --reason "kernel update"
+  ticketing drain --bundle locks --node b
   ticketing drain --in-turn && systemctl restart ticketing`,
 		Args: exactArgs(),
 	}

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -90,4 +93,22 @@ func notBoth(cmd *cobra.Command, a, b string) {
 		}
 		return before(cmd, args)
 	}
+}
+
+// plainFlagError replaces the words of package strconv in the error for a flag's value.
+func plainFlagError(err error) error {
+	number, ok := errors.AsType[*strconv.NumError](err)
+	if !ok {
+		return err
+	}
+	cure := "use a whole number, such as 3"
+	switch {
+	case errors.Is(number, strconv.ErrRange):
+		cure = "the number is out of range"
+	case number.Func == "ParseBool":
+		cure = "use true or false"
+	case number.Func == "ParseFloat":
+		cure = "use a number, such as 0.5"
+	}
+	return errors.New(strings.Replace(err.Error(), number.Error(), cure, 1))
 }

@@ -83,16 +83,21 @@ It needs the CA keys: in the bundle, or in the directory of --ca-keys.`,
 func newGenerateRotateToken(p *program) *cobra.Command {
 	var finish bool
 	cmd := &cobra.Command{
-		Use:   "rotate-token DIR CLIENT [--finish]",
-		Short: "Replace the token of a client, in two steps",
+		Use:   "rotate-token DIR NAME [--finish]",
+		Short: "Replace the token of a client, a console user or Prometheus",
 		Long: `Creates a new token for a client and adds it to the nodes. When all nodes have it, run the command
 again with --finish: the client then gets the new token, and the nodes lose the old one. In between,
-the console shows connections that use the new token as CLIENT.new.`,
+the console shows connections that use the new token as NAME.new.
+
+The token of a console user, or of the user "prometheus", is replaced in one step. With the CA keys,
+an admin also gets a new operator certificate, and the old ones are withdrawn. If a client has the
+user's name, write admins/NAME.`,
 		Example: `  ticketing generate rotate-token orders web --apply
   ticketing generate rotate-token orders web --finish
   ticketing generate installer orders --client web | ssh root@web1 sh
-  ticketing apply orders`,
-		Args: exactArgs("DIR", "CLIENT"),
+  ticketing apply orders
+  ticketing generate rotate-token orders prometheus --apply`,
+		Args: exactArgs("DIR", "NAME"),
 	}
 	cmd.Flags().BoolVar(&finish, "finish", false, "give the client its new token, and invalidate the old one")
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
@@ -115,7 +120,8 @@ func newGenerateRotateCA(p *program) *cobra.Command {
   switch   issue all certificates from the new CA
   finish   stop trusting the old CA
 
-It needs the CA keys: in the bundle, or in the directory of --ca-keys.`,
+It needs only the key of the new CA, which begin stores in the bundle or in the directory of
+--ca-keys. So it also replaces a CA whose key is lost.`,
 		Example: `  ticketing generate rotate-ca orders service
   ticketing generate rotate-ca orders service --step switch`,
 		Args: exactArgs("DIR", "CA"),

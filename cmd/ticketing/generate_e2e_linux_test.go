@@ -118,15 +118,15 @@ func TestBundleOnSeparateMachines(t *testing.T) {
 	}
 }
 
-// membersListCommand returns the function of the README.md that runs commands as an operator, and a call
-// that lists the members: unlike status, it succeeds also while something needs attention.
+// membersListCommand returns the command of the README.md that checks the cluster, changed so
+// that it lists the members: unlike status, it succeeds also while something needs attention.
 func membersListCommand(t *testing.T, m *machines) string {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join(m.dir, "shop/README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimSuffix(strings.Join(commandsOf(string(readme), "## Check the cluster\n"), "\n"), "cluster status") + "cluster members list"
+	return strings.Replace(commandsOf(string(readme), "## Check the cluster\n")[0], " status ", " members list ", 1)
 }
 
 func tokenIn(t *testing.T, text string) (n uint64) {

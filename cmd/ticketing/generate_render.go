@@ -101,13 +101,10 @@ func render(ctx context.Context, p *program, source specSource, out string, conf
 		return err
 	}
 	if isNew := err != nil || len(kept.Files) == 0; isNew {
-		if source.marked {
-			return secondClusterFault(fmt.Errorf("%s belongs to an existing bundle, which is not in %s", source.file, dir))
-		}
 		if f.apply {
 			return errors.New("--apply needs running nodes, and this bundle is new: leave it out")
 		}
-		return createBundle(p, source.spec, dir, o)
+		return source.create(p, dir, o)
 	}
 
 	name, err := kept.Name()
@@ -124,12 +121,14 @@ func render(ctx context.Context, p *program, source specSource, out string, conf
 	return f.write(ctx, p, dir, kept, c)
 }
 
-func secondClusterFault(err error) *fault {
-	return &fault{exitError, err, advice{
-		"Nothing was changed. This would create a second cluster, with new CAs and tokens.",
-		"To update the cluster, name its bundle: ticketing generate render DIR\n" +
-			"For a second cluster, put a copy of the file outside the bundle, and delete the comments at its top.",
-	}}
+// create writes the bundle of a new cluster. It warns if the file describes one that already has a bundle.
+func (s specSource) create(p *program, dir string, o deploy.Options) error {
+	err := createBundle(p, s.spec, dir, o)
+	if err == nil && s.marked {
+		fmt.Fprintf(p.stderr, "warning: %s comes from another bundle. %s is a second cluster, with new CAs and tokens.\n"+
+			"To change the first cluster instead, delete the new directory, and name that cluster's bundle with --out.\n", printable(s.file), printable(dir))
+	}
+	return err
 }
 
 // enclosingBundle returns the bundle that a path is in, or "".
@@ -149,7 +148,10 @@ func enclosingBundle(name string) string {
 // createBundle writes the bundle of a new cluster, and prints the next steps.
 func createBundle(p *program, s deploy.Spec, dir string, o deploy.Options) error {
 	if outer := enclosingBundle(dir); outer != "" {
-		return secondClusterFault(fmt.Errorf("%s is inside the bundle %s", dir, outer))
+		return &fault{exitError, fmt.Errorf("%s is inside the bundle %s", dir, outer), advice{
+			"Nothing was changed. This would create a second cluster, with new CAs and tokens.",
+			"To update the cluster, name its bundle: ticketing generate render DIR\nFor a second cluster, name a directory outside the bundle.",
+		}}
 	}
 	b, err := deploy.Render(s, o)
 	if err != nil {

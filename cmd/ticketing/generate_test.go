@@ -265,26 +265,45 @@ func TestGenerateShortWays(t *testing.T) {
 	}
 }
 
-func TestGenerateNeverMakesASecondClusterOrDeletesASecret(t *testing.T) {
+func TestGenerateNeverNestsABundleOrDeletesASecret(t *testing.T) {
 	g := &generated{t, t.TempDir()}
 	g.mustRun("init --nodes 1 --out @cluster.toml")
 	g.mustRun("render @cluster.toml")
 	g.write("cluster.toml", g.read("cluster.toml")+"[[client]]\nname = 'web'\n")
 	g.mustRun("render @cluster.toml")
 	g.mustRun("add-client @locks billing")
-	g.write("copy.toml", g.read("locks/cluster.toml"))
 	manifest := g.read("locks/MANIFEST.json")
 
 	g.golden("one-file",
 		g.run("render @cluster.toml"), g.mustRun("render @locks/cluster.toml"), g.mustRun("render @locks"),
-		g.run("render @locks/cluster.toml --out @locks/locks"), g.run("render @copy.toml --out @other"), g.run("init @locks/inner"))
-	for _, name := range []string{"locks/locks", "locks/inner", "other"} {
+		g.run("render @locks/cluster.toml --out @locks/locks"), g.run("init @locks/inner"))
+	for _, name := range []string{"locks/locks", "locks/inner"} {
 		if _, err := os.Stat(g.path(name)); err == nil {
 			t.Errorf("%s exists", name)
 		}
 	}
 	if g.read("locks/MANIFEST.json") != manifest {
 		t.Error("the bundle has changed")
+	}
+}
+
+// Scripts for 0.2.0 make a second cluster in this way.
+func TestACopyOfTheSpecRendersIntoANewDirectory(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @first --name locks --nodes 1")
+	g.write("copy.toml", g.read("first/cluster.toml"))
+	manifest := g.read("first/MANIFEST.json")
+
+	for dir, line := range map[string]string{"locks": "@copy.toml", "two": "@copy.toml --out @two", "three": "@first/cluster.toml --out @three"} {
+		if r := g.mustRun("render " + line); !strings.Contains(r.stderr, "is a second cluster") {
+			t.Errorf("%s: want a warning: %v", line, r)
+		}
+		if g.read(dir+"/clients/app/token") == g.read("first/clients/app/token") {
+			t.Errorf("%s: the clusters share a token", line)
+		}
+	}
+	if g.read("first/MANIFEST.json") != manifest {
+		t.Error("the first bundle has changed")
 	}
 }
 

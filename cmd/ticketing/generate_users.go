@@ -85,7 +85,10 @@ func newGenerateRemoveAdmin(p *program) *cobra.Command {
 		Use:   "remove-admin DIR NAME",
 		Short: "Remove a console user from a bundle",
 		Long: `Removes a user of the console from the bundle's cluster.toml, and deletes the user's directory.
-The operator certificates of an admin are withdrawn. That needs no CA keys.`,
+The operator certificates of an admin are withdrawn. That needs no CA keys.
+
+The name "prometheus" revokes the token of Prometheus: it sets metrics = false, which also removes
+the directory monitoring. To replace a token instead, use rotate-token.`,
 		Example: "  ticketing generate remove-admin orders alice",
 		Args:    exactArgs("DIR", "NAME"),
 	}

@@ -51,13 +51,17 @@ For a key that is named "list" or like a subcommand, write: ticketing jobs -- KE
 		if match != "" || state != "" {
 			return usageFault(c.cmd, errors.New("--match and --state filter the list: use them without KEY"))
 		}
-		var j jobs.Job
-		if err := c.Get(ctx, "/job", url.Values{"key": {c.args[0]}}, &j); err != nil {
-			return err
-		}
-		output, outputText := lastFailureOutput(ctx, c.remote, &j)
-		return c.show(jobDetails{j, output}, jobDetailsText(&j, outputText, time.Local))
+		return showJob(ctx, c, c.args[0])
 	})
+}
+
+func showJob(ctx context.Context, c *call, key string) error {
+	var j jobs.Job
+	if err := c.Get(ctx, "/job", url.Values{"key": {key}}, &j); err != nil {
+		return err
+	}
+	output, outputText := lastFailureOutput(ctx, c.remote, &j)
+	return c.show(jobDetails{j, output}, jobDetailsText(&j, outputText, time.Local))
 }
 
 // jobStateNamed accepts a state as the API names it, or as the list shows it. "" selects all jobs.

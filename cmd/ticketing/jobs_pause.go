@@ -26,6 +26,7 @@ A run that has started continues: see "locks stop --pause". A second pause repla
 A job with "run --watch-only" still runs: the pause only holds back its alerts.
 
 With --prefix instead of KEY, pause each job whose key starts so. Jobs that appear later are not paused.
+Without KEY and the flags of a pause, show the job whose key is "pause".
 
 If the job is unknown, or the prefix has no job, the exit code is 7.`,
 		Example: `  ticketing jobs pause nightly-report --for 2h --reason "database migration"
@@ -76,6 +77,7 @@ func newJobsResume(p *program) *cobra.Command {
 		Short: "End the pause of a job",
 		Long: `End the pause of a job. This starts no run: if a period was skipped, the command says how to run it.
 With --prefix instead of KEY, resume each paused job whose key starts so, whoever paused it.
+Without KEY, --prefix and --reason, show the job whose key is "resume".
 
 If the job is unknown or not paused, or the prefix has no paused job, the exit code is 7.`,
 		Example: `  ticketing jobs resume nightly-report

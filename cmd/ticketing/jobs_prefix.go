@@ -55,6 +55,7 @@ func jobChangeCommand(p *program, cmd *cobra.Command, j jobChange) *cobra.Comman
 	textVar(cmd.Flags(), &prefix, "prefix", "TEXT", "instead of KEY: all jobs whose keys start with TEXT")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		switch {
+		case namesAJob(cmd, args):
 		case !cmd.Flags().Changed("prefix"):
 			return exactArgs("KEY")(cmd, args)
 		case len(args) > 0:
@@ -66,6 +67,9 @@ func jobChangeCommand(p *program, cmd *cobra.Command, j jobChange) *cobra.Comman
 	}
 	reason := reasonFlag(cmd)
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {
+		if namesAJob(cmd, c.args) {
+			return showJobNamedLikeCommand(ctx, c)
+		}
 		of, err := j.fields()
 		if err != nil {
 			return usageFault(cmd, err)
@@ -75,6 +79,21 @@ func jobChangeCommand(p *program, cmd *cobra.Command, j jobChange) *cobra.Comman
 		}
 		return j.forKey(ctx, c, c.args[0], of, reason())
 	})
+}
+
+// namesAJob reports whether a subcommand has nothing to act on, so that its name is the KEY of "jobs KEY".
+// Scripts for 0.2.0, which had no such subcommand, rely on that.
+func namesAJob(cmd *cobra.Command, args []string) bool {
+	return len(args) == 0 && !slices.ContainsFunc([]string{"prefix", "for", "reason"}, cmd.Flags().Changed)
+}
+
+// showJobNamedLikeCommand shows the job with the subcommand's name. If none exists, the user has probably forgotten KEY.
+func showJobNamedLikeCommand(ctx context.Context, c *call) error {
+	err := showJob(ctx, c, c.cmd.Name())
+	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
+		p.Hint = fmt.Sprintf("Without KEY, this command shows the job %[1]q. To %[1]s a job: ticketing jobs %s", c.cmd.Name(), c.cmd.Use)
+	}
+	return err
 }
 
 func (j *jobChange) forKey(ctx context.Context, c *call, key string, of fields, reason string) error {

@@ -116,3 +116,25 @@ func TestAPauseSaysThatAWatchedJobStillRuns(t *testing.T) {
 		})
 	}
 }
+
+// 0.2.0 had no such subcommands.
+func TestPauseAndResumeAloneShowTheJobsOfTheseNames(t *testing.T) {
+	for _, key := range []string{"pause", "resume"} {
+		withCluster(t, func(t *testing.T, f *fakeCluster) {
+			a := f.node("a")
+			a.answers["/job?key="+key] = jobs.Job{Key: key, State: jobs.Succeeded}
+			for _, format := range []string{"--json=false", "--json"} {
+				got, want := f.run("jobs", key, format, "--node", "a.example:5226"), f.run("jobs", format, "--node", "a.example:5226", "--", key)
+				if got.code != exitOK || got != want {
+					t.Errorf("got %v, want %v", got, want)
+				}
+			}
+
+			delete(a.answers, "/job?key="+key)
+			a.fail(&answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "no such job"})
+			if r := f.run("jobs", key, "--node", "a.example:5226"); r.code != exitRefused || !strings.Contains(r.stderr, "jobs "+key+" KEY") {
+				t.Errorf("without such a job: got %v", r)
+			}
+		})
+	}
+}

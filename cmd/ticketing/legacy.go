@@ -71,7 +71,7 @@ func translate(cmd *cobra.Command, args []string) (_ []string, used []legacy.Ali
 	case name == "generate init" && given["tls"] == legacy.TLSOwn:
 		used = append(used, legacy.Alias{Old: "--tls " + legacy.TLSOwn, New: "--tls " + deploy.TLSOwn})
 		err = errors.Join(err, fs.Set("tls", deploy.TLSOwn))
-	case name == "watch" && given["key"] != "" && !fs.Changed("node"): // with --node, it is a private key
+	case name == "watch" && given["key"] != "" && !fs.Changed("node") && !fs.Changed("bundle"): // with these, it is a private key
 		used = append(used, legacy.Alias{Old: "--key KEY", New: "the argument KEY"})
 		args = append(args, given["key"])[:1]
 		err = fs.Set("key", "")

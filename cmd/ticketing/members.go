@@ -84,7 +84,7 @@ func newTransferLeader(p *program) *cobra.Command {
 		Long: `Transfer leadership to the member ID, or to the most up-to-date voter. Clients reconnect to the
 new leader automatically. Requests in flight may fail with an indeterminate result.`,
 		Example: `  ticketing members transfer-leader
-  ticketing members transfer-leader b --node a.example:5226 --cert alice.pem --key alice-key.pem --ca cluster-ca.pem`,
+  ticketing members transfer-leader b --bundle locks`,
 		Args: optionalArg("ID"),
 	}, change{
 		action: "transfer",

@@ -26,7 +26,7 @@ the number of log entries the member is behind the leader.
 Without a leader, list the members as one node sees them, and the log of each node that answers.
 The exit code is 1 then.`,
 		Example: `  ticketing members list
-  ticketing members list --node a.example:5226 --cert alice.pem --key alice-key.pem --ca cluster-ca.pem --json`,
+  ticketing members list --bundle locks --json`,
 		Args: exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var list membersJSON

@@ -20,6 +20,8 @@ type remote struct {
 	close func() error
 	// ownNode is the ID of the node on this machine, if the command uses its certificate.
 	ownNode string
+	// fromBundle means that the servers are nodes of a bundle, so that the first one is nothing special.
+	fromBundle bool
 }
 
 // call is one execution of a command that manages a server or a cluster.

@@ -99,7 +99,7 @@ var linkAdvice = []struct {
 	{certs.ErrExpired, certs.Cure(false, certs.Expired) + ` "ticketing status" on a node still works.`},
 	{link.ErrRemoved, "The certificate belongs to a removed node. Use the certificate of another node or of an operator."},
 	{link.ErrInsecure, "Set --cert, --key and --ca, or --insecure if the cluster runs without TLS."},
-	{link.ErrUntrusted, "Check --node and --ca: the node's certificate must be signed by the cluster's own CA."},
+	{link.ErrUntrusted, "Check --bundle, or --node and --ca: the node's certificate must be signed by the cluster's own CA."},
 	{link.ErrWrongNode, "Check the member addresses in the configuration."},
 	{fs.ErrPermission, "Run this as the user that the server runs as, or as root."},
 	{link.ErrVersion, "Use a version of ticketing that is compatible with the node."},

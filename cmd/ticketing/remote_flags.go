@@ -42,7 +42,7 @@ var adminEnv = []envVar{
 
 // remoteFlags are the connection flags of the commands that manage a server or a cluster.
 type remoteFlags struct {
-	config            string
+	config, bundle    string
 	admin, credential string
 	nodes             []string
 	cert, key, ca     string
@@ -52,19 +52,23 @@ type remoteFlags struct {
 func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	textVar(fs, &f.config, "config", "FILE", "configuration file of a server or a cluster node")
+	textVar(fs, &f.bundle, "bundle", "DIR", "bundle of a cluster, which has its addresses and an operator's certificate")
 	if fs.Lookup("admin") == nil { // members add has its own
 		textVar(fs, &f.admin, "admin", "URL", "URL of a remote admin server (or TICKETING_ADMIN)")
 	}
 	textVar(fs, &f.credential, "credential-file", "FILE", "with --admin: file that contains the admin credential (or TICKETING_ADMIN_CREDENTIAL_FILE, TICKETING_ADMIN_CREDENTIAL)")
-	fs.Var(listFlag{&f.nodes, "HOST:PORT"}, "node", "raft address of a remote cluster node; repeat it for each node")
-	textVar(fs, &f.cert, "cert", "FILE", "with --node: certificate of an operator, PEM")
-	textVar(fs, &f.key, "key", "FILE", "with --node: private key of the certificate, PEM")
-	textVar(fs, &f.ca, "ca", "FILE", "with --node: CA of the cluster, PEM; with --admin: trust only the CAs in this file")
+	fs.Var(listFlag{&f.nodes, "HOST:PORT"}, "node", "raft address of a remote cluster node; repeat it for each node. With --bundle: the ID of a node")
+	textVar(fs, &f.cert, "cert", "FILE", "with --node or --bundle: certificate of an operator, PEM")
+	textVar(fs, &f.key, "key", "FILE", "with --node or --bundle: private key of the certificate, PEM")
+	textVar(fs, &f.ca, "ca", "FILE", "with --node or --bundle: CA of the cluster, PEM; with --admin: trust only the CAs in this file")
 	fs.BoolVar(&f.insecure, "insecure", false, "with --node: connect without TLS, for clusters that run without it")
 }
 
 // check returns an error if the flags can't be used together.
 func (f *remoteFlags) check() error {
+	if f.bundle != "" {
+		return f.checkWithBundle()
+	}
 	file, node := f.config != "", len(f.nodes) > 0
 	partly := f.cert == "" || f.key == "" || f.ca == ""
 	switch {
@@ -82,12 +86,23 @@ func (f *remoteFlags) check() error {
 	return nil
 }
 
+func (f *remoteFlags) checkWithBundle() error {
+	switch {
+	case f.config != "" || f.admin != "" || f.credential != "" || f.insecure:
+		return errors.New("--bundle can't be used with --config, --admin, --credential-file or --insecure")
+	case (f.cert == "") != (f.key == ""):
+		return errors.New("--cert and --key must be used together")
+	}
+	return nil
+}
+
 // remoteHelp is the part of the help that all these commands share.
 const remoteHelp = `Without flags, the command manages the server on this machine: the one that is configured in
 ` + installedConfig + `, or if that file doesn't exist, the one with the default admin
 port. Run it as the server's user or as root. If the server is neither your own nor the system's
 service, the command says which one it uses. To choose another server or cluster, use one of:
 
+  --bundle DIR      the cluster of a bundle; --node ID chooses one of its nodes
   --config FILE     configuration file of a server or a cluster node on this machine
   --admin URL       a remote admin server, with --credential-file
   --node HOST:PORT  a remote cluster node, with an operator's --cert, --key and --ca
@@ -100,6 +115,9 @@ Any node of a cluster accepts the request and forwards it to the leader.
 func (f *remoteFlags) connect(cmd *cobra.Command, p *program) (*remote, error) {
 	if err := f.check(); err != nil {
 		return nil, usageFault(cmd, err)
+	}
+	if f.bundle != "" {
+		return f.connectBundle(cmd, p)
 	}
 	if len(f.nodes) > 0 {
 		return f.connectNodes(cmd, p)
@@ -123,7 +141,7 @@ func (f *remoteFlags) connect(cmd *cobra.Command, p *program) (*remote, error) {
 
 // onThisMachine reports whether the server is selected by its configuration, and not by an address.
 func (f *remoteFlags) onThisMachine(p *program) bool {
-	return f.config != "" || len(f.nodes) == 0 && cmp.Or(f.admin, p.getenv("TICKETING_ADMIN")) == ""
+	return f.config != "" || f.bundle == "" && len(f.nodes) == 0 && cmp.Or(f.admin, p.getenv("TICKETING_ADMIN")) == ""
 }
 
 // configFile returns the configuration file of the server on this machine, or "" if none is installed.
@@ -163,6 +181,7 @@ func (f *remoteFlags) connectLocal(p *program, port string, portNamed bool) (*re
 	if !portNamed && f.configFile(p) == "" { // probably a client's machine
 		r.check = "This command manages the server on this machine, and none answers. Run it on the server, or name that:\n" +
 			"--admin https://HOST:5280 --credential-file admin-token --ca ca.pem. A bundle has these files in admins/NAME.\n" +
+			"If this machine has the whole bundle, use --bundle DIR.\n" +
 			"For a server here with another admin port, use --config."
 	}
 	for _, variable := range []string{"TICKETING_ADDR", clientfile.Env} {

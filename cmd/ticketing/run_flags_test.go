@@ -24,3 +24,14 @@ func TestRunRejectsInvalidJobFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInvalidNumberIsExplained(t *testing.T) {
+	for flag, want := range map[string]string{
+		"--alert-after=3x": "use a whole number", "--alert-after=99999999999999999999": "out of range", "--try=maybe": "use true or false",
+	} {
+		r := ticketing(t, nil, "run", "key", flag, "--", "true")
+		if r.code == exitOK || !strings.Contains(r.stderr, want) || strings.Contains(r.stderr, "strconv") {
+			t.Errorf("%s: got %v", flag, r)
+		}
+	}
+}

@@ -55,6 +55,7 @@ With --alive, the command only checks that one server responds: the one on this 
 that the flags name. It succeeds whatever the state of the cluster is. Use it as the health check of
 a container, because a restart doesn't help a node that waits for the others.`,
 		Example: `  ticketing status
+  ticketing status --bundle locks
   ticketing status --config /etc/ticketing/ticketing.toml
   ticketing status --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem --json`,
 		Args: exactArgs(),
@@ -74,7 +75,7 @@ a container, because a restart doesn't help a node that waits for the others.`,
 			return err
 		}
 		o = viewOfRefusedNode(ctx, c.remote, o)
-		addLocalNode(o, c.Servers[0].ID)
+		addLocalNode(o, c.ownNode)
 		if err := c.show(o, statusText(o)); err != nil {
 			return err
 		}
@@ -187,7 +188,7 @@ func reportedReasons(view *api.Overview) []string {
 // viewOfRefusedNode returns the view of this machine's node if the cluster that has answered refuses it, and otherwise
 // that answer. Such a node has no leader, so the command has gone on to the addresses of its former members.
 func viewOfRefusedNode(ctx context.Context, r *remote, answered *api.Overview) *api.Overview {
-	own := r.Servers[0].ID
+	own := r.ownNode
 	if own == "" || own == answered.Node.ID || !namesStranger(&answered.Health) {
 		return answered
 	}

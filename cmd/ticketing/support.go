@@ -35,8 +35,8 @@ The archive is a tar.gz file that only its owner can read. Its README.txt explai
 them before you send the archive: it contains the names of keys, clients, operators and machines, and
 their addresses. It contains no client tokens, credentials or private keys.
 
-If something is missing, the command prints why and writes the rest. With --admin or --node, it works from
-another machine. The log is then included only if the server's user can read it.
+If something is missing, the command prints why and writes the rest. With --bundle, --admin or --node, it works
+from another machine. The log is then included only if the server's user can read it.
 
 Exit codes:
 ` + exitCodeLines(supportExitCodes) + "\n" + remoteHelp,

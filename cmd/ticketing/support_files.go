@@ -208,7 +208,7 @@ func (s *supportSource) status(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	addLocalNode(o, r.Servers[0].ID)
+	addLocalNode(o, r.ownNode)
 	if s.filter.HashKeys {
 		support.HideKeysOfProblems(o)
 	}
