@@ -52,7 +52,8 @@ type Broker struct {
 	renewals    limiter
 	observers   limiter
 
-	nodes   []*node  // configured nodes first
+	addrs   []string // of the configured nodes; a replaced client file changes them
+	nodes   []*node
 	leader  *node    // node of the current or last serving session; nil if another leader was named
 	serving *session // receives the requests that the decision allows; nil if no session can
 	changed chan struct{}
@@ -120,6 +121,7 @@ func newBroker(cfg Config) (*Broker, error) {
 	b := &Broker{
 		cfg:         cfg,
 		hasLogger:   hasLogger,
+		addrs:       cfg.Addrs,
 		clock:       newClock(),
 		tracing:     newTracing(cfg.TracerProvider),
 		wakeSweeper: make(chan struct{}, 1),
@@ -149,9 +151,12 @@ func (b *Broker) start() {
 	if b.cfg.reloadsCredentials() {
 		b.wg.Go(b.refreshCredentials)
 	}
+	if b.cfg.file != nil {
+		b.wg.Go(b.followClientFile)
+	}
 	b.reporting.Go(b.report)
 	b.mu.Lock()
-	for _, addr := range b.cfg.Addrs {
+	for _, addr := range b.addrs {
 		b.addNode(addr, true)
 	}
 	b.review(b.clock.mono())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -16,8 +17,12 @@ import (
 type clientFile struct {
 	path string // absolute, because the program may change its directory
 
-	mu   sync.Mutex
-	last clientfile.File // the last valid version
+	reading sync.Mutex // held while the file is read, so that an older version can't follow a newer one
+
+	mu     sync.Mutex       // never held during a system call; may be locked under the broker's mu
+	newest *clientfile.File // the last valid version
+	inUse  *clientfile.File // the version whose credentials count
+	listed []string         // the addresses of inUse that the broker may use; replaced, never changed
 }
 
 // useClientFile takes the addresses from the client file, if cfg or the environment names one.
@@ -36,7 +41,7 @@ func (cfg *Config) useClientFile() error {
 		return fmt.Errorf("%s cannot be combined with Addrs, a token or TLS: the client file has these settings", source)
 	}
 
-	content, err := readClientFile(cfg.ClientFile)
+	content, err := readClientFile(cfg.ClientFile, nil)
 	if err != nil {
 		return err
 	}
@@ -44,24 +49,23 @@ func (cfg *Config) useClientFile() error {
 	if err != nil {
 		return fmt.Errorf("client file: %w", err)
 	}
-	cfg.file = &clientFile{path: path, last: content}
+	cfg.file = &clientFile{path: path, newest: content, inUse: content, listed: content.Addresses}
 	cfg.Addrs = content.Addresses
 	return nil
 }
 
-// readClientFile returns a file that the broker can use. Its addresses have ports.
-func readClientFile(path string) (clientfile.File, error) {
+// readClientFile returns a file that the broker can use. Its addresses have ports. If the file equals known, which
+// may be nil, the result is known itself.
+func readClientFile(path string, known *clientfile.File) (*clientfile.File, error) {
 	content, err := clientfile.Read(path)
 	if err != nil {
-		return content, err
+		return nil, err
+	}
+	if len(content.Addresses) > maxNodes {
+		return nil, fmt.Errorf("client file %s: too many addresses: %d; the maximum is %d", path, len(content.Addresses), maxNodes)
 	}
 
-	settings := tlsOf(content)
-	faults := settings.check()
-	if len(faults) == 0 && settings.Mode == TLSCA {
-		_, err := settings.authorities()
-		faults = append(faults, err)
-	}
+	var faults []error
 	if len(content.Addresses) == 0 {
 		faults = append(faults, errors.New(`no "addresses": the commands and the Go library need those of the lock port`))
 	}
@@ -71,10 +75,20 @@ func readClientFile(path string) (clientfile.File, error) {
 			faults = append(faults, fmt.Errorf(`entry %d of "addresses" must be HOST:PORT`, i+1))
 		}
 	}
-	if err := errors.Join(faults...); err != nil {
-		return content, fmt.Errorf("client file %s: %w", path, err)
+	if reflect.DeepEqual(&content, known) {
+		return known, nil
 	}
-	return content, nil
+
+	settings := tlsOf(content)
+	tlsFaults := settings.check()
+	if len(tlsFaults) == 0 && settings.Mode == TLSCA {
+		_, err := settings.authorities()
+		tlsFaults = append(tlsFaults, err)
+	}
+	if err := errors.Join(append(faults, tlsFaults...)...); err != nil {
+		return nil, fmt.Errorf("client file %s: %w", path, err)
+	}
+	return &content, nil
 }
 
 func tlsOf(content clientfile.File) TLS {
@@ -89,19 +103,83 @@ func tlsOf(content clientfile.File) TLS {
 	return settings
 }
 
-// reload returns the last valid version of the file. If that is not the current one, stale says why.
+// reload returns the version of the file whose credentials count. If that is not the current one, stale says why.
 func (f *clientFile) reload() (content clientfile.File, stale error) {
+	f.reading.Lock()
+	defer f.reading.Unlock()
+	version, _ := f.unchecked()
+	info, err := os.Stat(f.path)
+	isPipe := err == nil && !info.Mode().IsRegular() // it can be read only once
+	if !isPipe {
+		version, stale = readClientFile(f.path, version)
+	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	info, err := os.Stat(f.path)
-	if err == nil && !info.Mode().IsRegular() {
-		return f.last, nil // a pipe can be read only once
+	if stale != nil {
+		return *f.inUse, stale
 	}
-	content, stale = readClientFile(f.path)
-	if stale == nil {
-		f.last = content
+	f.newest = version
+	if f.continues(version) {
+		f.use(version)
+	} else {
+		stale = fmt.Errorf("client file %s, whose new addresses have not shown the cluster in use", f.path)
 	}
-	return f.last, stale
+	return *f.inUse, stale
+}
+
+// continues reports whether version is for the servers in use, so that its credentials need no check. Callers hold
+// f.mu, as for use.
+func (f *clientFile) continues(version *clientfile.File) bool {
+	isListed := func(addr string) bool { return slices.Contains(f.listed, addr) }
+	hasNew := slices.ContainsFunc(version.Addresses, func(addr string) bool { return !isListed(addr) })
+	return !hasNew || version.CA == f.inUse.CA && slices.ContainsFunc(version.Addresses, isListed)
+}
+
+// use lets the credentials of version count, and drops the addresses that it doesn't have.
+func (f *clientFile) use(version *clientfile.File) {
+	f.inUse = version
+	f.listed = slices.DeleteFunc(slices.Clone(f.listed), func(addr string) bool { return !slices.Contains(version.Addresses, addr) })
+}
+
+// unchecked returns the newest version, and those of its addresses that need a check.
+func (f *clientFile) unchecked() (version *clientfile.File, addrs []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isDone := func(addr string) bool { return f.inUse == f.newest && slices.Contains(f.listed, addr) }
+	return f.newest, slices.DeleteFunc(slices.Clone(f.newest.Addresses), isDone)
+}
+
+// compare reports whether the broker uses addr already, and whether version has the CA in use.
+func (f *clientFile) compare(version *clientfile.File, addr string) (isListed, sameCA bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Contains(f.listed, addr), version.CA != "" && version.CA == f.inUse.CA
+}
+
+// admit records that addr has passed its check with the credentials of version, unless the file has changed again.
+func (f *clientFile) admit(version *clientfile.File, addr string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if version != f.newest {
+		return
+	}
+	f.use(version)
+	if !slices.Contains(f.listed, addr) {
+		f.listed = append(f.listed, addr)
+	}
+}
+
+func (f *clientFile) uses(version *clientfile.File) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.inUse == version
+}
+
+func (f *clientFile) addresses() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.listed
 }
 
 // mayReach reports whether a client with this file may connect to addr.
@@ -119,10 +197,17 @@ func (cfg *Config) current() *Config {
 	if cfg.file == nil {
 		return cfg
 	}
-	now := *cfg
-	now.content, now.stale = cfg.file.reload()
-	now.Token, now.TLS = now.content.Token, tlsOf(now.content)
-	return &now
+	content, stale := cfg.file.reload()
+	now := cfg.with(content)
+	now.stale = stale
+	return now
+}
+
+// with returns the configuration with the credentials of one version of the client file.
+func (cfg *Config) with(content clientfile.File) *Config {
+	changed := *cfg
+	changed.content, changed.Token, changed.TLS = content, content.Token, tlsOf(content)
+	return &changed
 }
 
 // checkReach returns an error if the credentials of cfg, a result of current, must not go to addr.

@@ -8,9 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
 // These tests cover client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
@@ -68,6 +71,7 @@ func TestUnusableClientFileFailsAtOnce(t *testing.T) {
 		`"addresses":["a:1","a:s3cret"]`:                                `entry 2 of "addresses"`,
 		`"addresses":["a:1"],"ca":"s3cret"`:                             "no PEM certificate",
 		`"addresses":["a:1"],"tls":true,"cert":"s3cret","key":"s3cret"`: "load client certificate",
+		`"addresses":["a:1"` + strings.Repeat(`,"a:1"`, 70_000) + `]`:   "too many addresses",
 	} {
 		if err := os.WriteFile(path, []byte(`{"format":1,`+fields+`}`), 0o600); err != nil {
 			t.Fatal(err)
@@ -100,19 +104,94 @@ func TestReplacedClientFileRotatesTheToken(t *testing.T) {
 	})
 }
 
-func TestTokenOfAnotherClusterNeverGoesToTheOldAddresses(t *testing.T) {
-	inLab(t, func(l *lab) {
-		path, change := withClientFile(t, "old")
-		n, other := l.node(testAddr), l.node("other:1")
-		b := l.broker(change)
-		p := n.sessionWithToken("old", singleReady)
+// answerCheck answers the check of n as a node of id, and makes sure that the client sends nothing but the hello.
+func (n *fakeNode) answerCheck(token string, id follow.Identity, leader string) {
+	n.l.Helper()
+	p := n.sessionWithToken(token, leaderIs(leader))
+	p.state = stateOf(id, leader == n.addr)
+	r, ok := p.read()
+	if ok || len(p.names) > 0 {
+		n.l.Fatalf("the check has sent %+v and the names %q", r, p.names)
+	}
+	synctest.Wait()
+}
 
-		writeClientFile(t, path, "new", "other:1")
+func TestHolderRenewsAtANewAddressOfItsCluster(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var log warnings
+		path, change := withClientFile(t, "")
+		first, second := l.node(testAddr), l.node("new:1")
+		b := l.broker(change, log.attach)
+		p := first.join(production, testAddr)
+		ticket := l.holdFrom(b, p)
+
+		second.set(func(n *fakeNode) { n.refuse = true })
+		writeClientFile(t, path, "", testAddr, "new:1")
+		l.sleep(checkInterval / 2)
+		if second.dialCount() != 1 || log.text.Len() > 0 {
+			t.Errorf("a node that doesn't run yet: %d dials, log %q", second.dialCount(), &log.text)
+		}
+
+		second.set(func(n *fakeNode) { n.refuse = false })
+		first.set(func(n *fakeNode) { n.refuse = true })
 		p.c.Close()
-		l.sleep(2 * refreshInterval)
-		wantText(t, waitBriefly(b), "not in the client file")
-		if n.dialCount() != 1 || other.dialCount() != 0 {
-			t.Errorf("dials: %d and %d", n.dialCount(), other.dialCount())
+		lostAt := time.Now()
+		second.answerCheck("", production, "new:1")
+		wantBetween(t, "the check", time.Since(lostAt), 0, fileInterval)
+		q := second.join(production, "new:1")
+		renewal := l.renewHeld(ticket)
+		r := q.renewal("held", 7)
+		q.send(wire.Reply{Op: wire.OpRenew, Owner: r.Owner, Token: r.Token, Text: r.Key, Ext: &wire.Fields{}})
+		if err := renewal.join().err; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestFileOfAnotherClusterChangesNothing(t *testing.T) {
+	for name, id := range map[string]follow.Identity{"another origin": stranger, "a restored copy": restored, "no identity": {}} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				var log warnings
+				path, change := withClientFile(t, "")
+				own, other := l.node(testAddr), l.node("other:1")
+				b := l.broker(change, log.attach)
+				p := own.join(production, testAddr)
+
+				writeClientFile(t, path, "theirs", "other:1")
+				other.answerCheck("theirs", id, "other:1")
+				own.set(func(n *fakeNode) { n.refuse = true })
+				p.c.Close()
+				l.sleep(2 * follow.Delay)
+				own.set(func(n *fakeNode) { n.refuse = false })
+				l.holdFrom(b, own.join(production, testAddr)) // with the earlier token
+				log.wantOnce(l, "ignoring addresses in the client file")
+				if other.dialCount() != 1 {
+					t.Errorf("the other cluster got %d connections", other.dialCount())
+				}
+			})
+		})
+	}
+}
+
+func TestMovedClusterGetsTheNewTokenAndItsOldAddressIsForgotten(t *testing.T) {
+	inLab(t, func(l *lab) {
+		path, change := withClientFile(t, "")
+		old, moved := l.node(testAddr), l.node("new:1")
+		b := l.broker(change)
+		p := old.join(production, testAddr)
+
+		writeClientFile(t, path, "new", "new:1")
+		moved.answerCheck("new", production, testAddr)
+		q := moved.sessionWithToken("new", leaderIs("new:1"))
+		q.state = stateOf(production, true)
+		q.settle()
+		p.c.Close()
+		l.sleep(refreshInterval)
+		b.mu.Lock()
+		defer b.unlock()
+		if len(b.nodes) != 1 || !b.ready() || old.dialCount() != 1 {
+			t.Errorf("%d nodes, ready: %v, %d dials of the old address", len(b.nodes), b.ready(), old.dialCount())
 		}
 	})
 }
@@ -129,7 +208,8 @@ func TestLeaderOutsideAPlainClientFileGetsNoTokenUntilItIsListed(t *testing.T) {
 		}
 
 		writeClientFile(t, path, "s3cret", testAddr, "new:1")
-		leader.sessionWithToken("s3cret", leaderIs("new:1"))
+		leader.set(func(n *fakeNode) { n.auto = grantEverything(leaderIs("new:1")) })
+		l.sleep(backoffLongest)
 		if err := waitBriefly(b); err != nil {
 			t.Error(err)
 		}

@@ -25,7 +25,7 @@ import (
 type Config struct {
 	// ClientFile is the path of a client.json, which has the addresses, the CA and the token. It
 	// excludes Addrs, the token fields and TLS. Without Addrs, the default is TICKETING_CLIENT_FILE.
-	// The broker takes new credentials from a replaced file, as it does from TokenFile.
+	// The broker takes new credentials from a replaced file, and new addresses of the same cluster.
 	ClientFile string
 
 	// Addrs are the server addresses as host:port. The default port is 5225. One address

@@ -183,7 +183,7 @@ func (s *session) handleReadyFrame(r wire.Reply, now time.Duration) {
 	b := s.b
 	switch r.Op {
 	case wire.OpEmpty:
-		if len(b.cfg.Addrs) > 1 || !s.node.configured {
+		if len(b.addrs) > 1 || !s.node.configured {
 			b.end(s, errNotACluster, now)
 			return
 		}

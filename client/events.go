@@ -35,7 +35,8 @@ const (
 	// its error.
 	EventRenew
 	// EventIdentity reports that Node belongs to a restored cluster, or to another one than the broker has used. The
-	// text of Err says what has changed, and what the broker does about it.
+	// text of Err says what has changed, and what the broker does about it. Node can also be an address in a replaced
+	// client file that the broker ignores.
 	EventIdentity
 )
 

@@ -111,7 +111,7 @@ func (b *Broker) nextReview() time.Duration {
 
 // takesAnyIdentity reports whether there is one address and nothing to compare. The first request then needn't wait.
 func (b *Broker) takesAnyIdentity() bool {
-	return len(b.cfg.Addrs) == 1 && b.following.Followed().IsNone()
+	return len(b.addrs) == 1 && b.following.Followed().IsNone()
 }
 
 // admits reports whether s may serve if it leads.

@@ -25,7 +25,7 @@ const (
 // while that one is being replaced. The broker's mu guards it.
 type node struct {
 	addr       string
-	configured bool // false if learned from a hint
+	configured bool // false if learned from a hint, or no longer in the client file
 	slots      []*slot
 	noProbe    bool // it does not support probes
 	extended   bool // one of its sessions has received an S

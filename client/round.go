@@ -32,7 +32,7 @@ func (b *Broker) advanceRound(now time.Duration) (complete bool) {
 
 	r := &b.round
 	if !connected {
-		*r = round{open: len(b.cfg.Addrs) > 1}
+		*r = round{open: len(b.addrs) > 1}
 	}
 	if r.open && r.endsAt == 0 && announcing != nil {
 		r.askedAt = announcing.slot.since

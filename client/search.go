@@ -38,7 +38,7 @@ func (s *search) handshakeDelay() time.Duration {
 // below.
 func (b *Broker) searchLeader(now time.Duration) {
 	noLeaderWouldDo := b.decision.Block == follow.Conflict && !b.decision.HasTarget
-	if noLeaderWouldDo || slices.Contains(b.cfg.Addrs, b.named.addr) {
+	if noLeaderWouldDo || slices.Contains(b.addrs, b.named.addr) {
 		return
 	}
 	if s := b.serving; s != nil && !b.isForeign(s) { // otherwise, the address may also lead to the followed identity
@@ -66,7 +66,7 @@ func (b *Broker) searchAt(n *node, now time.Duration) {
 			notBefore = max(notBefore, sl.since+n.search.handshakeDelay())
 		}
 		if s := sl.sess; s != nil && s.state != sessionEnded {
-			worthwhile = worthwhile || n.extended || s.state == sessionOpening && len(b.cfg.Addrs) == 1
+			worthwhile = worthwhile || n.extended || s.state == sessionOpening && len(b.addrs) == 1
 			if s.state == sessionOpening {
 				handshakes = append(handshakes, s)
 			}

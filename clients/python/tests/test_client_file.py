@@ -7,12 +7,14 @@ import pickle
 import traceback
 
 import pytest
-from conftest import ROOT, Proxy, fails, post, refuse
+from conftest import ROOT, Proxy, eventually, fails, post, refuse
 
 from ticketing_locks import Locks, Rejected
 from ticketing_locks._client_file import read_client_file
+from ticketing_locks._identity import NO_IDENTITY, Identity, InUse, Newcomer
 
 CASES = json.loads((ROOT / "internal/clientfile/testdata/cases.json").read_text())
+NEWCOMERS = json.loads((ROOT / "clients/testdata/newcomers.json").read_text())
 URL = "http://127.0.0.1:1"
 
 
@@ -89,7 +91,32 @@ def test_a_token_goes_only_to_the_urls_of_its_own_version(path, proxy):
     write(path, urls=[URL], token="foreign")
     assert sent_token() == "second"
     proxy.always["holders"] = refuse(401, "unauthorized")
-    pytest.raises(Rejected, locks.holders, "a").match("after a restart")
+    pytest.raises(Rejected, locks.holders, "a").match("have not shown the cluster in use")
+
+
+@pytest.mark.parametrize("case", NEWCOMERS, ids=[case["name"] for case in NEWCOMERS])
+def test_only_the_cluster_in_use_gives_new_urls(case):
+    def identity(name):
+        if name not in case:
+            return NO_IDENTITY
+        origin, life, generation = case[name].split("-")
+        return Identity(origin, life, int(generation))
+
+    in_use = InUse(identity("followed"), "cluster" in case, "serves" in case)
+    shown = Newcomer(identity("shown"), "single" in case, "listed" in case, "same_ca" in case)
+    assert (in_use.objection(shown) == "") == ("taken" in case)
+
+
+def test_another_cluster_gets_one_check_and_no_token(path, server, caplog):
+    locks = Locks(client_file=write(path, urls=[server]))
+    locks.holders("a")
+    with Proxy(server) as other:
+        other.headers["Ticketing-Identity"] = f"{2:016x}-{2:016x}-1"
+        write(path, urls=[other.address], token="theirs")
+        eventually(lambda: locks.holders("a") == [] and caplog.records)
+        locks.holders("a")
+        assert other.requests == [] and [probe["Authorization"] for probe in other.probes] == [None]
+    assert len(caplog.records) == 1 and "stays with its cluster" in caplog.text
 
 
 def test_a_redirect_is_not_followed(path, server, proxy):

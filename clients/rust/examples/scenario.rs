@@ -1,12 +1,30 @@
 //! The Rust client in the test of all libraries. It reads `hold KEY LEASE_SECONDS [WAIT_SECONDS]`, `check` and `release`.
 
-use std::{env, error::Error, io, process, thread, time::Duration};
+use std::{env, error::Error, fmt::Debug, io, process, thread, time::Duration};
 
 use ticketing::{ErrorKind, Lock, TicketBroker, TlsMode};
 use tokio::sync::mpsc;
+use tracing::{Event, Level, Subscriber, field::Field, subscriber::set_global_default};
+use tracing_subscriber::{
+    Layer, Registry,
+    layer::{Context, SubscriberExt},
+};
+
+/// Prints the library's warnings.
+struct Warnings;
+
+impl<S: Subscriber> Layer<S> for Warnings {
+    fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
+        if *event.metadata().level() == Level::WARN {
+            event.record(&mut |field: &Field, value: &dyn Debug| eprint!("{field}={value:?} "));
+            eprintln!();
+        }
+    }
+}
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
+    set_global_default(Registry::default().with(Warnings))?;
     let mut builder = TicketBroker::builder();
     if let Ok(addrs) = env::var("TICKETING_ADDR") {
         builder = builder.addrs(addrs.split(','));

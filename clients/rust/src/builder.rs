@@ -79,7 +79,7 @@ impl Default for Builder {
 impl Builder {
     /// Takes the addresses, the CA and the token from a `client.json`. This excludes the calls that set them. Without
     /// [`addrs`](Self::addrs), the default is `TICKETING_CLIENT_FILE`. Each new connection takes its credentials from
-    /// the file as it is then.
+    /// the file as it is then. The broker also takes new addresses of the same cluster from it.
     pub fn client_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.client_file = Some(path.into());
         self

@@ -15,7 +15,7 @@ const MAX_SIZE: u64 = 1 << 20;
 const ADVICE: &str = r#"use the client.json that "ticketing generate" wrote"#;
 
 /// The fields that this library uses. A missing one is empty. It has no `Debug`, because of the secrets.
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 pub(crate) struct ClientFile {
     pub addresses: Vec<String>,
     pub tls: bool,

@@ -1,5 +1,6 @@
 //! The nodes, a session to each, and which of them takes the requests (docs/library-behavior.md, section 6).
 
+mod newcomers;
 mod search;
 mod survey;
 
@@ -192,11 +193,19 @@ impl Cluster {
         // All at once, so that the first answer can't end the round.
         let mut nodes = cluster.nodes();
         for addr in &cluster.config.addrs {
-            cluster.add_node(&mut nodes, addr.clone(), true);
+            cluster.add_node(&mut nodes, addr.clone());
         }
         drop(nodes);
         cluster.spawn(cluster.clone().keep_surveying());
+        if let Some(file) = cluster.config.file.clone() {
+            cluster.spawn(cluster.clone().follow_file(file));
+        }
         cluster
+    }
+
+    /// The configured addresses. A replaced client file changes them.
+    fn addrs(&self) -> Arc<[Arc<str>]> {
+        self.config.file.as_ref().map_or_else(|| self.config.addrs.as_slice().into(), |file| file.listed())
     }
 
     fn nodes(&self) -> MutexGuard<'_, Vec<Node>> {
@@ -212,15 +221,15 @@ impl Cluster {
         }
     }
 
-    fn add_node(self: &Arc<Self>, nodes: &mut Vec<Node>, addr: Arc<str>, configured: bool) {
+    fn add_node(self: &Arc<Self>, nodes: &mut Vec<Node>, addr: Arc<str>) {
         let kick = Arc::new(Notify::new());
         let why = Error::new(ErrorKind::NotConnected, "connecting");
         nodes.push(Node { addr: addr.clone(), session: None, kick: kick.clone(), why, mismatches: 0, failed_at: None });
-        self.spawn(self.clone().keep_connected(addr, configured, kick));
+        self.spawn(self.clone().keep_connected(addr, kick));
     }
 
     /// Keeps a session to one node.
-    async fn keep_connected(self: Arc<Self>, addr: Arc<str>, configured: bool, kick: Arc<Notify>) {
+    async fn keep_connected(self: Arc<Self>, addr: Arc<str>, kick: Arc<Notify>) {
         let route = Arc::new(Route::new(addr.clone()));
         let (mut next, mut fails, mut search) = (None, 0, Search::default());
         loop {
@@ -232,7 +241,7 @@ impl Cluster {
                 }
             };
             let opened = Instant::now();
-            let end = match connection.and_then(|c| self.open_session(&route, configured, c)) {
+            let end = match connection.and_then(|c| self.open_session(&route, c)) {
                 Err(why) => why,
                 Ok((session, run)) => {
                     let mut run = Box::pin(run);
@@ -267,7 +276,7 @@ impl Cluster {
             } else if fails == 0 || !self.lease_at_risk(&addr) {
                 fails += 1; // quick attempts don't count, or the node would soon be forgotten
             }
-            if !configured && fails >= FORGET_AFTER {
+            if !self.addrs().contains(&addr) && fails >= FORGET_AFTER {
                 self.nodes().retain(|node| node.addr != addr);
                 return;
             }
@@ -305,20 +314,19 @@ impl Cluster {
 
     /// Reports whether both are configured with the same servers.
     pub fn same_servers(&self, other: &Self) -> bool {
-        self.config.addrs.iter().any(|addr| other.config.addrs.contains(addr))
+        self.addrs().iter().any(|addr| other.addrs().contains(addr))
     }
 
     /// Starts a session on a new connection. The future runs until its end.
     fn open_session(
         self: &Arc<Self>,
         route: &Arc<Route>,
-        configured: bool,
         Connection { stream, input, ready, took }: Connection,
     ) -> Result<(Arc<Session>, impl Future<Output = Error> + Send + use<>), Error> {
         let addr = &route.addr;
         let leader = match ready {
             Ready::Leader(leader) => Some(leader.into()),
-            Ready::Single if configured && self.config.addrs.len() == 1 => None,
+            Ready::Single if *self.addrs() == [addr.clone()] => None,
             Ready::Single => {
                 let why =
                     "this is a single server, but several addresses are configured; use one address, or a cluster";
@@ -599,7 +607,7 @@ impl Router for Cluster {
                 None => node.kick.notify_one(),
             }
         } else if nodes.len() < MAX_NODES && parse_address(addr).is_ok_and(|full| full == addr) {
-            self.add_node(&mut nodes, addr.into(), false);
+            self.add_node(&mut nodes, addr.into());
         }
     }
 

@@ -47,6 +47,7 @@ pub(crate) type Dial = Arc<dyn Fn(&str) -> io::Result<Box<dyn Stream>> + Send + 
 /// What connections need to know.
 #[derive(Clone)]
 pub(crate) struct Config {
+    /// Those at the start. A replaced client file changes the broker's.
     pub addrs: Vec<Arc<str>>,
     pub name: String,
     pub token: TokenSource,
@@ -67,8 +68,19 @@ pub(crate) struct Config {
 pub(crate) struct FollowedFile {
     /// Absolute, because the program may change its directory.
     pub path: PathBuf,
-    /// The last valid version.
-    pub last: Mutex<Arc<ClientFile>>,
+    /// Held while the file is read, so that an older version can't follow a newer one. It has the last logged error.
+    pub reading: Mutex<Option<String>>,
+    /// No other lock is taken while this one is held.
+    pub versions: Mutex<Versions>,
+}
+
+pub(crate) struct Versions {
+    /// The last valid one.
+    pub newest: Arc<ClientFile>,
+    /// The one whose credentials count.
+    pub in_use: Arc<ClientFile>,
+    /// Its addresses that the broker may use.
+    pub listed: Arc<[Arc<str>]>,
 }
 
 /// Checks the address of a server, and adds the default port if it has none. It changes nothing else,

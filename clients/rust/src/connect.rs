@@ -15,8 +15,10 @@ use crate::{
     Error, ErrorKind, TlsMode,
     config::{Config, Stream},
     credentials,
+    identity::Identity,
     input::token_hint,
-    tls, wire,
+    tls,
+    wire::{self, Request, extension::HELLO},
 };
 
 /// The longest handshake, TLS included.
@@ -54,7 +56,30 @@ pub(crate) enum Ready {
 }
 
 pub(crate) async fn open(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
-    let config = &credentials::for_node(config, addr)?;
+    handshake(&credentials::for_node(config, addr)?, addr, at_risk).await
+}
+
+/// Connects with exactly these credentials, and sends only the hello. Returns the ready frame, the identity, and
+/// whether the node serves.
+pub(crate) async fn ask_state(config: &Config, addr: &str) -> Result<(Ready, Option<Identity>, bool), Error> {
+    let Connection { mut stream, mut input, ready, .. } = handshake(config, addr, || false).await?;
+    let mut hello = Vec::new();
+    Request { op: b'I', key: HELLO, ..Request::default() }.append(&mut hello);
+    stream.write_all(&hello).await.map_err(|err| not_connected("write", &err))?;
+    stream.flush().await.map_err(|err| not_connected("write", &err))?;
+    loop {
+        let Some((reply, used)) = wire::decode(&input).map_err(malformed)? else {
+            read_more(&mut stream, &mut input).await?;
+            continue;
+        };
+        if let Some(state) = reply.extended.filter(|frame| frame.kind == b'S') {
+            return Ok((ready, Identity::from_state(&state), state.serving != 0));
+        }
+        input.drain(..used);
+    }
+}
+
+async fn handshake(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result<Connection, Error> {
     let began = Instant::now();
     let mut input = Vec::new();
     let silent = "no answer to the handshake; one side may use TLS and the other not, or this may be an HTTP port";

@@ -173,6 +173,63 @@ impl Following {
     }
 }
 
+/// What an address in a replaced client file has shown.
+#[derive(Clone, Copy)]
+pub(crate) struct Newcomer {
+    pub identity: Option<Identity>,
+    pub is_single: bool,
+    /// The broker uses this address already.
+    pub is_listed: bool,
+    /// The file has a CA, and it is the one in use.
+    pub same_ca: bool,
+}
+
+/// What a broker knows about the servers that it uses. It passes the cases in clients/testdata/newcomers.json.
+#[derive(Clone, Copy)]
+pub(crate) struct InUse {
+    /// The followed one.
+    pub identity: Option<Identity>,
+    /// A node has named a leader.
+    pub is_cluster: bool,
+    pub serves: bool,
+}
+
+impl InUse {
+    /// Returns why the broker must not take an address from a replaced file.
+    pub fn objection(self, shown: Newcomer) -> Option<String> {
+        let Some(followed) = self.identity else {
+            return self.objection_without_identity(shown);
+        };
+        let Some(identity) = shown.identity else {
+            return Some(format!("it has no identity, but this client follows {followed}"));
+        };
+
+        let is_another_single = shown.is_single && !shown.is_listed;
+        if identity == followed && !is_another_single {
+            return None;
+        }
+        if identity != followed && !identity.succeeds(followed) {
+            return Some(format!("it has the identity {identity}, but this client follows {followed}"));
+        }
+        // A backup that was restored for a test has the same origin.
+        self.serves.then(|| "it has a copy of the data, and the cluster in use still serves".into())
+    }
+
+    fn objection_without_identity(self, shown: Newcomer) -> Option<String> {
+        match shown.identity {
+            _ if shown.is_listed => None,
+            Some(identity) => Some(format!("it has the identity {identity}, but this client has seen none")),
+            None if !shown.same_ca => {
+                Some("without an identity, only an unchanged CA shows that it is the same cluster".into())
+            }
+            None if shown.is_single || !self.is_cluster => {
+                Some("a single server shares its locks with no other server".into())
+            }
+            None => None,
+        }
+    }
+}
+
 /// Returns nodes of two identities that no later life has replaced. Nothing says which of them is the right one.
 fn rivals<'a>(seen: &[&'a Sighting]) -> Option<(&'a Sighting, &'a Sighting)> {
     let is_replaced = |identity| seen.iter().filter_map(|other| other.identity).any(|other| other.succeeds(identity));

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strings"
@@ -139,6 +140,7 @@ func driveGoLibrary() {
 	if addrs := os.Getenv("TICKETING_ADDR"); addrs != "" {
 		cfg = libraryConfig(strings.Split(addrs, ","), os.Getenv("TICKETING_TOKEN_FILE"), os.Getenv("TICKETING_CA"))
 	}
+	cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	broker, err := client.New(cfg)
 	if err != nil {
 		panic(err)

@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from urllib.parse import SplitResult, urlsplit
 
-from ._client_file import read_client_file
+from ._client_file import ClientFile, read_client_file
 from ._input import File, parse_duration, read_text, token_hint, trim, variable
 from ._tls import ClientFileTls, Tls, file_version
 from ._values import Duration, seconds
@@ -29,6 +29,15 @@ class Credentials:
 
     token: str = field(repr=False)
     tls: Tls
+
+
+@dataclass(frozen=True, eq=False)
+class Version:
+    """One valid version of a client file."""
+
+    urls: list[SplitResult]
+    ca: str
+    credentials: Credentials
 
 
 class Config:
@@ -56,13 +65,17 @@ class Config:
             "client_key": client_key,
         }
         path = _chosen_client_file(client_file, [name for name, value in arguments.items() if value is not None])
-        self.source: _FromClientFile | _FromSettings
+        self.source: FromClientFile | _FromSettings
         if path:
-            self.source = _FromClientFile(path)
+            self.source = FromClientFile(path)
         else:
             self.source = _FromSettings(urls, token, token_file, ca, client_cert, client_key)
         self.client_file = path and os.path.abspath(path)
-        self.urls = self.source.urls
+
+    @property
+    def urls(self) -> list[SplitResult]:
+        """A replaced client file replaces this list. It is never changed."""
+        return self.source.urls
 
 
 def _chosen_client_file(path: File | None, others: list[str]) -> File | None:
@@ -79,47 +92,87 @@ def _chosen_client_file(path: File | None, others: list[str]) -> File | None:
     return path or None
 
 
-class _FromClientFile:
-    """A replaced file applies to the URLs that it lists. The others keep the last version that listed them."""
+class FromClientFile:
+    """Which version of the file counts, and which of its URLs (docs/CLIENT.md, "A replaced file").
+
+    It has no mutex, which a fork could leave locked. If two threads replace _in_use at once, a URL is checked again.
+    """
 
     def __init__(self, path: File) -> None:
-        self._path = os.path.abspath(path)
-        self._version = file_version(self._path)
-        self._problem = ""  # why the current version doesn't count
-        self.urls, credentials = _load_client_file(path)
-        self._credentials = dict.fromkeys(self.urls, credentials)
+        self.path = os.path.abspath(path)
+        self._stamp = file_version(self.path)
+        self._problem = ""  # why the file is invalid now
+        self._content = read_client_file(path)
+        self.newest = _parse_version(path, self._content)  # the last valid one
+        self._credentials: dict[SplitResult, Credentials] = {}  # also of dropped URLs, for requests under way
+        self._use(self.newest, self.newest.urls)
+
+    @property
+    def urls(self) -> list[SplitResult]:
+        return self._in_use[1]
 
     def credentials(self, url: SplitResult) -> Credentials:
         return self._credentials[url]
 
     def reload(self) -> None:
         try:
-            version = file_version(self._path)
-            if version in (None, self._version):
+            stamp = file_version(self.path)
+            if stamp in (None, self._stamp):
                 return
-            urls, credentials = _load_client_file(self._path)
+            content = read_client_file(self.path)
+            version = self.newest if content == self._content else _parse_version(self.path, content)
         except (OSError, ValueError) as error:
             self._problem = str(error)
             return
-        listed = [url for url in urls if url in self._credentials]
-        self._credentials.update(dict.fromkeys(listed, credentials))
-        self._problem = "" if listed else "it has only other URLs, which count after a restart"
-        self._version = version
+        if self._continues(version):
+            self._use(version, self.urls)
+        self.newest, self._content, self._stamp, self._problem = version, content, stamp, ""
+
+    def unchecked(self) -> tuple[Version, list[SplitResult]]:
+        """Return the newest version, and those of its URLs that need a check."""
+        newest, (version, listed) = self.newest, self._in_use
+        return newest, [url for url in newest.urls if version is not newest or url not in listed]
+
+    def compare(self, version: Version, url: SplitResult) -> tuple[bool, bool]:
+        """Report whether the client uses a URL already, and whether a version has the CA in use."""
+        in_use, listed = self._in_use
+        return url in listed, version.ca != "" and version.ca == in_use.ca
+
+    def admit(self, version: Version, url: SplitResult) -> None:
+        """Note that a URL has passed its check with the credentials of a version, unless the file has changed again."""
+        if version is self.newest:
+            self._use(version, [*self.urls, url])
+
+    def uses(self, version: Version) -> bool:
+        return version is self._in_use[0]
 
     def explain_rejection(self, token: str) -> str:
-        if self._problem:
-            return f"the server rejects the client token from an earlier version of {self._path}: {self._problem}"
+        unproven = "" if self.uses(self.newest) else "its new URLs have not shown the cluster in use"
+        if reason := self._problem or unproven:
+            return f"the server rejects the client token from an earlier version of {self.path}: {reason}"
         problem = "rejects the client token" if token else "requires a client token"
-        return f"the server {problem}: the client file {self._path} may be outdated, or for another cluster"
+        return f"the server {problem}: the client file {self.path} may be outdated, or for another cluster"
+
+    def _continues(self, version: Version) -> bool:
+        """Report whether a version is for the servers in use, so that its credentials need no check."""
+        in_use, listed = self._in_use
+        known = [url in listed for url in version.urls]
+        return all(known) or (any(known) and version.ca == in_use.ca)
+
+    def _use(self, version: Version, checked: list[SplitResult]) -> None:
+        """Let the credentials of a version count, and drop the URLs that it doesn't have."""
+        listed = [url for url in version.urls if url in checked]
+        if listed:
+            self._credentials.update(dict.fromkeys(listed, version.credentials))
+            self._in_use = (version, listed)
 
 
-def _load_client_file(path: File) -> tuple[list[SplitResult], Credentials]:
-    content = read_client_file(path)
+def _parse_version(path: File, content: ClientFile) -> Version:
     try:
         if not content.urls:
             raise ValueError('no "urls": Python needs the HTTP API; set http = true in cluster.toml, and render again')
         urls = _parse_urls(content.urls, needs_tls=bool(content.ca or content.tls), has_token=bool(content.token))
-        return urls, Credentials(content.token, ClientFileTls(content))
+        return Version(urls, content.ca, Credentials(content.token, ClientFileTls(content)))
     except ValueError as error:
         raise ValueError(f"client file {path}: {error}") from None
 

@@ -39,6 +39,50 @@ def parse_identity(header: str) -> Identity:
 
 
 @dataclass(frozen=True)
+class Newcomer:
+    """What a URL in a replaced client file has shown."""
+
+    identity: Identity
+    is_single: bool
+    is_listed: bool  # the client uses this URL already
+    same_ca: bool  # the file has a CA, and it is the one in use
+
+
+@dataclass(frozen=True)
+class InUse:
+    """What a client knows about the servers that it uses. It passes the cases in clients/testdata/newcomers.json."""
+
+    identity: Identity  # the followed one
+    is_cluster: bool
+    serves: bool
+
+    def objection(self, shown: Newcomer) -> str:
+        """Return why the client must not take a URL from a replaced file, or "" if it may."""
+        if self.identity == NO_IDENTITY:
+            return self._objection_without_identity(shown)
+
+        is_same = shown.identity == self.identity
+        is_another_single = shown.is_single and not shown.is_listed
+        if is_same and not is_another_single:
+            return ""
+        if not is_same and not shown.identity.succeeds(self.identity):
+            return f"it has the identity {shown.identity}, but this client follows {self.identity}"
+        # A backup that was restored for a test has the same origin.
+        return "it has a copy of the data, and the cluster in use still serves" if self.serves else ""
+
+    def _objection_without_identity(self, shown: Newcomer) -> str:
+        if shown.is_listed:
+            return ""
+        if shown.identity != NO_IDENTITY:
+            return f"it has the identity {shown.identity}, but this client has seen none"
+        if not shown.same_ca:
+            return "without an identity, only an unchanged CA shows that it is the same cluster"
+        if shown.is_single or not self.is_cluster:
+            return "a single server shares its locks with no other server"
+        return ""
+
+
+@dataclass(frozen=True)
 class Route:
     """The addresses that may get a request. If there are none, the code and message say why."""
 
@@ -59,6 +103,11 @@ class Choice:
         self._candidate_since = 0.0
         self._announced: Identity | None = None  # the last candidate with a warning
         self._warnings: list[str] = []
+
+    def set_addresses(self, addresses: Sequence[str]) -> None:
+        """Replace the addresses, and forget what others have shown."""
+        self._addresses = addresses
+        self._serving = {address: identity for address, identity in self._serving.items() if address in addresses}
 
     def see(self, address: str, identity: Identity) -> None:
         """Note that an address serves."""
@@ -102,13 +151,13 @@ class Choice:
             return Route(code="not_cluster", message=f"{problem}: list only the nodes of one cluster")
         if not self._serving:
             return Route(self._addresses)  # the request itself shows what is wrong
-        if own := self._own():
+        if own := self.own():
             return Route(own)
         return Route(code="other_cluster", message=self._why_not(now), is_detour=True)
 
     def for_holder(self) -> Route:
         """Return the route of a renewal, release or cancel."""
-        if own := self._own():
+        if own := self.own():
             return Route(own)
         strangers = [address for address, identity in self._serving.items() if self.is_stranger(identity)]
         unknown = [address for address in self._addresses if address not in self._serving]
@@ -121,6 +170,10 @@ class Choice:
         """Report whether an identity is no life of the followed cluster, and so can tell a holder of its loss."""
         return identity.origin != self.followed.origin
 
+    def own(self) -> list[str]:
+        """Return the addresses at which the followed identity serves."""
+        return [address for address, identity in self._serving.items() if identity == self.followed]
+
     def take_warnings(self) -> list[str]:
         warnings, self._warnings = self._warnings, []
         return warnings
@@ -128,9 +181,6 @@ class Choice:
     def _follow(self, identity: Identity, reason: str) -> None:
         self._warnings.append(f"following the identity {identity} instead of {self.followed}: {reason}")
         self.followed, self._candidate, self._announced = identity, None, None
-
-    def _own(self) -> list[str]:
-        return [address for address, identity in self._serving.items() if identity == self.followed]
 
     def _newest(self) -> str:
         return max(

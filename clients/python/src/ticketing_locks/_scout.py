@@ -6,6 +6,7 @@ import math
 import os
 import queue
 import threading
+from collections import Counter
 from collections.abc import Callable
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
@@ -15,6 +16,7 @@ from urllib.parse import SplitResult
 from ._config import Config
 from ._http import Connection, NotHTTP
 from ._identity import NO_IDENTITY, Choice, Identity, Route, parse_identity
+from ._tls import Tls
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")
@@ -64,13 +66,19 @@ if hasattr(os, "register_at_fork"):
 class Scout:
     def __init__(self, config: Config) -> None:
         self._config = config
-        self._urls = {url.geturl(): url for url in config.urls}
-        self._is_list = len(self._urls) > 1
-        self._choice = Choice(list(self._urls))
-        self._needs_round = self._is_list
+        self._listed: list[SplitResult] = []  # config.urls, as of the last _update
+        self._addresses: list[str] = []  # the same as texts
+        self._urls: dict[str, SplitResult] = {}  # also those that a client file has dropped
+        self._choice = Choice([])
+        self._needs_round = False
         self._refresh_at = now() + REFRESH
-        self._rotations = dict.fromkeys(self._urls, 0)  # a host name can have several IP addresses
+        self._rotations = Counter[str]()  # a host name can have several IP addresses
         self._slow: set[str] = set()  # the addresses whose last probe served, but too late for its round
+        self._update()
+
+    @property
+    def _is_list(self) -> bool:
+        return len(self._addresses) > 1
 
     @property
     def followed(self) -> Identity:
@@ -78,6 +86,7 @@ class Scout:
 
     def route(self, op: str, limit: float, is_cancelled: Callable[[], bool]) -> Route:
         """Return where a request may go. If the addresses must be asked first, that takes at most `limit`."""
+        self._update()
         is_due = self._needs_round and op in EXCLUSIVE
         if not is_due:
             route = self._current_route(op)
@@ -88,6 +97,7 @@ class Scout:
         if is_cancelled():
             return Route(code="unreachable", message="the request was cancelled")
         self._end_round(probes)
+        self._update()
         return self._current_route(op)
 
     def admits(self, op: str, address: str, identity: Identity, route: Route, is_success: bool) -> bool:
@@ -121,8 +131,25 @@ class Scout:
         """Ask all addresses in the background, unless that has happened recently."""
         if self._is_list and now() >= self._refresh_at:
             self._refresh_at = now() + REFRESH
-            for address in self._urls:
+            for address in self._addresses:
                 self._ask(address)
+
+    def find_followed(self) -> list[SplitResult]:
+        """Ask all addresses, and return those at which the followed identity serves."""
+        self._update()
+        self._end_round(self._round(MAX_ROUND, lambda: False))
+        with _process.mutex:
+            return [self._urls[address] for address in self._choice.own()]
+
+    def _update(self) -> None:
+        """Take over the URLs that a replaced client file has added or dropped."""
+        with _process.mutex:
+            listed = self._config.urls
+            if listed != self._listed:
+                self._urls.update({url.geturl(): url for url in listed})
+                self._addresses = [url.geturl() for url in listed]
+                self._listed, self._needs_round = listed, self._is_list
+            self._choice.set_addresses(self._addresses)  # each time, because a dropped URL can still answer
 
     def _log_warnings(self) -> None:
         with _process.mutex:
@@ -138,7 +165,7 @@ class Scout:
         """Ask all addresses, and wait for those that answer about as fast as the first one that serves."""
         began = now()
         changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        probes = [self._ask(address, changes) for address in self._urls]
+        probes = [self._ask(address, changes) for address in self._addresses]
         again_at = began + ASK_AGAIN
         while not all(probe.done for probe in probes) and not is_cancelled():
             first = min(probe.served_at for probe in probes)
@@ -185,7 +212,9 @@ class Scout:
         identity = None
         try:
             with suppress(OSError, HTTPException, NotHTTP, ValueError, RecursionError):
-                identity = _fetch_identity(self._config, self._urls[probe.address], self._rotations[probe.address])
+                url = self._urls[probe.address]
+                tls = self._config.source.credentials(url).tls
+                identity = fetch_identity(url, tls, PROBE_TIMEOUT, self._rotations[probe.address])
         finally:
             self._finish(process, probe, identity)
 
@@ -214,11 +243,11 @@ def _has_failed(probe: _Probe) -> bool:
     return probe.done and probe.served_at == math.inf
 
 
-def _fetch_identity(config: Config, url: SplitResult, rotation: int) -> Identity | None:
+def fetch_identity(url: SplitResult, tls: Tls, timeout: float, rotation: int) -> Identity | None:
     """Return None if the node doesn't serve. The connection is new, so a load balancer can choose another node."""
-    with closing(Connection(url, config.source.credentials(url).tls, PROBE_TIMEOUT, rotation)) as connection:
+    with closing(Connection(url, tls, timeout, rotation)) as connection:
         connection.send("GET", "/v1/ready", {"Connection": "close"})
-        response = connection.await_response(PROBE_TIMEOUT)
+        response = connection.await_response(timeout)
     body = json.loads(response.body)
     is_ready = response.status == 200 and isinstance(body, dict) and body.get("ready") is True
     return parse_identity(response.identity) if is_ready else None

@@ -15,12 +15,13 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from http.client import HTTPException
 from typing import Any
-from urllib.parse import SplitResult
+from urllib.parse import SplitResult, urlsplit
 
-from ._config import Config
+from ._config import Config, FromClientFile
 from ._http import Connection, NotHTTP, Response, wait_readable
 from ._identity import NO_IDENTITY, Route, parse_identity
 from ._lease import Lease
+from ._newcomers import Vetting
 from ._scout import EXCLUSIVE, Scout
 from ._trace import Headers
 from ._values import now
@@ -104,6 +105,7 @@ class Transport:
         self.old_server_until = -math.inf  # until then, acquires leave out the fields that a server has rejected
         self.scout = Scout(config)
         self._nodes = [_Node(url) for url in config.urls]
+        self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
         weakref.finalize(self, _close_idle, self._nodes)
 
     def request(self, op: str, breaker: "Breaker | None" = None, trace: Headers | None = None) -> "Request":
@@ -112,7 +114,15 @@ class Transport:
     def new_lease(self, length: float) -> Lease:
         return Lease(length)
 
+    def reload(self, is_urgent: bool, limit: float) -> None:
+        """Read the token file or the client file again. An urgent caller waits a moment for new URLs."""
+        self.config.source.reload()
+        if self._vetting:
+            self._vetting.advance(is_urgent, limit)
+
     def best_node(self, addresses: Sequence[str]) -> _Node:
+        known = [node.address for node in self._nodes]
+        self._nodes.extend([_Node(urlsplit(address)) for address in addresses if address not in known])
         recent = now() - AVOID_FAILED
         nodes = [node for node in self._nodes if node.address in addresses]
         return min(nodes, key=lambda node: (max(node.failed, recent), node.not_leader))
@@ -190,6 +200,8 @@ class Request:
             self.failures, self._latest = 0, []
         if answer.code not in TEMPORARY or self._op == "acquire":
             self._close_pending(keep=0)
+        if answer.code == "ok" and self._op == "renew" and self._config.client_file:
+            self._transport.reload(False, limit)  # so that a holder checks new URLs while its cluster serves
         return answer
 
     def pause(self, longest: float) -> float:
@@ -203,13 +215,13 @@ class Request:
         tried_all = self.failures >= len(self._config.urls)
         if not (tried_all and reached and all(answer.code in REFUSALS for answer in reached)):
             return None
-        self._config.source.reload()
+        self._transport.reload(True, ANSWER_TIMEOUT)
         return reached[-1] if self._token == self._config.source.credentials(self._url).token else None
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
         self._close_pending(keep=MAX_PENDING - 1)
         if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
-            self._config.source.reload()
+            self._transport.reload(self.failures > 0, limit)
         route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
         if not route.addresses:
             return self._earlier_answer() or Answer(route.code, f"{self._op}: {route.message}")

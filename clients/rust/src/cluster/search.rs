@@ -47,7 +47,7 @@ impl Cluster {
                 }
             }
         };
-        let worthwhile = self.config.addrs.len() == 1 || route.extended.load(Ordering::Relaxed);
+        let worthwhile = self.addrs().len() == 1 || route.extended.load(Ordering::Relaxed);
         tokio::select! { biased;
             result = open() => result,
             connection = more, if worthwhile => Ok(connection),
@@ -76,13 +76,13 @@ impl Cluster {
     }
 
     fn must_search(&self, serving: &Serving) -> bool {
-        let configured = serving.leader.as_ref().is_some_and(|leader| self.config.addrs.contains(leader));
+        let configured = serving.leader.as_ref().is_some_and(|leader| self.addrs().contains(leader));
         let is_reachable = configured && !serving.misled;
         !is_reachable && !serving.away && (serving.session.is_none() || serving.silent)
     }
 
     async fn until_next_dial(&self, route: &Route, search: &mut Search) {
-        if !self.config.addrs.contains(&route.addr) {
+        if !self.addrs().contains(&route.addr) {
             return pending().await; // the own address of a node
         }
         loop {

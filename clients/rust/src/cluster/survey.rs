@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until};
 use super::{Cluster, FIRST_PAUSE, Node, RETIRE_TIME};
 use crate::{
     Error, ErrorKind,
-    identity::{Following, Identity, News, Objection, Sighting},
+    identity::{Following, Identity, InUse, News, Objection, Sighting},
     requests::{LONGEST_ROUND, Report},
     session::Session,
     wire::seconds,
@@ -90,6 +90,12 @@ impl Cluster {
         self.survey().following.accepts(identity)
     }
 
+    pub(super) fn in_use(&self) -> InUse {
+        let survey = self.survey();
+        let is_cluster = self.serving.borrow().leader.is_some();
+        InUse { identity: survey.following.followed(), is_cluster, serves: survey.absent_since.is_none() }
+    }
+
     /// Reviews the nodes whenever a round must begin or end.
     pub(super) async fn keep_surveying(self: Arc<Self>) {
         loop {
@@ -153,7 +159,7 @@ impl Cluster {
     fn sighting(&self, report: &Report, session: &Session) -> Option<Sighting> {
         let addr = session.route.addr.clone();
         let counts = report.serves && !self.is_ahead_of_leader(report);
-        counts.then(|| Sighting { listed: self.config.addrs.contains(&addr), addr, identity: report.identity })
+        counts.then(|| Sighting { listed: self.addrs().contains(&addr), addr, identity: report.identity })
     }
 
     /// Reports whether a follower's `S` may have overtaken that of the serving node, as their cluster gets its identity.
@@ -164,7 +170,7 @@ impl Cluster {
     }
 
     fn names_unlisted_leader(&self, report: &Report, followed: Option<Identity>) -> bool {
-        let is_unlisted = report.leader.as_ref().is_some_and(|leader| !self.config.addrs.contains(leader));
+        let is_unlisted = report.leader.as_ref().is_some_and(|leader| !self.addrs().contains(leader));
         report.serves && report.identity == followed && is_unlisted
     }
 
@@ -172,7 +178,7 @@ impl Cluster {
     fn advance(&self, survey: &Survey, reports: &[(Report, Arc<Session>)], now: Instant) -> Round {
         let first_answer = reports.iter().filter(|(report, _)| report.serves).map(|(report, _)| report.took).min();
         let lost_node = survey.served && self.serving.borrow().session.is_none();
-        let is_list = self.config.addrs.len() > 1;
+        let is_list = self.addrs().len() > 1;
         let round = match (survey.round, first_answer) {
             (_, None) if is_list => Round::Due,
             (Round::Due, Some(took)) => self.open_round(now, took.clamp(SHORTEST_ROUND, LONGEST_ROUND)),
@@ -189,7 +195,7 @@ impl Cluster {
 
     /// Dials the configured addresses that have no session.
     fn open_round(&self, now: Instant, length: Duration) -> Round {
-        let is_missing = |node: &&Node| node.session.is_none() && self.config.addrs.contains(&node.addr);
+        let is_missing = |node: &&Node| node.session.is_none() && self.addrs().contains(&node.addr);
         let nodes = self.nodes();
         nodes.iter().filter(is_missing).filter(|node| node.owes_answer(now)).for_each(|node| node.kick.notify_one());
         Round::Open { began: now, ends: now + length }
@@ -233,7 +239,7 @@ impl Cluster {
     fn admit_candidates(&self, survey: &Survey, reports: &[(Report, Arc<Session>)]) {
         let followed = survey.following.followed();
         // The only address gives the first identity, whatever it is, so plain acquires need not wait for it.
-        let takes_unknown = followed.is_none() && self.config.addrs.len() == 1;
+        let takes_unknown = followed.is_none() && self.addrs().len() == 1;
         for (report, session) in reports.iter().filter(|(report, _)| report.is_candidate && report.leads) {
             let is_followed = if report.is_identified { report.identity == followed } else { takes_unknown };
             if is_followed && survey.has_decided {
@@ -248,7 +254,7 @@ impl Cluster {
     /// Returns the session that takes renewals and releases, because the followed identity is gone.
     fn stand_in(&self, survey: &Survey, reports: &[(Report, Arc<Session>)], now: Instant) -> Option<Arc<Session>> {
         let absence = now - survey.absent_since?;
-        if self.config.addrs.len() > 1 && absence < ABSENCE_TIME {
+        if self.addrs().len() > 1 && absence < ABSENCE_TIME {
             return None;
         }
         let fits = |report: &Report| report.serves && report.leads && survey.following.may_stand_in(report.identity);

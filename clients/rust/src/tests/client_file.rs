@@ -5,7 +5,13 @@ use std::{fs, path::PathBuf};
 use serde_json::{Value, json};
 
 use super::lab::{HERE, Net, secs};
-use crate::{ErrorKind, TicketBroker, TlsMode, client_file::ClientFile, json};
+use crate::{
+    ErrorKind, TicketBroker, TlsMode,
+    client_file::ClientFile,
+    identity::{Identity, InUse, Newcomer},
+    json,
+    wire::extension::IDENTITY_LEVEL,
+};
 
 struct TempFile(PathBuf);
 
@@ -122,7 +128,7 @@ async fn a_leader_outside_a_plain_file_gets_no_token_until_it_is_listed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_damaged_file_keeps_the_last_version_and_that_of_another_cluster_ends_the_dials() {
+async fn a_damaged_file_keeps_the_last_version_and_so_does_that_of_another_cluster() {
     let file = TempFile::new(file_for(&[HERE], ""));
     let net = Net::default();
     let mut node = net.node(HERE);
@@ -135,5 +141,51 @@ async fn a_damaged_file_keeps_the_last_version_and_that_of_another_cluster_ends_
 
     fs::write(&file.0, file_for(&["other:1"], "s3cret")).unwrap();
     drop(second);
-    node.quiet(secs(60)).await;
+    node.session("\n").await; // with the earlier token
+}
+
+#[test]
+fn only_the_cluster_in_use_gives_new_addresses() {
+    let cases: Vec<Value> = serde_json::from_str(include_str!("../../../testdata/newcomers.json")).unwrap();
+    for case in cases {
+        let has = |name: &str| case[name] == true;
+        let identity = |name: &str| {
+            let parts: Vec<u64> = case[name].as_str()?.split('-').map(|part| part.parse().unwrap()).collect();
+            Some(Identity { origin: parts[0], life: parts[1], generation: parts[2] })
+        };
+        let in_use = InUse { identity: identity("followed"), is_cluster: has("cluster"), serves: has("serves") };
+        let shown = Newcomer {
+            identity: identity("shown"),
+            is_single: has("single"),
+            is_listed: has("listed"),
+            same_ca: has("same_ca"),
+        };
+        assert_eq!(in_use.objection(shown).is_none(), has("taken"), "{}", case["name"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_address_gets_a_session_only_if_its_check_shows_the_followed_identity() {
+    let ours = Some(Identity { origin: 1, life: 1, generation: 1 });
+    let theirs = Some(Identity { origin: 2, life: 2, generation: 2 });
+    let file = TempFile::new(file_for(&[HERE], ""));
+    let net = Net::default();
+    let (mut first, mut new, mut other) = (net.node(HERE), net.node("new:1"), net.node("other:1"));
+    let broker = net.builder(&[]).client_file(&file.0).connect().unwrap();
+    let mut leader = first.session(&format!("L{HERE}\n")).await;
+    leader.announce(IDENTITY_LEVEL, ours).await;
+    tokio::spawn(async move { leader.quiet(secs(3600)).await });
+
+    fs::write(&file.0, file_for(&["other:1"], "")).unwrap();
+    let mut check = other.session("Lother:1\n").await;
+    check.announce(IDENTITY_LEVEL, theirs).await;
+    assert_eq!(check.read().await, None);
+    other.quiet(secs(60)).await;
+    broker.ready().unwrap();
+
+    fs::write(&file.0, file_for(&[HERE, "new:1"], "")).unwrap();
+    let mut check = new.session(&format!("L{HERE}\n")).await;
+    check.announce(0, ours).await;
+    assert_eq!(check.read().await, None);
+    new.accept().await;
 }

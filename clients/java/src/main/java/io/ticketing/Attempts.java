@@ -25,19 +25,19 @@ final class Attempts {
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(250);
 
     private final Transport transport;
-    private final int addresses;
     private final Duration longestPause;
     private Duration silence = FIRST_SILENCE;
     private Duration pause = FIRST_PAUSE;
     private int mismatches;
+    /** The last attempt got no answer from a server that can decide. */
+    private boolean hasFailed;
     private boolean hadSilence;
     private boolean hadUnknown;
     /** The moment before the first attempt that may have arrived, or null. */
     private Deadline firstSent;
 
-    Attempts(Transport transport, int addresses, Duration longestPause) {
+    Attempts(Transport transport, Duration longestPause) {
         this.transport = transport;
-        this.addresses = addresses;
         this.longestPause = longestPause;
     }
 
@@ -52,6 +52,7 @@ final class Attempts {
     private Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration poll,
             Duration limit) throws InterruptedException {
         Deadline end = Deadline.after(limit);
+        transport.followFile(hasFailed, limit.dividedBy(4));
         Route route = transport.scout.route(operation, limit.dividedBy(2));
         Duration usual = Deadline.min(transport.lateness().multipliedBy(2), LONGEST_SILENCE);
         Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), end.left());
@@ -60,6 +61,7 @@ final class Attempts {
         hadUnknown = true; // stays so after an interrupt
         Answer answer = transport.send(copies, route, operation, body, trace, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
+        hasFailed = answer.kind() != Kind.SERVER || answer.is("no_leader");
         boolean mayHaveArrived = !route.isRefused() && !answer.is(Answer.UNREACHABLE);
         if (firstSent == null && mayHaveArrived) {
             firstSent = before;
@@ -111,7 +113,7 @@ final class Attempts {
 
     /** Reports whether another attempt can help. A wrong setting at one address leaves the others. */
     boolean canRetry(Answer last) {
-        return last.isTemporary() && mismatches < addresses;
+        return last.isTemporary() && mismatches < transport.scout.addresses().size();
     }
 
     /** Sleeps before the next attempt, for a random time so that clients don't retry in step. */

@@ -22,9 +22,9 @@ final class Choice {
     private static final Comparator<Identity> AGE =
             Comparator.comparing(Identity::origin).thenComparing(Identity::generation);
 
-    private final List<String> addresses;
     private final Map<String, Identity> serving = new TreeMap<>();
     private final List<String> warnings = new ArrayList<>();
+    private List<String> addresses;
     private Identity followed = Identity.NONE;
     /** The only identity that has served since candidateSince, or null. */
     private Identity candidate;
@@ -38,6 +38,17 @@ final class Choice {
 
     Identity followed() {
         return followed;
+    }
+
+    /** Replaces the addresses, and forgets what others have shown. */
+    void setAddresses(List<String> current) {
+        addresses = current;
+        serving.keySet().retainAll(current);
+    }
+
+    /** Returns the addresses at which the followed identity serves. */
+    List<String> own() {
+        return where(followed::equals);
     }
 
     /** Takes note that an address serves. */
@@ -93,13 +104,13 @@ final class Choice {
         if (serving.isEmpty()) {
             return Route.to(addresses, false); // the request itself shows what is wrong
         }
-        List<String> own = where(followed::equals);
+        List<String> own = own();
         return own.isEmpty() ? Route.refused(Answer.OTHER_CLUSTER, whyNot(now)) : Route.to(own, false);
     }
 
     /** Returns the route of a renewal, release or cancel. */
     Route forHolder() {
-        List<String> own = where(followed::equals);
+        List<String> own = own();
         if (!own.isEmpty()) {
             return Route.to(own, false);
         }

@@ -2,55 +2,136 @@ package io.ticketing;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * A client file that may be replaced while the program runs. A new version applies to the URLs that it lists. The
- * others keep the last version that listed them, so a token goes only to the URLs of its own file.
+ * A client file that may be replaced while the program runs (docs/CLIENT.md, "A replaced file"). It decides which
+ * version counts, and which of its URLs. A token goes only to the URLs of its own version.
  */
 final class FollowedFile {
-    private final Path path;
-    private final Map<Address, Access> byAddress;
-    private ClientFile last;
+    final Path path;
+
+    /** Also has the URLs that were dropped, for requests that are under way. */
+    private final Map<Address, Access> byAddress = new HashMap<>();
+    private final Map<Address, Endpoint> endpointOf = new HashMap<>();
+    /** The last valid version. */
+    private Version newest;
+    /** The version whose credentials count. */
+    private Version inUse;
+    /** The URLs of that version that the client may use. */
+    private List<Address> listed;
+    private volatile List<Endpoint> endpoints = List.of();
+
+    /** One valid version of the file. */
+    record Version(ClientFile content, Map<Address, Access> urls) {
+    }
 
     FollowedFile(Path file) {
         path = file.toAbsolutePath();
-        last = ClientFile.read(file);
-        byAddress = accessOf(last);
+        ClientFile content = ClientFile.read(file);
+        newest = new Version(content, accessOf(content));
+        use(newest, List.copyOf(newest.urls().keySet()));
     }
 
-    /** Returns the URLs of the first version. */
-    synchronized List<Address> addresses() {
-        return List.copyOf(byAddress.keySet());
+    /** Returns an endpoint for each URL that the client may use. It never waits for a read of the file. */
+    List<Endpoint> endpoints() {
+        return endpoints;
     }
 
     /** Reads the file again. While it is missing or invalid, the last valid version counts. */
-    synchronized Access access(Address address) {
-        try {
-            reload();
-            return byAddress.get(address);
-        } catch (IllegalArgumentException e) {
-            Access old = byAddress.get(address);
-            String hint = "; it is from an earlier version of the file: " + e.getMessage();
-            return new Access(old.tls(), old.token(), hint, old.listed());
+    private synchronized Access access(Address address) {
+        String problem = reload();
+        Access access = byAddress.get(address);
+        if (problem.isEmpty()) {
+            return access;
         }
+        String hint = "; it is from an earlier version of the file: " + problem;
+        return new Access(access.tls(), access.token(), hint, access.listed());
     }
 
-    private void reload() {
-        if (!Files.isRegularFile(path)) { // a pipe can be read only once
-            return;
+    /** Returns why the current version doesn't count, or "". */
+    private String reload() {
+        try {
+            // A pipe can be read only once.
+            ClientFile content = Files.isRegularFile(path) ? ClientFile.read(path) : newest.content();
+            if (!content.equals(newest.content())) {
+                newest = new Version(content, accessOf(content));
+            }
+        } catch (IllegalArgumentException e) {
+            return e.getMessage();
         }
-        ClientFile content = ClientFile.read(path);
-        if (content.equals(last)) {
-            return;
+        if (newest != inUse && continues(newest)) {
+            use(newest, listed);
         }
-        Map<Address, Access> current = accessOf(content);
-        String hint = "; " + path + " no longer has this URL, and its new URLs count after a restart";
-        byAddress.replaceAll(
-                (address, old) -> current.getOrDefault(address, new Access(old.tls(), old.token(), hint, false)));
-        last = content;
+        return newest == inUse ? "" : "the new URLs in " + path + " have not shown the cluster in use";
+    }
+
+    /** Reports whether a version is for the servers in use, so that its credentials need no check. */
+    private boolean continues(Version version) {
+        boolean hasNew = !listed.containsAll(version.urls().keySet());
+        boolean hasListed = listed.stream().anyMatch(version.urls()::containsKey);
+        return !hasNew || hasListed && version.content().ca().equals(inUse.content().ca());
+    }
+
+    /** Lets the credentials of a version count, and drops the URLs that it doesn't have. */
+    private void use(Version version, List<Address> checked) {
+        String hint = "; " + path + " no longer has this URL";
+        byAddress.replaceAll((address, old) -> new Access(old.tls(), old.token(), hint, false));
+        inUse = version;
+        listed = checked.stream().filter(version.urls()::containsKey).distinct().toList();
+        for (Address address : listed) {
+            byAddress.put(address, version.urls().get(address));
+            endpointOf.computeIfAbsent(address,
+                    key -> new HttpEndpoint(key, byAddress.get(key).tls(), () -> access(key), this::isList));
+        }
+        endpoints = listed.stream().map(endpointOf::get).toList();
+    }
+
+    private boolean isList() {
+        return endpoints.size() > 1;
+    }
+
+    /** Reads the file again, and returns its last valid version. */
+    synchronized Version newest() {
+        reload();
+        return newest;
+    }
+
+    /** Returns the URLs of a version that need a check. */
+    synchronized List<Address> unchecked(Version version) {
+        return version.urls().keySet().stream().filter(url -> version != inUse || !listed.contains(url)).toList();
+    }
+
+    synchronized boolean uses(Version version) {
+        return version == inUse;
+    }
+
+    synchronized boolean isListed(Address address) {
+        return listed.contains(address);
+    }
+
+    synchronized boolean hasCaInUse(Version version) {
+        return !version.content().ca().isEmpty() && version.content().ca().equals(inUse.content().ca());
+    }
+
+    /** Returns an endpoint for a URL in use, for the requests of a check. */
+    synchronized Endpoint endpointToCheck(String url) {
+        Address address = byAddress.keySet().stream().filter(each -> each.toString().equals(url)).findFirst()
+                .orElseThrow();
+        return HttpEndpoint.toCheck(address, byAddress.get(address));
+    }
+
+    /** Takes note that a URL has passed its check with the credentials of a version, unless the file has changed. */
+    synchronized void admit(Version version, Address address) {
+        if (version == newest) {
+            List<Address> checked = new ArrayList<>(listed);
+            checked.add(address);
+            use(version, checked);
+        }
     }
 
     private Map<Address, Access> accessOf(ClientFile content) {

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -35,7 +36,7 @@ final class HttpEndpoint implements Endpoint {
 
     private final Address address;
     private final Supplier<Access> source;
-    private final boolean needsCluster;
+    private final BooleanSupplier needsCluster;
     private final AtomicReference<Pool> waiters;
     /** A client has one thread for all its connections. Renewals and releases must not queue behind many waiters. */
     private final AtomicReference<Pool> holders;
@@ -60,14 +61,18 @@ final class HttpEndpoint implements Endpoint {
         }
     }
 
-    /** The source is asked for each request. */
-    HttpEndpoint(Address address, Supplier<Access> source, boolean needsCluster) {
-        SSLContext tls = source.get().tls();
+    /** The suppliers are asked for each request. The context is that of the first connections, or null. */
+    HttpEndpoint(Address address, SSLContext tls, Supplier<Access> source, BooleanSupplier needsCluster) {
         this.address = address;
         this.source = source;
         this.needsCluster = needsCluster;
         waiters = new AtomicReference<>(new Pool(tls));
         holders = new AtomicReference<>(new Pool(tls));
+    }
+
+    /** Returns an endpoint with fixed credentials, whose requests a single server rejects. */
+    static Endpoint toCheck(Address address, Access access) {
+        return new HttpEndpoint(address, access.tls(), () -> access, () -> true);
     }
 
     @Override
@@ -125,7 +130,7 @@ final class HttpEndpoint implements Endpoint {
         HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(operation))
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(json));
-        if (needsCluster) {
+        if (needsCluster.getAsBoolean()) {
             request.header("Ticketing-Cluster", "required");
         }
         if (!required.isNone()) {

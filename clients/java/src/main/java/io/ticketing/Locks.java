@@ -267,7 +267,8 @@ public final class Locks {
 
         /** Checks the settings and reads the files. It doesn't connect. */
         public Locks build() {
-            return build(chosenClientFile().map(Builder::endpointsOf).orElseGet(this::separateEndpoints));
+            Optional<FollowedFile> file = chosenClientFile().map(FollowedFile::new);
+            return file.isPresent() ? build(file.get()::endpoints, file.get()) : build(separateEndpoints());
         }
 
         /** A client file is never mixed with the separate settings, so that its token goes only to its own URLs. */
@@ -287,16 +288,6 @@ public final class Locks {
             return file;
         }
 
-        private static List<Endpoint> endpointsOf(Path path) {
-            var file = new FollowedFile(path);
-            List<Address> addresses = file.addresses();
-            List<Endpoint> endpoints = new ArrayList<>();
-            for (Address address : addresses) {
-                endpoints.add(new HttpEndpoint(address, () -> file.access(address), addresses.size() > 1));
-            }
-            return endpoints;
-        }
-
         private List<Endpoint> separateEndpoints() {
             if (urls.isEmpty()) {
                 throw new IllegalArgumentException("no URL: set TICKETING_URL to the server's HTTP API, such as "
@@ -313,7 +304,8 @@ public final class Locks {
             List<Endpoint> endpoints = new ArrayList<>();
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
-                endpoints.add(new HttpEndpoint(address, () -> access(context, secret.get()), addresses.size() > 1));
+                Supplier<Access> source = () -> access(context, secret.get());
+                endpoints.add(new HttpEndpoint(address, source.get().tls(), source, () -> addresses.size() > 1));
             }
             return endpoints;
         }
@@ -323,8 +315,12 @@ public final class Locks {
         }
 
         Locks build(List<Endpoint> endpoints) {
+            return build(() -> endpoints, null);
+        }
+
+        private Locks build(Supplier<List<Endpoint>> endpoints, FollowedFile file) {
             String shown = Keys.truncate(name == null ? processName() : name, Keys.MAX_BYTES);
-            return new Locks(new Transport(endpoints, shown.replaceAll("\\p{Cntrl}", "?"), clock), this);
+            return new Locks(new Transport(endpoints, file, shown.replaceAll("\\p{Cntrl}", "?"), clock), this);
         }
 
         private Duration defaultPoll() {

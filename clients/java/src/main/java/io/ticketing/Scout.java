@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Asks the addresses for their identities, and lets all threads of a client share one {@link Choice}. Its monitor
@@ -28,14 +29,19 @@ final class Scout {
     /** A new connection lets a load balancer choose another node. It costs a thread, so it is kept this long. */
     private static final Duration KEEP_CONNECTIONS = Duration.ofSeconds(2);
 
-    private final Map<String, Endpoint> endpoints;
+    private final Supplier<List<Endpoint>> source;
+    /** Also has those that a client file has dropped, for requests that are under way. */
+    private final Map<String, Endpoint> endpoints = new HashMap<>();
     private final LongSupplier clock;
-    private final boolean isList;
-    private final Choice choice;
+    private final Choice choice = new Choice(List.of());
     /** The probes that are under way, so at most one for each address. */
     private final Map<String, Probe> probes = new HashMap<>();
     /** The addresses whose last probe served, but too late for its round. */
     private final Set<String> slow = new HashSet<>();
+    /** What the source returned last, and the names of these endpoints. */
+    private List<Endpoint> listed = List.of();
+    private List<String> addresses = List.of();
+    private boolean isList;
     private boolean needsRound;
 
     /** One GET /v1/ready. No caller owns it, so an interrupt ends only the wait for it. It ends within PROBE_TIME. */
@@ -53,12 +59,10 @@ final class Scout {
     }
 
     /** The clock is that of the {@link Choice}. */
-    Scout(Map<String, Endpoint> endpoints, LongSupplier clock) {
-        this.endpoints = endpoints;
+    Scout(Supplier<List<Endpoint>> source, LongSupplier clock) {
+        this.source = source;
         this.clock = clock;
-        isList = endpoints.size() > 1;
-        needsRound = isList;
-        choice = new Choice(List.copyOf(endpoints.keySet()));
+        update();
     }
 
     /** Reports whether only the followed cluster may get an operation. */
@@ -72,6 +76,7 @@ final class Scout {
 
     /** Returns where a request may go. If the addresses must be asked first, that takes at most the limit. */
     synchronized Route route(String operation, Duration limit) throws InterruptedException {
+        update();
         boolean isDue = needsRound && isExclusive(operation);
         if (!isDue) {
             Route route = currentRoute(operation);
@@ -81,6 +86,7 @@ final class Scout {
         }
         List<Probe> round = awaitRound(Deadline.min(limit, MAX_ROUND));
         endRound(round);
+        update();
         return currentRoute(operation);
     }
 
@@ -114,6 +120,36 @@ final class Scout {
         needsRound = isList;
     }
 
+    /** Asks all addresses, and returns those at which the followed identity serves. */
+    synchronized List<String> findFollowed() throws InterruptedException {
+        update();
+        endRound(awaitRound(MAX_ROUND));
+        return choice.own();
+    }
+
+    /** Returns the addresses in the order of the settings. */
+    synchronized List<String> addresses() {
+        update();
+        return addresses;
+    }
+
+    synchronized Endpoint endpoint(String address) {
+        return endpoints.get(address);
+    }
+
+    /** Takes over the URLs that a replaced client file has added or dropped. */
+    private void update() {
+        List<Endpoint> current = source.get();
+        if (!current.equals(listed)) {
+            listed = current;
+            addresses = current.stream().map(Endpoint::toString).toList();
+            current.forEach(endpoint -> endpoints.put(endpoint.toString(), endpoint));
+            isList = addresses.size() > 1;
+            needsRound = isList;
+        }
+        choice.setAddresses(addresses); // each time, because a dropped URL can still answer
+    }
+
     private Route currentRoute(String operation) {
         return isExclusive(operation) ? choice.forAcquire(clock.getAsLong()) : choice.forHolder();
     }
@@ -122,7 +158,7 @@ final class Scout {
     private List<Probe> awaitRound(Duration limit) throws InterruptedException {
         Deadline began = Deadline.now();
         Deadline again = began.plus(ASK_AGAIN);
-        List<Probe> round = new ArrayList<>(endpoints.keySet().stream().map(this::ask).toList());
+        List<Probe> round = new ArrayList<>(addresses.stream().map(this::ask).toList());
         while (round.stream().anyMatch(probe -> !probe.isDone)) {
             Optional<Duration> first = round.stream().filter(probe -> probe.served != null)
                     .map(probe -> Duration.ofNanos(probe.served.nanos() - began.nanos()))
@@ -170,7 +206,7 @@ final class Scout {
     }
 
     private void run(Probe probe) {
-        Endpoint endpoint = endpoints.get(probe.address);
+        Endpoint endpoint = endpoint(probe.address);
         Answer answer = Answer.unknown("interrupted");
         try (Exchanges single = new Exchanges()) {
             answer = single.add(() -> endpoint.exchange(Endpoint.READY, "", null, Identity.NONE), PROBE_TIME);

@@ -2,13 +2,12 @@ package io.ticketing;
 
 import com.google.gson.JsonObject;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Sends requests to one address until that fails, and then to the next that its route allows. */
 final class Transport {
@@ -28,10 +27,10 @@ final class Transport {
 
     final Scout scout;
 
-    private final List<? extends Endpoint> endpoints;
-    private final List<String> addresses;
+    /** Null without a client file. */
+    private final Vetting vetting;
     private final String name;
-    private final AtomicInteger current = new AtomicInteger();
+    private final AtomicReference<String> current = new AtomicReference<>("");
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
     private volatile boolean hasWorked;
     private volatile Deadline oldServerUntil = Deadline.now();
@@ -39,14 +38,21 @@ final class Transport {
     private record Lateness(Duration time, Deadline expiry) {
     }
 
-    /** The clock gives the monotonic nanoseconds by which the client decides to follow another cluster. */
-    Transport(List<? extends Endpoint> endpoints, String name, LongSupplier clock) {
-        this.endpoints = endpoints;
+    /**
+     * The file may be null. The clock gives the monotonic nanoseconds by which the client decides to follow another
+     * cluster.
+     */
+    Transport(Supplier<List<Endpoint>> endpoints, FollowedFile file, String name, LongSupplier clock) {
         this.name = name;
-        addresses = endpoints.stream().map(Endpoint::toString).toList();
-        Map<String, Endpoint> byAddress = new LinkedHashMap<>();
-        endpoints.forEach(endpoint -> byAddress.put(endpoint.toString(), endpoint));
-        scout = new Scout(byAddress, clock);
+        scout = new Scout(endpoints, clock);
+        vetting = file == null ? null : new Vetting(file, scout);
+    }
+
+    /** Looks for new URLs in the client file. An urgent caller waits a moment for them, within the limit. */
+    void followFile(boolean isUrgent, Duration limit) throws InterruptedException {
+        if (vetting != null) {
+            vetting.advance(isUrgent, limit);
+        }
     }
 
     /** Returns the fields that all requests about a lock have. */
@@ -59,7 +65,7 @@ final class Transport {
 
     /** Starts a series of attempts with pauses of up to this time. */
     Attempts attempts(Duration longestPause) {
-        return new Attempts(this, endpoints.size(), longestPause);
+        return new Attempts(this, longestPause);
     }
 
     /** Reports whether a server has ever answered this client. */
@@ -95,11 +101,12 @@ final class Transport {
         if (route.isRefused()) {
             return copies.success().orElse(Answer.failure(Answer.Kind.FAILURE, route.code(), route.message(), null));
         }
-        int index = current.updateAndGet(first -> nextOn(route, first));
-        Endpoint endpoint = endpoints.get(index);
+        String address = nextOn(route);
+        current.set(address);
+        Endpoint endpoint = scout.endpoint(address);
         String json = body.toString();
         Deadline sent = Deadline.now();
-        Answer answer = copies.add(() -> exchange(index, route, operation, json, trace), timeout);
+        Answer answer = copies.add(() -> exchange(address, route, operation, json, trace), timeout);
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
@@ -113,33 +120,40 @@ final class Transport {
             endpoint.dropConnections(sent);
         }
         if (hasFailed || answer.is(Answer.UNREACHABLE)) {
-            scout.lose(addresses.get(index));
+            scout.lose(address);
         }
         boolean anotherMayWork = answer.isTemporary() && !answer.is("superseded") || answer.is("unauthorized");
         if (anotherMayWork) {
-            current.compareAndSet(index, (index + 1) % endpoints.size());
+            List<String> all = scout.addresses();
+            String next = all.get((all.indexOf(address) + 1) % all.size());
+            current.updateAndGet(now -> now.equals(address) ? next : now);
         }
         return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
     }
 
-    private int nextOn(Route route, int first) {
-        int index = first;
-        while (!route.addresses().contains(addresses.get(index))) {
-            index = (index + 1) % addresses.size();
+    /** Returns the first address on a route, beginning at the current one. */
+    private String nextOn(Route route) {
+        List<String> all = scout.addresses();
+        int first = Math.max(all.indexOf(current.get()), 0);
+        for (int step = 0; step < all.size(); step++) {
+            String address = all.get((first + step) % all.size());
+            if (route.addresses().contains(address)) {
+                return address;
+            }
         }
-        return index;
+        return route.addresses().get(0); // the client file has just dropped it
     }
 
     /** Returns the server's answer if it counts, and otherwise "other_cluster". */
-    private Answer exchange(int index, Route route, String operation, String json, TraceContext trace)
+    private Answer exchange(String address, Route route, String operation, String json, TraceContext trace)
             throws InterruptedException {
-        Endpoint endpoint = endpoints.get(index);
+        Endpoint endpoint = scout.endpoint(address);
         Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
         Answer answer = endpoint.exchange(operation, json, trace, required);
         if (!answer.isDecision()) {
             return answer;
         }
-        boolean counts = scout.admits(operation, addresses.get(index), answer, route);
+        boolean counts = scout.admits(operation, address, answer, route);
         Identity followed = scout.followed();
         if (counts) {
             boolean isUnknownThere = answer.is("not_current") && !answer.identity().equals(followed);
@@ -167,6 +181,6 @@ final class Transport {
 
     @Override
     public String toString() {
-        return endpoints.toString();
+        return scout.addresses().toString();
     }
 }

@@ -14,6 +14,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -106,6 +107,26 @@ class ClientFileTest {
         JsonObject content = JsonParser.parseString("{format: 1, urls: ['https://a:1'], ca: s3cret}").getAsJsonObject();
         Files.writeString(file, content.toString());
         assertRefused(builder, "no CERTIFICATE");
+    }
+
+    @Test
+    void onlyTheClusterInUseGivesNewUrls() throws IOException {
+        String cases = Files.readString(Path.of("../testdata/newcomers.json"));
+        for (JsonObject each : GSON.fromJson(cases, JsonObject[].class)) {
+            var inUse = new InUse(identity(each, "followed"), each.has("cluster"), each.has("serves"));
+            var shown = new InUse.Newcomer(identity(each, "shown"), each.has("single"), each.has("listed"),
+                    each.has("same_ca"));
+            assertThat(inUse.objection(shown).isEmpty()).as(each.get("name").getAsString())
+                    .isEqualTo(each.has("taken"));
+        }
+    }
+
+    private static Identity identity(JsonObject fields, String name) {
+        if (!fields.has(name)) {
+            return Identity.NONE;
+        }
+        String[] parts = fields.get(name).getAsString().split("-");
+        return new Identity(parts[0], parts[1], new BigInteger(parts[2]));
     }
 
     @Test

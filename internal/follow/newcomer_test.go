@@ -1,0 +1,35 @@
+package follow
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"testing"
+)
+
+// The other libraries pass the same cases.
+func TestOnlyTheClusterInUseGivesNewAddresses(t *testing.T) {
+	text, err := os.ReadFile("../../clients/testdata/newcomers.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cases []struct {
+		Name, Followed, Shown                  string
+		Cluster, Serves, Single, Listed, Taken bool
+		SameCA                                 bool `json:"same_ca"`
+	}
+	if err := json.Unmarshal(text, &cases); err != nil {
+		t.Fatal(err)
+	}
+	parse := func(text string) (id Identity) {
+		fmt.Sscanf(text, "%d-%d-%d", &id.Origin, &id.Life, &id.Generation) // an empty text is none
+		return id
+	}
+	for _, c := range cases {
+		inUse := InUse{Identity: parse(c.Followed), IsCluster: c.Cluster, Serves: c.Serves}
+		objection := inUse.Objection(Newcomer{Identity: parse(c.Shown), IsSingle: c.Single, IsListed: c.Listed, SameCA: c.SameCA})
+		if (objection == "") != c.Taken {
+			t.Errorf("%s: objection %q", c.Name, objection)
+		}
+	}
+}
