@@ -64,7 +64,7 @@ func (r *Rollout) findAffected(ctx context.Context, p *Plan) {
 
 	could, can := node.MayLock(clients.Namespaces), node.MayLock(r.Bundle.nextNamespaces(clients.Namespaces, prefixes))
 	if revoked != nil {
-		message := "the token " + strings.Join(revoked, " and ") + " is revoked. Clients whose file has a new token reconnect with that."
+		message := "the nodes no longer accept the token " + strings.Join(revoked, " or ") + ". Clients with a new one in their file stay."
 		p.ShutOut = append(p.ShutOut, Exclusion{ByToken, message, losers(uses, revoked, could)})
 	}
 	loses := func(token, key string) bool { return could(token, key) && !can(token, key) }
