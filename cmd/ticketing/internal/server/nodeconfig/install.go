@@ -228,9 +228,14 @@ func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) str
 		return ""
 	}
 
+	var text strings.Builder
 	if l.taken() != nil && own.Descends(next) {
-		return fmt.Sprintf("WARNING: this bundle has revision %d. The node keeps the newer credentials of revision %d, which it has taken "+
+		fmt.Fprintf(&text, "WARNING: this bundle has revision %d. The node keeps the newer credentials of revision %d, which it has taken "+
 			"from another node.\nRun \"ticketing apply\" with the current bundle.\n", next.Number, own.Number)
+		for _, what := range l.revived(bundle, merged) {
+			fmt.Fprintf(&text, "  a release before 0.4.0 would accept: %s\n", what)
+		}
+		return text.String()
 	}
 
 	origin := "another bundle, or a copy with other changes"
@@ -240,13 +245,9 @@ func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) str
 		cure = `run "ticketing apply" with the current bundle, or install the node again from it`
 	}
 
-	var text strings.Builder
 	fmt.Fprintf(&text, "WARNING: the node has revision %d from %s. Revision %d replaces it.\n", own.Number, origin, next.Number)
 	for _, what := range l.revived(bundle, merged) {
 		fmt.Fprintf(&text, "  becomes valid: %s\n", what)
-	}
-	if l.taken() != nil && own.Follows(next) {
-		text.WriteString("The node keeps the newer credentials that it has taken from another node, unless it runs a release before 0.4.0.\n")
 	}
 	fmt.Fprintf(&text, "Clients and users that this bundle lacks lose their access. If this was a mistake, %s.\n", cure)
 	return text.String()

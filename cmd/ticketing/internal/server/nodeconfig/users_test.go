@@ -64,7 +64,7 @@ func TestCommandsSeeTheCredentialsFromAnotherNode(t *testing.T) {
 		t.Errorf("got %v, %v", names, err)
 	}
 
-	wantText(t, m.installMerged(m.first).Warning, "the client old", "user 'eve'", "unless it runs a release before 0.4.0")
+	wantText(t, m.installMerged(m.first).Warning, "the client old", "user 'eve'", "a release before 0.4.0 would accept")
 	m.reload()
 	m.wantClients("app")
 	if plan := m.installMerged(next); plan.Warning != "" || plan.Notes != nil {
