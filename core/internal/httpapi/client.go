@@ -85,7 +85,7 @@ func (s *Server) client(digest string) (c client, ok bool) {
 }
 
 // maxGateDelay is how long the Gate can delay one call. That leaves time for the answer.
-const maxGateDelay = 2 * time.Second
+const maxGateDelay = 3 * time.Second
 
 // passGate waits until the client tokens can decide about a call. With a valid token, renewals, releases and cancels
 // never wait.

@@ -170,6 +170,20 @@ func TestAnUnknownTokenWaitsForANewRound(t *testing.T) {
 	})
 }
 
+func TestAnUnknownTokenOutwaitsARoundFromBeforeThePartitionEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake()
+		u := f.run(t)
+		synctest.Wait()
+		f.change(func() { clear(f.answers) })
+		<-time.After(roundPause)
+		synctest.Wait()
+		f.change(func() { f.answers["b"] = offerOf(second) })
+		wantDelay(t, u.Recheck, roundTimeout+minPause+lateTimeout)
+		f.want(t, second)
+	})
+}
+
 func TestANodeThatCannotCatchUpYieldsButServes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()

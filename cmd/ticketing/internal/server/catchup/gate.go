@@ -8,8 +8,9 @@ import (
 const (
 	// maxDelay is how long after its start, or after it has learned of newer credentials, a node delays clients.
 	maxDelay = 10 * time.Second
-	// maxRecheck is how long a client with an unknown token waits for the answers of the other members.
-	maxRecheck = 1500 * time.Millisecond
+	// maxRecheck is how long a client with an unknown token waits for the answers of the other members. After a partition,
+	// a round that hangs must end first. So this is longer than roundTimeout, minPause and lateTimeout together.
+	maxRecheck = 3 * time.Second
 )
 
 // Wait returns when the node has the newest credentials that it knows of, or has tried for maxDelay.
