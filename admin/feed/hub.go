@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// MaxConsoles is the limit of open feeds.
+	// MaxConsoles is the limit of open feeds. The leader serves all feeds of a cluster.
 	MaxConsoles = 64
 	// adminReserved of them are reserved for admins, so that forgotten pages can't lock them out.
 	adminReserved = 8
@@ -124,15 +124,19 @@ func (h *Hub) cut() {
 	}
 }
 
+// Limit returns the number of open feeds at which a user with this role gets no further one.
+func Limit(role access.Role) int {
+	if role < access.Admin {
+		return MaxConsoles - adminReserved
+	}
+	return MaxConsoles
+}
+
 // enter reserves a feed. It returns false if the limit is reached.
 func (h *Hub) enter(role access.Role) bool {
-	limit := MaxConsoles
-	if role < access.Admin {
-		limit -= adminReserved
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.closed || h.count >= limit {
+	if h.closed || h.count >= Limit(role) {
 		return false
 	}
 	h.count++
@@ -166,7 +170,7 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
-	socket, err := h.upgrader.Upgrade(w, r, nil)
+	socket, err := h.upgrader.Upgrade(w, r, w.Header()) // a node that forwards the feed needs the headers
 	if err != nil {
 		return // Upgrade has sent an error
 	}

@@ -98,6 +98,10 @@ func (f *Forwarder) streamHandler(local http.Handler) http.Handler {
 		st := f.config.Node.State()
 		k := kindOf(r)
 		who, problem := f.userOf(r)
+		isFromConsole := k == feed || who.Node != ""
+		if problem == nil && isFromConsole {
+			setApart(r)
+		}
 		if problem == nil && who.Via != "" {
 			if k != feed && setDeadlines(w, time.Now().Add(answerTime)) != nil {
 				return // the connection has ended
@@ -175,6 +179,7 @@ func (f *Forwarder) answer(w http.ResponseWriter, r *http.Request, k kind, who U
 	ctx := context.WithValue(f.config.WithUser(r.Context(), who), forwardedKey{}, who.Node)
 	out := w
 	if k == feed {
+		w.Header().Set(apartHeader, "1")
 		feeding := newFeedWriter(w, f.ctx, true)
 		if feeding.unbounded() != nil {
 			return // the stream has ended

@@ -93,29 +93,13 @@ func TestFeedEndsAfterChanges(t *testing.T) {
 func TestClosedFeedsAreReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := cluster(t, "n1", "n2")
-		for range 3 * maxFeeds {
+		for range 3 * maxRequests {
 			ws, _ := c["n2"].watch()
 			ws.Close()
 			synctest.Wait()
 		}
-		if n := len(c["n2"].forward.feeds); n != 0 {
+		if n := c["n2"].forward.feeds.count(); n != 0 {
 			t.Errorf("got %d open feeds, want none", n)
-		}
-	})
-}
-
-func TestFeedLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := cluster(t, "n1", "n2")
-		for range maxFeeds {
-			c["n2"].watch()
-		}
-		a := c["n2"].ask("GET", "/api/v1/events", nil)
-		if p := a.problem(t); a.status != 503 || p.Code != "too_many" {
-			t.Errorf("above the limit: got %d %+v", a.status, p)
-		}
-		if a := c["n2"].ask("GET", "/api/v1/keys", nil); a.status != 200 {
-			t.Errorf("another request: got %+v", a)
 		}
 	})
 }
@@ -163,12 +147,12 @@ func TestEventsAreForwardedAtOnce(t *testing.T) {
 		}
 		time.Sleep(silence - time.Second)
 		synctest.Wait()
-		if n := len(c["n2"].forward.feeds); n != 1 {
+		if n := c["n2"].forward.feeds.count(); n != 1 {
 			t.Errorf("got %d open feeds, want 1", n)
 		}
 		cancel()
 		synctest.Wait()
-		if n := len(c["n2"].forward.feeds); n != 0 {
+		if n := c["n2"].forward.feeds.count(); n != 0 {
 			t.Errorf("got %d open feeds after the request ended, want none", n)
 		}
 	})
@@ -187,7 +171,7 @@ func TestStalledBrowserIsDisconnected(t *testing.T) {
 		}()
 		time.Sleep(stallTime)
 		synctest.Wait()
-		if n := len(c["n2"].forward.feeds); n != 0 {
+		if n := c["n2"].forward.feeds.count(); n != 0 {
 			t.Errorf("got %d open feeds, want none", n)
 		}
 	})

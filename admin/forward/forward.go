@@ -2,6 +2,7 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -30,11 +31,6 @@ const (
 	maxHeader  = 16 << 10         // bytes
 	maxBody    = 64 << 10         // bytes, except for snapshots
 	lingerTime = time.Second      // for a browser to read the last frames of a feed
-
-	// maxRequests and maxFeeds limit what one node can forward at a time. Together they are below
-	// the leader's limit for admin streams, so that one node can't block the others.
-	maxRequests = link.MaxAdmin / 4
-	maxFeeds    = link.MaxAdmin / 2
 
 	// leaderLook is the interval of checks whether the leader has changed.
 	leaderLook = 500 * time.Millisecond
@@ -94,14 +90,15 @@ type Config struct {
 
 // Forwarder forwards requests to the leader, and answers those of other nodes.
 type Forwarder struct {
-	config   Config
-	log      *slog.Logger
-	requests chan struct{} // has one element per forwarded request
-	feeds    chan struct{}
-	ctx      context.Context // ends with Close
-	cancel   context.CancelFunc
-	wg       sync.WaitGroup  // all goroutines and requests
-	others   *http.Transport // for Ask
+	config Config
+	log    *slog.Logger
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup  // all goroutines and requests
+	others *http.Transport // for Ask
+
+	requests, feeds slots // that this node forwards
+	olderFeeds      slots // those of the feeds that an older leader serves
 
 	mu      sync.Mutex
 	closed  bool
@@ -114,10 +111,7 @@ func New(c Config) *Forwarder {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	f := &Forwarder{
-		config: c, log: c.Logger,
-		requests: make(chan struct{}, maxRequests), feeds: make(chan struct{}, maxFeeds),
-	}
+	f := &Forwarder{config: c, log: c.Logger}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	f.others = f.transport(func(ctx context.Context) replica.Member { return ctx.Value(memberKey{}).(replica.Member) }, true)
 	f.wg.Go(f.watch)
@@ -193,8 +187,27 @@ func (f *Forwarder) to(leader replica.Member) *route {
 	r.ctx, r.end = context.WithCancel(f.ctx)
 	to := func(context.Context) replica.Member { return leader }
 	r.reused, r.single = f.transport(to, true), f.transport(to, false)
+	r.reused.DialContext = fewAtOnce(r.reused.DialContext)
 	f.route = r
 	return r
+}
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// fewAtOnce lets dials wait while maxDials are in progress.
+func fewAtOnce(dial dialFunc) dialFunc {
+	dialing := make(chan struct{}, maxDials)
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		select {
+		case dialing <- struct{}{}:
+			defer func() { <-dialing }()
+			return dial(ctx, network, address)
+		case <-time.After(link.HandshakeTimeout):
+			return nil, errors.New("earlier connection attempts have not finished")
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }
 
 // transport returns a transport for requests to the node that to returns. The argument of to is the
@@ -204,7 +217,7 @@ func (f *Forwarder) transport(to func(context.Context) replica.Member, keep bool
 		DialContext:            func(ctx context.Context, _, _ string) (net.Conn, error) { return f.dial(ctx, to(ctx)) },
 		DisableKeepAlives:      !keep,
 		DisableCompression:     true,
-		MaxIdleConnsPerHost:    2,
+		MaxIdleConnsPerHost:    maxIdle,
 		IdleConnTimeout:        idleTime / 2, // before the leader's
 		MaxResponseHeaderBytes: maxHeader,
 	}

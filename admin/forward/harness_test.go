@@ -25,6 +25,7 @@ import (
 var (
 	_ Node                              = (*node.Node)(nil)
 	_ interface{ Peer() link.Identity } = (*link.Conn)(nil)
+	_ interface{ SetApart() }           = (*link.Conn)(nil)
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -76,6 +77,19 @@ type stream struct {
 	peer link.Identity
 }
 
+// countedStream counts toward the admin streams of a node, as in core/link.
+type countedStream struct {
+	stream
+	uncount func()
+}
+
+func (s countedStream) SetApart() { s.uncount() }
+
+func (s countedStream) Close() error {
+	s.uncount()
+	return s.stream.Close()
+}
+
 func (s stream) Peer() link.Identity { return s.peer }
 
 // member is an in-memory node with its console and its streams.
@@ -85,11 +99,13 @@ type member struct {
 	id      string
 	web     *memListener // connections of browsers
 	streams *memListener // streams of other nodes
+	admin   slots        // those of them that are not set apart
 	forward *Forwarder
 	ended   chan struct{}    // closed to end the users' sessions
 	extra   http.HandlerFunc // handles paths below /api/v1/x/; may be nil
 
 	snapshots http.HandlerFunc // saves and restores; may be nil
+	isOlder   bool             // its event streams answer as in 0.3.0
 
 	mu       sync.Mutex
 	state    node.State
@@ -125,7 +141,12 @@ func (m *member) DialAdmin(ctx context.Context, p replica.Member) (net.Conn, err
 	if to == nil {
 		return nil, errRefused
 	}
-	return to.streams.dial(ctx, func(c net.Conn) net.Conn { return stream{c, link.Identity{ID: m.id}} })
+	if !to.admin.take(link.MaxAdmin) {
+		return nil, link.ErrRefused
+	}
+	return to.streams.dial(ctx, func(c net.Conn) net.Conn {
+		return countedStream{stream{c, link.Identity{ID: m.id}}, sync.OnceFunc(to.admin.release)}
+	})
 }
 
 func peerOf(id string) replica.Member {
@@ -221,7 +242,7 @@ func (m *member) echo(w http.ResponseWriter, r *http.Request) {
 	up := websocket.Upgrader{Subprotocols: []string{"ticketing.console.v1"}, CheckOrigin: func(r *http.Request) bool {
 		return isForwarded(r.Context()) || r.Header.Get("Origin") == "http://console"
 	}}
-	c, err := up.Upgrade(w, r, nil)
+	c, err := up.Upgrade(w, r, w.Header())
 	if err != nil {
 		return
 	}
@@ -243,6 +264,9 @@ func (m *member) echo(w http.ResponseWriter, r *http.Request) {
 
 // events sends one line and then waits until the client disconnects.
 func (m *member) events(w http.ResponseWriter, r *http.Request) {
+	if m.isOlder {
+		w.Header().Del(apartHeader)
+	}
 	io.WriteString(w, "{\"node\":\""+m.id+"\"}\n")
 	w.(http.Flusher).Flush()
 	<-r.Context().Done()

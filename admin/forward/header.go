@@ -26,6 +26,9 @@ const managesHeader = headerPrefix + "Manages"
 // identityHeader has the issuer and subject of an identity provider's user, for the audit log.
 const identityHeader = headerPrefix + "Identity"
 
+// apartHeader is in the answer to a forwarded feed if the leader sets such streams apart.
+const apartHeader = headerPrefix + "Apart"
+
 // maxWord is the limit for the user's name, role, address, node and identity in bytes.
 const maxWord = 512
 

@@ -63,7 +63,7 @@ func (f *Forwarder) forward(w http.ResponseWriter, r *http.Request, k kind, who 
 		refuse(w, &answer.Problem{Status: http.StatusForbidden, Code: answer.Forbidden, Message: "cross-origin WebSocket rejected", Hint: "Open the console at this node's own address."})
 		return
 	}
-	leave, problem := f.begin(k)
+	leave, problem := f.begin(r, k, who)
 	if problem != nil {
 		refuse(w, problem)
 		return
@@ -99,26 +99,29 @@ func (f *Forwarder) forward(w http.ResponseWriter, r *http.Request, k kind, who 
 
 // begin reserves a forwarded request and returns the function to release it, or an error if the
 // limit is reached.
-func (f *Forwarder) begin(k kind) (leave func(), problem *answer.Problem) {
-	slots := f.requests
-	if k == feed {
-		slots = f.feeds
-	}
-	select {
-	case slots <- struct{}{}:
-	default:
+func (f *Forwarder) begin(r *http.Request, k kind, who User) (leave func(), problem *answer.Problem) {
+	slots, limit := f.slotsFor(r, k, who)
+	taken := slots.take(limit)
+	switch {
+	case !taken && k == feed:
 		return nil, &answer.Problem{
 			Status: http.StatusServiceUnavailable, Code: answer.TooMany,
-			Message: fmt.Sprintf("too many requests to the leader from this node: the limit is %d", cap(slots)),
+			Message: fmt.Sprintf("too many open consoles and event streams on this node: the limit is %d", limit),
+			Hint:    "Close a console, or try again later.",
+		}
+	case !taken:
+		return nil, &answer.Problem{
+			Status: http.StatusServiceUnavailable, Code: answer.TooMany,
+			Message: fmt.Sprintf("too many requests to the leader from this node: the limit is %d", limit),
 			Hint:    "Try again in a second, or use the leader's console.",
 		}
 	}
 	if !f.enter() {
-		<-slots
+		slots.release()
 		return nil, &answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Unavailable, Message: "this node is stopping", Hint: "Use another node."}
 	}
 	return func() {
-		<-slots
+		slots.release()
 		f.wg.Done()
 	}, nil
 }
@@ -177,6 +180,12 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 			}))
 		},
 		ModifyResponse: func(res *http.Response) error {
+			if kindOf(r) == feed {
+				if err := f.admitFeed(r.Context(), res, who); err != nil {
+					return err
+				}
+			}
+			res.Header.Del(apartHeader)
 			res.Header.Del("Set-Cookie") // cookies belong to this node
 			for name := range w.Header() {
 				res.Header.Del(name) // this node has already set it
@@ -194,9 +203,14 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 func (f *Forwarder) failure(r *http.Request, to *route, who User, connected bool, err error) *answer.Problem {
 	leader := to.leader
 	big, isBig := errors.AsType[*http.MaxBytesError](err)
+	_, isFull := errors.AsType[olderFeedsError](err)
 	switch {
 	case isBig:
 		return bodyTooLarge(big.Limit)
+	case isFull:
+		return withLeader(&answer.Problem{
+			Status: http.StatusServiceUnavailable, Code: answer.TooMany, Message: err.Error(), Hint: leaderHint(leader),
+		}, leader)
 	case !connected:
 		p := &answer.Problem{
 			Status: http.StatusServiceUnavailable, Code: answer.Unavailable,

@@ -175,6 +175,30 @@ func TestAdminStreamsLeaveRoomForRaft(t *testing.T) {
 	})
 }
 
+func TestStreamsThatAreSetApartHaveTheirOwnLimit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n1, operator := n.node(t, "n1"), n.node(t, "")
+		admin := n1.Admin()
+		var all []*Conn
+		for range maxApart + MaxAdmin {
+			dial(t, operator, Admin, "n1:1", "")
+			c := accept(t, admin)
+			c.SetApart()
+			c.SetApart()
+			all = append(all, c)
+		}
+		checkDialFails(t, operator, Admin, "n1:1", "", ErrRefused)
+
+		all[0].Close()
+		all[0].SetApart()
+		checkDialFails(t, operator, Admin, "n1:1", "", ErrRefused)
+		all[maxApart].SetApart()
+		dial(t, operator, Admin, "n1:1", "")
+	})
+}
+
 func TestStreamKindsHaveSeparateLimits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -20,6 +20,7 @@ type Conn struct {
 	kind    Kind
 	peer    Identity
 	pending *list.Element // its place in link.pending, until its hello is finished
+	apart   bool          // see SetApart
 }
 
 // Peer returns the identity of the other side.

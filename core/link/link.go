@@ -48,15 +48,18 @@ const (
 	// dial, and on the listening side from when the connection was accepted.
 	HandshakeTimeout = 5 * time.Second
 	// MaxStreams is the maximum number of incoming streams, including those in their handshake.
+	// Streams that are set apart don't count.
 	MaxStreams = 48 + MaxControl + MaxAdmin
 	// MaxControl and MaxAdmin limit the incoming streams of these kinds. The remaining 48 are
-	// enough for three raft streams from each of the up to 15 members. An open console takes an
-	// admin stream for as long as it is open.
+	// enough for three raft streams from each of the up to 15 members.
 	MaxControl = 16
 	MaxAdmin   = 64
 	// maxLocks allows one stream from each member. Only the leader has them, and it has few
 	// incoming raft streams.
 	maxLocks = 16
+	// ApartShare is the room for each member among the streams that are set apart (Conn.SetApart). maxApart limits their sum.
+	ApartShare = 96
+	maxApart   = 15 * ApartShare
 )
 
 // maxByKind is the maximum number of incoming streams of each kind.
@@ -98,7 +101,8 @@ type Link struct {
 
 	mu        sync.Mutex
 	open      map[*Conn]struct{} // all streams, dialed and incoming
-	incoming  int                // number of incoming streams
+	incoming  int                // number of incoming streams, without those that are set apart
+	apart     int                // number of streams that are set apart
 	byKind    map[Kind]int       // number of incoming streams of each kind, without the pending ones
 	pending   list.List          // incoming *Conn whose hello is not finished, oldest first
 	listeners map[Kind]*listener

@@ -50,6 +50,22 @@ func (l *Link) register(c *Conn, kind Kind, peer Identity) (answer, string) {
 	return answerOK, ""
 }
 
+// SetApart makes an incoming stream stop counting toward MaxStreams and the limit of its kind. It is for uses that have
+// their own limit, such as the feeds of consoles. At maxApart, the stream keeps counting. Further calls do nothing.
+func (c *Conn) SetApart() {
+	l := c.link
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, isOpen := l.open[c]
+	isCounted := isOpen && c.incoming && !c.apart
+	if !isCounted || l.apart >= maxApart {
+		return
+	}
+	l.uncount(c)
+	c.apart = true
+	l.apart++
+}
+
 // deliver puts a stream into the queue of its listener. It closes the stream if the listener is closed.
 func (l *Link) deliver(c *Conn) {
 	l.mu.Lock()
@@ -122,9 +138,16 @@ func (l *Link) removeLocked(c *Conn) {
 		l.pending.Remove(c.pending)
 		c.pending = nil
 	}
-	if !c.incoming {
-		return
+	switch {
+	case c.apart:
+		l.apart--
+	case c.incoming:
+		l.uncount(c)
 	}
+}
+
+// uncount frees the place of an incoming stream. The caller holds l.mu.
+func (l *Link) uncount(c *Conn) {
 	l.incoming--
 	if c.kind != 0 { // it was registered with its kind
 		l.byKind[c.kind]--
