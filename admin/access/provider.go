@@ -2,10 +2,10 @@ package access
 
 import (
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -61,11 +61,12 @@ func (a *Access) readProviderRequest(w http.ResponseWriter, r *http.Request, int
 		})
 		return nil
 	}
-	data, err := io.ReadAll(io.LimitReader(r.Body, maxProviderRequest))
-	if err == nil {
-		err = bounded.Settings.StrictJSON(data, into)
+	data, problem := readSignIn(r, maxProviderRequest)
+	if problem != nil {
+		answer.Refuse(w, problem)
+		return nil
 	}
-	if err != nil {
+	if err := bounded.Settings.StrictJSON(data, into); err != nil {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusBadRequest, Code: answer.BadRequest, Message: "invalid sign-in request", Hint: "Reload the page.",
 		})
@@ -92,8 +93,8 @@ func (a *Access) startSignIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	attempt := openid.NewAttempt(form.Console + callbackPath)
-	address, err := p.Client.Start(r.Context(), attempt, form.Prompt)
+	attempt := openid.NewAttempt(form.Console+callbackPath, form.Prompt)
+	address, err := p.Client.Start(r.Context(), attempt)
 	if err != nil {
 		a.refuseSignIn(w, r, &answer.Problem{
 			Status: http.StatusFailedDependency, Code: answer.Unavailable, // a proxy may take a 5xx for a failure of this node
@@ -166,6 +167,7 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 	}
 	sent, err := a.userFromAnswer(w, r, p, form.Answer)
 	if errors.Is(err, openid.ErrNeedsUser) {
+		a.log.Debug("automatic console sign-in is not possible", "reason", err, "remote", addressOf(r))
 		answer.JSON(w, outcomeForm{Outcome: outcomeNeedsUser})
 		return
 	}
@@ -202,6 +204,10 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 	answer.JSON(w, outcomeForm{Outcome: outcomeSignedIn})
 }
 
+// refusalCode matches what is shown of a refusal without an attempt. Anybody can write such an answer into a link,
+// so its description is not shown.
+var refusalCode = regexp.MustCompile(`^[a-z_]{1,40}$`)
+
 // userFromAnswer uses up the browser's attempt that an answer names, and returns what the provider says about the user.
 func (a *Access) userFromAnswer(w http.ResponseWriter, r *http.Request, p *Provider, text string) (openid.User, error) {
 	query, err := url.ParseQuery(text)
@@ -209,6 +215,9 @@ func (a *Access) userFromAnswer(w http.ResponseWriter, r *http.Request, p *Provi
 		return openid.User{}, errors.New("the provider's answer is malformed")
 	}
 	cookie, err := r.Cookie(a.cookieName(attemptCookie + query.Get("state")))
+	if err != nil && refusalCode.MatchString(query.Get("error")) {
+		return openid.User{}, errors.New("the provider refused: " + query.Get("error"))
+	}
 	if err != nil {
 		return openid.User{}, errors.New("the sign-in has expired, was already used, or began in another browser")
 	}

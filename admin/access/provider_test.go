@@ -253,3 +253,33 @@ func TestAUserOfTheProviderCannotPoseAsAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalsAreShownAndLogged(t *testing.T) {
+	p := openidtest.Start(t)
+	var log bytes.Buffer
+	w := nodeOf(t, p, Config{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	for _, test := range []struct {
+		hasState bool
+		want     string
+	}{{true, `the provider refused: consent_required declined"`}, {false, `the provider refused: consent_required"`}} {
+		refused := w.visit(p, nil)
+		refused.answer.Set("error", "consent_required")
+		refused.answer.Set("error_description", "declined")
+		if !test.hasState {
+			refused.answer.Del("state")
+		}
+		if answer, _ := w.finish(refused); !strings.Contains(answer, test.want) || !strings.Contains(log.String(), test.want) {
+			t.Errorf("got %s and the log %s, want %s in both", answer, &log, test.want)
+		}
+	}
+}
+
+func TestALargeSignInRequestNamesTheLimit(t *testing.T) {
+	w := nodeOf(t, openidtest.Start(t), Config{})
+	for path, limit := range map[string]int{"/api/v1/session": maxSignIn, "/api/v1/session/provider/finish": maxProviderRequest} {
+		got := w.ask("POST", path, `{"token":"`+strings.Repeat("x", limit)+`"}`).Body.String()
+		if want := fmt.Sprintf("too large: the limit is %d bytes", limit); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", path, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package access
 import (
 	"crypto/rand"
 	"crypto/subtle"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -65,17 +66,37 @@ func (a *Access) show(w http.ResponseWriter, r *http.Request) {
 	})).ServeHTTP(w, r)
 }
 
+// readSignIn returns the body of a sign-in request, which may have limit bytes.
+func readSignIn(r *http.Request, limit int) ([]byte, *answer.Problem) {
+	data, err := io.ReadAll(io.LimitReader(r.Body, int64(limit)+1))
+	switch {
+	case err != nil:
+		return nil, &answer.Problem{
+			Status: http.StatusBadRequest, Code: answer.BadRequest, Message: "incomplete sign-in request", Hint: "Try again.",
+		}
+	case len(data) > limit:
+		return nil, &answer.Problem{
+			Status: http.StatusBadRequest, Code: answer.BadRequest,
+			Message: fmt.Sprintf("sign-in request is too large: the limit is %d bytes", limit),
+			Hint:    "Sign in again. For a credential, send only its token.",
+		}
+	}
+	return data, nil
+}
+
 // signIn starts a session for a valid token, or for the code on an appliance's screen.
 func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 	address := addressOf(r)
 	var form struct {
 		Token string `json:"token"`
 	}
-	data, err := io.ReadAll(io.LimitReader(r.Body, maxSignIn))
-	data = jsonbody.Decode(data)
-	if err == nil {
-		err = bounded.Settings.StrictJSON(data, &form)
+	data, problem := readSignIn(r, maxSignIn)
+	if problem != nil {
+		answer.Refuse(w, problem)
+		return
 	}
+	data = jsonbody.Decode(data)
+	err := bounded.Settings.StrictJSON(data, &form)
 	if err != nil || len(form.Token) > maxToken {
 		message := "invalid sign-in request"
 		if mistake := jsonbody.Check(data); mistake != nil {

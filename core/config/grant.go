@@ -99,6 +99,20 @@ func (g *Grant) setManages(value any) error {
 	return nil
 }
 
+// neverMatches returns why no user of a well-known provider meets a condition, or "".
+func neverMatches(issuer, condition string) string {
+	isEntra := strings.HasPrefix(issuer, entraPrefix)
+	switch {
+	case issuer == googleIssuer && condition == "group":
+		return "Google sends no groups; use domain, email or subject"
+	case isEntra && condition == "email":
+		return "Microsoft Entra doesn't vouch for addresses; use group with an app role"
+	case isEntra && condition == "domain":
+		return "only Google sends a domain; use group with an app role"
+	}
+	return ""
+}
+
 // grants checks that each grant is complete, and compares it with the namespaces.
 func (c *checker) grants() {
 	grants := c.Admin.OIDC.Grants
@@ -114,6 +128,9 @@ func (c *checker) grants() {
 		}
 		if !slices.Contains(grantRoles, g.Role) {
 			c.fault(at+".role", "missing or unknown role: use one of %s", strings.Join(grantRoles, ", "))
+		}
+		if reason := neverMatches(c.Admin.OIDC.Issuer, g.Condition); reason != "" {
+			c.warn(at+"."+g.Condition, "this grant matches nobody: %s", reason)
 		}
 		for _, prefix := range g.Manages {
 			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })

@@ -14,6 +14,9 @@ import (
 const (
 	oidcSection = "admin.oidc"
 
+	googleIssuer = "https://accounts.google.com"
+	entraPrefix  = "https://login.microsoftonline.com/"
+
 	// maxIssuer is the length of the issuer in bytes. With a subject, it fits into a forwarded request.
 	maxIssuer = 200
 	// maxClientSecret is far above the length of any provider's secrets, in bytes.
@@ -117,6 +120,8 @@ func (c *checker) issuer() {
 	issuer := c.Admin.OIDC.Issuer
 	u, err := url.Parse(issuer)
 	hasMoreThanPath := strings.ContainsAny(issuer, "@?#")
+	tenant, _, _ := strings.Cut(strings.TrimPrefix(issuer, entraPrefix), "/")
+	isTenantAlias := slices.Contains([]string{"common", "organizations", "consumers"}, tenant) || strings.Contains(tenant, ".")
 	switch {
 	case err != nil || !ValidWebhookURL(issuer) || hasMoreThanPath || len(issuer) > maxIssuer:
 		c.Admin.OIDC.Issuer = "" // it may have a password
@@ -126,5 +131,7 @@ func (c *checker) issuer() {
 		c.fault(key, "the provider must use https, or anybody on the network could sign in; for a private CA, set %s.ca", oidcSection)
 	case strings.Contains(u.Path, "/.well-known/"):
 		c.fault(key, "this is the address of the discovery document; use the value of its field issuer")
+	case isTenantAlias:
+		c.warn(key, "nobody can sign in: Microsoft Entra's issuer has the GUID of the tenant; write that in place of %q", tenant)
 	}
 }

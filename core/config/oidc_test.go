@@ -63,3 +63,23 @@ func TestOIDCRejectsAWrongIssuer(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsThatAProviderCannotMeetGetAWarning(t *testing.T) {
+	const entra = entraPrefix + "9188040d-6c67-4c5b-b112-36a304b66dad/v2.0"
+	for _, test := range []struct{ issuer, condition, want string }{
+		{googleIssuer, `group = "a"`, "Google sends no groups"},
+		{googleIssuer, `domain = "example.com"`, ""},
+		{entra, `email = "a@example.com"`, "doesn't vouch for addresses"},
+		{entra, `domain = "example.com"`, "only Google"},
+		{entra, `group = "a"`, ""},
+		{entraPrefix + "common/v2.0", `group = "a"`, `in place of "common"`},
+		{entraPrefix + "example.com/v2.0", `group = "a"`, `in place of "example.com"`},
+	} {
+		text := fmt.Sprintf("[admin.oidc]\nissuer = %q\nclient_id = 'a'\n[[admin.oidc.grant]]\nrole = 'admin'\n%s", test.issuer, test.condition)
+		_, warnings, err := Load(Sources{File: "ticketing.toml", Data: []byte(text)})
+		got := warnings.String()
+		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
+			t.Errorf("%s, %s: got %q, %v; want %q", test.issuer, test.condition, got, err, test.want)
+		}
+	}
+}

@@ -24,9 +24,19 @@ type Attempt struct {
 	redirectURL string
 }
 
-// NewAttempt starts a sign-in whose answer goes to redirectURL.
-func NewAttempt(redirectURL string) Attempt {
-	return Attempt{secret: rand.Text(), began: time.Now().Unix(), redirectURL: redirectURL}
+// NewAttempt starts a sign-in whose answer goes to redirectURL. An unknown prompt counts as IfNeeded.
+func NewAttempt(redirectURL string, prompt Prompt) Attempt {
+	secret := rand.Text()
+	if prompt == Silent || prompt == AnotherAccount {
+		secret += "-" + string(prompt)
+	}
+	return Attempt{secret: secret, began: time.Now().Unix(), redirectURL: redirectURL}
+}
+
+// prompt returns the attempt's prompt. It is part of the secret, so that older nodes can still finish the attempt.
+func (a Attempt) prompt() Prompt {
+	_, prompt, _ := strings.Cut(a.secret, "-")
+	return Prompt(prompt)
 }
 
 // Encode returns the attempt as the value of a cookie. It is a secret.

@@ -33,7 +33,8 @@ const (
 // provider is a discovered provider.
 type provider struct {
 	*oidc.Provider
-	endpoint oauth2.Endpoint
+	endpoint    oauth2.Endpoint
+	acceptsBody bool // it offers client_secret_post
 }
 
 // discovery is the result of the last discovery.
@@ -97,7 +98,8 @@ func (c *Client) readDiscovery(ctx context.Context) (*provider, error) {
 	if acceptsHeader && c.config.ClientSecret != "" {
 		endpoint.AuthStyle = oauth2.AuthStyleInHeader
 	}
-	return &provider{Provider: found, endpoint: endpoint}, nil
+	acceptsBody := slices.Contains(offers.Methods, "client_secret_post")
+	return &provider{Provider: found, endpoint: endpoint, acceptsBody: acceptsBody}, nil
 }
 
 func isSecure(u *url.URL) bool {

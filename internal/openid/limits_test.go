@@ -20,7 +20,7 @@ func TestASilentProviderCostsALimitedTimeAndFewCalls(t *testing.T) {
 		}
 		began := time.Now()
 		for range 20 {
-			if _, err := c.Start(t.Context(), NewAttempt(""), IfNeeded); err == nil {
+			if _, err := c.Start(t.Context(), NewAttempt("", IfNeeded)); err == nil {
 				t.Fatal("got no error")
 			}
 		}
@@ -29,7 +29,7 @@ func TestASilentProviderCostsALimitedTimeAndFewCalls(t *testing.T) {
 		}
 
 		time.Sleep(discoveryTime)
-		if _, err := c.Start(t.Context(), NewAttempt(""), IfNeeded); err == nil || len(calls) == 2 {
+		if _, err := c.Start(t.Context(), NewAttempt("", IfNeeded)); err == nil || len(calls) == 2 {
 			t.Errorf("a later sign-in did not try again: %v", err)
 		}
 	})

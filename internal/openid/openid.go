@@ -85,7 +85,7 @@ const (
 var ErrNeedsUser = errors.New("the provider needs input from the user")
 
 // Start returns the URL of the provider to which the browser must go.
-func (c *Client) Start(ctx context.Context, a Attempt, prompt Prompt) (string, error) {
+func (c *Client) Start(ctx context.Context, a Attempt) (string, error) {
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, c.web), stepTime)
 	defer cancel()
 	p, err := c.discover(ctx)
@@ -94,7 +94,7 @@ func (c *Client) Start(ctx context.Context, a Attempt, prompt Prompt) (string, e
 	}
 
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.nonce()), oauth2.S256ChallengeOption(a.verifier())}
-	switch {
+	switch prompt := a.prompt(); {
 	case prompt == Silent:
 		options = append(options, oauth2.SetAuthURLParam("prompt", "none"))
 	case prompt == AnotherAccount && c.config.Issuer == googleIssuer: // Google doesn't document the value login
@@ -144,7 +144,7 @@ func (c *Client) checkAnswer(a Attempt, answer url.Values) error {
 		return errors.New("the sign-in has expired")
 	case answer.Has("iss") && answer.Get("iss") != c.config.Issuer:
 		return fmt.Errorf("the answer comes from another issuer: %q", answer.Get("iss"))
-	case slices.Contains(needsUser, refusal):
+	case a.prompt() == Silent && slices.Contains(needsUser, refusal):
 		return ErrNeedsUser
 	case refusal != "":
 		return fmt.Errorf("the provider refused: %s %s", refusal, answer.Get("error_description"))
@@ -160,7 +160,7 @@ func (c *Client) redeem(ctx context.Context, a Attempt, code string) (User, erro
 	if err != nil {
 		return User{}, err
 	}
-	tokens, err := c.oauth(p, a).Exchange(ctx, code, oauth2.VerifierOption(a.verifier()))
+	tokens, err := c.exchange(ctx, p, a, code)
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own text has the body, which may repeat the request
 		return User{}, fmt.Errorf("the provider issued no token: status %d %s %s",
 			refusal.Response.StatusCode, refusal.ErrorCode, refusal.ErrorDescription)
@@ -185,6 +185,27 @@ func (c *Client) redeem(ctx context.Context, a Attempt, code string) (User, erro
 	user := c.userOf(sent)
 	user.Incomplete = c.printable(incomplete)
 	return user, nil
+}
+
+// exchange requests the tokens for a code.
+//
+// A provider may offer both ways to send the secret, but accept only the one that the client is registered for. Some
+// also decode the header wrongly. So the body is tried next. If that fails too, the first error is the one to show.
+func (c *Client) exchange(ctx context.Context, p *provider, a Attempt, code string) (*oauth2.Token, error) {
+	config, verifier := c.oauth(p, a), oauth2.VerifierOption(a.verifier())
+	tokens, err := config.Exchange(ctx, code, verifier)
+	refusal, isRefused := errors.AsType[*oauth2.RetrieveError](err)
+	rejectsHeader := isRefused && refusal.ErrorCode == "invalid_client" && config.Endpoint.AuthStyle == oauth2.AuthStyleInHeader
+	if !rejectsHeader || !p.acceptsBody {
+		return tokens, err
+	}
+
+	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	tokens, err = config.Exchange(ctx, code, verifier)
+	if err != nil {
+		return nil, refusal
+	}
+	return tokens, nil
 }
 
 // verify returns the claims of a valid ID token. The library checks the signature, issuer, audience and times.

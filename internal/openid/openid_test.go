@@ -26,7 +26,7 @@ const redirectURL = "https://ops.example.com/locks/signin/callback"
 // authorize starts an attempt, and returns the provider's answer.
 func authorize(t *testing.T, p *openidtest.Provider, a openid.Attempt, token claims) url.Values {
 	t.Helper()
-	address, err := openid.New(p.Config()).Start(t.Context(), a, openid.IfNeeded)
+	address, err := openid.New(p.Config()).Start(t.Context(), a)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func authorize(t *testing.T, p *openidtest.Provider, a openid.Attempt, token cla
 // signIn finishes with another client than it starts with, as a cluster behind a load balancer does.
 func signIn(t *testing.T, p *openidtest.Provider, c openid.Config, token claims) (openid.User, error) {
 	t.Helper()
-	a := openid.NewAttempt(redirectURL)
+	a := openid.NewAttempt(redirectURL, openid.IfNeeded)
 	return openid.New(c).Finish(t.Context(), a, authorize(t, p, a, token))
 }
 
@@ -76,7 +76,7 @@ func TestWrongTokensAreRejected(t *testing.T) {
 func TestWrongAnswersAreRejected(t *testing.T) {
 	p := openidtest.Start(t)
 	client := openid.New(p.Config())
-	other := authorize(t, p, openid.NewAttempt(redirectURL), nil)
+	other := authorize(t, p, openid.NewAttempt(redirectURL, openid.IfNeeded), nil)
 	for _, test := range []struct{ name, value, want string }{
 		{"state", other.Get("state"), "belongs to another sign-in"},
 		{"state", "", "belongs to another sign-in"},
@@ -84,14 +84,65 @@ func TestWrongAnswersAreRejected(t *testing.T) {
 		{"code", "", "sent no code"},
 		{"iss", "https://other.example.com", "another issuer"},
 		{"error", "access_denied", "the provider refused: access_denied"},
-		{"error", "login_required", openid.ErrNeedsUser.Error()},
 	} {
-		a := openid.NewAttempt(redirectURL)
+		a := openid.NewAttempt(redirectURL, openid.IfNeeded)
 		answer := authorize(t, p, a, nil)
 		answer.Set(test.name, test.value)
 		_, err := client.Finish(t.Context(), a, answer)
 		wantError(t, err, test.want)
 	}
+}
+
+func TestOnlyASilentAttemptHidesARefusal(t *testing.T) {
+	p := openidtest.Start(t)
+	for _, prompt := range []openid.Prompt{openid.IfNeeded, openid.Silent, openid.AnotherAccount, "un.known"} {
+		for _, refusal := range []string{"login_required", "interaction_required", "consent_required", "account_selection_required"} {
+			a, err := openid.ParseAttempt(openid.NewAttempt(redirectURL, prompt).Encode())
+			if err != nil {
+				t.Fatal(err)
+			}
+			answer := url.Values{"state": {a.State()}, "error": {refusal}, "error_description": {"AADSTS65004"}}
+			_, err = openid.New(p.Config()).Finish(t.Context(), a, answer)
+			want := "the provider refused: " + refusal + " AADSTS65004"
+			if prompt == openid.Silent {
+				want = openid.ErrNeedsUser.Error()
+			}
+			wantError(t, err, want)
+		}
+	}
+}
+
+func TestOktaVerifiesAnAddressOnlyInTheUsersInformation(t *testing.T) {
+	p := openidtest.Start(t)
+	p.UserInfo = claims{"sub": "1", "email": "a@example.com", "email_verified": true}
+	c := p.Config()
+	c.NeedsEmail = true
+	if user, err := signIn(t, p, c, claims{"email": "a@example.com"}); err != nil || !user.EmailVerified {
+		t.Errorf("got %+v, %v", user, err)
+	}
+}
+
+func TestAClientThatIsRegisteredForPostSignsIn(t *testing.T) {
+	p := openidtest.Start(t)
+	p.Discovery = claims{"token_endpoint_auth_methods_supported": []string{"client_secret_basic", "client_secret_post"}}
+	p.OnlyPost = true
+	c := p.Config()
+	if user, err := signIn(t, p, c, nil); err != nil || user.Subject != "1" {
+		t.Errorf("got %+v, %v", user, err)
+	}
+	c.ClientSecret = "another secret"
+	_, err := signIn(t, p, c, nil)
+	wantError(t, err, "invalid_client")
+}
+
+func TestATokenWithASharedKeyIsExplained(t *testing.T) {
+	p := openidtest.Start(t)
+	p.Handlers = map[string]http.HandlerFunc{"/token": func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"access_token":"a","id_token":"eyJhbGciOiJIUzI1NiJ9.e30.AAAA"}`)
+	}}
+	_, err := signIn(t, p, p.Config(), nil)
+	wantError(t, err, `unexpected signature algorithm "HS256"`)
 }
 
 func TestAnAttemptExpiresAndCannotBeProlonged(t *testing.T) {
@@ -121,8 +172,8 @@ func TestClaims(t *testing.T) {
 		token, info claims
 		want        openid.User
 	}{
-		"a list":          {"groups", claims{"groups": []any{"a", 1, "b"}, "email": "e"}, nil, openid.User{Groups: []string{"a", "b"}, Email: "e"}},
-		"one string":      {"roles", claims{"roles": "a b", "email": "e"}, nil, openid.User{Groups: []string{"a b"}, Email: "e"}},
+		"a list":          {"groups", claims{"groups": []any{"a", 1, "b"}, "email": "e"}, claims{"sub": "1"}, openid.User{Groups: []string{"a", "b"}, Email: "e"}},
+		"one string":      {"roles", claims{"roles": "a b", "email": "e"}, claims{"sub": "1"}, openid.User{Groups: []string{"a b"}, Email: "e"}},
 		"nested":          {"realm.roles", claims{"realm": claims{"roles": []any{"a"}}}, claims{"sub": "1"}, openid.User{Groups: []string{"a"}}},
 		"a URL as a name": {"https://x.example/g", claims{"https://x.example/g": "a"}, claims{"sub": "1"}, openid.User{Groups: []string{"a"}}},
 		"too many groups": {
@@ -170,7 +221,7 @@ func TestAWrongProviderIsExplained(t *testing.T) {
 		p := openidtest.Start(t)
 		c := p.Config()
 		change(p, &c)
-		_, err := openid.New(c).Start(t.Context(), openid.NewAttempt(redirectURL), openid.IfNeeded)
+		_, err := openid.New(c).Start(t.Context(), openid.NewAttempt(redirectURL, openid.IfNeeded))
 		wantError(t, err, want)
 	}
 }
@@ -206,7 +257,7 @@ func TestTheSecretIsSentAsTheProviderWantsAndNeverShown(t *testing.T) {
 }
 
 func FuzzParseAttempt(f *testing.F) {
-	f.Add(openid.NewAttempt(redirectURL).Encode())
+	f.Add(openid.NewAttempt(redirectURL, openid.IfNeeded).Encode())
 	f.Add("a.-1.")
 	f.Fuzz(func(t *testing.T, text string) {
 		a, err := openid.ParseAttempt(text)

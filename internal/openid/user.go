@@ -71,7 +71,7 @@ func (c claims) name() string {
 // lacksClaims reports whether the user's information may add something useful. Many providers keep ID tokens small.
 func (c *Client) lacksClaims(sent claims) bool {
 	lacksGroups := c.config.NeedsGroups && sent.find(c.config.GroupsClaim) == nil
-	lacksEmail := c.config.NeedsEmail && sent["email"] == nil
+	lacksEmail := c.config.NeedsEmail && (sent["email"] == nil || sent["email_verified"] == nil) // Okta sends only the first
 	return lacksGroups || lacksEmail || sent.name() == ""
 }
 

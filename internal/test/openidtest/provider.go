@@ -35,6 +35,7 @@ type Provider struct {
 	UserInfo  Claims                      // nil makes that endpoint fail
 	Signer    ed25519.PrivateKey          // signs the tokens
 	Handlers  map[string]http.HandlerFunc // replace endpoints, by path
+	OnlyPost  bool                        // the client is registered for client_secret_post
 
 	t      testing.TB
 	server *httptest.Server
@@ -121,7 +122,7 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 
 func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
 	secret := r.FormValue("client_secret")
-	if _, escaped, ok := r.BasicAuth(); ok {
+	if _, escaped, ok := r.BasicAuth(); ok && !p.OnlyPost {
 		secret, _ = url.QueryUnescape(escaped)
 	}
 	if secret != ClientSecret {
