@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"time"
+	"unicode/utf16"
 
 	"github.com/spf13/cobra"
 )
@@ -28,11 +29,16 @@ func printJSON(w io.Writer, v any) error {
 	return printed(err)
 }
 
-// rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B.
-var rawControls = regexp.MustCompile(`[\x{7f}-\x{9f}]`)
+// rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B,
+// and U+202E reverses the text after it.
+var rawControls = regexp.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`)
 
 func jsonEscape(character []byte) []byte {
-	return fmt.Appendf(nil, `\u%04x`, bytes.Runes(character)[0])
+	var escaped []byte
+	for _, unit := range utf16.Encode(bytes.Runes(character)) {
+		escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+	}
+	return escaped
 }
 
 // printText prints a line of text.
