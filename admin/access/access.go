@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -64,6 +65,7 @@ type Access struct {
 	log     *slog.Logger
 	limiter *limiter
 	cross   *http.CrossOriginProtection
+	hosts   atomic.Pointer[[]string] // see SetHosts
 
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
@@ -102,6 +104,7 @@ func New(c Config) *Access {
 		a.log = slog.New(slog.DiscardHandler)
 	}
 	a.cookie = a.cookieName(sessionCookie + c.Suffix)
+	a.SetHosts(c.Hosts)
 	a.SetCredentials(c.Credentials)
 	return a
 }

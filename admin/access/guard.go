@@ -82,11 +82,14 @@ func (a *Access) knowsHost(header string) bool {
 		return true
 	}
 	host := hostOf(header)
-	if _, err := netip.ParseAddr(host); err == nil {
-		return !a.config.Local
+	if _, err := netip.ParseAddr(host); err == nil && !a.config.Local {
+		return true
 	}
-	return slices.ContainsFunc(a.config.Hosts, func(name string) bool { return covers(name, host) })
+	return slices.ContainsFunc(*a.hosts.Load(), func(name string) bool { return covers(name, host) })
 }
+
+// SetHosts replaces Config.Hosts.
+func (a *Access) SetHosts(hosts []string) { a.hosts.Store(&hosts) }
 
 // covers reports whether a name matches a host. As in certificates, *.example.com matches one
 // label: a.example.com, but not a.b.example.com.

@@ -3,10 +3,12 @@ package browser
 import (
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,7 +21,11 @@ import (
 // begin with one of omitted. It returns the URL of the console.
 func startNginx(t *testing.T, s *testcluster.Node, omitted ...string) string {
 	t.Helper()
-	return runNginx(t, "", s.Admin, omitted...)
+	locations := locationsFor(t, s.Admin)
+	for _, directive := range omitted {
+		locations = strings.ReplaceAll(locations, directive, "#")
+	}
+	return "http://" + runNginx(t, "", "", locations) + "/locks/"
 }
 
 // startBalancer is startNginx for several nodes, which get the requests in turn.
@@ -29,28 +35,39 @@ func startBalancer(t *testing.T, nodes []*testcluster.Node) string {
 	for _, s := range nodes {
 		fmt.Fprintf(&servers, "server %s fail_timeout=2s; ", s.Admin)
 	}
-	return runNginx(t, "upstream consoles { "+servers.String()+"}", "consoles")
+	return "http://" + runNginx(t, "upstream consoles { "+servers.String()+"}", "", locationsFor(t, "consoles")) + "/locks/"
 }
 
-func runNginx(t *testing.T, upstream, target string, omitted ...string) string {
+// documented returns the block of docs/reverse-proxy.md that begins with a text.
+func documented(t *testing.T, language, start string) string {
 	t.Helper()
-	nginx := need.Tool(t, "/usr/sbin/nginx")
 	page, err := os.ReadFile("../../docs/reverse-proxy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, locations, _ := strings.Cut(string(page), "```nginx")
-	locations, _, _ = strings.Cut(locations, "```")
-	locations = strings.ReplaceAll(locations, "127.0.0.1:5280", target)
-	for _, directive := range omitted {
-		locations = strings.ReplaceAll(locations, directive, "#")
+	_, rest, found := strings.Cut(string(page), "```"+language+"\n"+start)
+	if !found {
+		t.Fatalf("docs/reverse-proxy.md has no block that begins with %s", start)
 	}
+	rest, _, _ = strings.Cut(rest, "```")
+	return start + rest
+}
+
+func locationsFor(t *testing.T, target string) string {
+	t.Helper()
+	return strings.ReplaceAll(documented(t, "nginx", "location"), "127.0.0.1:5280", target)
+}
+
+// runNginx runs nginx with one server block, and returns its address. listen has further words for that directive.
+func runNginx(t *testing.T, upstream, listen, server string) string {
+	t.Helper()
+	nginx := need.Tool(t, "/usr/sbin/nginx")
 	dir, addr := t.TempDir(), testenv.FreeAddr(t)
 	config := fmt.Sprintf(`daemon off; master_process off; pid pid; events {}
 		http {
 			access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
-			%s server { listen %s; %s }
-		}`, upstream, addr, locations)
+			%s server { listen %s %s; %s }
+		}`, upstream, addr, listen, server)
 	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +76,60 @@ func runNginx(t *testing.T, upstream, target string, omitted ...string) string {
 		conn, err := net.DialTimeout("tcp", addr, timeout)
 		return err == nil && conn.Close() == nil
 	})
-	return "http://" + addr + "/locks/"
+	return addr
+}
+
+func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "/usr/sbin/nginx")
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	upstream := documented(t, "nginx", "upstream")
+	for i, n := range c.Nodes {
+		upstream = strings.Replace(upstream, fmt.Sprintf("%c.example.com:5280", 'a'+i), n.Admin, 1)
+	}
+	if strings.Contains(upstream, "example.com") {
+		t.Fatalf("an address is not on loopback: %s", upstream)
+	}
+	ca := filepath.Join(filepath.Dir(c.AdminTokenFile), "ca.pem")
+	pass := strings.Replace(documented(t, "nginx", "proxy_pass"), "/etc/ticketing/ca.pem", ca, 1)
+	server := strings.Replace(locationsFor(t, "consoles"), "proxy_pass http://consoles/;", pass, 1)
+	server += fmt.Sprintf("ssl_certificate %[1]s/tls/server.pem; ssl_certificate_key %[1]s/tls/server-key.pem;", c.Nodes[0].Dir)
+	addr := runNginx(t, upstream, "ssl", server)
+
+	web := http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}}
+	openFeed := func() int {
+		r, _ := http.NewRequest("GET", "https://"+addr+"/locks/api/v1/feed", nil) // the URL is valid
+		r.Host = "ops.example.com"
+		r.Header = http.Header{
+			"Authorization": {"Bearer " + c.AdminToken()}, "Origin": {"https://ops.example.com"},
+			"Connection": {"Upgrade"}, "Upgrade": {"websocket"},
+			"Sec-Websocket-Version": {"13"}, "Sec-Websocket-Key": {"AAAAAAAAAAAAAAAAAAAAAA=="},
+		}
+		answer, err := web.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer.Body.Close()
+		return answer.StatusCode
+	}
+	if status := openFeed(); status != http.StatusForbidden {
+		t.Fatalf("without the setting: got status %d, want 403", status)
+	}
+
+	publicURL := strings.Split(documented(t, "toml", "[settings.admin]\npublic_url = "), `"`)[1]
+	for _, n := range c.Nodes {
+		n.AwaitReady()
+		n.Set("admin.public_url", publicURL)
+		n.Signal(syscall.SIGHUP)
+	}
+	inARow := 0
+	testenv.Await(t, "a feed from each node, which nginx uses in turn", func() bool {
+		inARow++
+		if openFeed() != http.StatusSwitchingProtocols {
+			inARow = 0
+		}
+		return inARow == len(c.Nodes)
+	})
 }
 
 func TestConsoleWorksUnderAPathOfNginx(t *testing.T) {

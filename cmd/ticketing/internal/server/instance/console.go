@@ -268,7 +268,8 @@ func (c *console) reloadable(conf *tls.Config) *tls.Config {
 	}
 }
 
-// reload replaces the certificate, the credentials and the identity provider. After an error, the old ones stay in effect.
+// reload replaces the certificate, the host names, the credentials and the identity provider. After an error, the old
+// ones stay in effect.
 func (c *console) reload(cfg *config.Config) error {
 	conf, err := cfg.AdminTLS()
 	if err != nil {
@@ -290,6 +291,7 @@ func (c *console) reload(cfg *config.Config) error {
 	if conf != nil && c.tls.Load() != nil {
 		c.tls.Store(conf)
 	}
+	c.access.SetHosts(consoleHosts(cfg, c.tls.Load()))
 	return nil
 }
 
@@ -330,6 +332,9 @@ func consoleHosts(cfg *config.Config, conf *tls.Config) []string {
 	hosts := append([]string(nil), cfg.Admin.AllowedHosts...)
 	if host, _, err := net.SplitHostPort(cfg.Admin.Listen); err == nil && host != "" {
 		hosts = append(hosts, host)
+	}
+	if public, err := url.Parse(cfg.Admin.PublicURL); err == nil && public.Hostname() != "" {
+		hosts = append(hosts, public.Hostname())
 	}
 	if conf != nil {
 		hosts = append(hosts, certs.Served(conf).DNSNames...)
