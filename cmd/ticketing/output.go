@@ -24,7 +24,7 @@ func printJSON(w io.Writer, v any) error {
 	enc.SetEscapeHTML(false)
 	err := enc.Encode(v)
 	if err == nil {
-		_, err = w.Write(rawControls.ReplaceAllFunc(line.Bytes(), jsonEscape))
+		_, err = w.Write(escapeControls(line.Bytes()))
 	}
 	return printed(err)
 }
@@ -32,6 +32,9 @@ func printJSON(w io.Writer, v any) error {
 // rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B,
 // and U+202E reverses the text after it.
 var rawControls = regexp.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`)
+
+// escapeControls returns the same JSON without rawControls.
+func escapeControls(text []byte) []byte { return rawControls.ReplaceAllFunc(text, jsonEscape) }
 
 func jsonEscape(character []byte) []byte {
 	var escaped []byte

@@ -12,3 +12,11 @@ func TestJSONHasNoControlCharactersForATerminal(t *testing.T) {
 		t.Errorf("got %q, %v", out.String(), err)
 	}
 }
+
+func TestWatchEscapesControlsInJSON(t *testing.T) {
+	var out strings.Builder
+	err := printEvents(&out, strings.NewReader("{\"key\":\"a\u202e\"}\n"), true)
+	if want := `{"key":"a\u202e"}` + "\n"; err != nil || out.String() != want {
+		t.Errorf("got %q, %v; want %q", out.String(), err, want)
+	}
+}

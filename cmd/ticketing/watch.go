@@ -143,7 +143,7 @@ func printEvents(w io.Writer, stream io.Reader, asJSON bool) error {
 		if e.Kind == "heartbeat" {
 			continue
 		}
-		text := lines.Text()
+		text := string(escapeControls(lines.Bytes()))
 		if !asJSON {
 			text = e.line(time.Now())
 		}
