@@ -35,6 +35,7 @@ func TestInstallerMergesAndReturnsToThePreviousSettings(t *testing.T) {
 	t.Log("the same with an empty data directory, as for a restore")
 	m.run("systemctl stop ticketing; find /var/lib/ticketing -mindepth 1 -delete")
 	m.says("! "+install, returned)
+	m.wantWait("has served before") // a restart waits for health
 
 	m.run("systemctl stop other.socket")
 	m.says(install, "Node a is running")
