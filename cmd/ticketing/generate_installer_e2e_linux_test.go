@@ -63,3 +63,36 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	h.run("ticketing generate render locks")
 	want(h.run(install), "A restart is due", true)
 }
+
+// Follows docs/upgrade.md back to 0.2.0. Its cure keeps a removed admin out.
+func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
+	t.Parallel()
+	const upgradeGuide, asBob = "../../docs/upgrade.md", " --cert bob/operator.pem --key bob/operator-key.pem"
+	h := newHosts(t, "a.example.com")
+	h.installProgram()
+	follow := func(heading string) {
+		t.Helper()
+		for _, command := range commandsOf(document(t, upgradeGuide), heading+"\n") {
+			h.await(command, "")
+		}
+	}
+	h.run("cp " + released.Program(t, released.Third) + ` OLD
+		./OLD generate init --host a.example.com --target systemd --admin admin --admin bob
+		./OLD generate render cluster.toml
+		cp -r locks/admins/bob bob && cp -r locks/nodes/a node && cp OLD node/ticketing
+		tar -c node | ssh root@a.example.com 'tar -x && node/install.sh --start && rm -r node'`)
+	h.await("ticketing status --bundle locks"+asBob, "healthy")
+	h.run("ticketing generate render locks; ticketing generate installer locks a | ssh root@a.example.com sh -s -- --restart")
+	h.await("ticketing apply locks", "up to date")
+	h.run("ticketing generate remove-admin locks bob --apply")
+
+	const withoutApply = `printf '[settings.cluster]\nallow_apply = false\n' >> `
+	h.exits(0, "cp -a locks trial; "+withoutApply+"trial/cluster.toml; ticketing generate render trial", "operator certificates of bob")
+	follow("### What a rollback revives")
+	h.run(withoutApply + "locks/cluster.toml")
+	follow("## Roll back")
+
+	h.exits(0, "ssh root@a.example.com ticketing version", "0.2.0")
+	h.run("cat bob/cluster-ca.pem locks/admins/admin/cluster-ca.pem > both.pem") // so that the node decides, and not the command
+	h.exits(exitError, "ticketing status --bundle locks --ca both.pem"+asBob, "unknown certificate authority")
+}
