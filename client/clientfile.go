@@ -22,7 +22,7 @@ type clientFile struct {
 	mu     sync.Mutex       // never held during a system call; may be locked under the broker's mu
 	newest *clientfile.File // the last valid version
 	inUse  *clientfile.File // the version whose credentials count
-	listed []string         // the addresses of inUse that the broker may use; replaced, never changed
+	listed []string         // the addresses that the broker may use; never empty; replaced, never changed
 }
 
 // useClientFile takes the addresses from the client file, if cfg or the environment names one.
@@ -119,27 +119,35 @@ func (f *clientFile) reload() (content clientfile.File, stale error) {
 	if stale != nil {
 		return *f.inUse, stale
 	}
-	f.newest = version
-	if f.continues(version) {
-		f.use(version)
-	} else {
+	f.offer(version)
+	if f.inUse != version {
 		stale = fmt.Errorf("client file %s, whose new addresses have not shown the cluster in use", f.path)
 	}
 	return *f.inUse, stale
 }
 
-// continues reports whether version is for the servers in use, so that its credentials need no check. Callers hold
-// f.mu, as for use.
-func (f *clientFile) continues(version *clientfile.File) bool {
-	isListed := func(addr string) bool { return slices.Contains(f.listed, addr) }
-	hasNew := slices.ContainsFunc(version.Addresses, func(addr string) bool { return !isListed(addr) })
-	return !hasNew || version.CA == f.inUse.CA && slices.ContainsFunc(version.Addresses, isListed)
+// offer takes the newest version. If it is for the servers in use, its credentials need no check. An unchanged CA shows
+// that even if no address stays, so a rotated token never depends on the check. Callers hold f.mu, as for use and shared.
+func (f *clientFile) offer(version *clientfile.File) {
+	f.newest = version
+	hasNew := slices.ContainsFunc(version.Addresses, func(addr string) bool { return !slices.Contains(f.listed, addr) })
+	isVouchedFor := version.CA != "" || len(f.shared(version)) > 0
+	if !hasNew || version.CA == f.inUse.CA && isVouchedFor {
+		f.use(version)
+	}
 }
 
-// use lets the credentials of version count, and drops the addresses that it doesn't have.
+// use lets the credentials of version count, and drops the addresses that it doesn't have, unless none would be left.
 func (f *clientFile) use(version *clientfile.File) {
 	f.inUse = version
-	f.listed = slices.DeleteFunc(slices.Clone(f.listed), func(addr string) bool { return !slices.Contains(version.Addresses, addr) })
+	if kept := f.shared(version); len(kept) > 0 {
+		f.listed = kept
+	}
+}
+
+// shared returns the addresses in use that version has.
+func (f *clientFile) shared(version *clientfile.File) []string {
+	return slices.DeleteFunc(slices.Clone(f.listed), func(addr string) bool { return !slices.Contains(version.Addresses, addr) })
 }
 
 // unchecked returns the newest version, and those of its addresses that need a check.
@@ -164,16 +172,17 @@ func (f *clientFile) admit(version *clientfile.File, addr string) {
 	if version != f.newest {
 		return
 	}
-	f.use(version)
 	if !slices.Contains(f.listed, addr) {
-		f.listed = append(f.listed, addr)
+		f.listed = append(slices.Clone(f.listed), addr)
 	}
+	f.use(version)
 }
 
+// uses reports whether the broker uses the credentials of version, and one of its addresses.
 func (f *clientFile) uses(version *clientfile.File) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.inUse == version
+	return f.inUse == version && len(f.shared(version)) > 0
 }
 
 func (f *clientFile) addresses() []string {

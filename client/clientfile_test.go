@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -194,6 +195,29 @@ func TestMovedClusterGetsTheNewTokenAndItsOldAddressIsForgotten(t *testing.T) {
 			t.Errorf("%d nodes, ready: %v, %d dials of the old address", len(b.nodes), b.ready(), old.dialCount())
 		}
 	})
+}
+
+// The check refuses a server in memory under a new name. Its client must still get the new token.
+func TestUnchangedCAGivesTheNewTokenToTheOldAddresses(t *testing.T) {
+	t.Parallel()
+	first := &clientfile.File{Addresses: []string{"old:1"}, CA: "ours", Token: "old"}
+	renamed := &clientfile.File{Addresses: []string{"new:1"}, CA: "ours", Token: "new"}
+	foreign := &clientfile.File{Addresses: []string{"other:1"}, CA: "theirs", Token: "theirs"}
+	f := &clientFile{newest: first, inUse: first, listed: first.Addresses}
+
+	for _, version := range []*clientfile.File{renamed, foreign, renamed} {
+		f.offer(version)
+		_, unchecked := f.unchecked()
+		isPending := !f.uses(version) && slices.Equal(unchecked, version.Addresses)
+		if f.inUse.Token != "new" || !slices.Equal(f.addresses(), first.Addresses) || !isPending {
+			t.Errorf("after %v: token %q, addresses %v, pending: %v", version.Addresses, f.inUse.Token, f.addresses(), isPending)
+		}
+	}
+
+	f.admit(renamed, "new:1")
+	if !f.uses(renamed) || !slices.Equal(f.addresses(), renamed.Addresses) {
+		t.Errorf("after the check: addresses %v", f.addresses())
+	}
 }
 
 func TestLeaderOutsideAPlainClientFileGetsNoTokenUntilItIsListed(t *testing.T) {

@@ -79,7 +79,7 @@ pub(crate) struct Versions {
     pub newest: Arc<ClientFile>,
     /// The one whose credentials count.
     pub in_use: Arc<ClientFile>,
-    /// Its addresses that the broker may use.
+    /// The addresses that the broker may use. It is never empty.
     pub listed: Arc<[Arc<str>]>,
 }
 

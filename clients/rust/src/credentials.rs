@@ -91,8 +91,10 @@ impl FollowedFile {
         }
     }
 
+    /// Reports whether the broker uses the credentials of a version, and one of its addresses.
     pub fn uses(&self, version: &Arc<ClientFile>) -> bool {
-        Arc::ptr_eq(version, &self.versions().in_use)
+        let versions = self.versions();
+        Arc::ptr_eq(version, &versions.in_use) && version.addresses.iter().any(|addr| versions.lists(addr))
     }
 }
 
@@ -101,21 +103,27 @@ impl Versions {
         self.listed.iter().any(|listed| **listed == *addr)
     }
 
-    /// Takes the newest version. If it is for the servers in use, its credentials need no check.
-    fn offer(&mut self, version: &Arc<ClientFile>) {
+    /// Takes the newest version. If it is for the servers in use, its credentials need no check. An unchanged CA shows
+    /// that even if no address stays, so a rotated token never depends on the check.
+    pub fn offer(&mut self, version: &Arc<ClientFile>) {
         self.newest = version.clone();
         let has_new = version.addresses.iter().any(|addr| !self.lists(addr));
         let has_listed = version.addresses.iter().any(|addr| self.lists(addr));
-        if !has_new || (has_listed && version.ca == self.in_use.ca) {
+        let is_vouched_for = has_listed || !version.ca.is_empty();
+        if !has_new || (is_vouched_for && version.ca == self.in_use.ca) {
             self.use_newest(None);
         }
     }
 
-    /// Lets the credentials of the newest version count, and drops the addresses that it doesn't have.
+    /// Lets the credentials of the newest version count, and drops the addresses that it doesn't have, unless none
+    /// would be left.
     fn use_newest(&mut self, admitted: Option<&str>) {
         let is_kept = |addr: &&Arc<str>| self.newest.addresses.iter().any(|kept| *kept == ***addr);
         let added = admitted.filter(|addr| !self.lists(addr)).map(Arc::from);
-        self.listed = self.listed.iter().filter(is_kept).cloned().chain(added).collect();
+        let listed: Arc<[Arc<str>]> = self.listed.iter().filter(is_kept).cloned().chain(added).collect();
+        if !listed.is_empty() {
+            self.listed = listed;
+        }
         self.in_use = self.newest.clone();
     }
 }

@@ -1,6 +1,6 @@
 //! client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
 
-use std::{fs, path::PathBuf};
+use std::{fs, path::PathBuf, sync::Arc};
 
 use serde_json::{Value, json};
 
@@ -8,6 +8,7 @@ use super::lab::{HERE, Net, secs};
 use crate::{
     ErrorKind, TicketBroker, TlsMode,
     client_file::ClientFile,
+    config::Versions,
     identity::{Identity, InUse, Newcomer},
     json,
     wire::extension::IDENTITY_LEVEL,
@@ -142,6 +143,20 @@ async fn a_damaged_file_keeps_the_last_version_and_so_does_that_of_another_clust
     fs::write(&file.0, file_for(&["other:1"], "s3cret")).unwrap();
     drop(second);
     node.session("\n").await; // with the earlier token
+}
+
+#[test]
+fn an_unchanged_ca_gives_the_new_token_to_the_old_addresses() {
+    let version = |addr: &str, ca: &str, token: &str| {
+        Arc::new(ClientFile { addresses: vec![addr.into()], ca: ca.into(), token: token.into(), ..Default::default() })
+    };
+    let first = version(HERE, "ours", "old");
+    let mut versions = Versions { newest: first.clone(), in_use: first, listed: Arc::from([Arc::from(HERE)]) };
+    for next in [version("new:1", "ours", "new"), version("other:1", "theirs", "theirs")] {
+        versions.offer(&next);
+        assert_eq!(versions.in_use.token, "new");
+        assert_eq!(versions.listed.join(","), HERE);
+    }
 }
 
 #[test]
