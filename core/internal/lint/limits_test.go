@@ -64,6 +64,8 @@ var limitRows = map[string]string{
 	"delay of new clients while a node takes newer credentials": "catchup.maxDelay, httpapi.maxGateDelay, server.maxHolderDelay == instance.maxOperatorDelay",
 	"different credentials on two nodes":                        "api.maxDisagreement",
 
+	"new addresses in a replaced client.json, in a Go client or a command": "client.fileInterval, client.checkTimeout, client.checkInterval",
+
 	"members of a cluster":                                  "lock.MaxMembers, config.maxMembers, deploy.maxNodes",
 	"a node's ID, or the name of a client token":            "link.MaxID",
 	"hosts of a node in cluster.toml, and its sans":         "deploy.maxHosts",
