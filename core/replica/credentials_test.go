@@ -52,3 +52,28 @@ func TestANodeWithOlderCredentialsIsTheLastToTakeOver(t *testing.T) {
 		}
 	})
 }
+
+func TestNewerCredentialsDoNotMakeALaggingNodeTakeOver(t *testing.T) {
+	aLags := func(o *Options) {
+		ask := o.Ask
+		o.Ask = func(ctx context.Context, m Member) (Status, error) {
+			st, err := ask(ctx, m)
+			st.Facts = &facts.Facts{Revision: &revision.Revision{Number: 1}}
+			if m.ID == "a" {
+				st.Facts, st.Applied = &facts.Facts{Revision: &revision.Revision{Number: 2}}, 0
+			}
+			return st, err
+		}
+	}
+	inMesh(t, 3, aLags, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		for range 2 {
+			<-time.After(3 * time.Second)
+			leader.HandOver(t.Context())
+			leader = m.leader(t, leader)
+			if leader.opts.NodeID == "a" {
+				t.Fatal("a has taken over, although a healthy voter could")
+			}
+		}
+	})
+}

@@ -349,8 +349,8 @@ func (r *Replica) HandOver(ctx context.Context) {
 	}
 }
 
-// transferTargets returns the other voters that respond and aren't draining: those with the newest
-// credentials first, and then by their log. Raft's own choice considers only the log index, and may be a
+// transferTargets returns the other voters that respond and aren't draining: the healthy ones with the
+// newest credentials first, and then by their log. Raft's own choice considers only the log index, and may be a
 // node that is down.
 func (g *generation) transferTargets() []raft.Server {
 	var list []raft.Server
@@ -359,6 +359,9 @@ func (g *generation) transferTargets() []raft.Server {
 		return p.status.Applied
 	}
 	credentials := func(s raft.Server) int {
+		if !g.r.isHealthy(string(s.ID)) { // raft would accept no entries while it waits for the member
+			return 0
+		}
 		p, _ := g.r.lastSeen(string(s.ID))
 		return p.status.Facts.CredentialRevision().Number
 	}
