@@ -4,6 +4,7 @@
 package nodeconfig
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"maps"
@@ -105,10 +106,15 @@ func (in installation) original(name string) ([]byte, error) {
 	return data, err
 }
 
-// hasCopies reports whether original knows the merged files without their edits.
+// hasCopies reports whether original knows the merged files of the installed revision without their edits.
+//
+// If SettingsFile was edited, installers before 0.4.0 leave the copy of an earlier revision, whose grants may be
+// revoked. Only later ones copy the revision too.
 func (in installation) hasCopies() bool {
-	hasCopy := func(name string) bool { return exists(in.path(filepath.Join(CopiesDir, name))) }
-	return hasCopy(SettingsFile) && hasCopy(tokensFile) && hasCopy(credentialsFile)
+	copyOf := func(name string) []byte { return in.content(filepath.Join(CopiesDir, name)) }
+	isCopied := func(name string) bool { return bytes.Equal(copyOf(name), in.content(name)) }
+	hasAll := copyOf(SettingsFile) != nil && copyOf(tokensFile) != nil && copyOf(credentialsFile) != nil
+	return hasAll && (isCopied(revision.File) || isCopied(SettingsFile))
 }
 
 // uninstalled returns the units and variables among the files that differ from those that install.sh has installed.

@@ -81,16 +81,17 @@ func load(sources config.Sources) (*Loaded, error) {
 	if l.record.changesFiles() {
 		return l.with(l.record)
 	}
-	if installedErr != nil {
-		return l, installedErr
-	}
 
-	l, err = l.keeping(found)
+	next, err := l.keeping(found)
+	if installedErr != nil { // the node may still start, with its previous settings
+		return next, installedErr
+	}
 	if err != nil { // the new installation must be able to start
 		l.record.Unconfirmed = takenUnusable
 		l.warn("%v", err)
+		return l, nil
 	}
-	return l, nil
+	return next, nil
 }
 
 // LoadInstalled is Load without anything in the data directory.

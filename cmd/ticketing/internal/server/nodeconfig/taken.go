@@ -1,6 +1,7 @@
 package nodeconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -81,7 +82,7 @@ func checkCredentials(c *revision.Credentials) error {
 }
 
 // keeping returns the configuration with the credentials that an earlier record has taken, if they are still newer.
-// So neither an older installer nor a lost record brings back what the other nodes have revoked.
+// So neither an older installer nor a lost record brings back what the other nodes have revoked. Its result is never nil.
 func (l *Loaded) keeping(earlier *record) (*Loaded, error) {
 	isNewer := l.record != nil && earlier != nil && earlier.Taken != nil && earlier.Taken.Revision.Follows(l.CredentialRevision())
 	if !isNewer {
@@ -89,7 +90,7 @@ func (l *Loaded) keeping(earlier *record) (*Loaded, error) {
 	}
 	next, err := l.taking(earlier.Taken)
 	if err != nil {
-		return l, fmt.Errorf("cannot use the credentials of revision %s from another node: %w", earlier.Taken.Revision, err)
+		return cmp.Or(next, l), fmt.Errorf("cannot use the credentials of revision %s from another node: %w", earlier.Taken.Revision, err)
 	}
 	return next, nil
 }

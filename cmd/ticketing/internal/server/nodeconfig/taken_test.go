@@ -177,6 +177,36 @@ func TestFilesWithoutAnInstallerAreOfferedOnlyAfterAnApply(t *testing.T) {
 	}
 }
 
+func TestTheCopyThatAnOldInstallerLeftBehindIsNotOffered(t *testing.T) {
+	m := newMachine(t)
+	first := m.first.add(SettingsFile, signIn("id.example", "revoked"))
+	next := first.edit(SettingsFile, "group = 'revoked'", "group = 'new'")
+	m.install(next)
+	os.Remove(filepath.Join(m.etc, CopiesDir, revision.File))
+	m.start()
+	if m.offer() == nil {
+		t.Error("the node offers nothing, although its settings have no edit")
+	}
+
+	m.write(filepath.Join(m.etc, CopiesDir, SettingsFile), first[SettingsFile])
+	m.reload()
+	if c := m.offer(); c != nil {
+		t.Errorf("the node offers the rules of an earlier revision: %s", c.Rules)
+	}
+	m.apply(next)
+	wantText(t, string(m.offer().Rules), "new")
+}
+
+func TestTakenCredentialsOutlastAnInstallationWithInvalidSettings(t *testing.T) {
+	m := running(t)
+	invalid := m.first.set("max_waiters = -1")
+	m.take(m.peer(invalid.edit(SettingsFile, "max_waiters = -1", "").revoke("old")).offer())
+	m.installMerged(invalid)
+	m.start()
+	wantText(t, m.Status().Returned, "max_waiters")
+	m.wantClients("app")
+}
+
 func TestGrantsApplyOnlyToTheirIssuer(t *testing.T) {
 	m := newMachine(t)
 	first := m.first.add(SettingsFile, signIn("id.example", "old"))
