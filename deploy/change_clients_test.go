@@ -159,3 +159,24 @@ func TestAClientsInstallerKeepsANewerFileAndThatOfAnotherCluster(t *testing.T) {
 		install(later, later, "may have been newer")
 	}
 }
+
+func TestAClientsInstallerKeepsItsNameAndHidesTheHashOfItsFile(t *testing.T) {
+	s := specOf("a")
+	s.Clients = []Client{{"web.json"}}
+	script, err := render(t, s, Options{}).ClientInstaller("web.json", "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := newTestMachine(t)
+	if out, err := m.run(script, "sh", "-s"); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	// With the hash in the record, another user could test guesses of the token.
+	for _, name := range []string{"web.json.json", ".web.json.revision"} {
+		info, err := os.Stat(filepath.Join(m.root, "etc/ticketing-client", name))
+		if err != nil || info.Mode().Perm() != modeSecret {
+			t.Errorf("%s: got %v, %v", name, info, err)
+		}
+	}
+}
