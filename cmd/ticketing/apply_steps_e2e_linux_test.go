@@ -94,3 +94,21 @@ func TestThePrintedStepsEndNoJob(t *testing.T) {
 	follow(steps[1:], asBilling)
 	finishJob("b")
 }
+
+// Scripts for 0.3.0 rely on the exit code 0.
+func TestAddClientWithApplyOnlyNamesTheHolderThatItShutsOut(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, "a")
+	h.installProgram()
+	h.run(`scp /usr/local/bin/ticketing root@a:/usr/local/bin/ticketing
+		ticketing generate init locks --host a --target systemd
+		ticketing generate installer locks a --no-program | ssh root@a sh`)
+	h.await("ticketing apply locks", "up to date")
+	h.startJob("TICKETING_CLIENT_FILE=locks/clients/app/client.json ticketing")
+
+	const named = ", with the token app\n"
+	h.run("ticketing generate add-client locks app --prefix jo --apply")
+	h.exits(exitRefused, "ticketing generate remove-client locks app --prefix jo --apply", named, "would shut out the holder of job,")
+	h.run("ticketing generate add-client locks app --prefix jo")
+	h.exits(0, "ticketing generate add-client locks billing --prefix job --apply", named, "updated node a")
+}

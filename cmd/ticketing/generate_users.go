@@ -17,7 +17,8 @@ func newGenerateAddClient(p *program) *cobra.Command {
 
 With --prefix, the client may use the namespace with that prefix. If there is none, it is created,
 and then no other client can acquire these keys. This also works for a client that exists.
-If jobs already use the keys with another token, follow the printed steps: they end no job.`,
+If jobs already use the keys with another token, follow the printed steps: they end no job.
+With --apply, the command skips them: it names those jobs, and ends them.`,
 		Example: `  ticketing generate add-client orders billing --prefix billing/
   ticketing apply orders`,
 		Args: exactArgs("DIR", "NAME"),
@@ -29,6 +30,7 @@ If jobs already use the keys with another token, follow the printed steps: they 
 }
 
 func newGenerateRemoveClient(p *program) *cobra.Command {
+	var f changeFlags
 	var prefixes []string
 	cmd := &cobra.Command{
 		Use:   "remove-client DIR NAME [--prefix PREFIX]",
@@ -36,13 +38,15 @@ func newGenerateRemoveClient(p *program) *cobra.Command {
 		Long: `Removes a client from the bundle's cluster.toml, and deletes its token. Its namespaces stay, so that
 their keys don't open to other clients.
 
-With --prefix, the client only leaves the namespace with that prefix, and keeps its token.`,
+With --prefix, the client only leaves the namespace with that prefix, and keeps its token.
+--apply then refuses while a holder or waiter of these keys is connected with that token.`,
 		Example: "  ticketing generate remove-client orders billing",
 		Args:    exactArgs("DIR", "NAME"),
 	}
 	cmd.Flags().Var(listFlag{&prefixes, "PREFIX"}, "prefix", "only remove the client from the namespace with this prefix; repeatable")
-	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
+	return f.command(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
 		if cmd.Flags().Changed("prefix") {
+			f.spareHolders = true
 			return deploy.RemoveFromNamespaces(b, args[0], prefixes, o)
 		}
 		return deploy.RemoveClient(b, args[0], o)

@@ -21,7 +21,7 @@ const maxListedChanges = 12
 type changeFlags struct {
 	caKeys       string
 	apply        bool
-	spareHolders bool // see rollout.Rollout; only an edit of cluster.toml shows that the operator means to shut them out
+	spareHolders bool // see rollout.Rollout; scripts for 0.3.0 rely on its commands not to refuse
 }
 
 func (f *changeFlags) register(cmd *cobra.Command) {
@@ -67,7 +67,11 @@ type bundleChange func(b *deploy.Bundle, args []string, o deploy.Options) (deplo
 
 // bundleCommand completes a command that changes the bundle in its first argument.
 func bundleCommand(p *program, cmd *cobra.Command, change bundleChange) *cobra.Command {
-	f := changeFlags{spareHolders: true}
+	return new(changeFlags).command(p, cmd, change)
+}
+
+// command is bundleCommand for a change that sets some of the flags itself.
+func (f *changeFlags) command(p *program, cmd *cobra.Command, change bundleChange) *cobra.Command {
 	f.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return generateFault(args[0], f.change(cmd.Context(), p, args[0], args[1:], change))
