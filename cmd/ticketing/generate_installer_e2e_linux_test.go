@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -95,4 +96,41 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	h.exits(0, "ssh root@a.example.com ticketing version", "0.2.0")
 	h.run("cat bob/cluster-ca.pem locks/admins/admin/cluster-ca.pem > both.pem") // so that the node decides, and not the command
 	h.exits(exitError, "ticketing status --bundle locks --ca both.pem"+asBob, "unknown certificate authority")
+}
+
+// An edited node of 0.3.0 is upgraded, and rolled back twice. It keeps its edits and what it has received.
+func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
+	t.Parallel()
+	const server = "ssh root@a.example.com "
+	const users = server + "./new admin credential %s --file /etc/ticketing/admin-credentials"
+	h := newHosts(t, "a.example.com")
+	h.installProgram()
+	install := func(flags string) {
+		t.Helper()
+		h.exits(0, "ticketing generate installer locks a "+flags+" | "+server+"sh -s -- --restart")
+		h.exits(0, server+"ticketing check-config /etc/ticketing/ticketing.toml", "debug", "billing/")
+		h.await("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
+		h.exits(1, server+"grep -e gone -e guest /etc/ticketing/tokens /etc/ticketing/admin-credentials")
+	}
+
+	h.run("cp " + released.Program(t, released.Fourth) + " v3; cp " + released.Program(t, released.Third) + ` v2
+		./v3 generate init locks --host a.example.com --target systemd --client app --client gone
+		./v3 generate installer locks a | ` + server + `sh
+		echo "sed -i '1i log_level = \"debug\"' /etc/ticketing/ticketing.toml" | ` + server + `sh
+		./v3 generate add-client locks billing --prefix billing/
+		./v3 generate add-admin locks guest --role viewer
+		./v3 generate remove-client locks gone --apply
+		` + server + "'cat > new && chmod +x new' < /usr/local/bin/ticketing")
+
+	h.exits(0, fmt.Sprintf(users, "list"), "guest")
+	h.exits(0, fmt.Sprintf(users, "remove guest"))
+	h.exits(exitError, fmt.Sprintf(users, "remove guest"), "not found")
+
+	h.run("ticketing generate render locks")
+	install("")
+	install("--program v3")
+	install("--no-program")
+	install("")
+	h.run("printf '[settings.cluster]\\nallow_apply = false\\n' >> locks/cluster.toml; ticketing generate render locks")
+	install("--program v2")
 }

@@ -76,7 +76,7 @@ func receiveSpans(t *testing.T) (url string, received func() []*tracepb.Span) {
 	}
 }
 
-func TestEverySampledWaitShowsItsHolder(t *testing.T) {
+func TestEverySampledWaitShowsItsCause(t *testing.T) {
 	t.Parallel()
 	const waits = 50
 	url, received := receiveSpans(t)
@@ -108,13 +108,20 @@ func TestEverySampledWaitShowsItsHolder(t *testing.T) {
 	if len(spans) != 2*len(jobs) || len(received()) != len(spans) {
 		t.Fatalf("got %d spans, %d of them children of their callers; want an acquire and a release for each job", len(received()), len(spans))
 	}
-	for i := range waits {
-		holder, waiter, named := spans[fmt.Sprint("acquire", i)], spans[fmt.Sprint("acquire", i+1)], false
+	for i := 1; i <= waits; i++ {
+		waiter, about := spans[fmt.Sprint("acquire", i)], map[string]string{}
 		for _, a := range waiter.GetAttributes() {
-			named = named || a.GetKey() == "ticketing.holder" && a.GetValue().GetStringValue() == fmt.Sprint("job-", i)
+			about[a.GetKey()] = a.GetValue().GetStringValue()
 		}
-		if l := waiter.GetLinks(); !named || len(l) != 1 || !bytes.Equal(l[0].GetTraceId(), holder.GetTraceId()) || !bytes.Equal(l[0].GetSpanId(), holder.GetSpanId()) {
-			t.Errorf("job %d doesn't name its holder, or doesn't link to it: %v", i+1, waiter)
+		links, name := waiter.GetLinks(), about["ticketing.holder"]
+		blamesQueue := i > 1 && about["ticketing.wait_cause"] == "queue" && name == "" && len(links) == 0
+		if blamesQueue {
+			continue
+		}
+		holder := spans["acquire"+strings.TrimPrefix(name, "job-")]
+		linked := len(links) == 1 && bytes.Equal(links[0].GetTraceId(), holder.GetTraceId()) && bytes.Equal(links[0].GetSpanId(), holder.GetSpanId())
+		if about["ticketing.wait_cause"] != "holder" || !linked {
+			t.Errorf("job %d doesn't name its cause, or doesn't link to it: %v", i, waiter)
 		}
 	}
 }

@@ -140,7 +140,7 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 	}
 
 	if !next.Received() && !next.hasCopies {
-		r.Sent = next.credentialDigest()
+		r.Format, r.Sent = takenFormat, next.credentialDigest()
 	}
 	r.Previous = valuesOf(&m.started.Load().Config, m.needRestart(next))
 	if err := next.store.writeRecord(r); err != nil {

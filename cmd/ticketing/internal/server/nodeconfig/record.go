@@ -29,7 +29,7 @@ const (
 
 const (
 	recordFormat = 1
-	// takenFormat is that of a record with Taken, which 0.3.0 must not ignore in silence.
+	// takenFormat is that of a record with Taken or Sent. Other records keep the format of 0.3.0, for a rollback.
 	takenFormat = 2
 	// maxRecord has room for eight files of maxFile in base64.
 	maxRecord = 12 * maxFile
