@@ -42,13 +42,20 @@ func TestOpenConsolesLockNobodyOut(t *testing.T) {
 		defer synctest.Wait()
 		defer close(unblock)
 		c["n1"].extra = func(http.ResponseWriter, *http.Request) { <-unblock }
+		slow, _ := http.NewRequest("GET", "http://console/api/v1/x/slow", nil)
+		slow.Header.Set("Authorization", "Bearer alice:operator")
 		for _, m := range followers {
 			viewers, admins := len(m.fill("viewer")), len(m.fill("admin"))
 			if viewers != consoles.Limit(access.Viewer) || viewers+admins != consoles.MaxConsoles {
 				t.Errorf("%s: got %d feeds for viewers and %d for admins", m.id, viewers, admins)
 			}
 			for range maxRequests {
-				go m.ask("GET", "/api/v1/x/slow", nil)
+				go func() {
+					answer, err := m.browser().Do(slow.Clone(t.Context()))
+					if err == nil {
+						answer.Body.Close()
+					}
+				}()
 			}
 		}
 		synctest.Wait()

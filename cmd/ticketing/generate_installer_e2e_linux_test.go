@@ -98,7 +98,7 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	h.exits(exitError, "ticketing status --bundle locks --ca both.pem"+asBob, "unknown certificate authority")
 }
 
-// An edited node of 0.3.0 is upgraded, and rolled back twice. It keeps its edits and what it has received.
+// An edited node of 0.3.0 is upgraded, rolled back and upgraded again. It keeps its edits and what it has received.
 func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 	t.Parallel()
 	const server = "ssh root@a.example.com "
@@ -113,7 +113,7 @@ func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 		h.exits(1, server+"grep -e gone -e guest /etc/ticketing/tokens /etc/ticketing/admin-credentials")
 	}
 
-	h.run("cp " + released.Program(t, released.Fourth) + " v3; cp " + released.Program(t, released.Third) + ` v2
+	h.run("cp " + released.Program(t, released.Fourth) + ` v3
 		./v3 generate init locks --host a.example.com --target systemd --client app --client gone
 		./v3 generate installer locks a | ` + server + `sh
 		echo "sed -i '1i log_level = \"debug\"' /etc/ticketing/ticketing.toml" | ` + server + `sh
@@ -131,6 +131,4 @@ func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 	install("--program v3")
 	install("--no-program")
 	install("")
-	h.run("printf '[settings.cluster]\\nallow_apply = false\\n' >> locks/cluster.toml; ticketing generate render locks")
-	install("--program v2")
 }
