@@ -152,7 +152,8 @@ func updateSpec(b *Bundle, s Spec, o Options, steps ...string) (Change, error) {
 // Renew replaces the certificates and keys of nodes, clients and operators, but not the CAs.
 func Renew(b *Bundle, o Options) (Change, error) {
 	out, err := rerender(b, o, change{renew: true})
-	c, err := withInstallStep(out, err, true, "Give the other operators their directories again, and the clients that have a certificate their client.json.")
+	c, err := withInstallStep(out, err, true,
+		"Give the other operators their directories again, and the clients that have a certificate their client.json.")
 	if err != nil {
 		return Change{}, err
 	}

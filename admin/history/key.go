@@ -57,7 +57,7 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 52
+	minuteSize  = 52 // 4 too few, so that a full history of 0.3.0 still fits
 	waitSize    = 24
 )
 

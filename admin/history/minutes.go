@@ -36,12 +36,9 @@ type Minute struct {
 	MaxWait   uint32 `json:"max_wait,omitempty"` // ms; at most 49 days
 	Omitted   uint32 `json:"omitted,omitempty"`  // unusual events that were not stored, unless a Tally counts them
 
-	// These stop at their maximum. Wider ones would exceed minuteSize.
-	Kept            uint16 `json:"kept,omitempty"`             // unusual events that were stored
-	OmittedFailures uint16 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
+	Kept            uint32 `json:"kept,omitempty"`             // unusual events that were stored
+	OmittedFailures uint32 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
 }
-
-func cappedSum(a, b uint16) uint16 { return a + min(b, math.MaxUint16-a) }
 
 // minuteOf returns the number of the minute of a Unix time in µs.
 func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
@@ -50,11 +47,11 @@ func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
 func (m *Minute) count(e *events.Event, t taken) {
 	switch t.fate {
 	case stored:
-		m.Kept = cappedSum(m.Kept, 1)
+		m.Kept++
 	case omitted:
 		m.Omitted++
 		if t.room == failureRoom {
-			m.OmittedFailures = cappedSum(m.OmittedFailures, 1)
+			m.OmittedFailures++
 		}
 	}
 
@@ -113,7 +110,8 @@ func (m *Minute) add(o *Minute) {
 	for i, n := range m.counts() {
 		*n += *others[i]
 	}
-	m.Kept, m.OmittedFailures = cappedSum(m.Kept, o.Kept), cappedSum(m.OmittedFailures, o.OmittedFailures)
+	m.Kept += o.Kept
+	m.OmittedFailures += o.OmittedFailures
 	m.MaxWait = max(m.MaxWait, o.MaxWait)
 }
 

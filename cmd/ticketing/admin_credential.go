@@ -290,7 +290,8 @@ func (f credentialsFile) without(name string) []access.Credential {
 func readCredentials(name string) (credentialsFile, error) {
 	stored, err := access.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", "Check --file. \"ticketing admin credential add\" creates the file."}}
+		remedy := "Check --file. \"ticketing admin credential add\" creates the file."
+		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", remedy}}
 	}
 	if err != nil {
 		return credentialsFile{}, &fault{exitError, err, advice{"Nothing was changed.", "Correct the file."}}

@@ -130,7 +130,8 @@ func cooldownCaveat(ctx context.Context, c *call) string {
 	if k.Row.Cooldown == 0 {
 		return ""
 	}
-	return ", but only after its cooldown (" + measured(k.Row.Cooldown) + jobs.WithKey(" left)\nTo end that too: ticketing locks end-cooldown KEY", c.args[0])
+	remedy := jobs.WithKey("To end that too: ticketing locks end-cooldown KEY", c.args[0])
+	return ", but only after its cooldown (" + measured(k.Row.Cooldown) + " left)\n" + remedy
 }
 
 // stateCaveat names a bad state that a reset has not ended.

@@ -309,8 +309,9 @@ func clusterAdvice(cfg config.Config, err error) (advice, bool) {
 		{replica.ErrNotData, advice{"The directory contains files that are not the data of this server.", "Use the server's own data directory or an empty one."}},
 		{replica.ErrDamaged, damageAdvice(cfg)},
 		{replica.ErrLogGone, damageAdvice(cfg)},
-		{replica.ErrRemoved, advice{"This node was removed from the cluster, and its ID cannot be used again.", "To use this machine again, add a new node: ticketing generate add-node BUNDLE --id NEW --host HOST. " +
-			"Without a bundle, set a new cluster.node_id and an empty cluster.data_dir, and add the node (ticketing members add)."}},
+		{replica.ErrRemoved, advice{"This node was removed from the cluster, and its ID cannot be used again.",
+			"To use this machine again, add a new node: ticketing generate add-node BUNDLE --id NEW --host HOST. " +
+				"Without a bundle, set a new cluster.node_id and an empty cluster.data_dir, and add the node (ticketing members add)."}},
 		{replica.ErrEmptied, advice{"This node has lost its data. If it voted again, a lock could be granted twice.", replaceTodo(cfg.Cluster.NodeID)}},
 		{replica.ErrTooNew, advice{"The cluster uses features that this version does not support.", "Install the version that the other nodes run, or a newer one."}},
 	} {

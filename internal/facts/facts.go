@@ -7,6 +7,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
+// Label identifies a revision. It is an alias, because released names lead to it.
+type Label = struct {
+	Number int    `json:"number"`
+	ID     string `json:"id"`
+}
+
 // Facts travel as JSON in the status that nodes request from each other. Nodes ignore fields that they don't know, and
 // releases before 0.3.0 send no facts at all. A value is never changed after it was published.
 type Facts struct {
@@ -15,7 +21,7 @@ type Facts struct {
 	// Revision is that of the node's bundle, without its ancestors. It is nil if no bundle has installed the files.
 	Revision *revision.Revision `json:"revision,omitempty"`
 	// Taken is the revision of credentials that the node has taken from another one, or nil. It follows Revision.
-	Taken *revision.Revision `json:"taken,omitempty"`
+	Taken *Label `json:"taken,omitempty"`
 	// CatchingUp means that the node knows of newer credentials, and has not yet been able to use them.
 	CatchingUp bool `json:"catching_up,omitempty"`
 	// Credentials is a hash of the credentials as the bundle delivered them, and Tokens one of the client tokens in
@@ -33,19 +39,19 @@ type Facts struct {
 }
 
 // CredentialRevision returns the revision of the node's credentials. It is zero if that is unknown, also for nil.
-func (f *Facts) CredentialRevision() revision.Revision {
+func (f *Facts) CredentialRevision() Label {
 	switch {
 	case f == nil || f.Revision == nil:
-		return revision.Revision{}
+		return Label{}
 	case f.Taken != nil:
 		return *f.Taken
 	}
-	return *f.Revision
+	return Label{f.Revision.Number, f.Revision.ID}
 }
 
-// Disagrees reports whether two nodes are known to have different credentials. Edits on a machine don't count if both
+// Disagree reports whether two nodes are known to have different credentials. Edits on a machine don't count if both
 // nodes have a bundle. Otherwise only client tokens count, because each node can have users of its own.
-func (f *Facts) Disagrees(other *Facts) bool {
+func Disagree(f, other *Facts) bool {
 	if f.Revision == nil || other.Revision == nil {
 		return f.Tokens != "" && other.Tokens != "" && f.Tokens != other.Tokens
 	}

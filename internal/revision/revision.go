@@ -83,10 +83,10 @@ func (r Revision) Descends(from Revision) bool {
 }
 
 // Follows reports whether r descends from another revision, and is not the same.
-func (r Revision) Follows(from Revision) bool { return r.ID != from.ID && r.Descends(from) }
+func Follows(r, from Revision) bool { return r.ID != from.ID && r.Descends(from) }
 
 // Short returns the revision without its lists, for reports.
-func (r Revision) Short() *Revision {
+func Short(r Revision) *Revision {
 	r.Ancestors, r.Withdrawn = nil, nil
 	return &r
 }

@@ -145,7 +145,7 @@ func (u *CatchUp) round(ctx context.Context) {
 func (u *CatchUp) newest(ctx context.Context, has revision.Revision) (best *offer) {
 	var offers []*offer
 	after := has
-	if u.pending != nil && u.pending.credentials.Revision.Follows(has) {
+	if u.pending != nil && revision.Follows(u.pending.credentials.Revision, has) {
 		offers = append(offers, u.pending)
 		after = u.pending.credentials.Revision // so that they aren't sent again
 	}
@@ -153,7 +153,7 @@ func (u *CatchUp) newest(ctx context.Context, has revision.Revision) (best *offe
 	removed = append(removed, u.node.RemovedMembers()...)
 
 	for _, o := range append(offers, received...) {
-		if !slices.Contains(removed, o.from) && o.credentials.Revision.Follows(has) {
+		if !slices.Contains(removed, o.from) && revision.Follows(o.credentials.Revision, has) {
 			best, has = o, o.credentials.Revision
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
 // Disagreement returns the reachable members whose credentials differ from this node's, and for how long any have.
@@ -24,7 +25,7 @@ func (u *CatchUp) compare() {
 	var ids []string
 	for _, m := range members {
 		isKnown := self >= 0 && m.Facts != nil && m.Health != replica.Unreachable
-		if isKnown && members[self].Facts.Disagrees(m.Facts) {
+		if isKnown && facts.Disagree(members[self].Facts, m.Facts) {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -101,7 +101,8 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.config.Store(&c.Node)
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: &node.Signs{EarlierLife: c.EarlierLife, Serving: c.Serving}}
-	if i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options))); err != nil {
+	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
+	if err != nil {
 		i.stopWatching(ctx)
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // busyWait is how long a request waits for the start, a reload or another apply.
@@ -131,7 +132,7 @@ func (m *Manager) use(l *Loaded, err error) error {
 	}
 
 	before := m.running.Swap(l)
-	if before.CredentialRevision().Follows(l.CredentialRevision()) {
+	if revision.Follows(before.CredentialRevision(), l.CredentialRevision()) {
 		m.log.Warn("an older revision was installed: credentials that were revoked since then work again",
 			"revision", l.CredentialRevision().String(), "before", before.CredentialRevision().String())
 	}
@@ -234,10 +235,10 @@ func (m *Manager) Describe(f *facts.Facts) {
 	f.Credentials, f.Tokens = l.credentialDigest(), l.tokenDigest()
 	f.NeedRestart = config.NeedRestart(m.started.Load().Config, l.Config)
 	if !l.Revision.IsZero() {
-		f.Revision = l.Revision.Short()
+		f.Revision = revision.Short(l.Revision)
 	}
 	if c := l.taken(); c != nil {
-		f.Taken = c.Revision.Short()
+		f.Taken = &facts.Label{Number: c.Revision.Number, ID: c.Revision.ID}
 	}
 }
 

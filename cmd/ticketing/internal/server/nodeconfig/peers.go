@@ -23,7 +23,7 @@ func (l *Loaded) takesCredentials() bool {
 // it returns nil.
 func (m *Manager) Offer(after revision.Revision) *revision.Credentials {
 	l := m.running.Load()
-	if l.Config.Cluster.Cert == "" || !l.CredentialRevision().Follows(after) || !l.knowsDelivered() {
+	if l.Config.Cluster.Cert == "" || !revision.Follows(l.CredentialRevision(), after) || !l.knowsDelivered() {
 		return nil
 	}
 	c, err := l.bundleCredentials()
@@ -41,7 +41,7 @@ func (m *Manager) Take(ctx context.Context, from string, c *revision.Credentials
 	}
 	defer m.release()
 	before := m.running.Load()
-	if !before.takesCredentials() || !c.Revision.Follows(before.CredentialRevision()) {
+	if !before.takesCredentials() || !revision.Follows(c.Revision, before.CredentialRevision()) {
 		return nil
 	}
 
@@ -52,7 +52,7 @@ func (m *Manager) Take(ctx context.Context, from string, c *revision.Credentials
 	if !next.takesCredentials() {
 		return errors.New("the installed files no longer allow that: reload the server")
 	}
-	if c.Revision.Follows(next.CredentialRevision()) { // the files on disk can be newer than those in effect
+	if revision.Follows(c.Revision, next.CredentialRevision()) { // the files on disk can be newer than those in effect
 		next, err = next.taking(c)
 	}
 	if err != nil {

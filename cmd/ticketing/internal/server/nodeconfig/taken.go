@@ -84,7 +84,7 @@ func checkCredentials(c *revision.Credentials) error {
 // keeping returns the configuration with the credentials that an earlier record has taken, if they are still newer.
 // So neither an older installer nor a lost record brings back what the other nodes have revoked. Its result is never nil.
 func (l *Loaded) keeping(earlier *record) (*Loaded, error) {
-	isNewer := l.record != nil && earlier != nil && earlier.Taken != nil && earlier.Taken.Revision.Follows(l.CredentialRevision())
+	isNewer := l.record != nil && earlier != nil && earlier.Taken != nil && revision.Follows(earlier.Taken.Revision, l.CredentialRevision())
 	if !isNewer {
 		return l, nil
 	}

@@ -62,7 +62,7 @@ func TestANodeTakesOnlyTheCredentialsOfTheBundle(t *testing.T) {
 	p.editHere(tokensFile, "", byHand)
 	p.editHere(SettingsFile, "billing/", "edited/")
 	p.reload()
-	if !m.facts().Disagrees(p.facts()) {
+	if !facts.Disagree(m.facts(), p.facts()) {
 		t.Error("the nodes agree before the catch-up")
 	}
 
@@ -76,7 +76,7 @@ func TestANodeTakesOnlyTheCredentialsOfTheBundle(t *testing.T) {
 		m.wantClients("app billing")
 		wantText(t, m.config.Namespaces, `"billing/": clients [billing]`)
 		wantText(t, m.running.Load().Origins(), "eva", recordFile)
-		if !m.Withdrawn(eve) || m.config.Insecure || m.config.LogLevel != 0 || m.facts().Disagrees(p.facts()) {
+		if !m.Withdrawn(eve) || m.config.Insecure || m.config.LogLevel != 0 || facts.Disagree(m.facts(), p.facts()) {
 			t.Error("want eve withdrawn, the other settings unchanged, and agreement")
 		}
 		if status := m.Status(); status.Revision.Number != 1 || status.TakenRevision != c.Revision.Number {
