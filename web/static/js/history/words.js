@@ -187,7 +187,8 @@ function describeTrace({ outcome, duration_ms: took, sampling_reason: reason }) 
 function describeRelease(event) {
   const who = nameOf(event);
   const held = length(event.held_for_ms);
-  if (event.outage && event.outcome === 'failed') return [`${who} had an error, or had to give up its work, after ${held}`, ''];
+  if (event.outage && event.outcome === 'failed')
+    return [`${who} had an error, or had to give up its work, after ${held}`, ''];
   if (event.outage) return [`${who} had to give up its work after ${held}`, ''];
   if (isFailure(event)) return [`${who} ${ending(event)} after ${held}`, ''];
   if (event.released_by) return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
