@@ -152,7 +152,7 @@ func (m *minutes) at(r row, most int) *Minute {
 	}
 	empty := Minute{Minute: r.minute, Writer: r.writer}
 	if len(list) < most {
-		*m = slices.Insert(list, i, empty)
+		*m = slices.Insert(list.withRoom(most), i, empty)
 		return &(*m)[i]
 	}
 	if i == 0 {
@@ -161,6 +161,19 @@ func (m *minutes) at(r row, most int) *Minute {
 	copy(list, list[1:i])
 	list[i-1] = empty
 	return &list[i-1]
+}
+
+// withRoom returns the rows with room for one more. The capacity counts as memory, and grows in the steps of 0.3.0,
+// so that a full history of that release still fits.
+func (m minutes) withRoom(most int) minutes {
+	if len(m) < cap(m) {
+		return m
+	}
+	room := max(1, 2*len(m))
+	if room == 16 {
+		room = 17
+	}
+	return append(make(minutes, 0, min(room, most)), m...)
 }
 
 // since returns the rows from a Unix time in µs on.
