@@ -29,6 +29,8 @@ func (u InUse) Objection(n Newcomer) string {
 		return ""
 	case !isSame && !n.Identity.supersedes(u.Identity):
 		return "it has the identity " + n.Identity.String() + ", but this client follows " + u.Identity.String()
+	case !n.IsListed: // a client can't tell an outage from a move, so the original may still grant the same locks
+		return "it has a copy of the data; restart this program if the copy has replaced the original"
 	case u.Serves: // a backup that was restored for a test has the same origin
 		return "it has a copy of the data, and the cluster in use still serves"
 	}

@@ -211,6 +211,12 @@ impl InUse {
         if identity != followed && !identity.succeeds(followed) {
             return Some(format!("it has the identity {identity}, but this client follows {followed}"));
         }
+        if !shown.is_listed {
+            // A client can't tell an outage from a move, so the original may still grant the same locks.
+            return Some(
+                "it has a copy of the data; restart this program if the copy has replaced the original".into(),
+            );
+        }
         // A backup that was restored for a test has the same origin.
         self.serves.then(|| "it has a copy of the data, and the cluster in use still serves".into())
     }

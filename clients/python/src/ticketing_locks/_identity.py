@@ -67,6 +67,9 @@ class InUse:
             return ""
         if not is_same and not shown.identity.succeeds(self.identity):
             return f"it has the identity {shown.identity}, but this client follows {self.identity}"
+        if not shown.is_listed:
+            # A client can't tell an outage from a move, so the original may still grant the same locks.
+            return "it has a copy of the data; restart this program if the copy has replaced the original"
         # A backup that was restored for a test has the same origin.
         return "it has a copy of the data, and the cluster in use still serves" if self.serves else ""
 

@@ -30,6 +30,10 @@ record InUse(Identity identity, boolean isCluster, boolean serves) {
         if (!isSame && !shown.identity().succeeds(identity)) {
             return "it has the identity " + shown.identity() + ", but this client follows " + identity;
         }
+        if (!shown.isListed()) {
+            // A client can't tell an outage from a move, so the original may still grant the same locks.
+            return "it has a copy of the data; restart this program if the copy has replaced the original";
+        }
         // A backup that was restored for a test has the same origin.
         return serves ? "it has a copy of the data, and the cluster in use still serves" : "";
     }
