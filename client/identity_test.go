@@ -277,6 +277,7 @@ func TestTheSearchBehindOneAddressPassesAnotherCluster(t *testing.T) {
 			return p
 		}
 		reach(production, "ours:1").c.Close()
+		l.sleep(time.Millisecond) // the broker must see that before the acquire
 		waiter := l.acquire(b, "k", maxPlainWait)
 		for began := time.Now(); time.Since(began) < 30*time.Second; {
 			reach(stranger, "theirs:1").wantNoRequests()
