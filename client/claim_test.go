@@ -272,3 +272,11 @@ func TestCancelledClaimIsHeldOnlyIfItWasQueued(t *testing.T) {
 		})
 	}
 }
+
+// answerProbes advances the fake time while p answers probes.
+func (l *lab) answerProbes(p *peer, d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		l.sleep(min(time.Second, time.Until(end)))
+		p.pendingRequests()
+	}
+}

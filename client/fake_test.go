@@ -81,14 +81,6 @@ func (l *lab) close() {
 // sleep advances the fake time.
 func (l *lab) sleep(d time.Duration) { time.Sleep(d) }
 
-// answerProbes advances the fake time while p answers probes.
-func (l *lab) answerProbes(p *peer, d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		l.sleep(min(time.Second, time.Until(end)))
-		p.pendingRequests()
-	}
-}
-
 // node adds a server that accepts connections.
 func (l *lab) node(addr string) *fakeNode {
 	n := &fakeNode{l: l, addr: addr, conns: make(chan *peer, 1<<16)}

@@ -17,7 +17,7 @@ import (
 // This file takes new addresses from a replaced client file (docs/CLIENT.md, "A replaced file").
 //
 // Invariant: an address becomes a configured node only after its check. The check has a connection of its own, which
-// carries no request and is no sighting. So another cluster neither gets a call nor blocks one.
+// carries no request and doesn't count as a sighting. So another cluster neither gets a call nor blocks one.
 
 const (
 	// fileInterval is how often the broker reads its client file. It leaves time to renew a short lease at a new address.

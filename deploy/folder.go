@@ -225,7 +225,7 @@ func Load(dir string) (*Bundle, error) {
 	return b, b.checkLinks(dir, links)
 }
 
-// checkLargeFile returns an error unless a file above maxFileSize is no part of the bundle in dir, as a backup is.
+// checkLargeFile returns an error if a file above maxFileSize belongs to the bundle in dir. A backup doesn't.
 func checkLargeFile(dir, name string) error {
 	if !IsBundle(dir) {
 		return fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)

@@ -41,7 +41,7 @@ func (p *profiler) patience(w *waiter) contention.Patience {
 }
 
 // isBehindOtherWork reports whether the key of a run is held for something else than the run's own period. That
-// holder's success doesn't spare the run, which therefore is no standby.
+// holder's success doesn't spare the run, so the run is not a standby.
 func (p *profiler) isBehindOtherWork(w *waiter) bool {
 	g, taken := p.table.current(w.key, p.clock.now)
 	if !taken || g.Cooling {

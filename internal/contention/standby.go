@@ -14,7 +14,7 @@ const (
 	Standby
 )
 
-// standsBy is the one rule for who is a standby: a waiter whose purpose is to take over if the holder fails.
+// standsBy is the only rule that identifies a standby: a waiter whose purpose is to take over if the holder fails.
 //
 // Most libraries wait without a limit by default, so that alone says nothing. The holder must look like the leader of an
 // election among copies of one program. In a long queue, work piles up.

@@ -1,4 +1,4 @@
-// What is wrong now, with its causes and actions. The server writes and orders the items.
+// The current problems, with their causes and actions. The server writes and orders the items.
 import { html, Badge, Key, Loading } from './ui.js';
 import { keyText } from './format.js';
 import { groupByHint } from './members.js';

@@ -53,7 +53,7 @@ func (l *Loaded) previousFor(settings []byte) map[string]string {
 }
 
 // mayReturn reports whether a key may return to its value before an installation. An apply can't change the others.
-// Their earlier values would make the node forget its locks, or undo a change of who has access.
+// Their earlier values would make the node forget its locks, or undo a change to access rights.
 func mayReturn(key string) bool {
 	if namesFile(key) {
 		return key == "admin.audit_file"

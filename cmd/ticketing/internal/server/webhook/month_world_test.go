@@ -328,7 +328,7 @@ func (s *simulation) tick() {
 	}
 }
 
-// block lets a client hold the key that is no run of the job.
+// block lets a client hold the key without running the job.
 func (s *simulation) block() {
 	if !s.serves() || s.watched || s.holder != nil || s.foreignHolder || s.paused {
 		return
