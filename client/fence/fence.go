@@ -164,7 +164,11 @@ func (f *Fence) check(ctx context.Context, tx *sql.Tx, statement, key string, to
 	}
 	var stored uint64
 	var accepted bool
-	if err := tx.QueryRowContext(ctx, f.dialect.result, key).Scan(&stored, &accepted); err != nil {
+	columns := []any{&stored}
+	if !f.dialect.countsRows {
+		columns = append(columns, &accepted)
+	}
+	if err := tx.QueryRowContext(ctx, f.dialect.result, key).Scan(columns...); err != nil {
 		return failed(err)
 	}
 	switch {

@@ -3,7 +3,6 @@ package fence
 import (
 	"database/sql"
 	"errors"
-	"os"
 	"strings"
 	"testing"
 
@@ -30,30 +29,5 @@ func TestInvalidTicketsAreRejectedBeforeTransaction(t *testing.T) {
 	}
 	if err := f.OneOfMany(t.Context(), ticket{0, client.DomainCluster}, work); err == nil {
 		t.Error("token 0 was accepted")
-	}
-}
-
-// Programs in other languages copy the statements from the documentation.
-func TestDocumentationContainsStatements(t *testing.T) {
-	text, err := os.ReadFile("../../docs/fencing.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, statement := range []string{PostgreSQLTable, postgreSQL.once, MySQLTable, mySQL.once} {
-		if !strings.Contains(string(text), "```sql\n"+statement+"\n```") {
-			t.Errorf("docs/fencing.md does not contain\n%s", statement)
-		}
-	}
-}
-
-func TestRustLibraryMarksHoldersTheSameWay(t *testing.T) {
-	text, err := os.ReadFile("../../clients/rust/src/fence/frozen.rs")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, statement := range []string{markHolder, endFrozen, limitIdle} {
-		if !strings.Contains(string(text), statement) {
-			t.Errorf("frozen.rs does not contain\n%s", statement)
-		}
 	}
 }

@@ -1,0 +1,66 @@
+-- table: Creates the table.
+CREATE TABLE IF NOT EXISTS ticketing_fences (
+  lock_key text PRIMARY KEY,
+  token    numeric(20) NOT NULL
+);
+
+-- once: Stores a token that is greater than the stored one, and then changes one row. It always locks the key's row.
+INSERT INTO ticketing_fences (lock_key, token) VALUES ({key}, {token}::text::numeric)
+ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+WHERE ticketing_fences.token < excluded.token;
+
+-- many: Like once, but also accepts an equal token.
+INSERT INTO ticketing_fences (lock_key, token) VALUES ({key}, {token}::text::numeric)
+ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+WHERE ticketing_fences.token <= excluded.token;
+
+-- result: Reads the stored token as text.
+SELECT token::text AS token FROM ticketing_fences WHERE lock_key = {key};
+
+-- savepoint: Fails with SQLSTATE 25P01 outside a transaction.
+SAVEPOINT ticketing_fence;
+
+-- release: Removes the savepoint.
+RELEASE SAVEPOINT ticketing_fence;
+
+-- set_flag: Sets a flag until the transaction ends. With has_flag, it finds autocommit without an error.
+SELECT set_config('ticketing.in_transaction', '1', true);
+
+-- has_flag: Returns 1 if the transaction of set_flag is still open, otherwise 0 or NULL.
+SELECT length(current_setting('ticketing.in_transaction', true));
+
+-- used_tables: Returns more than 0 if the transaction has used a table, because that leaves a lock until its end.
+-- Smaller numbers belong to the system's catalogs.
+SELECT count(*) FROM pg_locks
+WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384;
+
+-- in_savepoint: After an accepted token, returns 1 if it was stored inside a savepoint, otherwise 0.
+-- A savepoint writes with a transaction ID of its own.
+SELECT count(*) FROM ticketing_fences
+WHERE lock_key = {key} AND xmin::text <> (txid_current() & 4294967295)::text;
+
+-- mark_holder: Shows other sessions the key's hash and the halves of the token, which an uncommitted row hides.
+-- The halves are signed 32-bit integers. Shared advisory locks don't wait for each other. Returns the session's ID.
+SELECT pg_backend_pid(),
+  pg_try_advisory_xact_lock_shared(1953195520, hashtext({key})) AND
+  pg_try_advisory_xact_lock_shared(1953195521, {high}) AND
+  pg_try_advisory_xact_lock_shared(1953195522, {low});
+
+-- end_frozen: Ends the sessions that block a session, have a smaller token of its key, and have waited so many
+-- seconds for their client. Returns a row for each.
+WITH RECURSIVE waiter (pid) AS (
+  SELECT {session}::integer
+), blockers (pid) AS (
+  SELECT pid FROM waiter UNION SELECT unnest(pg_blocking_pids(pid)) FROM blockers
+), marks AS (
+  SELECT pid, array_agg(objid::bigint ORDER BY classid) AS mark FROM pg_locks
+  WHERE locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
+  GROUP BY pid HAVING count(*) = 3
+)
+SELECT pg_terminate_backend(theirs.pid)
+FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), waiter JOIN marks mine USING (pid)
+WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
+  AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= {seconds}::float8;
+
+-- limit_idle: Limits the idle time of this transaction. The milliseconds are text.
+SELECT set_config('idle_in_transaction_session_timeout', {milliseconds}, true);

@@ -1,0 +1,184 @@
+// Code generated from clients/fence-sql. DO NOT EDIT.
+
+package io.ticketing.fence;
+
+final class Sql {
+    private Sql() {
+    }
+
+    // Creates the table.
+    static final String POSTGRESQL_TABLE = """
+    CREATE TABLE IF NOT EXISTS ticketing_fences (
+      lock_key text PRIMARY KEY,
+      token    numeric(20) NOT NULL
+    )""";
+
+    // Stores a token that is greater than the stored one, and then changes one row. It always locks the key's row.
+    // Parameters: {key}, {token}.
+    static final String POSTGRESQL_ONCE = """
+    INSERT INTO ticketing_fences (lock_key, token) VALUES (?, ?::text::numeric)
+    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+    WHERE ticketing_fences.token < excluded.token""";
+
+    // Like once, but also accepts an equal token.
+    // Parameters: {key}, {token}.
+    static final String POSTGRESQL_MANY = """
+    INSERT INTO ticketing_fences (lock_key, token) VALUES (?, ?::text::numeric)
+    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+    WHERE ticketing_fences.token <= excluded.token""";
+
+    // Reads the stored token as text.
+    // Parameters: {key}.
+    static final String POSTGRESQL_RESULT = """
+    SELECT token::text AS token FROM ticketing_fences WHERE lock_key = ?""";
+
+    // Fails with SQLSTATE 25P01 outside a transaction.
+    static final String POSTGRESQL_SAVEPOINT = """
+    SAVEPOINT ticketing_fence""";
+
+    // Removes the savepoint.
+    static final String POSTGRESQL_RELEASE = """
+    RELEASE SAVEPOINT ticketing_fence""";
+
+    // Sets a flag until the transaction ends. With has_flag, it finds autocommit without an error.
+    static final String POSTGRESQL_SET_FLAG = """
+    SELECT set_config('ticketing.in_transaction', '1', true)""";
+
+    // Returns 1 if the transaction of set_flag is still open, otherwise 0 or NULL.
+    static final String POSTGRESQL_HAS_FLAG = """
+    SELECT length(current_setting('ticketing.in_transaction', true))""";
+
+    // Returns more than 0 if the transaction has used a table, because that leaves a lock until its end.
+    // Smaller numbers belong to the system's catalogs.
+    static final String POSTGRESQL_USED_TABLES = """
+    SELECT count(*) FROM pg_locks
+    WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384""";
+
+    // After an accepted token, returns 1 if it was stored inside a savepoint, otherwise 0.
+    // A savepoint writes with a transaction ID of its own.
+    // Parameters: {key}.
+    static final String POSTGRESQL_IN_SAVEPOINT = """
+    SELECT count(*) FROM ticketing_fences
+    WHERE lock_key = ? AND xmin::text <> (txid_current() & 4294967295)::text""";
+
+    // Shows other sessions the key's hash and the halves of the token, which an uncommitted row hides.
+    // The halves are signed 32-bit integers. Shared advisory locks don't wait for each other. Returns the session's ID.
+    // Parameters: {key}, {high}, {low}.
+    static final String POSTGRESQL_MARK_HOLDER = """
+    SELECT pg_backend_pid(),
+      pg_try_advisory_xact_lock_shared(1953195520, hashtext(?)) AND
+      pg_try_advisory_xact_lock_shared(1953195521, ?) AND
+      pg_try_advisory_xact_lock_shared(1953195522, ?)""";
+
+    // Ends the sessions that block a session, have a smaller token of its key, and have waited so many
+    // seconds for their client. Returns a row for each.
+    // Parameters: {session}, {seconds}.
+    static final String POSTGRESQL_END_FROZEN = """
+    WITH RECURSIVE waiter (pid) AS (
+      SELECT ?::integer
+    ), blockers (pid) AS (
+      SELECT pid FROM waiter UNION SELECT unnest(pg_blocking_pids(pid)) FROM blockers
+    ), marks AS (
+      SELECT pid, array_agg(objid::bigint ORDER BY classid) AS mark FROM pg_locks
+      WHERE locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
+      GROUP BY pid HAVING count(*) = 3
+    )
+    SELECT pg_terminate_backend(theirs.pid)
+    FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), waiter JOIN marks mine USING (pid)
+    WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
+      AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= ?::float8""";
+
+    // Limits the idle time of this transaction. The milliseconds are text.
+    // Parameters: {milliseconds}.
+    static final String POSTGRESQL_LIMIT_IDLE = """
+    SELECT set_config('idle_in_transaction_session_timeout', ?, true)""";
+
+    // Creates the table, also in MariaDB.
+    static final String MYSQL_TABLE = """
+    CREATE TABLE IF NOT EXISTS ticketing_fences (
+      lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,
+      token    bigint unsigned NOT NULL,
+      accepted boolean NOT NULL
+    ) ENGINE=InnoDB""";
+
+    // Stores a token that is greater than the stored one. It always locks the key's row.
+    // The row stores the result, because the number of changed rows depends on an option of the driver.
+    // MySQL has deprecated VALUES(), but MariaDB has no alternative.
+    // Parameters: {key}, {token}.
+    static final String MYSQL_ONCE = """
+    INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
+    ON DUPLICATE KEY UPDATE accepted = token < VALUES(token), token = GREATEST(token, VALUES(token))""";
+
+    // Like once, but also accepts an equal token.
+    // Parameters: {key}, {token}.
+    static final String MYSQL_MANY = """
+    INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
+    ON DUPLICATE KEY UPDATE accepted = token <= VALUES(token), token = GREATEST(token, VALUES(token))""";
+
+    // Reads the stored token as text, and whether the previous statement accepted its token.
+    // A plain SELECT could read an old snapshot, or take one before the check of a further key has waited.
+    // Parameters: {key}.
+    static final String MYSQL_RESULT = """
+    SELECT CAST(token AS char) AS token, accepted FROM ticketing_fences WHERE lock_key = ? FOR UPDATE""";
+
+    // Sets a savepoint. Outside a transaction, the server forgets it at once.
+    static final String MYSQL_SAVEPOINT = """
+    SAVEPOINT ticketing_probe""";
+
+    // Removes the savepoint. Fails with error 1305 outside a transaction.
+    static final String MYSQL_RELEASE = """
+    RELEASE SAVEPOINT ticketing_probe""";
+
+    // Returns 1 if autocommit is on, otherwise 0.
+    static final String MYSQL_AUTOCOMMIT = """
+    SELECT @@autocommit + 0""";
+
+    // Returns a name and a count. A savepoint raises the count if the transaction has used a table,
+    // because the server passes it to each storage engine in use.
+    static final String MYSQL_SAVEPOINT_CALLS = """
+    SHOW SESSION STATUS LIKE 'Handler_savepoint'""";
+
+    // Fails with SQLSTATE 25001 after the first use of a table, and also after BEGIN.
+    static final String MYSQL_REQUIRE_UNUSED = """
+    SET TRANSACTION READ WRITE""";
+
+    // Returns a name and the session's isolation level. Old versions of MariaDB know only the first name, and
+    // MySQL only the second.
+    static final String MYSQL_ISOLATION = """
+    SHOW SESSION VARIABLES WHERE variable_name IN ('tx_isolation', 'transaction_isolation')""";
+
+    // Returns the table's storage engine, which must be InnoDB.
+    static final String MYSQL_ENGINE = """
+    SELECT engine FROM information_schema.tables
+    WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences'""";
+
+    // Creates the table. Tokens are text with 20 digits, because SQLite's integers are too small.
+    static final String SQLITE_TABLE = """
+    CREATE TABLE IF NOT EXISTS ticketing_fences (
+      lock_key text NOT NULL PRIMARY KEY,
+      token    text NOT NULL CHECK (length(token) = 20)
+    )""";
+
+    // Stores a token that is greater than the stored one, and then changes one row. It always locks the database.
+    // Parameters: {key}, {token}.
+    static final String SQLITE_ONCE = """
+    INSERT INTO ticketing_fences (lock_key, token) VALUES (?, substr('00000000000000000000' || ?, -20))
+    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+    WHERE ticketing_fences.token < excluded.token""";
+
+    // Like once, but also accepts an equal token.
+    // Parameters: {key}, {token}.
+    static final String SQLITE_MANY = """
+    INSERT INTO ticketing_fences (lock_key, token) VALUES (?, substr('00000000000000000000' || ?, -20))
+    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+    WHERE ticketing_fences.token <= excluded.token""";
+
+    // Reads the stored token as text.
+    // Parameters: {key}.
+    static final String SQLITE_RESULT = """
+    SELECT token FROM ticketing_fences WHERE lock_key = ?""";
+
+    // Changes nothing, but makes a driver begin its transaction if it does so only before a write.
+    static final String SQLITE_EMPTY_WRITE = """
+    DELETE FROM ticketing_fences WHERE 0""";
+}
