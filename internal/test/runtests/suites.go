@@ -31,10 +31,14 @@ var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", 
 // which they wait, and doesn't delay their leases and elections.
 const lintSuite = "core/internal/lint"
 
+// recipeSuite waits for the ticks of real minutes, so it needs no share of the machine. It has the normal priority,
+// because its leases must not expire. It starts when the suites of the libraries have built them.
+const recipeSuite = "internal/test/recipetest"
+
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
 	lintSuite, "cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
-	"dashboards", "core/node", "internal/test/released", "internal/test/compat",
+	recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
 }
 
 // waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
@@ -46,15 +50,15 @@ var waiting = []string{
 
 // The shares of the machine that a suite can get.
 const (
-	idleTime = iota
+	noShare = iota
 	halfProcessor
 	wholeProcessor
 )
 
 func (s suite) share() int {
 	switch {
-	case s.name == lintSuite:
-		return idleTime
+	case s.name == lintSuite, s.name == recipeSuite:
+		return noShare
 	case slices.Contains(waiting, s.name):
 		return halfProcessor
 	}
@@ -80,6 +84,7 @@ var needs = map[string]string{
 	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, python3, PostgreSQL, MariaDB, nginx with its stream module, haproxy",
 	"internal/test/mistakes":    "root, ip, the git history",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
+	"internal/test/recipetest":  "PostgreSQL, redis-server, python3-venv, a JDK, Maven, npm",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
 	"web":                       "npm",
 	"web/browser":               "chromium-headless-shell or chromium, npm, nginx",
