@@ -76,6 +76,13 @@ WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
 // Parameters: {milliseconds}.
 const postgreSQLLimitIdle = `SELECT set_config('idle_in_transaction_session_timeout', $1, true)`
 
+// After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+// SET TRANSACTION would not last if the driver puts each statement into a savepoint.
+const postgreSQLSeal = `START TRANSACTION READ ONLY`
+
+// Returns on if the transaction can't write, otherwise off.
+const postgreSQLReadOnly = `SELECT current_setting('transaction_read_only')`
+
 // Creates the table, also in MariaDB.
 const MySQLTable = `CREATE TABLE IF NOT EXISTS ticketing_fences (
   lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,
@@ -124,6 +131,13 @@ const mySQLIsolation = `SHOW SESSION VARIABLES WHERE variable_name IN ('tx_isola
 const mySQLEngine = `SELECT engine FROM information_schema.tables
 WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences'`
 
+// Reads the stored token as text, without a wait for its row.
+// Parameters: {key}.
+const mySQLStored = `SELECT CAST(token AS char) AS token FROM ticketing_fences WHERE lock_key = ?`
+
+// After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+const mySQLSeal = `START TRANSACTION READ ONLY`
+
 // Creates the table. Tokens are text with 20 digits, because SQLite's integers are too small.
 const SQLiteTable = `CREATE TABLE IF NOT EXISTS ticketing_fences (
   lock_key text NOT NULL PRIMARY KEY,
@@ -148,3 +162,19 @@ const sqliteResult = `SELECT token FROM ticketing_fences WHERE lock_key = ?`
 
 // Changes nothing, but makes a driver begin its transaction if it does so only before a write.
 const sqliteEmptyWrite = `DELETE FROM ticketing_fences WHERE 0`
+
+// Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
+const sqliteSeal = `PRAGMA defer_foreign_keys = ON`
+
+// Returns statements that make each write fail while the flag of seal is set.
+// SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
+const sqliteSealTriggers = `SELECT 'CREATE TEMP TRIGGER IF NOT EXISTS ' || quote('ticketing_seal ' || event || ' ' || name)
+  || ' BEFORE ' || event || ' ON main.' || quote(name)
+  || ' WHEN (SELECT defer_foreign_keys FROM pragma_defer_foreign_keys)'
+  || ' BEGIN SELECT RAISE(ABORT, ''the fence has rejected this transaction, so it is read-only''); END'
+FROM main.sqlite_master, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
+WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'`
+
+// Returns statements that remove the triggers of seal_triggers.
+const sqliteUnsealTriggers = `SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
+WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'`

@@ -42,3 +42,9 @@ SHOW SESSION VARIABLES WHERE variable_name IN ('tx_isolation', 'transaction_isol
 -- engine: Returns the table's storage engine, which must be InnoDB.
 SELECT engine FROM information_schema.tables
 WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences';
+
+-- stored: Reads the stored token as text, without a wait for its row.
+SELECT CAST(token AS char) AS token FROM ticketing_fences WHERE lock_key = {key};
+
+-- seal: After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+START TRANSACTION READ ONLY;

@@ -64,3 +64,10 @@ WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
 
 -- limit_idle: Limits the idle time of this transaction. The milliseconds are text.
 SELECT set_config('idle_in_transaction_session_timeout', {milliseconds}, true);
+
+-- seal: After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+-- SET TRANSACTION would not last if the driver puts each statement into a savepoint.
+START TRANSACTION READ ONLY;
+
+-- read_only: Returns on if the transaction can't write, otherwise off.
+SELECT current_setting('transaction_read_only');

@@ -19,3 +19,19 @@ SELECT token FROM ticketing_fences WHERE lock_key = {key};
 
 -- empty_write: Changes nothing, but makes a driver begin its transaction if it does so only before a write.
 DELETE FROM ticketing_fences WHERE 0;
+
+-- seal: Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
+PRAGMA defer_foreign_keys = ON;
+
+-- seal_triggers: Returns statements that make each write fail while the flag of seal is set.
+-- SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
+SELECT 'CREATE TEMP TRIGGER IF NOT EXISTS ' || quote('ticketing_seal ' || event || ' ' || name)
+  || ' BEFORE ' || event || ' ON main.' || quote(name)
+  || ' WHEN (SELECT defer_foreign_keys FROM pragma_defer_foreign_keys)'
+  || ' BEGIN SELECT RAISE(ABORT, ''the fence has rejected this transaction, so it is read-only''); END'
+FROM main.sqlite_master, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
+WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*';
+
+-- unseal_triggers: Returns statements that remove the triggers of seal_triggers.
+SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
+WHERE type = 'trigger' AND name GLOB 'ticketing_seal *';

@@ -89,6 +89,15 @@ WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
 pub(super) const POSTGRESQL_LIMIT_IDLE: &str = "\
 SELECT set_config('idle_in_transaction_session_timeout', $1, true)";
 
+// After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+// SET TRANSACTION would not last if the driver puts each statement into a savepoint.
+pub(super) const POSTGRESQL_SEAL: &str = "\
+START TRANSACTION READ ONLY";
+
+// Returns on if the transaction can't write, otherwise off.
+pub(super) const POSTGRESQL_READ_ONLY: &str = "\
+SELECT current_setting('transaction_read_only')";
+
 // Creates the table, also in MariaDB.
 pub(super) const MYSQL_TABLE: &str = "\
 CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -148,6 +157,15 @@ pub(super) const MYSQL_ENGINE: &str = "\
 SELECT engine FROM information_schema.tables
 WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences'";
 
+// Reads the stored token as text, without a wait for its row.
+// Parameters: {key}.
+pub(super) const MYSQL_STORED: &str = "\
+SELECT CAST(token AS char) AS token FROM ticketing_fences WHERE lock_key = ?";
+
+// After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+pub(super) const MYSQL_SEAL: &str = "\
+START TRANSACTION READ ONLY";
+
 // Creates the table. Tokens are text with 20 digits, because SQLite's integers are too small.
 pub(super) const SQLITE_TABLE: &str = "\
 CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -177,3 +195,22 @@ SELECT token FROM ticketing_fences WHERE lock_key = ?";
 // Changes nothing, but makes a driver begin its transaction if it does so only before a write.
 pub(super) const SQLITE_EMPTY_WRITE: &str = "\
 DELETE FROM ticketing_fences WHERE 0";
+
+// Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
+pub(super) const SQLITE_SEAL: &str = "\
+PRAGMA defer_foreign_keys = ON";
+
+// Returns statements that make each write fail while the flag of seal is set.
+// SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
+pub(super) const SQLITE_SEAL_TRIGGERS: &str = "\
+SELECT 'CREATE TEMP TRIGGER IF NOT EXISTS ' || quote('ticketing_seal ' || event || ' ' || name)
+  || ' BEFORE ' || event || ' ON main.' || quote(name)
+  || ' WHEN (SELECT defer_foreign_keys FROM pragma_defer_foreign_keys)'
+  || ' BEGIN SELECT RAISE(ABORT, ''the fence has rejected this transaction, so it is read-only''); END'
+FROM main.sqlite_master, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
+WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'";
+
+// Returns statements that remove the triggers of seal_triggers.
+pub(super) const SQLITE_UNSEAL_TRIGGERS: &str = "\
+SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
+WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'";

@@ -93,6 +93,15 @@ final class Sql {
     static final String POSTGRESQL_LIMIT_IDLE = """
     SELECT set_config('idle_in_transaction_session_timeout', ?, true)""";
 
+    // After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+    // SET TRANSACTION would not last if the driver puts each statement into a savepoint.
+    static final String POSTGRESQL_SEAL = """
+    START TRANSACTION READ ONLY""";
+
+    // Returns on if the transaction can't write, otherwise off.
+    static final String POSTGRESQL_READ_ONLY = """
+    SELECT current_setting('transaction_read_only')""";
+
     // Creates the table, also in MariaDB.
     static final String MYSQL_TABLE = """
     CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -152,6 +161,15 @@ final class Sql {
     SELECT engine FROM information_schema.tables
     WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences'""";
 
+    // Reads the stored token as text, without a wait for its row.
+    // Parameters: {key}.
+    static final String MYSQL_STORED = """
+    SELECT CAST(token AS char) AS token FROM ticketing_fences WHERE lock_key = ?""";
+
+    // After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
+    static final String MYSQL_SEAL = """
+    START TRANSACTION READ ONLY""";
+
     // Creates the table. Tokens are text with 20 digits, because SQLite's integers are too small.
     static final String SQLITE_TABLE = """
     CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -181,4 +199,23 @@ final class Sql {
     // Changes nothing, but makes a driver begin its transaction if it does so only before a write.
     static final String SQLITE_EMPTY_WRITE = """
     DELETE FROM ticketing_fences WHERE 0""";
+
+    // Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
+    static final String SQLITE_SEAL = """
+    PRAGMA defer_foreign_keys = ON""";
+
+    // Returns statements that make each write fail while the flag of seal is set.
+    // SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
+    static final String SQLITE_SEAL_TRIGGERS = """
+    SELECT 'CREATE TEMP TRIGGER IF NOT EXISTS ' || quote('ticketing_seal ' || event || ' ' || name)
+      || ' BEFORE ' || event || ' ON main.' || quote(name)
+      || ' WHEN (SELECT defer_foreign_keys FROM pragma_defer_foreign_keys)'
+      || ' BEGIN SELECT RAISE(ABORT, ''the fence has rejected this transaction, so it is read-only''); END'
+    FROM main.sqlite_master, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
+    WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'""";
+
+    // Returns statements that remove the triggers of seal_triggers.
+    static final String SQLITE_UNSEAL_TRIGGERS = """
+    SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
+    WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'""";
 }
