@@ -41,11 +41,9 @@ const postgreSQLHasFlag = `SELECT length(current_setting('ticketing.in_transacti
 const postgreSQLUsedTables = `SELECT count(*) FROM pg_locks
 WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384`
 
-// After an accepted token, returns 1 if it was stored inside a savepoint, otherwise 0.
-// A savepoint writes with a transaction ID of its own.
-// Parameters: {key}.
-const postgreSQLInSavepoint = `SELECT count(*) FROM ticketing_fences
-WHERE lock_key = $1 AND xmin::text <> (txid_current() & 4294967295)::text`
+// After once or many, returns more than 0 if that ran inside a savepoint, which then has a transaction
+// ID of its own. A read of the row's xmin would make transactions of other keys fail at SERIALIZABLE.
+const postgreSQLInSavepoint = `SELECT count(*) - 1 FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid'`
 
 // Shows other sessions the key's hash and the halves of the token, which an uncommitted row hides.
 // The halves are signed 32-bit integers. Shared advisory locks don't wait for each other. Returns the session's ID.
