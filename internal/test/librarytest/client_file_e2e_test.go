@@ -41,7 +41,7 @@ func clientFileEnv(t *testing.T, content clientfile.File) (env []string, path st
 // The test uses the bundle's file without the leader, like an old one after a node was replaced.
 func TestClientFileInEveryLibrary(t *testing.T) {
 	t.Parallel()
-	commands := libraryCommands(t)
+	libraries := buildLibraries(t)
 	c := testcluster.Start(t, testcluster.Options{TLS: true, ClientCertificates: true})
 	content, err := clientfile.Read(filepath.Join(filepath.Dir(c.TokenFile), clientfile.Name))
 	check(t, err)
@@ -71,9 +71,9 @@ func TestClientFileInEveryLibrary(t *testing.T) {
 
 	t.Log("step: each library holds a lock")
 	var drivers []*libraryDriver
-	for name, command := range commands {
-		d := startLibraryDriver(t, name, command, env)
-		d.send("hold", name, scenarioLongLease)
+	for _, l := range libraries {
+		d := startLibraryDriver(t, l, env)
+		d.hold(d.name, scenarioLongLease)
 		drivers = append(drivers, d)
 	}
 	for _, d := range drivers {
@@ -120,19 +120,15 @@ func awaitTokens(t *testing.T, c *testcluster.Cluster, content clientfile.File, 
 
 func TestExpiredCertificateInEveryLibrary(t *testing.T) {
 	t.Parallel()
-	commands := libraryCommands(t)
+	libraries := buildLibraries(t)
 	addr, ca := serveExpired(t)
 	env, _ := clientFileEnv(t, clientfile.File{Addresses: []string{addr}, URLs: []string{"https://" + addr}, CA: ca})
-	for name, command := range commands {
-		d := startLibraryDriver(t, name, command, env)
-		d.send("hold", "any", scenarioLongLease)
-		select {
-		case line := <-d.lines:
-			if !strings.Contains(line, "expired") || !strings.Contains(line, "ticketing generate renew") {
-				t.Errorf("%s printed %q", name, line)
-			}
-		case <-time.After(testenv.Patience):
-			t.Errorf("%s printed nothing", name)
+	for _, l := range libraries {
+		d := startLibraryDriver(t, l, env)
+		d.hold("any", scenarioLongLease)
+		line := d.read()
+		if !strings.Contains(line, "expired") || !strings.Contains(line, "ticketing generate renew") {
+			t.Errorf("%s printed %q", d.name, line)
 		}
 	}
 }

@@ -4,19 +4,17 @@ package librarytest
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -24,68 +22,114 @@ import (
 // Leases in seconds. The long one outlasts each timeout, so a stranded grant fails the test.
 const scenarioShortLease, scenarioLongLease = 3, 250
 
-// libraryDriver is a small program around one library. It reads and prints lines:
-//
-//	hold KEY LEASE [WAIT]   Print "held TOKEN" when the work starts. It lasts until "release" or the loss of the lock.
-//	                        Then print "end ok", "end lost", "end unauthorized" or "end error TEXT". Times are seconds.
-//	check                   Print "valid" if the work runs and the library says that time remains.
-//	release                 End the work.
+// maxUnread is the number of lines that a driver may print for one ID before the test reads them.
+const maxUnread = 16
+
+// library is a language whose driver is built.
+type library struct {
+	*language
+	command []string
+}
+
+func buildLibrary(t *testing.T, l *language) library { return library{l, driverBuilders[l.name](t)} }
+
+func buildLibraries(t *testing.T) (libraries []library) {
+	for _, l := range loadLanguages(t) {
+		libraries = append(libraries, buildLibrary(t, l))
+	}
+	return libraries
+}
+
+// libraryDriver is a small program around one library. clients/cases/README.md specifies its commands.
 type libraryDriver struct {
 	*testcluster.Process
-	t     *testing.T
-	name  string
-	input io.Writer
-	lines <-chan string
+	library
+	t *testing.T
+
+	mu     sync.Mutex
+	input  io.Writer
+	actors map[string]*actor // by ID
+	exited chan struct{}
+
+	// For tests that use one hold at a time: the latest one.
+	*actor
 }
 
-// libraryCommands builds the drivers, and returns their command lines by language.
-func libraryCommands(t *testing.T) map[string][]string {
-	thisTest, err := os.Executable()
-	check(t, err)
-	root := testenv.Root(t)
-	python, java := root+"/clients/python", testenv.JavaLibrary(t, root)
-	return map[string][]string{
-		"go":     {"env", asLibraryDriver + "=1", thisTest},
-		"python": {"env", "PYTHONPATH=" + python + "/src", need.Tool(t, "python3"), python + "/tests/scenario.py"},
-		"rust":   {testenv.RustExample(t, "scenario")},
-		"java":   {"java", "-XX:TieredStopAtLevel=1", "-cp", java + "/classes:" + java + "/test-classes:" + java + "/lib/*", "Scenario"},
-	}
+// actor is one ID of a driver: a hold or a transaction.
+type actor struct {
+	driver *libraryDriver
+	id     string
+	lines  chan string
 }
 
-func startLibraryDriver(t *testing.T, name string, command, env []string) *libraryDriver {
+func startLibraryDriver(t *testing.T, l library, env []string) *libraryDriver {
 	t.Helper()
-	cmd := exec.Command(command[0], command[1:]...)
+	cmd := exec.Command(l.command[0], l.command[1:]...)
 	cmd.Env = env
 	input, inErr := cmd.StdinPipe()
 	output, outErr := cmd.StdoutPipe()
 	check(t, errors.Join(inErr, outErr))
-	return &libraryDriver{testcluster.Run(t, cmd), t, name, input, driverLines(output)}
+
+	d := &libraryDriver{library: l, t: t, input: input, actors: map[string]*actor{}, exited: make(chan struct{})}
+	d.Process = testcluster.Run(t, cmd)
+	go d.passOn(output)
+	return d
 }
 
-func driverLines(r io.Reader) <-chan string {
-	lines := make(chan string, 16)
-	go func() {
-		defer close(lines)
-		for scan := bufio.NewScanner(r); scan.Scan(); {
-			lines <- scan.Text()
+// passOn gives each line of the driver's output to its actor.
+func (d *libraryDriver) passOn(output io.Reader) {
+	defer close(d.exited)
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		id, text, _ := strings.Cut(lines.Text(), " ")
+		d.mu.Lock()
+		a := d.actors[id]
+		d.mu.Unlock()
+		if a == nil || len(a.lines) == maxUnread {
+			fmt.Fprintf(os.Stderr, "the driver of %s printed a line that nobody reads: %s\n", d.name, lines.Text())
+			continue
 		}
-	}()
-	return lines
+		a.lines <- text
+	}
 }
 
-func (d *libraryDriver) send(words ...any) { fmt.Fprintln(d.input, words...) }
+func (d *libraryDriver) newActor() *actor {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	a := &actor{driver: d, id: strconv.Itoa(len(d.actors) + 1), lines: make(chan string, maxUnread)}
+	d.actors[a.id] = a
+	return a
+}
+
+// send writes a command. If the driver has exited, the next read reports that.
+func (a *actor) send(words ...string) {
+	io.WriteString(a.driver.input, a.id+" "+strings.Join(words, " ")+"\n") // one short write is atomic
+}
+
+// read returns the next line, or else words that say why there is none.
+func (a *actor) read() string {
+	select {
+	case line := <-a.lines:
+		return line
+	case <-a.driver.exited:
+		return "(the driver has exited)"
+	case <-time.After(testenv.Patience + 15*time.Second): // a case can wait for the next minute
+		return "(no answer)"
+	}
+}
+
+// hold asks for a key in the language's usual form.
+func (d *libraryDriver) hold(key string, lease int, options ...string) {
+	d.actor = d.newActor()
+	d.send(append([]string{"hold", key, "form=" + d.Forms[0], fmt.Sprint("lease=", lease)}, options...)...)
+}
 
 // scan reads the next line, which must match the format.
 func (d *libraryDriver) scan(format string, values ...any) error {
-	select {
-	case line := <-d.lines:
-		if _, err := fmt.Sscanf(line, format, values...); err != nil {
-			return fmt.Errorf("%s printed %q, want %q", d.name, line, format)
-		}
-		return nil
-	case <-time.After(testenv.Patience):
-		return fmt.Errorf("%s printed nothing, want %q", d.name, format)
+	line := d.read()
+	if _, err := fmt.Sscanf(line, format, values...); err != nil {
+		return fmt.Errorf("%s printed %q, want %q", d.name, line, format)
 	}
+	return nil
 }
 
 func (d *libraryDriver) expect(format string, values ...any) {
@@ -106,78 +150,17 @@ func (d *libraryDriver) held(previous uint64) (token uint64) {
 
 func (d *libraryDriver) release() {
 	d.t.Helper()
-	d.send("release")
+	d.send("return")
 	d.expect("end ok")
 }
 
 // during calls work while the driver holds the key.
 func (d *libraryDriver) during(key string, work func(key string) error) error {
-	d.send("hold", key, scenarioLongLease)
+	d.hold(key, scenarioLongLease)
 	if err := d.scan("held"); err != nil {
 		return err
 	}
 	err := work(key)
-	d.send("release")
+	d.send("return")
 	return errors.Join(err, d.scan("end ok"))
-}
-
-// asLibraryDriver is an environment variable that makes the test binary the driver of the Go library.
-const asLibraryDriver = "TICKETING_TEST_AS_DRIVER"
-
-func init() {
-	if os.Getenv(asLibraryDriver) != "" {
-		driveGoLibrary()
-		os.Exit(0)
-	}
-}
-
-func libraryConfig(addrs []string, tokenFile, caFile string) client.Config {
-	return client.Config{Addrs: addrs, TokenFile: tokenFile, TLS: client.TLS{Mode: client.TLSCA, CAFile: caFile}}
-}
-
-func driveGoLibrary() {
-	var cfg client.Config // the library reads TICKETING_CLIENT_FILE itself
-	if addrs := os.Getenv("TICKETING_ADDR"); addrs != "" {
-		cfg = libraryConfig(strings.Split(addrs, ","), os.Getenv("TICKETING_TOKEN_FILE"), os.Getenv("TICKETING_CA"))
-	}
-	cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	broker, err := client.New(cfg)
-	if err != nil {
-		panic(err)
-	}
-	commands := driverLines(os.Stdin)
-	work := func(ctx context.Context, locks []*client.Ticket) error {
-		fmt.Println("held", locks[0].Token())
-		for {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case command := <-commands:
-				if command != "check" {
-					return nil
-				}
-				if locks[0].Remaining() > 0 {
-					fmt.Println("valid")
-				}
-			}
-		}
-	}
-	for command := range commands {
-		var key string
-		var lease, wait time.Duration
-		if n, _ := fmt.Sscanf(command, "hold %s %d %d", &key, &lease, &wait); n < 2 {
-			continue
-		}
-		options := client.HoldOptions{Lease: lease * time.Second, Wait: wait * time.Second}
-		switch err := broker.Hold(context.Background(), []string{key}, options, work); {
-		case err == nil:
-			fmt.Println("end ok")
-		case errors.Is(err, client.ErrLost):
-			fmt.Println("end lost")
-		case errors.Is(err, client.ErrAuthFailed):
-			fmt.Println("end unauthorized")
-		default:
-			fmt.Println("end error", err)
-		}
-	}
 }

@@ -31,29 +31,29 @@ type rivalry struct {
 	pairs []*rivals
 }
 
-func startRivalry(t *testing.T, commands map[string][]string, firstEnv, secondEnv []string) *rivalry {
-	s, names := &rivalry{t: t}, []string{"go", "python", "rust", "java"}
-	for i, name := range names {
-		next := names[(i+1)%len(names)]
+func startRivalry(t *testing.T, libraries []library, firstEnv, secondEnv []string) *rivalry {
+	s := &rivalry{t: t}
+	for i, l := range libraries {
+		next := libraries[(i+1)%len(libraries)]
 		s.pairs = append(s.pairs, &rivals{
-			first:  startLibraryDriver(t, name, commands[name], firstEnv),
-			second: startLibraryDriver(t, next, commands[next], secondEnv),
+			first:  startLibraryDriver(t, l, firstEnv),
+			second: startLibraryDriver(t, next, secondEnv),
 		})
 	}
 	return s
 }
 
-// fourLibraries are rivals whose connections pass relays.
-type fourLibraries struct {
+// relayedRivals are rivals whose connections pass relays.
+type relayedRivals struct {
 	*relayedCluster
 	*rivalry
 }
 
 // The libraries never hold a lock at the same time, whatever fails. They use TLS and client tokens.
-func TestFourLibrariesExcludeEachOther(t *testing.T) {
-	commands, bench := libraryCommands(t), testenv.RustExample(t, "bench")
+func TestLibrariesExcludeEachOther(t *testing.T) {
+	libraries, bench := buildLibraries(t), testenv.RustExample(t, "bench")
 	c := startRelayedCluster(t)
-	s := &fourLibraries{c, startRivalry(t, commands, c.clientEnv(c.revocableFile), c.clientEnv(c.TokenFile))}
+	s := &relayedRivals{c, startRivalry(t, libraries, c.clientEnv(c.revocableFile), c.clientEnv(c.TokenFile))}
 	s.swallowedReply()
 	s.leaderKills(bench)
 	s.pause()
@@ -65,7 +65,7 @@ func (s *rivalry) ask(step string, lease int) {
 	s.t.Log("step:", step)
 	for _, p := range s.pairs {
 		p.key = step + "/" + p.first.name
-		p.first.send("hold", p.key, lease)
+		p.first.hold(p.key, lease)
 	}
 }
 
@@ -73,7 +73,7 @@ func (s *rivalry) ask(step string, lease int) {
 func (s *rivalry) queue() {
 	for _, p := range s.pairs {
 		p.token = p.first.held(0)
-		p.second.send("hold", p.key, scenarioLongLease)
+		p.second.hold(p.key, scenarioLongLease)
 	}
 }
 
@@ -106,7 +106,7 @@ func (s *rivalry) takeOver() {
 }
 
 // swallowedReply checks that each library recovers the grant whose reply it never got.
-func (s *fourLibraries) swallowedReply() {
+func (s *relayedRivals) swallowedReply() {
 	s.ask(swallowedPrefix, scenarioLongLease)
 	granted := map[string]uint64{}
 	for _, p := range s.pairs {
@@ -128,7 +128,7 @@ func (s *fourLibraries) swallowedReply() {
 
 // leaderKills first kills a leader while each library holds and waits. It kills two more while all take
 // turns on one key, beside many tasks of one Go and one Rust broker.
-func (s *fourLibraries) leaderKills(bench string) {
+func (s *relayedRivals) leaderKills(bench string) {
 	s.ask("kill", scenarioLongLease)
 	s.queue()
 	killed := s.killLeader()
@@ -174,7 +174,7 @@ func restart(n *testcluster.Node) {
 
 // contenders returns functions that each take one turn. A holder creates the file of its key, which must not
 // exist yet.
-func (s *fourLibraries) contenders(bench string) (turns []func() error) {
+func (s *relayedRivals) contenders(bench string) (turns []func() error) {
 	const tasks, keys, rustPairs, lease = 16, 8, 200, 5
 	files := s.t.TempDir()
 	work := func(key string) error {
@@ -188,7 +188,8 @@ func (s *fourLibraries) contenders(bench string) (turns []func() error) {
 	for _, p := range s.pairs {
 		turns = append(turns, func() error { return p.first.during("bench-0", work) })
 	}
-	broker, err := client.New(libraryConfig(s.addrs, s.revocableFile, s.CAFile))
+	trust := client.TLS{Mode: client.TLSCA, CAFile: s.CAFile}
+	broker, err := client.New(client.Config{Addrs: s.addrs, TokenFile: s.revocableFile, TLS: trust})
 	check(s.t, err)
 	s.t.Cleanup(func() { broker.Close() })
 	for i := range tasks {
@@ -219,7 +220,7 @@ func (s *rivalry) pause() {
 	s.takeOver()
 }
 
-func (s *fourLibraries) revokedToken() {
+func (s *relayedRivals) revokedToken() {
 	s.ask("revoke", scenarioShortLease)
 	s.queue()
 	setTokens(s.t, s.Cluster, s.ownTokens())

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func mustAcquire(t *testing.T, env []string, args ...string) {
 
 // accept listens on an address until the test ends, and calls handle for each connection in its own goroutine.
 // It returns the address with its port.
-func accept(t *testing.T, addr string, handle func(net.Conn)) string {
+func accept(t testing.TB, addr string, handle func(net.Conn)) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", addr)
 	check(t, err)

@@ -12,17 +12,17 @@ import (
 )
 
 // In seconds: the lease that must survive a frozen node, and the wait that must get a free key.
-const frozenLease, frozenWait = 10, 3
+const frozenLease, frozenWait = 10, "wait=3"
 
 // The libraries know only the address of a proxy from docs/http-api.md. Go and Rust pass it in TCP mode.
-func TestFourLibrariesThroughProxies(t *testing.T) {
-	commands := libraryCommands(t)
+func TestLibrariesThroughProxies(t *testing.T) {
+	libraries := buildLibraries(t)
 	for _, program := range testcluster.Proxies {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.Start(t, testcluster.Options{TLS: true})
 			env := append(os.Environ(), c.StartProxy(program).Env...)
-			s := startRivalry(t, commands, env, env)
+			s := startRivalry(t, libraries, env, env)
 			s.ask("plain", scenarioLongLease)
 			s.queue()
 			s.handOver()
@@ -46,7 +46,7 @@ func (s *rivalry) frozenNode(c *testcluster.Cluster, step string, n *testcluster
 
 	for round := range c.Nodes { // so that the proxy's turn comes to the frozen node
 		for _, p := range s.pairs {
-			p.second.send("hold", fmt.Sprint(p.key, "/free-", round), scenarioLongLease, frozenWait)
+			p.second.hold(fmt.Sprint(p.key, "/free-", round), scenarioLongLease, frozenWait)
 		}
 		for _, p := range s.pairs {
 			p.second.held(0)
@@ -54,7 +54,7 @@ func (s *rivalry) frozenNode(c *testcluster.Cluster, step string, n *testcluster
 		}
 	}
 	for _, p := range s.pairs {
-		p.second.send("hold", p.key, scenarioLongLease)
+		p.second.hold(p.key, scenarioLongLease)
 	}
 	<-leaseOver
 	s.handOver()

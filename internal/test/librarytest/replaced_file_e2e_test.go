@@ -41,7 +41,7 @@ func TestReplacedClientFileInEveryLibrary(t *testing.T) {
 // The jobs first get the file of another cluster. Then their own cluster grows from one node to three, and loses the first.
 func testReplacedFile(t *testing.T, server string) {
 	t.Parallel()
-	commands := libraryCommands(t)
+	libraries := buildLibraries(t)
 	c := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1, Spares: 2, Program: server})
 	staging := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1})
 	first := c.Nodes[0]
@@ -55,10 +55,10 @@ func testReplacedFile(t *testing.T, server string) {
 	job.AwaitStdout("started")
 	processes := map[string]*testcluster.Process{"run": job}
 	var drivers []*libraryDriver
-	for name, command := range commands {
-		d := startLibraryDriver(t, name, command, env)
-		d.send("hold", name, replacedFileLease)
-		drivers, processes[name] = append(drivers, d), d.Process
+	for _, l := range libraries {
+		d := startLibraryDriver(t, l, env)
+		d.hold(d.name, replacedFileLease)
+		drivers, processes[d.name] = append(drivers, d), d.Process
 	}
 	for _, d := range drivers {
 		d.held(0)
@@ -69,7 +69,7 @@ func testReplacedFile(t *testing.T, server string) {
 	job.AwaitLog(ignoredFile)
 	for _, d := range drivers {
 		d.release()
-		d.send("hold", d.name, replacedFileLease)
+		d.hold(d.name, replacedFileLease)
 		d.held(0)
 		d.AwaitLog(ignoredFile)
 		if answer := first.Post("acquire", `{"key": %q, "wait": "0s"}`, d.name); answer.Code != "held" {

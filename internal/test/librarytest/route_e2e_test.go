@@ -22,10 +22,15 @@ func newRoute(t *testing.T, c *testcluster.Cluster) *route {
 	r := new(route)
 	var urls []string
 	for _, n := range c.Nodes {
-		urls = append(urls, "http://"+accept(t, "127.0.0.1:0", func(client net.Conn) { r.forward(client, n.HTTP) }))
+		urls = append(urls, "http://"+r.listen(t, "127.0.0.1:0", n.HTTP))
 	}
 	r.urls = strings.Join(urls, ",")
 	return r
+}
+
+// listen forwards the connections to an address, which it returns with its port.
+func (r *route) listen(t testing.TB, addr, node string) string {
+	return accept(t, addr, func(client net.Conn) { r.forward(client, node) })
 }
 
 // cut stops all traffic until the returned function is called.

@@ -81,7 +81,7 @@ var needs = map[string]string{
 	"deploy":                    "cargo, shellcheck",
 	"deploy/packaging":          "root, podman, runc, gcc",
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
-	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, python3, PostgreSQL, MariaDB, nginx with its stream module, haproxy",
+	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, gcc, python3, PostgreSQL, MariaDB, sqlite3, nginx with its stream module, haproxy",
 	"internal/test/mistakes":    "root, ip, the git history",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/recipetest":  "PostgreSQL, redis-server, python3-venv, a JDK, Maven, npm",

@@ -31,7 +31,8 @@ func PostgreSQL(t testing.TB) string {
 	ready := func() bool {
 		return exec.Command(bin+"/pg_isready", "-h", s.host, "-p", s.port, "-U", "postgres").Run() == nil
 	}
-	s.start(syscall.SIGQUIT, ready, bin+"/postgres", "-D", "data", "-k", s.dir, "-h", s.host, "-p", s.port, "-c", "fsync=off")
+	s.start(syscall.SIGQUIT, ready, bin+"/postgres", "-D", "data", "-k", s.dir, "-h", s.host, "-p", s.port,
+		"-c", "fsync=off", "-c", "max_connections=300")
 	return s.addr
 }
 

@@ -119,6 +119,18 @@ func Program(t testing.TB) string {
 	return path
 }
 
+// GoProgram builds the main package in a directory below Root, which may belong to another module. It returns the
+// path of the program.
+func GoProgram(t testing.TB, dir string) string {
+	t.Helper()
+	path := filepath.Join(cache(t), strings.ReplaceAll(dir, "/", "-"))
+	command := []string{need.Tool(t, "flock"), path + ".lock", "go", "build", "-buildvcs=false", "-o", path, "."}
+	if err := download(t, "downloading", filepath.Join(Root(t), dir), nil, command...); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 // Venv returns the directory bin of a Python environment with these requirements, such as "ruff==0.14.0".
 // constraints.txt has the versions of their dependencies. Tests must not change the environment.
 func Venv(t testing.TB, requirements ...string) string {

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+var errOwn = errors.New("the work's own error")
+
+// meaning is the protocol's word for an error.
+type meaning struct {
+	err  error
+	word string
+}
+
+// holdEndings has the errors of Hold. The first that matches counts.
+var holdEndings = []meaning{
+	{client.ErrLost, "lost"},
+	{client.ErrStopped, "stopped"},
+	{errOwn, "failed"},
+	{context.Canceled, "cancelled"},
+	{client.ErrCancelled, "cancelled"},
+	{client.ErrInterrupted, "cancelled"},
+	{client.ErrPaused, "paused"},
+	{client.ErrDone, "done"},
+	{client.ErrPeriodOver, "period-over"},
+	{client.ErrHeld, "held"},
+	{client.ErrNested, "nested"},
+	{client.ErrAuthFailed, "unauthorized"},
+	{client.ErrTimeout, "unavailable"},
+	{client.ErrNotRecorded, "unconfirmed"},
+	{client.ErrNoCooldown, "unconfirmed"},
+	{client.ErrInvalidKey, "invalid"},
+	{client.ErrUnsupportedDuration, "invalid"},
+}
+
+func wordFor(err error, meanings []meaning) string {
+	if err == nil {
+		return "ok"
+	}
+	for _, m := range meanings {
+		if errors.Is(err, m.err) {
+			return m.word
+		}
+	}
+	return "error " + err.Error()
+}
+
+func (a *actor) hold(ctx context.Context, broker *client.Broker, command []string) {
+	keys, given := strings.Split(command[1], ","), map[string]string{}
+	for _, option := range command[2:] {
+		name, value, _ := strings.Cut(option, "=")
+		given[name] = value
+	}
+	if file := given["client"]; file != "" {
+		broker = connect(client.Config{ClientFile: file})
+	}
+	work := func(ctx context.Context, locks []*client.Ticket) error { return a.work(ctx, broker, locks) }
+
+	defer func() {
+		if recover() != nil {
+			a.print("end failed")
+		}
+	}()
+	a.print("end", wordFor(broker.Hold(ctx, keys, holdOptions(given), work), holdEndings))
+}
+
+func holdOptions(given map[string]string) client.HoldOptions {
+	number := func(name string) int {
+		n, _ := strconv.Atoi(given[name]) // 0 if it is missing
+		return n
+	}
+	seconds := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
+	options := client.HoldOptions{
+		Lease: seconds("lease"), Wait: seconds("wait"), Try: given["wait"] == "0",
+		Slots: number("slots"), Shared: given["shared"] != "",
+		Record: given["job"] != "", Cooldown: seconds("cooldown"), Minimum: seconds("minimum"),
+		Schedule: strings.ReplaceAll(given["schedule"], "_", " "), OncePer: seconds("period"),
+		Again: given["again"] != "",
+	}
+	if options.Schedule != "" || options.OncePer > 0 {
+		options.Location = time.UTC
+	}
+	if given["at"] != "" {
+		options.ScheduledAt = time.Unix(int64(number("at")), 0)
+	}
+	return options
+}
+
+func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client.Ticket) error {
+	var tokens []string
+	for _, lock := range locks {
+		tokens = append(tokens, fmt.Sprint(lock.Token()))
+	}
+	tickets.Store(a.id, locks[0])
+	a.print("held", strings.Join(tokens, ","), tickOf(locks[0]))
+
+	for {
+		switch command := <-a.commands; command[0] {
+		case "return":
+			return nil
+		case "fail":
+			return errOwn
+		case "panic":
+			panic(errOwn)
+		case "timeout":
+			return errors.Join(errOwn, context.DeadlineExceeded)
+		case "check":
+			if ctx.Err() != nil || locks[0].Remaining() == 0 {
+				return ctx.Err()
+			}
+			a.print("valid")
+		case "await":
+			<-ctx.Done()
+			return ctx.Err()
+		case "hold":
+			a.hold(ctx, broker, command)
+		default:
+			a.print("unsupported")
+		}
+	}
+}
+
+func tickOf(lock *client.Ticket) string { return "-" }

@@ -1,0 +1,227 @@
+//go:build e2e && unix
+
+package librarytest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// casesAtOnce is how many cases of one form run in parallel. They mostly wait, but a burst would delay renewals.
+const casesAtOnce = 10
+
+// TestCases plays the table in clients/cases. Its subtests are LANGUAGE/FORM/CASE and LANGUAGE/DRIVER:DATABASE/CASE.
+//
+// They run in goroutines, because t.Parallel would allow only one for each processor.
+func TestCases(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	var running sync.WaitGroup
+	w.preparing.Add(1)
+	for _, l := range loadLanguages(t) {
+		w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playLanguage(t, l, prepared) })
+	}
+	w.preparing.Done()
+	running.Wait()
+}
+
+// start runs a subtest in the background. No case begins before each such subtest has called prepared, or has ended.
+// So builds and the starts of frameworks can't starve the cases with short leases.
+func (w *world) start(t *testing.T, running *sync.WaitGroup, name string, test func(t *testing.T, prepared func())) {
+	w.preparing.Add(1)
+	prepared := sync.OnceFunc(w.preparing.Done)
+	running.Go(func() {
+		defer prepared()
+		t.Run(name, func(t *testing.T) { test(t, prepared) })
+	})
+}
+
+func (w *world) playLanguage(t *testing.T, l *language, prepared func()) {
+	lanes := l.lanes(t)
+	driver := startLibraryDriver(t, buildLibrary(t, l), w.env)
+	var running sync.WaitGroup
+	for _, ln := range lanes {
+		w.start(t, &running, ln.name, func(t *testing.T, prepared func()) { w.playLane(t, driver, ln, prepared) })
+	}
+	prepared()
+	running.Wait()
+}
+
+// The warm-ups let a driver load its code, connect, and create the fence's table.
+const (
+	holdWarmUp  = "a hold @k -> held \n a return -> end"
+	fenceWarmUp = "t begin -> ok \n t read -> ok \n t rollback -> ok"
+)
+
+func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared func()) {
+	var db *database
+	warmUp, atOnce := holdWarmUp, casesAtOnce
+	if ln.database != "" {
+		db = w.openDatabase(t, ln.database)
+		warmUp, atOnce = fenceWarmUp, 1
+	}
+	if ln.form != schedulerForm {
+		w.newPlay(t, driver, ln, db, "warm-up").run(laneCase{steps: parseSteps(warmUp)})
+	}
+	prepared()
+	w.preparing.Wait()
+
+	var running sync.WaitGroup
+	places := make(chan struct{}, atOnce)
+	for _, c := range ln.cases {
+		places <- struct{}{}
+		running.Go(func() {
+			defer func() { <-places }()
+			t.Run(c.name, func(t *testing.T) { w.newPlay(t, driver, ln, db, c.name).run(c) })
+		})
+	}
+	running.Wait()
+}
+
+// play is one run of one case.
+type play struct {
+	*world
+	t      *testing.T
+	driver *libraryDriver
+	lane   *lane
+	db     *database
+	prefix string // of its keys and rows; "@" in the table
+
+	actors    map[string]*actor   // by their letters
+	asked     map[string][]string // the keys of each actor's latest hold
+	holders   map[grant]string    // a letter, or "rival"
+	route     *route
+	routeFile string
+	mend      func()
+	periodEnd time.Time
+}
+
+type grant struct{ key, token string }
+
+func (w *world) newPlay(t *testing.T, driver *libraryDriver, ln *lane, db *database, name string) *play {
+	return &play{
+		world: w, t: t, driver: driver, lane: ln, db: db, prefix: driver.name + "/" + ln.name + "/" + name + "/",
+		actors: map[string]*actor{}, asked: map[string][]string{}, holders: map[grant]string{}, mend: func() {},
+	}
+}
+
+func (p *play) run(c laneCase) {
+	if slices.ContainsFunc(c.steps, func(s step) bool { return s.command == "process freeze" }) {
+		p.driver = startLibraryDriver(p.t, p.driver.library, p.env)
+	}
+	defer p.tidy()
+
+	var story strings.Builder
+	for _, s := range c.steps {
+		want := p.expand(s.want)
+		got := p.do(strings.Fields(p.expand(s.command)), want)
+		fmt.Fprintf(&story, "  %-50s %s\n", s.command, strings.ReplaceAll(got, p.prefix, "@"))
+		if want != "" && !matches(got, want) {
+			p.t.Fatalf("%s\n%s%s", c.rule, &story, s.expectation())
+		}
+		if s.last {
+			return
+		}
+	}
+}
+
+func (s step) expectation() string {
+	if s.exception != "" {
+		return fmt.Sprintf("want %q by the exception %q; remove it if it no longer applies", s.want, s.exception)
+	}
+	return fmt.Sprintf("want %q", s.want)
+}
+
+// tidy ends what the case has left open, at most two blocks deep. The driver ignores commands for IDs that have ended.
+func (p *play) tidy() {
+	p.mend()
+	if p.db != nil {
+		p.db.unblock(p.t)
+	}
+	for letter, a := range p.actors {
+		end := "rollback"
+		if p.asked[letter] != nil {
+			end = "return"
+		}
+		a.send(end)
+		a.send(end)
+	}
+}
+
+// expand replaces the keys and the variables in a text of the table.
+func (p *play) expand(text string) string {
+	if strings.Contains(text, "$network") {
+		p.openRoute()
+	}
+	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile).Replace(text)
+	return p.variables.Replace(text)
+}
+
+// do carries out a step and returns its result. A step that looks at something repeats that until it sees want.
+func (p *play) do(words []string, want string) string {
+	if len(words[0]) == 1 {
+		return p.drive(words[0], words[1:], want)
+	}
+	action, known := runnerSteps[words[0]+" "+words[1]]
+	if !known {
+		p.t.Fatalf("unknown step %q", words)
+	}
+	return action(p, strings.Join(words[2:], " "), want)
+}
+
+// drive sends a command, if the step has one, and reads an answer, if it wants one.
+func (p *play) drive(letter string, command []string, want string) string {
+	if p.actors[letter] == nil {
+		p.actors[letter] = p.driver.newActor()
+	}
+	a := p.actors[letter]
+	if len(command) > 0 {
+		a.send(p.complete(letter, command)...)
+	}
+	if want == "" {
+		return ""
+	}
+	if want == "nothing" && len(a.lines) == 0 {
+		return want
+	}
+
+	line := a.read()
+	if granted, held := strings.CutPrefix(line, "held "); held {
+		return p.noteGrants(letter, granted)
+	}
+	return line
+}
+
+// complete adds to a command what the table leaves out.
+func (p *play) complete(letter string, command []string) []string {
+	switch command[0] {
+	case "hold":
+		p.asked[letter] = strings.Split(command[1], ",")
+		if !slices.ContainsFunc(command, func(word string) bool { return strings.HasPrefix(word, "lease=") }) {
+			command = append(command, fmt.Sprint("lease=", scenarioLongLease))
+		}
+		return append(command, "form="+p.lane.form)
+	case "begin", "connect":
+		return append(command, p.lane.access, p.db.url)
+	case "fence":
+		command[1] = p.actors[command[1]].id
+	}
+	return command
+}
+
+// noteGrants remembers the tokens of "held TOKENS TICK", and returns that line without them.
+func (p *play) noteGrants(letter, granted string) string {
+	list, tick, _ := strings.Cut(granted, " ")
+	tokens, keys := strings.Split(list, ","), p.asked[letter]
+	if len(tokens) != len(keys) {
+		return fmt.Sprintf("(the tokens %q for %d keys)", list, len(keys))
+	}
+	for i, key := range keys {
+		p.holders[grant{key, tokens[i]}] = letter
+	}
+	return "held " + tick
+}

@@ -1,0 +1,45 @@
+//go:build e2e && unix
+
+package librarytest
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// driverBuilders build each language's driver, and return its command line. The command must end in the driver's own
+// process, as with env or exec, so that a test can freeze it.
+var driverBuilders = map[string]func(t *testing.T) []string{
+	"go":     goDriver,
+	"java":   javaDriver,
+	"node":   nodeDriver,
+	"python": pythonDriver,
+	"rust":   rustDriver,
+}
+
+func goDriver(t *testing.T) []string {
+	need.Tool(t, "gcc")
+	return []string{testenv.GoProgram(t, "client/fence/fencetest/driver")}
+}
+
+func javaDriver(t *testing.T) []string {
+	target := testenv.JavaLibrary(t, testenv.Root(t))
+	path := target + "/classes:" + target + "/test-classes:" + target + "/lib/*"
+	return []string{"java", "-XX:TieredStopAtLevel=1", "-cp", path, "Scenario"}
+}
+
+func nodeDriver(t *testing.T) []string {
+	return []string{need.Tool(t, "node"), filepath.Join(testenv.Root(t), "clients/node/test/driver.mjs")}
+}
+
+func pythonDriver(t *testing.T) []string {
+	project := filepath.Join(testenv.Root(t), "clients/python")
+	return []string{"env", "PYTHONPATH=" + project + "/src", need.Tool(t, "python3"), project + "/tests/scenario.py"}
+}
+
+func rustDriver(t *testing.T) []string {
+	return []string{testenv.RustExample(t, "scenario")}
+}
