@@ -21,7 +21,7 @@ import (
 // to return, it releases the lock and returns ErrInsufficientLease.
 //
 // When ctx ends, Acquire cancels its request on the server and returns within 250 ms. The
-// package documentation says what each error means for the lock. docs/library-behavior.md, section 2,
+// package documentation says what each error means for the lock. DESIGN.md,
 // has all details.
 func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork time.Duration) (*Ticket, error) {
 	r := request{key: key, wait: wait, lease: lease, minWork: minWork, invalid: checkAcquire(key, wait, lease, minWork)}
@@ -185,7 +185,7 @@ func (b *Broker) recheckGrant(ctx context.Context, c *call) {
 	}
 }
 
-// checkAcquire checks the arguments of Acquire (docs/library-behavior.md, section 1).
+// checkAcquire checks the arguments of Acquire.
 func checkAcquire(key string, wait, lease, minWork time.Duration) *fault {
 	if f := checkKey(key); f != nil {
 		return f

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests follow the table "what happens" in docs/library-behavior.md, section 2.
+// These tests follow the table "what happens" in DESIGN.md.
 
 func TestAcquireReturnsTicketForGrant(t *testing.T) {
 	inLab(t, func(l *lab) {

@@ -11,7 +11,7 @@ import (
 // because most such claims only waited, and a grant would end with its lease.
 const closeCancelTimeout = time.Second
 
-// claim is what the attempts of Hold for one key have in common (docs/library-behavior.md, section 5).
+// claim is what the attempts of Hold for one key have in common (DESIGN.md).
 type claim struct {
 	secret  wire.Claim
 	minimum time.Duration

@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover Broker.Close (docs/library-behavior.md, section 1). After each test, synctest and goleak
+// These tests cover Broker.Close. After each test, synctest and goleak
 // check that no goroutine is left.
 
 func TestCloseReleasesHeldTickets(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover the arguments of all calls (docs/library-behavior.md, section 1).
+// These tests cover the arguments of all calls.
 
 func TestNewFailsOnlyForInvalidConfiguration(t *testing.T) {
 	dir := t.TempDir()

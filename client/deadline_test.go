@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover deadlines, limits and retries (docs/library-behavior.md, section 2).
+// These tests cover deadlines, limits and retries (DESIGN.md).
 
 func TestWaitFieldIsTimeLeftWhenSent(t *testing.T) {
 	tests := []struct {

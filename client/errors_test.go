@@ -18,7 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover errors, events and log messages (docs/library-behavior.md, section 8).
+// These tests cover errors, events and log messages.
 
 func TestEveryReplyHasItsError(t *testing.T) {
 	// All replies to acquires and releases.

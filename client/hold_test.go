@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover Broker.Hold (docs/library-behavior.md, section 5).
+// These tests cover Broker.Hold (DESIGN.md).
 
 // holdCall is a call of Hold whose work ends when the test says so.
 type holdCall struct {

@@ -17,7 +17,7 @@ type naming struct {
 }
 
 // handleLeader handles an L that arrived on s. Unless its node leads, the address is a hint where to
-// find the leader (docs/library-behavior.md, section 6). Callers hold b.mu, as for all functions below.
+// find the leader (DESIGN.md). Callers hold b.mu, as for all functions below.
 func (b *Broker) handleLeader(s *session, addr string, now time.Duration) {
 	b.namings++
 	s.durable, s.namedLeaderAt, s.leader, s.naming = true, 0, addr, b.namings

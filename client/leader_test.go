@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover sessions and the leader (docs/library-behavior.md, section 6).
+// These tests cover sessions and the leader (DESIGN.md).
 
 func leaderIs(addr string) wire.Reply { return wire.Reply{Op: wire.OpLeader, Text: addr} }
 

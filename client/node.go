@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Limits and timeouts of nodes and their sessions (docs/library-behavior.md, section 6).
+// Limits and timeouts of nodes and their sessions (docs/limits.md).
 const (
 	// maxNodes is the maximum number of nodes, including those learned from hints.
 	maxNodes = 32

@@ -16,7 +16,7 @@ func probePause(lease uint8) time.Duration {
 }
 
 // probe is the state of the probes on a session. A probe is a release of token 0. If its N
-// arrives before an A, that grant was made after the probe was sent (docs/library-behavior.md, section 3).
+// arrives before an A, that grant was made after the probe was sent (DESIGN.md).
 type probe struct {
 	key     string  // key of the next or current probe; empty if none
 	sent    bool    // the current probe may have been sent

@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover releases and compensations (docs/library-behavior.md, sections 2 and 3).
+// These tests cover releases and compensations (DESIGN.md).
 
 func TestReleaseReplies(t *testing.T) {
 	inLab(t, func(l *lab) {

@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover renewals (docs/library-behavior.md, section 4).
+// These tests cover renewals (DESIGN.md).
 
 func (l *lab) renew(t *Ticket, lease time.Duration) *attempt {
 	return l.begin(func(ctx context.Context, a *attempt) { a.err = t.Renew(ctx, lease) })

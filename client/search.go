@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
-// Behind a load balancer, the only way to the leader is to dial again (docs/library-behavior.md, section 6).
+// Behind a load balancer, the only way to the leader is to dial again (DESIGN.md).
 const (
 	// searchStep is the first pause between two dials, and what each dial adds to it. Doubling would
 	// give up too soon: among five nodes, one search in ten needs more than ten dials.

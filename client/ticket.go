@@ -115,7 +115,7 @@ func (t *Ticket) Remaining() time.Duration {
 func (t *Ticket) currentState() ticketState { return ticketState(t.state.Load()) }
 
 // extend moves the end of the lease to lease seconds after start, but never backwards. The
-// server must have started to count no earlier than start (docs/library-behavior.md, section 3).
+// server must have started to count no earlier than start (DESIGN.md).
 func (t *Ticket) extend(start instant, lease uint8) {
 	length := time.Duration(lease) * time.Second
 	t.endMono.Store(max(t.endMono.Load(), int64(start.mono+length)))
@@ -128,7 +128,7 @@ func (t *Ticket) left(now instant) time.Duration {
 }
 
 // insufficient returns an error if the lease has expired at now, or if less than minWork is
-// left of it (docs/library-behavior.md, section 2).
+// left of it (DESIGN.md).
 func (t *Ticket) insufficient(minWork time.Duration, now instant) *fault {
 	left := t.left(now)
 	if left > 0 && left >= minWork {

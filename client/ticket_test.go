@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover tickets (docs/library-behavior.md, section 3).
+// These tests cover tickets (DESIGN.md).
 
 // acquireTicket acquires key and returns the ticket.
 func (l *lab) acquireTicket(b *Broker, p *peer, key string, lease time.Duration, token uint64) *Ticket {

@@ -14,7 +14,7 @@ const (
 	dialPause = 20 * time.Millisecond
 )
 
-// Client runs one operation at a time. It follows the leader as described in docs/library-behavior.md,
+// Client runs one operation at a time. It follows the leader as described in client/DESIGN.md,
 // section 6: it sends requests only to a node that has named itself as the leader.
 type Client struct {
 	Number  int

@@ -1,4 +1,4 @@
-// Package period divides a local calendar into the periods of a job. docs/library-behavior.md has the rules, and
+// Package period divides a local calendar into the periods of a job. docs/CLIENT.md has the rules, and
 // testdata/periods.json has vectors for other languages.
 package period
 

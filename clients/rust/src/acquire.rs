@@ -1,4 +1,4 @@
-//! Acquires: one attempt with one deadline (docs/library-behavior.md, section 2).
+//! Acquires: one attempt with one deadline (client/DESIGN.md).
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Claims, which make an acquire safe to send again (docs/library-behavior.md, section 5).
+//! Claims, which make an acquire safe to send again (client/DESIGN.md).
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},

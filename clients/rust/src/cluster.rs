@@ -1,4 +1,4 @@
-//! The nodes, a session to each, and which of them takes the requests (docs/library-behavior.md, section 6).
+//! The nodes, a session to each, and which of them takes the requests (client/DESIGN.md).
 
 mod newcomers;
 mod search;

@@ -1,4 +1,4 @@
-//! Releases, renewals and cancels of claims, which can all be sent twice (docs/library-behavior.md, sections 3 to 5).
+//! Releases, renewals and cancels of claims, which can all be sent twice (client/DESIGN.md).
 
 use std::{sync::Arc, time::Duration};
 

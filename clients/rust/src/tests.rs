@@ -1,4 +1,4 @@
-//! What docs/library-behavior.md promises, against a scripted server in fake time.
+//! What client/DESIGN.md promises, against a scripted server in fake time.
 
 mod acquire;
 mod claims;

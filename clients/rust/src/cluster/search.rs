@@ -1,4 +1,4 @@
-//! Behind a load balancer, the only way to the leader is to dial again (docs/library-behavior.md, section 6).
+//! Behind a load balancer, the only way to the leader is to dial again (client/DESIGN.md).
 
 use std::{future::pending, sync::atomic::Ordering, time::Duration};
 
