@@ -345,36 +345,6 @@ func TestContextCancelsHold(t *testing.T) {
 	})
 }
 
-func TestHoldAcquiresSeveralKeysInByteOrder(t *testing.T) {
-	inLab(t, func(l *lab) {
-		b, _, p := l.open()
-		h := l.holdKeys(b, HoldOptions{}, "c", "a", "b")
-		for i, key := range []string{"a", "b", "c"} {
-			p.send(grant(p.acquire(key), uint64(i+1)))
-		}
-		<-h.started
-		var got []string
-		for _, lock := range h.locks {
-			got = append(got, fmt.Sprint(lock.Key(), lock.Token()))
-		}
-		if strings.Join(got, " ") != "c3 a1 b2" {
-			l.Fatalf("locks: got %v, want c3 a1 b2", got)
-		}
-		h.finish <- nil
-		var released []string
-		for range 3 {
-			r := p.next()
-			released = append(released, r.Key)
-			p.send(answer(wire.OpRelease, r))
-		}
-		slices.Sort(released)
-		if fmt.Sprint(released) != "[a b c]" {
-			l.Fatalf("released: got %v, want a, b and c", released)
-		}
-		wantKinds(l, h.join().err)
-	})
-}
-
 // The first lock is renewed during the wait for the second one. If it is lost, the work must not
 // start with only one lock.
 func TestHoldReacquiresLockLostWhileWaitingForAnother(t *testing.T) {

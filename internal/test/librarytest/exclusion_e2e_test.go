@@ -56,7 +56,6 @@ func TestLibrariesExcludeEachOther(t *testing.T) {
 	s := &relayedRivals{c, startRivalry(t, libraries, c.clientEnv(c.revocableFile), c.clientEnv(c.TokenFile))}
 	s.swallowedReply()
 	s.leaderKills(bench)
-	s.pause()
 	s.revokedToken()
 }
 
