@@ -60,9 +60,10 @@ type Config struct {
 	Holding string
 
 	// Logger receives messages about connections and jobs, and who holds the key during a long wait of
-	// Hold. Nil disables logging, with one exception: if the program has called slog.SetDefault, that
+	// Hold. Nil disables logging, with these exceptions. If the program has called slog.SetDefault, that
 	// logger receives the long waits that have no HoldOptions.Waiting or OnWait, and each change of
-	// the cluster's identity. The client token is never logged.
+	// the cluster's identity. A Job and package fence always fall back to slog.Default.
+	// The client token is never logged.
 	Logger *slog.Logger
 
 	// Events, if set, is called for every event, possibly from several goroutines at once.

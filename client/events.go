@@ -116,6 +116,14 @@ func (b *Broker) programLogger() *slog.Logger {
 	return logger
 }
 
+// loudLogger returns Config.Logger, or else slog's default. It is for failures that no caller receives.
+func (b *Broker) loudLogger() *slog.Logger {
+	if b.hasLogger {
+		return b.cfg.Logger
+	}
+	return slog.Default()
+}
+
 // report is the goroutine that passes notes to the application.
 func (b *Broker) report() {
 	for n := range b.notes {

@@ -50,8 +50,8 @@ type HoldOptions struct {
 	Minimum time.Duration
 
 	// Schedule makes work succeed once for each tick of a crontab schedule, such as "0 2 * * 1-5" or
-	// "@daily". Hold starts nothing: call it from a scheduler with the same schedule. A call belongs to the
-	// latest tick, or to the next one if it is early by at most 60 s and a tenth of the gap.
+	// "@daily". Hold starts nothing: give a [Broker.Job] to a scheduler with the same schedule. A call belongs
+	// to the latest tick, or to the next one if it is early by at most 60 s and a tenth of the gap.
 	//
 	// A tick's period lasts until the next tick. After a success, Hold returns ErrDone for the rest of it.
 	// Until then it waits, at most to the end of the period, and takes over if another run fails. Work can
@@ -168,6 +168,12 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	if err != nil {
 		return err
 	}
+	return h.hold(ctx, keys, work)
+}
+
+// hold is Hold after the check of its arguments. keys have the caller's order.
+func (h *holder) hold(ctx context.Context, keys []string, work func(context.Context, []*Ticket) error) (err error) {
+	b := h.b
 	h.linkToCommand(ctx)
 	if h.holding, err = b.enclosing(ctx, keys); err != nil {
 		return err
@@ -205,6 +211,7 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	defer h.watchAll(locks)()
 	h.warnOfJob(false)
 	end = h.options.endingOf(ctx, work(ctx, inOrder(locks, keys)))
+	h.logIgnoredStop(end)
 	return nil // replaced above
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -37,6 +38,12 @@ type holder struct {
 	deadline time.Duration // end of the wait
 	gaveBack bool          // it has started again, and the server may still have its earlier locks
 
+	logger *slog.Logger // for warnings about the job
+
+	forScheduler    bool          // it is the call of a Job
+	assumedEnd      time.Duration // with a Job's schedule: when the wait must end at the earliest; 0 after an answer
+	assumesDeadline bool          // deadline is assumedEnd
+
 	voidable map[*Ticket]*claim // with a minimum or a record: the locks acquired so far that have a claim
 
 	terms     *wire.Options  // nil for a plain lock
@@ -55,6 +62,7 @@ type holder struct {
 
 func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 	h := &holder{b: b, keys: slices.Sorted(slices.Values(keys)), options: o, lease: o.Lease, deadline: never}
+	h.logger = b.cfg.Logger
 	if h.lease == 0 {
 		h.lease = DefaultHoldLease
 	}
@@ -180,6 +188,9 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 	}
 	h.granted = true
 	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
+	if h.options.Schedule != "" && h.answer.Tick != 0 {
+		t.tick = h.timeOf(h.answer.Tick)
+	}
 	if k.sentOn != nil && (k.minimum > 0 || h.options.isJob()) {
 		if h.voidable == nil {
 			h.voidable = make(map[*Ticket]*claim)
@@ -204,6 +215,9 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		if h.options.Try {
 			wait = min(wait, ownLease)
+		}
+		if h.assumedEnd > began { // the server would end a longer wait only at the next tick itself
+			wait = min(wait, h.assumedEnd-began)
 		}
 		h.setReason(key, "")
 		k.sentOn = nil

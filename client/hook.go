@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clienthook"
@@ -17,6 +18,12 @@ func init() {
 			return wire.Options{}, err
 		}
 		return *h.terms, nil
+	}
+	clienthook.Logger = func(ticket any) *slog.Logger {
+		if t, ok := ticket.(*Ticket); ok {
+			return t.b.loudLogger()
+		}
+		return slog.Default()
 	}
 	clienthook.WorthRetrying = worthRetrying
 }

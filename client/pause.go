@@ -33,7 +33,8 @@ func (o *HoldOptions) skipsPause() bool { return o.SkipPaused || o.periodic() }
 // logPause logs a run that a pause has skipped, because callers may ignore ErrHeld.
 func (h *holder) logPause(err error) {
 	if pause, ok := errors.AsType[PausedError](err); ok {
-		h.b.cfg.Logger.LogAttrs(context.Background(), slog.LevelWarn, "job skipped: it is paused", slog.String("key", h.waitingKey()),
+		h.logger.LogAttrs(context.Background(), slog.LevelWarn, "job skipped: it is paused",
+			slog.String("key", h.waitingKey()),
 			slog.String("by", pause.By), slog.String("reason", pause.Reason), slog.Time("until", pause.Until))
 	}
 }

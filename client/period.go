@@ -98,7 +98,14 @@ func (h *holder) learn(k *claim) {
 	}
 	left := time.Until(h.timeOf(h.answer.periodEnd))
 	h.periodEnd = h.b.clock.mono() + max(left, 0)
+	if h.assumesDeadline {
+		h.deadline = never
+	}
+	h.assumedEnd, h.assumesDeadline = 0, false
 	h.deadline = min(h.deadline, h.periodEnd)
+	if h.forScheduler {
+		h.deadline = min(h.deadline, h.periodEnd-jobMargin)
+	}
 }
 
 // periodEndedDuringWait reports whether the period is over, although the call had time to wait in it. Work must

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -62,6 +63,17 @@ func (t *Ticket) stopRequest() error {
 	t.b.mu.Lock()
 	defer t.b.unlock()
 	return t.stop
+}
+
+// logIgnoredStop explains why work that has returned nil will run again.
+func (h *holder) logIgnoredStop(e ending) {
+	stop, stopped := errors.AsType[StopError](e.stop)
+	if !stopped || e.err != nil || !h.options.dependsOnSuccess() {
+		return
+	}
+	h.logger.LogAttrs(context.Background(), slog.LevelWarn, "job may run again: its work returned nil after a stop",
+		slog.String("key", stop.Key),
+		slog.String("advice", "return the context's cause, or set FinishesOnCancel if the work always completes"))
 }
 
 // watchAll watches the locks until end is called, if HoldOptions.Watch is set.

@@ -44,6 +44,7 @@ type Ticket struct {
 	shared    bool          // others may hold the key too
 	scheduled bool          // its job depends on the outcome
 	stoppable bool          // the server accepts stop requests for it
+	tick      time.Time     // of its job's schedule
 	state     atomic.Uint32 // holds a ticketState
 
 	// The end of the lease on both clocks of the broker, in nanoseconds. It only increases,
@@ -91,6 +92,14 @@ func (t *Ticket) Domain() Domain { return t.domain }
 
 // Exclusive reports whether nobody else can hold the key. Only then can the token fence.
 func (t *Ticket) Exclusive() bool { return !t.shared }
+
+// Tick returns the tick of HoldOptions.Schedule to which this run belongs, in the job's time zone. It is the same for
+// each process that runs this tick, so store it under a unique key to write only once. Without a schedule, it is zero.
+func (t *Ticket) Tick() time.Time { return t.tick }
+
+// Lost reports whether the client knows that the lock is lost, expired or released. A stop doesn't end the lock, and
+// neither does Detach. False proves nothing, because the process can be paused right after the call.
+func (t *Ticket) Lost() bool { return t.Remaining() == 0 && t.currentState() != ticketDetached }
 
 // Remaining returns how much of the lease is left. It is never more than the server's own
 // count, and 0 after the ticket ended.

@@ -45,6 +45,9 @@ func (h *holder) waitLogger() *slog.Logger {
 	if reportsItself && !h.b.hasLogger {
 		return nil
 	}
+	if h.forScheduler {
+		return h.logger
+	}
 	return h.b.programLogger()
 }
 

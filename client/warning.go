@@ -81,7 +81,7 @@ func (h *holder) warn(w Warning) {
 }
 
 func (h *holder) log(text string, w Warning) {
-	h.b.cfg.Logger.LogAttrs(context.Background(), slog.LevelWarn, text,
+	h.logger.LogAttrs(context.Background(), slog.LevelWarn, text,
 		slog.String("key", h.keys[0]), slog.String("reason", w.Message), slog.String("advice", cures[w.Kind]))
 }
 

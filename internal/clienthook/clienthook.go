@@ -4,6 +4,7 @@ package clienthook
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -13,6 +14,8 @@ var (
 	Query func(ctx context.Context, broker any, r wire.Request) (*wire.Fields, error)
 	// Terms returns the fields that Hold would send for its options.
 	Terms func(broker any, key string, options any) (wire.Options, error)
+	// Logger returns the logger of a ticket's broker, or else slog's default. Package fence uses it.
+	Logger func(ticket any) *slog.Logger
 	// WorthRetrying reports whether another attempt may succeed after an error of Query.
 	WorthRetrying func(error) bool
 )

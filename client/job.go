@@ -1,0 +1,116 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/period"
+)
+
+const (
+	// jobMargin is how long before the end of its period a Job stops waiting. Some schedulers skip a call while the
+	// previous one runs.
+	jobMargin = time.Second
+	// earlyCall is how long before its tick a scheduler may call a Job.
+	earlyCall = 6 * time.Second
+)
+
+// Job returns a function for a scheduler, such as robfig/cron or gocron. Each call of it is a [Broker.Hold] of key.
+// Give options the scheduler's Schedule:
+//
+//	job, err := broker.Job(ctx, "nightly-report", client.HoldOptions{Schedule: "0 2 * * *"}, report)
+//
+// The function always returns normally. It skips a tick that is done or paused. It logs a pause, a loss, a stop, an
+// outage, and an error or panic of work: to Config.Logger, or without one to [slog.Default].
+//
+// It stops waiting a second before the next tick, so that the scheduler's next call isn't skipped. Until a server has
+// named that tick, it assumes the earliest that the minutes of the schedule allow, unless Wait or Try is set.
+// That limits only the wait, never the work. When ctx ends, running work is cancelled, and later calls do nothing.
+//
+// Job fails if the key or an option is invalid, or if ScheduledAt or StartedAt is set. Only a server checks the
+// text of a schedule, so that error is logged at each call.
+func (b *Broker) Job(
+	ctx context.Context, key string, options HoldOptions, work func(ctx context.Context, lock *Ticket) error,
+) (func(), error) {
+	if !options.ScheduledAt.IsZero() || !options.StartedAt.IsZero() {
+		f := invalidOptions("ScheduledAt and StartedAt would give each call the same period; use Hold")
+		return nil, &callError{op: "hold", key: key, fault: *f}
+	}
+	if _, err := newHolder(b, []string{key}, options); err != nil {
+		return nil, err
+	}
+
+	return func() {
+		started := false
+		err := b.callJob(ctx, key, options, func(ctx context.Context, locks []*Ticket) error {
+			started = true
+			return work(ctx, locks[0])
+		})
+		if level, text := describeJob(err, started, options.Try); text != "" {
+			b.loudLogger().LogAttrs(ctx, level, text, slog.String("key", key), slog.Any("error", err))
+		}
+	}, nil
+}
+
+// callJob is Hold for one call of a Job. It turns a panic into an error.
+func (b *Broker) callJob(
+	ctx context.Context, key string, options HoldOptions, work func(context.Context, []*Ticket) error,
+) (err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+		}
+	}()
+	keys := []string{key}
+	h, err := newHolder(b, keys, options)
+	if err != nil {
+		return err
+	}
+	h.forScheduler, h.logger = true, b.loudLogger()
+	h.endWaitBeforeNextCall()
+	return h.hold(ctx, keys, work)
+}
+
+// describeJob returns the log message for the result of a Job's call, or "" if it needs none. After the start of the
+// work, an error such as ErrDone can only be that of a nested Hold, and is a failure.
+func describeJob(err error, started, try bool) (slog.Level, string) {
+	switch {
+	case err == nil:
+		return 0, ""
+	case started && errors.Is(err, ErrLost):
+		return slog.LevelError, "job lost its lock"
+	case errors.Is(err, ErrStopped):
+		return slog.LevelWarn, "job was stopped"
+	case started && (errors.Is(err, ErrNotRecorded) || errors.Is(err, ErrNoCooldown)):
+		return slog.LevelWarn, "job may run again"
+	case started:
+		return slog.LevelError, "job failed"
+	case errors.Is(err, ErrDone), errors.Is(err, ErrPaused): // Hold has logged a doubt or the pause
+		return 0, ""
+	case try && errors.Is(err, ErrHeld):
+		return slog.LevelDebug, "job skipped: the key is held"
+	}
+	return slog.LevelWarn, "job did not run"
+}
+
+// endWaitBeforeNextCall ends the wait before the period does, as far as the client knows that end. See also learn.
+func (h *holder) endWaitBeforeNextCall() {
+	o, now := &h.options, h.b.clock.mono()
+	switch {
+	case o.Again || !o.periodic():
+	case o.Schedule != "":
+		next := h.calledAt.Add(earlyCall).Truncate(time.Minute).Add(period.ShortestGap(o.Schedule))
+		h.assumedEnd = now + next.Sub(h.calledAt) - jobMargin
+		if h.deadline == never {
+			h.deadline, h.assumesDeadline = h.assumedEnd, true
+		}
+	case h.periodEnd-now < jobMargin+shortestPeriodWait:
+		o.Try, h.deadline = true, min(h.deadline, now+jobMargin)
+	default:
+		h.deadline = min(h.deadline, h.periodEnd-jobMargin)
+	}
+}
