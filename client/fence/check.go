@@ -1,79 +1,249 @@
 package fence
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
 )
 
-// ErrNoTransaction means that the database has already ended the transaction, so each statement would be
-// committed by itself. MySQL does that after a deadlock, and at statements such as CREATE TABLE.
-var ErrNoTransaction = errors.New("the database has already ended the transaction")
+// lostReadTimeout limits the read that tells a lost lock from a stale or applied one. It can wait in MySQL at
+// SERIALIZABLE.
+const lostReadTimeout = 5 * time.Second
+
+// Protect is [Fence.OneOfMany] for a transaction that you have begun. It must be the first statement, and outside of
+// any nested transaction: otherwise it fails with ErrLate. Pass all tickets of the transaction in one call.
+//
+// After any error, no write of the transaction can commit, and its commit fails. Roll it back as usual.
+func (f *Fence) Protect(ctx context.Context, tx Tx, ticket Ticket, more ...Ticket) error {
+	return f.protect(ctx, &check{Fence: f, tx: tx.transaction}, append([]Ticket{ticket}, more...))
+}
+
+// ProtectOnce is [Fence.Once] for a transaction that you have begun, with the rules of [Fence.Protect].
+//
+// After ErrApplied, the transaction is empty and read-only, so you can also commit it. SQLite has no such
+// transactions: there the commit returns [sql.ErrTxDone].
+func (f *Fence) ProtectOnce(ctx context.Context, tx Tx, ticket Ticket, more ...Ticket) error {
+	return f.protect(ctx, &check{Fence: f, tx: tx.transaction, once: true}, append([]Ticket{ticket}, more...))
+}
 
 // CheckOnce is [Fence.Once] for a transaction that you have begun, and will commit. Call it before the first read.
 // After any error, it rolls tx back, so that nothing can be committed without the check.
+// It only logs a warning where [Fence.ProtectOnce] fails with ErrLate, so prefer that.
 func (f *Fence) CheckOnce(ctx context.Context, tx *sql.Tx, ticket Ticket) error {
-	return f.join(ctx, tx, ticket, f.dialect.once)
+	return f.protect(ctx, &check{Fence: f, tx: SQL(tx).transaction, once: true, lenient: true}, []Ticket{ticket})
 }
 
 // Check is [Fence.OneOfMany] for a transaction that you have begun, and will commit. Call it before the first read.
 // After any error, it rolls tx back, so that nothing can be committed without the check.
+// It only logs a warning where [Fence.Protect] fails with ErrLate, so prefer that.
 func (f *Fence) Check(ctx context.Context, tx *sql.Tx, ticket Ticket) error {
-	return f.join(ctx, tx, ticket, f.dialect.many)
+	return f.protect(ctx, &check{Fence: f, tx: SQL(tx).transaction, lenient: true}, []Ticket{ticket})
 }
 
-func (f *Fence) join(ctx context.Context, tx *sql.Tx, ticket Ticket, statement string) (err error) {
-	defer func() {
-		if err != nil {
-			tx.Rollback()
+// check is one check of a transaction.
+type check struct {
+	*Fence
+	tx      transaction
+	once    bool // an equal token is already applied
+	lenient bool // it is a call of Check or CheckOnce
+	marked  bool // the transaction has the mark of a holder
+}
+
+// protect checks the application's transaction. After an error, it makes sure that none of its writes can commit.
+func (f *Fence) protect(ctx context.Context, c *check, tickets []Ticket) error {
+	if c.tx == nil {
+		return fmt.Errorf("fence: %w: key %q: pass a transaction that has begun", ErrNoTransaction, tickets[0].Key())
+	}
+	err := c.join(ctx, tickets)
+	if err == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	// Callers of CheckOnce may rely on its rollback to free the connection.
+	mayCommit := errors.Is(err, ErrApplied) && !c.lenient && f.dialect.seal != ""
+	if mayCommit {
+		if sealErr := replaceByReadOnly(ctx, c.tx, f.dialect.seal); sealErr == nil {
+			return err
 		}
-	}()
-	if err := f.checkTicket(ticket); err != nil {
+	}
+	c.tx.abort(ctx)
+	return err
+}
+
+func (c *check) join(ctx context.Context, tickets []Ticket) error {
+	tickets, err := c.sortTickets(tickets)
+	if err != nil {
 		return err
 	}
+	first := tickets[0]
+	late, err := c.dialect.inspect(ctx, c.tx)
+	if err != nil {
+		return failed("check transaction", first, err)
+	}
+	if late != "" && !c.lenient {
+		return lateError(first, late)
+	}
+
+	if err := c.raiseAll(ctx, tickets); err != nil {
+		return err
+	}
+
+	if late == "" { // only a write shows a savepoint
+		if late, err = c.findSavepoint(ctx); err != nil {
+			return failed("check transaction", first, err)
+		}
+	}
+	if late != "" && !c.lenient {
+		return lateError(first, late)
+	}
+	if late != "" {
+		warnLate(ctx, first, late)
+	}
+	return nil
+}
+
+// sortTickets returns one ticket for each key. The order of the keys prevents a deadlock of two transactions.
+func (f *Fence) sortTickets(tickets []Ticket) ([]Ticket, error) {
+	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.Key(), b.Key()) })
+	for i, ticket := range tickets {
+		if err := f.checkTicket(ticket); err != nil {
+			return nil, err
+		}
+		conflicts := i > 0 && tickets[i-1].Key() == ticket.Key() && tickets[i-1].Token() != ticket.Token()
+		if conflicts {
+			return nil, fmt.Errorf("fence: the call has two tokens of one lock: key %q", ticket.Key())
+		}
+	}
+	return slices.CompactFunc(tickets, func(a, b Ticket) bool { return a.Key() == b.Key() }), nil
+}
+
+// raiseAll stores the tokens. A stale one wins over an applied one, and both over a lost lock.
+func (c *check) raiseAll(ctx context.Context, tickets []Ticket) error {
+	var applied, lost error
+	for _, ticket := range tickets {
+		raise := c.raise
+		if lost = cmp.Or(lost, findLost(tickets)); lost != nil {
+			raise = c.compare
+		}
+		err := raise(ctx, ticket)
+		if err != nil && !errors.Is(err, ErrApplied) {
+			return err
+		}
+		applied = cmp.Or(applied, err)
+	}
+	return cmp.Or(applied, lost, findLost(tickets)) // the statements may have waited for longer than a lock has lasted
+}
+
+func findLost(tickets []Ticket) error {
+	if i := slices.IndexFunc(tickets, isLost); i >= 0 {
+		return lostError{tickets[i].Key(), tickets[i].Token()}
+	}
+	return nil
+}
+
+// raise stores the token if the database accepts it, and locks the key's row until the transaction ends.
+func (c *check) raise(ctx context.Context, ticket Ticket) error {
+	statement := c.dialect.many
+	if c.once {
+		statement = c.dialect.once
+	}
+	result, err := c.execWatched(ctx, ticket, statement)
+	if errors.Is(err, client.ErrLost) {
+		return err
+	}
+	if err != nil {
+		return failed("check token", ticket, err)
+	}
+
+	stored, accepted, err := c.readResult(ctx, ticket, result)
+	if err != nil {
+		return failed("check token", ticket, err)
+	}
+	if accepted {
+		return nil
+	}
+	return rejection(ticket, stored)
+}
+
+// readResult reports whether the statement has accepted the token. If not, it also returns the stored one.
+func (c *check) readResult(ctx context.Context, t Ticket, result sql.Result) (stored uint64, accepted bool, err error) {
+	if !c.dialect.countsRows {
+		err = c.tx.queryRow(ctx, c.dialect.result, t.Key()).Scan(&stored, &accepted)
+		return stored, accepted, err
+	}
+	rows, err := result.RowsAffected()
+	if err != nil || rows == 1 {
+		return 0, rows == 1, err
+	}
+	stored, err = c.readStored(ctx, t)
+	return stored, false, err
+}
+
+// readStored returns the stored token without locking its row, or 0 if the key has none.
+func (c *check) readStored(ctx context.Context, ticket Ticket) (uint64, error) {
+	var text string
+	err := c.tx.queryRow(ctx, c.dialect.stored, ticket.Key()).Scan(&text)
+	if errors.Is(err, sql.ErrNoRows) { // that of pgx wraps it
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseUint(text, 10, 64)
+}
+
+// compare replaces raise once a lock is lost. It finds a stale or applied token, but waits for no other holder.
+func (c *check) compare(ctx context.Context, ticket Ticket) error {
+	ctx, cancel := context.WithTimeout(ctx, lostReadTimeout)
+	defer cancel()
+	stored, err := c.readStored(ctx, ticket)
+	if err != nil {
+		return failed("the lock has ended, and the stored token is unknown", ticket, err)
+	}
+	if isRejected := stored > ticket.Token() || stored == ticket.Token() && c.once; isRejected {
+		return rejection(ticket, stored)
+	}
+	return nil
+}
+
+// isLost reports whether the library knows that the lock has ended.
+func isLost(ticket Ticket) bool {
+	t, ok := ticket.(interface{ Lost() bool })
+	return ok && t.Lost()
+}
+
+func rejection(ticket Ticket, stored uint64) error {
 	key, token := ticket.Key(), ticket.Token()
-	if err := f.dialect.verifyOpen(ctx, tx); err != nil {
-		return fmt.Errorf("fence: check transaction: key %q, token %d: %w", key, token, err)
+	if stored == token {
+		return fmt.Errorf("fence: %w: key %q: a transaction with token %d was already committed",
+			ErrApplied, key, token)
 	}
-	return f.check(ctx, tx, statement, key, token)
+	return fmt.Errorf("fence: %w: key %q, token %d: a newer holder has written with token %d",
+		ErrStale, key, token, stored)
 }
 
-// verifyBySavepoint fails unless the database has an open transaction. Without one, PostgreSQL rejects the
-// savepoint, and MySQL forgets it at once.
-func verifyBySavepoint(ctx context.Context, tx *sql.Tx) error {
-	_, err := tx.ExecContext(ctx, "SAVEPOINT ticketing_fence")
-	if err == nil {
-		_, err = tx.ExecContext(ctx, "RELEASE SAVEPOINT ticketing_fence")
-	}
-	if err == nil {
-		return nil
-	}
-	state, hasState := errors.AsType[sqlStateError](err)
-	endedInPostgreSQL := hasState && state.SQLState() == "25P01"
-	endedInMySQL := strings.Contains(err.Error(), "Error 1305")
-	if endedInPostgreSQL || endedInMySQL {
-		return fmt.Errorf("%w: %w", ErrNoTransaction, err)
-	}
-	return err
+func failed(what string, ticket Ticket, err error) error {
+	return fmt.Errorf("fence: %s: key %q, token %d: %w", what, ticket.Key(), ticket.Token(), err)
 }
 
-// sqlStateError is an error of the drivers for PostgreSQL.
-type sqlStateError interface {
-	error
-	SQLState() string
+// lostError rejects a lock that has ended, although no newer holder has written yet.
+type lostError struct {
+	key   string
+	token uint64
 }
 
-// verifyByBegin is verifyBySavepoint for SQLite, which allows a savepoint anywhere, but no second BEGIN. If BEGIN
-// succeeds, the rollback of tx ends that transaction.
-func verifyByBegin(ctx context.Context, tx *sql.Tx) error {
-	_, err := tx.ExecContext(ctx, "BEGIN")
-	switch {
-	case err == nil:
-		return ErrNoTransaction
-	case strings.Contains(err.Error(), "within a transaction"):
-		return nil
-	}
-	return err
+func (e lostError) Error() string {
+	return fmt.Sprintf("fence: %s: key %q, token %d: the lock has expired or was released, so another holder may be "+
+		"doing the work", client.ErrLost, e.key, e.token)
 }
+
+func (lostError) Unwrap() []error { return []error{ErrStale, client.ErrLost} }

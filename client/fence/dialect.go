@@ -5,35 +5,37 @@ import (
 	"database/sql"
 )
 
-// dialect contains the statements for one kind of database. The statements once and many have
-// the parameters key and token. They compare and store the token in one step, and lock the row of
-// the key until the transaction ends.
+// dialect contains the statements for one kind of database. Those in sql.go come from clients/fence-sql.
 type dialect struct {
-	table string
-	once  string // accepts a token that is greater than the stored one
-	many  string // also accepts an equal token
-	// result reads the stored token. Without countsRows, it also reads whether the token was accepted.
-	result string
+	table       string
+	once, many  string
+	stored      string
+	result      string // only without countsRows
+	inSavepoint string // empty if the database can't tell
+	seal        string // begins a read-only transaction; empty if the database has none
+
 	// countsRows means that once and many change one row if they accept the token, otherwise none.
 	countsRows bool
-	// endsSessions means that the statements of frozen.go work.
+	// endsSessions means that the fence can end frozen holders.
 	endsSessions bool
-	// verifyOpen fails unless the database has an open transaction for tx.
-	verifyOpen func(ctx context.Context, tx *sql.Tx) error
+	// inspect fails unless the database has an open transaction for tx. It also says whether that has used a table.
+	inspect func(ctx context.Context, tx transaction) (lateness, error)
 }
 
 var postgreSQL = &dialect{
-	table: PostgreSQLTable, once: postgreSQLOnce, many: postgreSQLMany, result: postgreSQLResult,
-	countsRows: true, endsSessions: true, verifyOpen: verifyBySavepoint,
+	table: PostgreSQLTable, once: postgreSQLOnce, many: postgreSQLMany, stored: postgreSQLResult,
+	inSavepoint: postgreSQLInSavepoint, seal: postgreSQLSeal,
+	countsRows: true, endsSessions: true, inspect: inspectPostgreSQL,
 }
 
 var mySQL = &dialect{
-	table: MySQLTable, once: mySQLOnce, many: mySQLMany, result: mySQLResult, verifyOpen: verifyBySavepoint,
+	table: MySQLTable, once: mySQLOnce, many: mySQLMany, stored: mySQLStored, result: mySQLResult, seal: mySQLSeal,
+	inspect: inspectMySQL,
 }
 
 var sqlite = &dialect{
-	table: SQLiteTable, once: sqliteOnce, many: sqliteMany, result: sqliteResult,
-	countsRows: true, verifyOpen: verifyByBegin,
+	table: SQLiteTable, once: sqliteOnce, many: sqliteMany, stored: sqliteResult,
+	countsRows: true, inspect: inspectSQLite,
 }
 
 // PostgreSQL returns a Fence for a PostgreSQL database.

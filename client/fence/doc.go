@@ -1,9 +1,12 @@
-// Package fence prevents database writes by clients that no longer hold their lock.
+// Package fence orders the database writes of a lock's holders: none can commit after a newer one.
 //
 // A lease can expire while its holder is paused. The holder then resumes and writes, although
 // another client has the lock. Only the database can prevent this. It stores the highest
 // fencing token of each key, and rejects transactions with a smaller one. This package does
 // that for PostgreSQL, MySQL, MariaDB and SQLite, with any driver for [database/sql].
+//
+// It also rejects a lock that the client knows has ended. But a holder that passes the check just before it loses its
+// lock still commits, before its successor. To write once for each tick, store [client.Ticket.Tick] under a unique key.
 //
 //	orders := fence.PostgreSQL(db)
 //	err := orders.Once(ctx, ticket, func(tx *sql.Tx) error {
@@ -33,8 +36,10 @@
 //
 // # Your own transaction
 //
-// If your code or a framework begins the transaction, call [Fence.CheckOnce] or [Fence.Check] as its first
-// statement. The same rules apply to the rest of the transaction.
+// If your code or a framework begins the transaction, call [Fence.ProtectOnce] or [Fence.Protect] as its first
+// statement. They take the transactions of database/sql, pgx and GORM. The same rules apply to the rest of it.
+//
+//	err := orders.Protect(ctx, fence.Pgx(tx), ticket)
 //
 // # The table
 //

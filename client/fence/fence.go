@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -14,12 +13,13 @@ import (
 // Errors to test for with errors.Is. After any other error of Once and OneOfMany, nothing was
 // committed and you can retry the call.
 var (
-	// ErrStale means that a newer holder of the same lock has already written. Nothing was
-	// committed. Stop the work, because the other holder does it.
+	// ErrStale means that a newer holder of the same lock has already written, or that the lock has
+	// ended. In the second case, the error also matches client.ErrLost. Nothing was committed. Stop the
+	// work, because another holder does it.
 	ErrStale = errors.New("stale fencing token")
 	// ErrApplied means that a transaction with this ticket was already committed. This one
-	// was not. If you retried after an error, the earlier call succeeded. Only Once and
-	// CheckOnce return ErrApplied.
+	// was not. If you retried after an error, the earlier call succeeded. Only Once,
+	// ProtectOnce and CheckOnce return ErrApplied.
 	ErrApplied = errors.New("already applied")
 	// ErrIndeterminate means that the commit failed, and the transaction may or may not be
 	// applied. To find out, call Once again with the same ticket: ErrApplied means that it
@@ -31,10 +31,16 @@ var (
 	// ErrNotExclusive means that others can hold the lock at the same time, so the order of their
 	// tokens protects nothing. Nothing was sent to the database.
 	ErrNotExclusive = errors.New("the lock is not exclusive")
+	// ErrNoTransaction means that the database has already ended the transaction, so each statement would be
+	// committed by itself. MySQL does that after a deadlock, and at statements such as CREATE TABLE.
+	ErrNoTransaction = errors.New("the database has already ended the transaction")
+	// ErrLate means that the transaction has used a table before Protect or ProtectOnce, or that the call is inside a
+	// savepoint. Only PostgreSQL shows a savepoint. SQLite itself fails a write after an outdated read.
+	ErrLate = errors.New("the check comes too late")
 )
 
 // Ticket is a held lock, such as a *client.Ticket. A type that wraps one should also pass on its
-// method Exclusive: without it, the lock counts as exclusive.
+// methods Exclusive and Lost: without them, the lock counts as exclusive and held.
 type Ticket interface {
 	Key() string
 	Token() uint64
@@ -85,14 +91,14 @@ func (f *Fence) Migrate(ctx context.Context) error {
 // if a greater token was committed for the key, and with ErrApplied if this token was already
 // committed. So you can retry the call after any error. Once returns an error of work unchanged.
 func (f *Fence) Once(ctx context.Context, ticket Ticket, work func(tx *sql.Tx) error) error {
-	return f.run(ctx, ticket, f.dialect.once, work)
+	return f.run(ctx, ticket, true, work)
 }
 
 // OneOfMany runs work in one of several transactions under the same ticket. It fails with
 // ErrStale if a greater token was committed for the key. A repeated call is applied again.
 // OneOfMany returns an error of work unchanged.
 func (f *Fence) OneOfMany(ctx context.Context, ticket Ticket, work func(tx *sql.Tx) error) error {
-	return f.run(ctx, ticket, f.dialect.many, work)
+	return f.run(ctx, ticket, false, work)
 }
 
 // checkTicket fails if the token of ticket can't fence.
@@ -111,7 +117,7 @@ func (f *Fence) checkTicket(ticket Ticket) error {
 	return nil
 }
 
-func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work func(tx *sql.Tx) error) error {
+func (f *Fence) run(ctx context.Context, ticket Ticket, once bool, work func(tx *sql.Tx) error) error {
 	if err := f.checkTicket(ticket); err != nil {
 		return err
 	}
@@ -123,7 +129,8 @@ func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work f
 	defer tx.Rollback() // also after a panic; does nothing after the commit
 	// Check the token before any read. Otherwise the transaction might not see what earlier
 	// holders committed.
-	if err := f.check(ctx, tx, statement, key, token); err != nil {
+	c := &check{Fence: f, tx: sqlTransaction{tx}, once: once}
+	if err := c.raiseAll(ctx, []Ticket{ticket}); err != nil {
 		return err
 	}
 	if err := work(tx); err != nil {
@@ -136,46 +143,4 @@ func (f *Fence) run(ctx context.Context, ticket Ticket, statement string, work f
 		return fmt.Errorf("fence: %w: key %q, token %d: %w", ErrIndeterminate, key, token, err)
 	}
 	return nil
-}
-
-// check stores the token if it is accepted. Otherwise it returns an error.
-func (f *Fence) check(ctx context.Context, tx *sql.Tx, statement, key string, token uint64) error {
-	failed := func(err error) error {
-		return fmt.Errorf("fence: check token: key %q, token %d: %w", key, token, err)
-	}
-	stopWatching, err := f.watchPredecessors(ctx, tx, key, token)
-	if err != nil {
-		return failed(err)
-	}
-	// Pass the token as text, because database/sql rejects a uint64 above 2^63.
-	result, err := tx.ExecContext(ctx, statement, key, strconv.FormatUint(token, 10))
-	if watchErr := stopWatching(); err != nil && watchErr != nil {
-		err = fmt.Errorf("%w; cannot end a frozen holder: %w", err, watchErr)
-	}
-	if err != nil {
-		return failed(err)
-	}
-	if f.dialect.countsRows {
-		if rows, err := result.RowsAffected(); err != nil {
-			return failed(err)
-		} else if rows == 1 {
-			return nil
-		}
-	}
-	var stored uint64
-	var accepted bool
-	columns := []any{&stored}
-	if !f.dialect.countsRows {
-		columns = append(columns, &accepted)
-	}
-	if err := tx.QueryRowContext(ctx, f.dialect.result, key).Scan(columns...); err != nil {
-		return failed(err)
-	}
-	switch {
-	case accepted:
-		return nil
-	case stored == token:
-		return fmt.Errorf("fence: %w: key %q: a transaction with token %d was already committed", ErrApplied, key, token)
-	}
-	return fmt.Errorf("fence: %w: key %q, token %d: a newer holder has written with token %d", ErrStale, key, token, stored)
 }

@@ -81,6 +81,12 @@ const postgreSQLSeal = `START TRANSACTION READ ONLY`
 // Returns on if the transaction can't write, otherwise off.
 const postgreSQLReadOnly = `SELECT current_setting('transaction_read_only')`
 
+// Returns to the savepoint after a failed statement.
+const postgreSQLUndo = `ROLLBACK TO SAVEPOINT ticketing_fence`
+
+// Fails the transaction, so that its commit fails too.
+const postgreSQLFail = `SELECT CAST('the fence has rejected this transaction' AS integer)`
+
 // Creates the table, also in MariaDB.
 const MySQLTable = `CREATE TABLE IF NOT EXISTS ticketing_fences (
   lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,

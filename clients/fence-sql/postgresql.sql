@@ -70,3 +70,9 @@ START TRANSACTION READ ONLY;
 
 -- read_only: Returns on if the transaction can't write, otherwise off.
 SELECT current_setting('transaction_read_only');
+
+-- undo: Returns to the savepoint after a failed statement.
+ROLLBACK TO SAVEPOINT ticketing_fence;
+
+-- fail: Fails the transaction, so that its commit fails too.
+SELECT CAST('the fence has rejected this transaction' AS integer);

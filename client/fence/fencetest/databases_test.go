@@ -49,6 +49,10 @@ func TestPostgreSQL(t *testing.T) {
 				waitDSN: dsn, noWaitDSN: dsn + "&lock_timeout=20",
 				levels: allLevels, lostUpdates: true,
 			})
+			db := open(t, driver, dsn)
+			t.Run("late", func(t *testing.T) { testLateWarning(t, db) })
+			t.Run("loss during the wait", func(t *testing.T) { testLossDuringWait(t, db) })
+			t.Run("pool of one", func(t *testing.T) { testPoolOfOne(t, db, open(t, driver, dsn)) })
 			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})
 	}

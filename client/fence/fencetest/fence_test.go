@@ -41,7 +41,7 @@ func testFence(t *testing.T, d database) {
 	t.Run("tokens", func(t *testing.T) { testTokens(t, f) })
 	t.Run("keys", func(t *testing.T) { testKeys(t, f) })
 	t.Run("rollback", func(t *testing.T) { testRollback(t, db, f) })
-	t.Run("own transaction", func(t *testing.T) { testOwnTransaction(t, db, f) })
+	t.Run("several tickets", func(t *testing.T) { testSeveralTickets(t, db, f) })
 	createPayments(t, db)
 	for _, level := range d.levels {
 		t.Run(level.String(), func(t *testing.T) {

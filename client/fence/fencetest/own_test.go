@@ -3,53 +3,117 @@
 package fencetest
 
 import (
+	"bytes"
+	"context"
 	"database/sql"
 	"errors"
+	"log"
+	"os"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/fence"
 )
 
-// testOwnTransaction tests transactions that the application begins and commits.
-func testOwnTransaction(t *testing.T, db *sql.DB, f *fence.Fence) {
-	begin := func(statements ...string) *sql.Tx {
-		t.Helper()
-		tx, err := db.Begin()
-		if err != nil {
+// The table in clients/cases has the cases that all libraries share.
+
+func begin(t *testing.T, db *sql.DB, statements ...string) *sql.Tx {
+	t.Helper()
+	tx, err := db.Begin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { tx.Rollback() })
+	for _, statement := range statements {
+		if _, err := tx.Exec(statement); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { tx.Rollback() })
-		for _, statement := range statements {
-			if _, err := tx.Exec(statement); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return tx
 	}
-	want := func(what string, got, want error) {
-		t.Helper()
-		if !errors.Is(got, want) {
-			t.Fatalf("%s: got %v, want %v", what, got, want)
+	return tx
+}
+
+// Each key of a call is checked, and a stale one wins over an applied one.
+func testSeveralTickets(t *testing.T, db *sql.DB, f *fence.Fence) {
+	for _, step := range []struct {
+		first, second ticket
+		want          error
+	}{
+		{ticket{"own-b", 5}, ticket{"own-a", 4}, nil},
+		{ticket{"own-a", 4}, ticket{"own-b", 5}, fence.ErrApplied},
+		{ticket{"own-a", 4}, ticket{"own-b", 3}, fence.ErrStale},
+		{ticket{"own-a", 9}, ticket{"own-b", 3}, fence.ErrStale},
+		{ticket{"own-a", 6}, ticket{"own-a", 6}, nil}, // the 9 was not stored
+	} {
+		tx := begin(t, db)
+		if err := f.ProtectOnce(t.Context(), fence.SQL(tx), step.first, step.second); !errors.Is(err, step.want) {
+			t.Errorf("%+v: got %v", step, err)
+		}
+		tx.Commit()
+	}
+}
+
+// A late Check passes, but says so on the standard logger of a program that has configured none.
+func testLateWarning(t *testing.T, db *sql.DB) {
+	var logged bytes.Buffer
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	for first, want := range map[string]string{
+		"SELECT 1": "", "SELECT * FROM payments": "already used a table", "SAVEPOINT nested": "inside a savepoint",
+	} {
+		logged.Reset()
+		tx := begin(t, db, first)
+		if err := errors.Join(fence.PostgreSQL(db).Check(t.Context(), tx, ticket{"late", 1}), tx.Commit()); err != nil {
+			t.Errorf("after %s: %v", first, err)
+		}
+		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("after %s: logged %q, want %q", first, got, want)
 		}
 	}
-	ctx, holder := t.Context(), ticket{"own", 5}
+}
 
-	tx := begin()
-	want("first check", f.CheckOnce(ctx, tx, holder), nil)
-	want("rollback", tx.Rollback(), nil)
-	tx = begin()
-	want("check after a rollback", f.CheckOnce(ctx, tx, holder), nil)
-	want("commit", tx.Commit(), nil)
-	want("repeated", f.CheckOnce(ctx, begin(), holder), fence.ErrApplied)
-	tx = begin()
-	want("one of many", f.Check(ctx, tx, holder), nil)
-	want("commit", tx.Commit(), nil)
+type losingTicket struct {
+	ticket
+	lost *atomic.Bool
+}
 
-	want("successor", f.Once(ctx, ticket{"own", 6}, noWork), nil)
-	tx = begin()
-	want("paused holder", f.Check(ctx, tx, holder), fence.ErrStale)
-	want("commit after a failed check", tx.Commit(), sql.ErrTxDone)
+func (t losingTicket) Lost() bool { return t.lost.Load() }
 
-	want("ended transaction", f.CheckOnce(ctx, begin("COMMIT"), ticket{"own", 7}), fence.ErrNoTransaction)
-	want("the refused token", f.Once(ctx, ticket{"own", 7}, noWork), nil)
+func testLossDuringWait(t *testing.T, db *sql.DB) {
+	t.Parallel()
+	f := fence.PostgreSQL(db)
+	f.FrozenAfter = time.Hour
+	thaw := freeze(t, f, ticket{t.Name(), 1})
+	waiter := losingTicket{ticket{t.Name(), 2}, new(atomic.Bool)}
+	time.AfterFunc(300*time.Millisecond, func() { waiter.lost.Store(true) })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := f.Once(ctx, waiter, noWork); !errors.Is(err, client.ErrLost) || !errors.Is(err, fence.ErrStale) {
+		t.Errorf("waiter: got %v, want ErrLost and ErrStale", err)
+	}
+	if err := thaw(); err != nil {
+		t.Errorf("holder: %v", err)
+	}
+}
+
+func testPoolOfOne(t *testing.T, db, small *sql.DB) {
+	t.Parallel()
+	freeze(t, fence.PostgreSQL(db), ticket{t.Name(), 1})
+	small.SetMaxOpenConns(1)
+	f := fence.PostgreSQL(small)
+	f.FrozenAfter = 10 * time.Millisecond
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go func() {
+		for small.Stats().WaitCount == 0 && ctx.Err() == nil {
+			time.Sleep(10 * time.Millisecond)
+		}
+		cancel()
+	}()
+	err := f.Once(ctx, ticket{t.Name(), 2}, noWork)
+	if err == nil || !strings.Contains(err.Error(), "no second connection") {
+		t.Errorf("got %v", err)
+	}
 }

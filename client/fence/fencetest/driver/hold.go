@@ -61,6 +61,10 @@ func (a *actor) hold(ctx context.Context, broker *client.Broker, command []strin
 	if file := given["client"]; file != "" {
 		broker = connect(client.Config{ClientFile: file})
 	}
+	if given["form"] == "scheduler" {
+		a.print("end", wordFor(a.callJob(ctx, broker, keys[0], holdOptions(given)), holdEndings))
+		return
+	}
 	work := func(ctx context.Context, locks []*client.Ticket) error { return a.work(ctx, broker, locks) }
 
 	defer func() {
@@ -112,7 +116,7 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 		case "timeout":
 			return errors.Join(errOwn, context.DeadlineExceeded)
 		case "check":
-			if ctx.Err() != nil || locks[0].Remaining() == 0 {
+			if ctx.Err() != nil || locks[0].Lost() {
 				return ctx.Err()
 			}
 			a.print("valid")
@@ -127,4 +131,20 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 	}
 }
 
-func tickOf(lock *client.Ticket) string { return "-" }
+// callJob calls the function for a scheduler once.
+func (a *actor) callJob(ctx context.Context, broker *client.Broker, key string, options client.HoldOptions) error {
+	job, err := broker.Job(ctx, key, options, func(ctx context.Context, lock *client.Ticket) error {
+		return a.work(ctx, broker, []*client.Ticket{lock})
+	})
+	if err == nil {
+		job()
+	}
+	return err
+}
+
+func tickOf(lock *client.Ticket) string {
+	if lock.Tick().IsZero() {
+		return "-"
+	}
+	return fmt.Sprint(lock.Tick().Unix())
+}

@@ -20,9 +20,15 @@ const (
 )
 
 func openPool(driver, address string) (block, error) {
+	if driver == "pgx" {
+		return openPgx(address)
+	}
 	db, guard, err := openDB(address)
 	if err != nil {
 		return nil, err
+	}
+	if driver == "gorm" || driver == "gorm-prepared" {
+		return openGORM(db, guard, address, driver == "gorm-prepared")
 	}
 	return func(ctx context.Context, work func(transaction) error) error {
 		tx, err := db.BeginTx(ctx, nil)
@@ -30,7 +36,7 @@ func openPool(driver, address string) (block, error) {
 			return err
 		}
 		defer tx.Rollback()
-		if err := work(sqlTransaction{tx, guard}); err != nil {
+		if err := work(sqlTransaction{tx, guard, driver == "sql-check"}); err != nil {
 			return err
 		}
 		return tx.Commit()
@@ -63,11 +69,15 @@ func insert(name string) string { return "INSERT INTO case_rows VALUES ('" + nam
 
 // sqlTransaction uses database/sql.
 type sqlTransaction struct {
-	tx    *sql.Tx
-	guard *fence.Fence
+	tx      *sql.Tx
+	guard   *fence.Fence
+	lenient bool // it uses Check and CheckOnce
 }
 
 func (t sqlTransaction) check(ctx context.Context, ticket *client.Ticket, once bool) error {
+	if !t.lenient {
+		return protect(ctx, t.guard, fence.SQL(t.tx), ticket, once)
+	}
 	if once {
 		return t.guard.CheckOnce(ctx, t.tx, ticket)
 	}

@@ -14,6 +14,8 @@ var errRollback = errors.New("the runner wants a rollback")
 // rejections has the errors of a check. The first that matches counts.
 var rejections = []meaning{
 	{fence.ErrApplied, "applied"},
+	{client.ErrLost, "lost"},
+	{fence.ErrLate, "refused"},
 	{fence.ErrStale, "stale"},
 	{fence.ErrNoTransaction, "refused"},
 	{fence.ErrNotExclusive, "refused"},

@@ -94,6 +94,14 @@ START TRANSACTION READ ONLY`;
 export const POSTGRESQL_READ_ONLY = `\
 SELECT current_setting('transaction_read_only')`;
 
+// Returns to the savepoint after a failed statement.
+export const POSTGRESQL_UNDO = `\
+ROLLBACK TO SAVEPOINT ticketing_fence`;
+
+// Fails the transaction, so that its commit fails too.
+export const POSTGRESQL_FAIL = `\
+SELECT CAST('the fence has rejected this transaction' AS integer)`;
+
 // Creates the table, also in MariaDB.
 export const MYSQL_TABLE = `\
 CREATE TABLE IF NOT EXISTS ticketing_fences (

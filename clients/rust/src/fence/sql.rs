@@ -96,6 +96,14 @@ START TRANSACTION READ ONLY";
 pub(super) const POSTGRESQL_READ_ONLY: &str = "\
 SELECT current_setting('transaction_read_only')";
 
+// Returns to the savepoint after a failed statement.
+pub(super) const POSTGRESQL_UNDO: &str = "\
+ROLLBACK TO SAVEPOINT ticketing_fence";
+
+// Fails the transaction, so that its commit fails too.
+pub(super) const POSTGRESQL_FAIL: &str = "\
+SELECT CAST('the fence has rejected this transaction' AS integer)";
+
 // Creates the table, also in MariaDB.
 pub(super) const MYSQL_TABLE: &str = "\
 CREATE TABLE IF NOT EXISTS ticketing_fences (

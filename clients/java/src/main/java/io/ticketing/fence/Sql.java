@@ -100,6 +100,14 @@ final class Sql {
     static final String POSTGRESQL_READ_ONLY = """
     SELECT current_setting('transaction_read_only')""";
 
+    // Returns to the savepoint after a failed statement.
+    static final String POSTGRESQL_UNDO = """
+    ROLLBACK TO SAVEPOINT ticketing_fence""";
+
+    // Fails the transaction, so that its commit fails too.
+    static final String POSTGRESQL_FAIL = """
+    SELECT CAST('the fence has rejected this transaction' AS integer)""";
+
     // Creates the table, also in MariaDB.
     static final String MYSQL_TABLE = """
     CREATE TABLE IF NOT EXISTS ticketing_fences (
